@@ -220,6 +220,35 @@ pub fn size_align(ty: &Type, records: &[Record], machine: MachineModel) -> Optio
     })
 }
 
+/// The offsets of the first `limit` bytes of a type that hold a `_Bool`, outside unions.
+pub fn boolean_offsets(
+    ty: &Type,
+    records: &[Record],
+    machine: MachineModel,
+    limit: usize,
+) -> Vec<u64> {
+    let Some((size, _)) = size_align(ty, records, machine) else { return Vec::new() };
+    match ty {
+        Type::Bool => vec![0],
+        Type::Array(element, Some(length)) => {
+            let inner = boolean_offsets(element, records, machine, limit);
+            let starts = (0..*length).take(limit).map(|index| size / length * index);
+            starts.flat_map(|start| inner.iter().map(move |at| start + at)).take(limit).collect()
+        }
+        Type::Record(index) if !records[*index].union => {
+            let members = records[*index].members.iter().flatten();
+            let within = |member: &Member| {
+                let start = member.bit / 8;
+                boolean_offsets(&member.ty, records, machine, limit)
+                    .into_iter()
+                    .map(move |at| start + at)
+            };
+            members.filter(|member| member.width.is_none()).flat_map(within).take(limit).collect()
+        }
+        _ => Vec::new(),
+    }
+}
+
 /// Whether a record is treated as raw bytes because it has overlapping members or bit-fields.
 fn is_blob(record: &Record) -> bool {
     let members = record.members.as_deref().unwrap_or(&[]);

@@ -15,12 +15,16 @@
 //! |---|---|
 //! | [`types`], [`qualifiers`] | C types and conversions |
 //! | [`layout`] | sizes, alignments and member offsets by the System V ABI |
+//! | [`compatibility`] | agreement of the types of declarations, calls and definitions |
 //! | [`literals`] | values and types of constants |
 //! | [`symbols`] | linkage and ELF symbol resolution |
+//! | [`preanalysis`] | address-taken variables, recursion and repeated code |
 //! | [`reachability`] | removal of unreachable definitions |
 
+pub mod compatibility;
 pub mod layout;
 pub mod literals;
+pub mod preanalysis;
 pub mod qualifiers;
 pub mod reachability;
 pub mod symbols;

@@ -65,6 +65,11 @@ impl Qualification {
         }
     }
 
+    /// The rank of a basic type, if it is known.
+    pub fn rank(&self) -> Option<Rank> {
+        if let Self::Basic(_, rank) = self { *rank } else { None }
+    }
+
     /// Adds top-level qualifiers.
     pub fn with(&self, more: Qualifiers) -> Self {
         let own = self.top();

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Removal of the definitions that the entry function cannot reach, like a link editor's garbage
 //! collection of sections. Identifiers are resolved regardless of block scopes, which
-//! over-approximates the references.
+//! over-approximates the references. A definition with a static assertion is kept, so that it is
+//! evaluated.
 
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::symbols::{SymbolKey, Symbols};
 use c_syntax::annotations::Annotation;
-use c_syntax::ast::{Ast, Decl, Declarator, Expr, Item, Range, Stmt, Storage};
+use c_syntax::ast::{Ast, Decl, Declarator, Expr, Item, Range, Stmt, Storage, Unary};
 
 /// A function body or the initialiser of an object.
 struct Section<'a> {
@@ -47,6 +48,12 @@ pub fn prune<'a>(asts: &mut [Ast<'a>], symbols: &Symbols<'a>, roots: &[&'a str])
                     })
                 }
                 _ => {}
+            }
+        }
+        for (expr, _) in ast.exprs.iter().filter(|(_, range)| is_dead(range.0)) {
+            if let Expr::Unary(Unary::AddrOf, operand) = *expr {
+                let names = ast.addressed_names(operand);
+                ast.taken_in_removed_code.extend(names);
             }
         }
         // Whole-program analyses scan the arenas.
@@ -107,6 +114,8 @@ fn live_symbols<'a>(
     for (file, (ast, sections)) in asts.iter().zip(sections).enumerate() {
         worklist.extend(sections.iter().filter(|one| one.is_entry).map(|one| one.symbol));
         worklist.extend(ast.hooks.iter().map(|(name, _)| symbols.key(file, name)));
+        let asserting = ast.static_assertions.iter().filter_map(|at| section_at(sections, *at));
+        worklist.extend(asserting.map(|section| section.symbol));
         for (expr, range) in &ast.exprs {
             let Expr::Ident(name) = *expr else { continue };
             let target = symbols.key(file, name);

@@ -177,13 +177,14 @@ pub enum TypeSpec<'a> {
     Enum {
         tag: Option<&'a str>,
         items: Option<Vec<(&'a str, Option<ExprRef>)>>,
-        /// Whether no attribute changes the type.
-        plain: bool,
+        attribute: LayoutAttribute,
     },
     /// `typeof` of an expression, which is not evaluated.
     TypeofValue(ExprRef),
     /// `typeof` of a type.
     TypeofType(Box<TypeName<'a>>),
+    /// A static assertion with its offset. It is a whole declaration or field, without declarators.
+    StaticAssertion(ExprRef, u32),
     /// A type of unknown size or layout.
     Unknown(&'static str),
 }
@@ -343,8 +344,6 @@ pub enum Item<'a> {
 #[derive(Clone, Debug, Default)]
 pub struct Ast<'a> {
     pub exprs: Vec<(Expr<'a>, Range)>,
-    /// The source ranges of static assertions.
-    pub static_asserts: Vec<Range>,
     pub stmts: Vec<(Stmt<'a>, Range)>,
     pub items: Vec<Item<'a>>,
     /// The symbol annotations, by offset.
@@ -357,6 +356,10 @@ pub struct Ast<'a> {
     pub hooks: Vec<(&'a str, Hook)>,
     /// The call `f(&x)` of each `cleanup(f)`, by the offset of the declared name `x`.
     pub cleanups: FxHashMap<u32, ExprRef>,
+    /// The offsets of the static assertions.
+    pub static_assertions: Vec<u32>,
+    /// The names whose addresses were taken in definitions that have been removed.
+    pub taken_in_removed_code: Vec<&'a str>,
     /// The syntax errors in function bodies, which have been left empty.
     pub errors: Vec<ParseError>,
 }
@@ -375,6 +378,26 @@ impl<'a> Ast<'a> {
             },
             _ => None,
         })
+    }
+
+    /// The names of the variables that `&operand` may point into. Subscripts contribute none:
+    /// arrays, and structures with arrays, are in memory anyway, and the pointer in `&p[i]` is only
+    /// read.
+    pub fn addressed_names(&self, operand: ExprRef) -> Vec<&'a str> {
+        let mut found = Vec::new();
+        let mut todo = vec![operand];
+        while let Some(at) = todo.pop() {
+            match self.expr(at) {
+                Expr::Ident(name) => found.push(*name),
+                Expr::Member { object, arrow: false, .. } => todo.push(*object),
+                Expr::Generic(_, all) => todo.extend(all.iter().map(|(_, value)| value)),
+                Expr::Comma(parts) => todo.extend(parts.last()),
+                Expr::Cond(_, yes, no) => todo.extend(yes.iter().chain([no])),
+                Expr::Cast(_, inner) | Expr::Assign(_, inner, _) => todo.push(*inner),
+                _ => {}
+            }
+        }
+        found
     }
 
     pub fn expr_range(&self, at: ExprRef) -> Range {

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //! A lexical guess at the function bodies that need not be parsed.
 //!
-//! It need not be sound: if `reachability` finds a skipped body reachable, everything is parsed.
+//! The guess at reachability need not be sound: if a skipped body turns out to be reachable,
+//! everything is parsed. But an unreachable body is never skipped if it may matter, by a static
+//! assertion or by taking the address of a global variable that is used.
 
 use cfa::Source;
 use rustc_hash::{FxHashMap, FxHashSet};
@@ -19,35 +21,66 @@ fn declared_name(text: &[u8]) -> &[u8] {
     words(&text[..end]).next_back().unwrap_or_default()
 }
 
+/// The words of a text outside braces.
+fn outer_words(text: &[u8]) -> impl Iterator<Item = &[u8]> {
+    let mut depth = 0usize;
+    let outer = text.split_inclusive(|c| b"{}".contains(c)).filter(move |part| {
+        let is_outer = depth == 0;
+        depth = if part.ends_with(b"{") { depth + 1 } else { depth.saturating_sub(1) };
+        is_outer
+    });
+    outer.flat_map(words)
+}
+
+/// The first word after each `&`.
+fn addressed_words(text: &[u8]) -> impl Iterator<Item = &[u8]> {
+    text.split(|&c| c == b'&').skip(1).filter_map(|rest| words(rest).next())
+}
+
 /// For each source, the bodies of the functions that no chain of names connects to one of `roots`.
 pub fn unused_bodies(sources: &[Source], roots: &[&str]) -> Vec<Vec<Range>> {
     let scans = Vec::from_iter(sources.iter().map(|source| prepass::scan(&source.text).ok()));
     let mut definitions: FxHashMap<&[u8], Vec<&[u8]>> = FxHashMap::default();
     let mut functions = vec![Vec::new(); sources.len()];
-    for (scan, functions) in scans.iter().zip(&mut functions) {
+    let mut open = Vec::from_iter(roots.iter().map(|name| name.as_bytes()));
+    let mut globals = FxHashSet::default();
+    for ((scan, functions), source) in scans.iter().zip(&mut functions).zip(sources) {
         let Some(prepass::Prepass { base, bodies, .. }) = scan else { continue };
         let mut done = 0;
         for &(start, end) in bodies.iter().chain([&(base.len() as u32, base.len() as u32)]) {
             let Some(between) = base.get(done..start as usize) else { continue };
             let mut declarations = between.rsplit(|&c| c == b';');
-            let name = declared_name(declarations.next().unwrap_or_default());
+            let head = declarations.next().unwrap_or_default();
+            let name = declared_name(head);
+            globals.extend(outer_words(&between[..between.len() - head.len()]));
             for object in declarations.filter(|text| text.contains(&b'=')) {
                 definitions.entry(declared_name(object)).or_default().push(object);
             }
-            definitions.entry(name).or_default().push(&base[start as usize..end as usize]);
-            functions.extend((start < end).then_some((name, (start, end))));
+            let bytes = start as usize..end as usize;
+            if source.text[bytes.clone()].contains("tatic_assert") {
+                open.push(name);
+            }
+            definitions.entry(name).or_default().push(&base[bytes.clone()]);
+            functions.extend((start < end).then_some((name, &base[bytes], (start, end))));
             done = end as usize;
         }
     }
-    let mut open = Vec::from_iter(roots.iter().map(|name| name.as_bytes()));
     open.push(b"");
     let mut used = FxHashSet::default();
     while let Some(name) = open.pop() {
         used.insert(name);
         open.extend(definitions.remove(name).into_iter().flatten().flat_map(words));
     }
-    let unused = |functions: Vec<(&[u8], Range)>| {
-        functions.into_iter().filter(|one| !used.contains(one.0)).map(|one| one.1).collect()
+    let is_variable =
+        |word: &[u8]| word == b"_Generic" || (used.contains(word) && globals.contains(word));
+    let unused = |functions: Vec<(&[u8], &[u8], Range)>| {
+        let mut bodies = Vec::new();
+        for (name, text, range) in functions {
+            if !used.contains(name) && !addressed_words(text).any(is_variable) {
+                bodies.push(range);
+            }
+        }
+        bodies
     };
     functions.into_iter().map(unused).collect()
 }
@@ -55,6 +88,14 @@ pub fn unused_bodies(sources: &[Source], roots: &[&str]) -> Vec<Vec<Range>> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn bodies_that_may_matter_are_kept() {
+        let text = "int n, m; void *a(void) { return &m; } void *b(void) { return &(n); }
+            void c(void) { _Static_assert(1); } int main(void) { return n; }";
+        let unused = unused_bodies(&[Source { name: "a.c".into(), text: text.into() }], &["main"]);
+        assert_eq!(unused, [[(24, 38)]]);
+    }
 
     #[test]
     fn calls_and_initialisers_are_followed() {

@@ -25,8 +25,6 @@ pub(crate) struct Parsed<'g> {
     pub(crate) layout_attributes: Vec<(u32, LayoutAttribute)>,
     pub(crate) packs: Vec<(u32, Option<u64>)>,
     pub(crate) links: Vec<(u32, Annotation)>,
-    /// The source ranges of static assertions.
-    pub(crate) static_asserts: Vec<(u32, u32)>,
     pub(crate) labels: Vec<LocalLabels>,
     /// The operands of `typeof`, parsed as operands of `sizeof` at the same offsets.
     pub(crate) typeofs: Option<Box<Parsed<'g>>>,
@@ -64,30 +62,13 @@ fn parse_with<'s, 'g>(
         let before = edits.changes();
         let names = repair::check(&tree, &text, source, known, grammar, &mut edits)?;
         if edits.changes() == before {
-            let prepass::Prepass {
-                layout_attributes,
-                packs,
-                typeofs,
-                links,
-                labels,
-                static_asserts,
-                ..
-            } = prepass;
+            let prepass::Prepass { layout_attributes, packs, typeofs, links, labels, .. } = prepass;
             // On failure the types stay unknown, which matters only if such a value is used.
             let inner = fragments(source, &typeofs).filter(|_| depth < 8);
             let typeofs = inner
                 .and_then(|inner| parse_with(&inner, &[], &names, grammar, depth + 1).ok())
                 .map(Box::new);
-            return Ok(Parsed {
-                tree,
-                text,
-                layout_attributes,
-                packs,
-                links,
-                labels,
-                static_asserts,
-                typeofs,
-            });
+            return Ok(Parsed { tree, text, layout_attributes, packs, links, labels, typeofs });
         }
     }
     Err(ParseError::new(

@@ -70,6 +70,7 @@ impl Writer<'_> {
                 });
                 format!("{} {}{fields}", if *union { "union" } else { "struct" }, tag.unwrap_or(""))
             }
+            TypeSpec::StaticAssertion(condition, _) => format!("assert({})", self.expr(*condition)),
             TypeSpec::Enum { tag, items, .. } => {
                 let items = items.iter().flatten().map(|(name, value)| {
                     format!("{name}={} ", value.map_or(String::new(), |value| self.expr(value)))

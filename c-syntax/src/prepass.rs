@@ -2,8 +2,8 @@
 //! A lexical pre-pass that rewrites GNU and legacy C into the subset that tree-sitter-c parses.
 //!
 //! Blanked in place, preserving offsets: comments, line markers and pragmas, `__attribute__((..))`,
-//! `__extension__`, qualifiers in GNU spelling, `_Complex`, asm labels of declarations, static
-//! assertions. Rewritten: `typeof(..)` to `int`, `_Bool` to `bool`, `(T)` to `(int)`,
+//! `__extension__`, qualifiers in GNU spelling, `_Complex`, asm labels of declarations.
+//! Rewritten: static assertions to array declarations, `typeof(..)` to `int`, `_Bool` to `bool`, `(T)` to `(int)`,
 //! `case 1 ... 5` to `case 1 || 5`; the syntax tree reads the original text from the source.
 //! Inserted: an empty statement between a label and `}`, names of unnamed bit-fields, `int` in
 //! declarations without a type, `sizeof` around types that are arguments, braces around bodies of
@@ -38,8 +38,6 @@ pub(crate) struct Prepass {
     pub(crate) typeofs: Vec<(usize, usize, usize)>,
     /// The symbol annotations, by offset.
     pub(crate) links: Vec<(u32, Annotation)>,
-    /// The source ranges of static assertions.
-    pub(crate) static_asserts: Vec<(u32, u32)>,
     /// The `__label__` declarations.
     pub(crate) labels: Vec<LocalLabels>,
     /// The ranges of function bodies.
@@ -54,7 +52,7 @@ pub(crate) fn scan(source: &str) -> Result<Prepass, ParseError> {
         layout_attributes: Vec::new(),
         packs: Vec::new(),
         pushed: Vec::new(),
-        static_asserts: Vec::new(),
+        assertions: Vec::new(),
         typeofs: Vec::new(),
         attributes: Vec::new(),
         labels: Vec::new(),
@@ -74,29 +72,10 @@ pub(crate) fn scan(source: &str) -> Result<Prepass, ParseError> {
     quantifiers::rewrite(source, &mut scanner.base, &mut scanner.edits);
     switches::put_braces(&scanner.base, &scanner.with_body, &mut scanner.edits);
     let Scanner {
-        base,
-        edits,
-        layout_attributes,
-        packs,
-        typeofs,
-        attributes,
-        labels,
-        static_asserts,
-        bodies,
-        ..
+        base, edits, layout_attributes, packs, typeofs, attributes, labels, bodies, ..
     } = scanner;
     let links = annotations::read(source, &attributes);
-    Ok(Prepass {
-        base,
-        edits,
-        layout_attributes,
-        packs,
-        typeofs,
-        links,
-        labels,
-        static_asserts,
-        bodies,
-    })
+    Ok(Prepass { base, edits, layout_attributes, packs, typeofs, links, labels, bodies })
 }
 
 #[derive(Clone, Copy, PartialEq)]
@@ -134,7 +113,8 @@ struct Scanner<'s> {
     packs: Vec<(u32, Option<u64>)>,
     /// The stack of `#pragma pack(push)`.
     pushed: Vec<Option<u64>>,
-    static_asserts: Vec<(u32, u32)>,
+    /// The bracket depths of the static assertions that have not ended.
+    assertions: Vec<usize>,
     at: usize,
     typeofs: Vec<(usize, usize, usize)>,
     /// The ranges of attributes, assembler labels and pragmas.
@@ -442,6 +422,9 @@ impl Scanner<'_> {
                 }
             }
             b';' => {
+                if self.assertions.pop_if(|depth| *depth == self.open.len()).is_some() {
+                    self.edits.replace(Self::offset(self.at), Self::offset(self.at), "]");
+                }
                 self.end_of_declaration();
                 self.end_of_typedef();
                 if self.open.is_empty() {

@@ -342,9 +342,6 @@ impl<'s, 't> Checker<'_, 's, 't> {
             Role::ExpressionStatement if self.ancestors.len() == 1 => {
                 let ignorable = node.first_named_child().is_none_or(|child| match child.kind() {
                     "sizeof_expression" => self.fragments,
-                    "call_expression" => {
-                        matches!(self.name(child), "_Static_assert" | "static_assert")
-                    }
                     _ => false,
                 });
                 if node

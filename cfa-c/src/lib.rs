@@ -16,11 +16,9 @@
 //!
 //! | Modules | Role |
 //! |---|---|
-//! | `static_assertions` | static assertions about the data model |
 //! | `lower` | translation to the object-level IR, on which `cfa-passes` then runs |
 
 mod lower;
-mod static_assertions;
 
 use c_sema::{layout, literals, qualifiers, reachability, symbols, types};
 use c_syntax::{annotations, ast, attributes, error, lazy_parsing};
@@ -33,7 +31,7 @@ pub use lower::libc::modelled_functions;
 ///
 /// # Errors
 ///
-/// Fails on syntax errors, false static assertions, conflicting symbols, a missing entry function,
+/// Fails on syntax errors, false static assertions, invalid types, conflicting symbols, a missing entry function,
 /// and files of 2 GiB or more. A construct that parses but is not modelled is not an error: it
 /// becomes an [`Unsupported`](cfa::ir::Op::Unsupported) edge.
 pub fn load(sources: &[Source], options: &Options) -> Result<Program, LoadError> {
@@ -78,9 +76,6 @@ fn link(
         )
         .map_err(|error| error.locate(source, options.line_markers))?;
         c_libc::forget_inline_copies(&mut ast, &source.text);
-        ast.static_asserts
-            .iter()
-            .try_for_each(|range| static_assertions::check(source, *range, options))?;
         parsed.push(ast);
     }
     let symbols = symbols::Symbols::resolve(sources, &parsed, options);

@@ -90,6 +90,8 @@ pub struct Symbols<'a> {
     used: Vec<FxHashSet<&'a str>>,
     /// The symbols of identifiers by unit.
     keys: FxHashMap<(usize, &'a str), SymbolKey<'a>>,
+    /// The targets of the symbols that the attribute `alias` defines.
+    aliases: FxHashMap<SymbolKey<'a>, SymbolKey<'a>>,
     /// Inline definitions that were dropped for an external definition that may behave differently.
     divergent: FxHashSet<(usize, &'a str)>,
     entry: Option<Span>,
@@ -143,6 +145,8 @@ impl<'a> Symbols<'a> {
                 all.keys.insert((file, label), SymbolKey { name, unit: Some(file) });
             }
         }
+        all.aliases =
+            all.symbols.keys().filter_map(|key| Some((*key, all.target(*key)?))).collect();
         all.units = units;
         all.entry = all.find_entry(entry)?;
         Ok(all)
@@ -195,6 +199,24 @@ impl<'a> Symbols<'a> {
             _ => {}
         }
         Ok(())
+    }
+
+    /// The symbol that an alias stands for. The assembler binds it to the definition in its own
+    /// unit, so there is none if another unit overrides that.
+    fn target(&self, mut key: SymbolKey<'a>) -> Option<SymbolKey<'a>> {
+        let alias = self.symbols.get(&key)?;
+        let mut definition = alias.definition?;
+        let file = definition.span.file;
+        // The bound ends cycles.
+        for _ in 0..self.symbols.len() {
+            key = self.key(file as usize, definition.alias?);
+            let target = self.symbols.get(&key).filter(|it| it.is_function == alias.is_function)?;
+            definition = target.definition.filter(|found| found.span.file == file)?;
+            if definition.alias.is_none() {
+                return Some(key);
+            }
+        }
+        None
     }
 
     /// Whether a unit calls its inline definition. C17 6.7.4p7 leaves the choice open; gcc without
@@ -262,8 +284,22 @@ impl<'a> Symbols<'a> {
     }
 
     /// The symbol that an identifier with linkage denotes in a unit. Undeclared identifiers and
-    /// those of library models are external.
+    /// those of library models are external. An alias denotes its target.
     pub fn key<'n>(&self, file: usize, name: &'n str) -> SymbolKey<'n>
+    where
+        'a: 'n,
+    {
+        let aliases: &FxHashMap<SymbolKey<'n>, SymbolKey<'n>> = &self.aliases;
+        let key = self.own_key(file, name);
+        aliases.get(&key).copied().unwrap_or(key)
+    }
+
+    /// Whether an identifier of a unit is an alias whose target is known.
+    pub fn is_alias(&self, file: usize, name: &str) -> bool {
+        self.own_key(file, name) != self.key(file, name)
+    }
+
+    fn own_key<'n>(&self, file: usize, name: &'n str) -> SymbolKey<'n>
     where
         'a: 'n,
     {

@@ -48,7 +48,6 @@ pub(crate) fn build<'a>(parsed: &Parsed<'_>, source: &'a str) -> Result<Ast<'a>,
     for node in root.named_children() {
         builder.item(node)?;
     }
-    builder.ast.static_asserts = parsed.static_asserts.clone();
     builder.ast.links = parsed.links.clone();
     Ok(builder.ast)
 }
@@ -179,11 +178,29 @@ impl<'a, 'p> Builder<'a, 'p> {
                 let body = self.stmt(self.required(node, "body")?)?;
                 self.ast.items.push(Item::Function { storage, spec, declarator, body, range });
             }
-            // Empty declarations and `_Static_assert`; `repair` has rejected everything else.
+            // Empty declarations; `repair` has rejected everything else.
             "expression_statement" | "primitive_type" | "sized_type_specifier" => {}
             _ => return self.reject(node, "an unexpected construct"),
         }
         Ok(())
+    }
+
+    /// The static assertion that the pre-pass has rewritten to this declaration, if there is one.
+    fn static_assertion(&mut self, node: Node<'_>) -> Result<Option<TypeSpec<'a>>, ParseError> {
+        let keyword = self.required(node, "type")?;
+        if keyword.kind() != "primitive_type"
+            || !matches!(self.name(keyword), "_Static_assert" | "static_assert")
+        {
+            return Ok(None);
+        }
+        let mut condition =
+            self.expr(self.required(self.required(node, "declarator")?, "size")?)?;
+        if let Expr::Comma(parts) = self.ast.expr(condition) {
+            condition = parts[0];
+        }
+        let at = self.range(keyword).0;
+        self.ast.static_assertions.push(at);
+        Ok(Some(TypeSpec::StaticAssertion(condition, at)))
     }
 
     fn stmts(&mut self, nodes: &[Node<'_>]) -> Result<Vec<StmtRef>, ParseError> {

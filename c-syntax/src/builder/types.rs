@@ -2,10 +2,9 @@
 //! AST construction for declarations, types, declarators and initialisers.
 
 use crate::annotations::{self, Annotation};
-use crate::ast::Qualifiers;
 use crate::ast::{
-    Alignment, Decl, Declarator, Designator, Expr, ExprRef, Field, InitItem, Param, Storage,
-    TypeName, TypeSpec,
+    Alignment, Decl, Declarator, Designator, Expr, ExprRef, Field, InitItem, Param, Qualifiers,
+    Storage, TypeName, TypeSpec,
 };
 use crate::attributes::{LayoutAttribute, Mode};
 use crate::error::ParseError;
@@ -208,6 +207,9 @@ impl<'a> Builder<'a, '_> {
     }
 
     pub(super) fn declaration(&mut self, node: Node<'_>) -> Result<Decl<'a>, ParseError> {
+        if let Some(spec) = self.static_assertion(node)? {
+            return Ok(Decl { storage: Storage::None, spec, items: Vec::new() });
+        }
         let (storage, spec) = self.specifiers(node)?;
         let mut items = Vec::new();
         for declarator in node.children_by_field("declarator") {
@@ -368,9 +370,9 @@ impl<'a> Builder<'a, '_> {
                     return self.reject(node, "an enumeration with an underlying type");
                 }
                 let mut items = None;
-                let mut plain = true;
+                let mut attribute = LayoutAttribute::default();
                 if let Some(body) = node.child_by_field("body") {
-                    plain = self.record_attributes(node, body).is_none();
+                    attribute = self.record_attributes(node, body).unwrap_or_default();
                     let mut found = Vec::new();
                     for item in children(body) {
                         let name = self.name(self.required(item, "name")?);
@@ -382,7 +384,7 @@ impl<'a> Builder<'a, '_> {
                     }
                     items = Some(found);
                 }
-                TypeSpec::Enum { tag, items, plain }
+                TypeSpec::Enum { tag, items, attribute }
             }
             _ => return self.reject(node, "an unexpected type"),
         })
@@ -393,6 +395,11 @@ impl<'a> Builder<'a, '_> {
         for node in children(body) {
             if node.kind() != "field_declaration" {
                 return self.reject(node, "an unexpected member");
+            }
+            if let Some(spec) = self.static_assertion(node)? {
+                let (declarators, attributes, alignas) = Default::default();
+                fields.push(Field { spec, declarators, attributes, alignas, plain: true });
+                continue;
             }
             let (_, spec) = self.specifiers(node)?;
             let mut declarators = Vec::new();

@@ -6,12 +6,20 @@ use crate::error::ParseError;
 use super::{BracketContext, Scanner, Token, is_word, switches};
 
 impl Scanner<'_> {
+    /// The offset of the next token. gcc puts line markers around the expansions of system macros.
+    fn next_token(&self, mut at: usize) -> usize {
+        loop {
+            at += match &self.src[at..] {
+                [b'\n', b'#', rest @ ..] => 2 + rest.iter().take_while(|c| **c != b'\n').count(),
+                [byte, ..] if byte.is_ascii_whitespace() => 1,
+                _ => return at,
+            };
+        }
+    }
+
     /// The end of the parenthesised group that follows `from`, if any.
     pub(super) fn group(&self, from: usize) -> Result<Option<usize>, ParseError> {
-        let mut at = from;
-        while self.src.get(at).is_some_and(u8::is_ascii_whitespace) {
-            at += 1;
-        }
+        let mut at = self.next_token(from);
         if self.src.get(at) != Some(&b'(') {
             return Ok(None);
         }
@@ -112,18 +120,10 @@ impl Scanner<'_> {
             b"static_assert" if !self.starts_declaration() || self.declares_static_assert => {
                 self.declares_static_assert = true
             }
+            // The declaration `int _[(condition, "message")];` may stand wherever an assertion may.
             b"_Static_assert" | b"static_assert" => {
-                if let Some(mut close) = self.group(end)? {
-                    while self.src.get(close).is_some_and(u8::is_ascii_whitespace) {
-                        close += 1;
-                    }
-                    if self.src.get(close) == Some(&b';') {
-                        self.static_asserts.push((Self::offset(start), Self::offset(close)));
-                        self.blank(start, close + 1);
-                        self.at = close + 1;
-                        return Ok(());
-                    }
-                }
+                self.overwrite(start, end, b"int _[");
+                self.assertions.push(self.open.len());
             }
             b"__builtin_va_arg" | b"__builtin_types_compatible_p" => {
                 self.types_as_arguments(start, end)?
@@ -155,7 +155,7 @@ impl Scanner<'_> {
     /// Removes the parentheses after `from` if they contain only words; returns whether it did.
     fn unwrap_words(&mut self, from: usize) -> Result<bool, ParseError> {
         let Some(close) = self.group(from)? else { return Ok(false) };
-        let open = close - self.src[from..close].trim_ascii_start().len();
+        let open = self.next_token(from);
         let plain = self.src[open + 1..close - 1]
             .iter()
             .all(|byte| is_word(*byte) || byte.is_ascii_whitespace());
@@ -209,8 +209,7 @@ impl Scanner<'_> {
     /// Wraps the type arguments of a builtin in `sizeof`.
     fn types_as_arguments(&mut self, start: usize, end: usize) -> Result<(), ParseError> {
         let Some(close) = self.group(end)? else { return Ok(()) };
-        let open =
-            end + self.src[end..].iter().take_while(|byte| byte.is_ascii_whitespace()).count();
+        let open = self.next_token(end);
         let mut depth = 0u32;
         let mut comma = None;
         for at in open..close {

@@ -22,6 +22,7 @@ pub(super) enum Assumption {
     Volatile,
     NoGuessedPointers,
     EnumeratorIsInt,
+    StaticAssertion,
     UndefinedWeak(String),
     ExternalDefinition(String),
     /// One of [`c_libc::names::assumption`].
@@ -46,6 +47,7 @@ impl fmt::Display for Assumption {
                 "an enumeration constant that fits into int has type int even if others of \
                  its enumeration do not, as in gcc 12 and unlike C23 and gcc 14",
             ),
+            Self::StaticAssertion => f.write_str("static assertions that cannot be evaluated hold"),
             Self::Library(text) => f.write_str(text),
             Self::NoModel(name) => write!(
                 f,

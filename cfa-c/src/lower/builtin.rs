@@ -74,7 +74,11 @@ impl<'a> Lower<'a> {
             _ => None,
         };
         let answer = of(left).zip(of(right)).and_then(|(left, right)| {
-            self.are_compatible((&left.0, &left.1), (&right.0, &right.1))
+            c_sema::compatibility::are_compatible(
+                (&left.0, &left.1),
+                (&right.0, &right.1),
+                self.machine,
+            )
         });
         match answer {
             Some(answer) => self.constant(i128::from(answer), Type::INT),

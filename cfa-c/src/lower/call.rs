@@ -6,10 +6,12 @@ use std::sync::Arc;
 
 use c_libc::Usage;
 use c_libc::names::{self, is_side_effect_free, nondet_type};
+use c_sema::compatibility::Agreement;
 use cfa::assertions::AssertionFunction;
 use cfa::ids::{ExprId, FuncId, NodeId, VarId};
 use cfa::ir::{CmpOp, HavocOrigin, IntTy, Op};
 use cfa::{Construct, Fault, Operands, Roots};
+use itertools::Itertools;
 
 use crate::ast::{Expr, ExprRef, Range, Unary};
 use crate::types::{FunctionType, Type, int};
@@ -113,15 +115,23 @@ impl<'a> Lower<'a> {
             }),
         };
         let after = self.fresh();
+        let is_checked = self.checks.has(Fault::IncompatibleCall);
+        let mut mismatches = Vec::new();
         for at in 0..self.funcs.len() {
             let func = FuncId::new(at);
-            if !self.preanalysis.is_function_taken(&self.funcs[at].name)
-                || !self.is_candidate(func, ty, values.len())
-            {
+            if !self.preanalysis.is_function_taken(&self.funcs[at].name) {
+                continue;
+            }
+            let agreement = self.agreement(func, ty, &values, usage != Usage::Discarded);
+            if agreement == Agreement::Incompatible && !is_checked {
                 continue;
             }
             let addr = self.function_address(func);
             let cond = self.exprs.cmp(CmpOp::Eq, pointer, addr);
+            if agreement != Agreement::Compatible && is_checked {
+                mismatches.push(cond);
+                continue;
+            }
             if self.exprs.as_const(cond) == Some(0) {
                 continue;
             }
@@ -151,6 +161,9 @@ impl<'a> Lower<'a> {
         }
         let is_null = self.exprs.not(pointer);
         self.guard(Fault::NullDereference, is_null, Operands::None, range);
+        if let Some(cond) = mismatches.into_iter().tree_reduce(|a, b| self.exprs.or(a, b)) {
+            self.guard(Fault::IncompatibleCall, cond, Operands::None, range);
+        }
         if self.calls_foreign_pointers() {
             self.foreign_call(result.as_ref(), &ty.ret, range);
         } else {
@@ -163,24 +176,6 @@ impl<'a> Lower<'a> {
             None if ty.ret == Type::Void => Val::Void,
             None => opaque(ty.ret.clone()),
         }
-    }
-
-    /// Whether the calling convention of `func` is compatible with the pointer's function type.
-    fn is_candidate(&self, func: FuncId, ty: &FunctionType, args: usize) -> bool {
-        let signature = &self.signatures[func.index()];
-        let alike = |a: &Type, b: &Type| match (a.storage(self.machine), b.storage(self.machine)) {
-            (Some(a), Some(b)) => a.bits == b.bits,
-            _ => self.interchangeable(a, b),
-        };
-        let params = signature.unspecified
-            || signature.empty_list
-            || (args >= signature.params.len()
-                && (ty.unspecified
-                    || signature.variadic
-                    || ty.params.len() == signature.params.len()));
-        params
-            && ty.params.iter().zip(&signature.params).all(|(a, b)| alike(a, b))
-            && (ty.ret == Type::Void || alike(&ty.ret, &signature.ret))
     }
 
     /// One branch of a call through a pointer.
@@ -263,6 +258,9 @@ impl<'a> Lower<'a> {
     fn call_body(&mut self, func: FuncId, call: &Call<'_, 'a>) -> Val {
         if self.funcs[func.index()].span.file as usize >= self.library {
             return self.call_model(func, call);
+        }
+        if call.evaluated.is_none() && self.file < self.library {
+            return self.call_by_name(func, call);
         }
         let params = self.signatures[func.index()].params.clone();
         let values = self.values(call, &params);
@@ -368,10 +366,7 @@ impl<'a> Lower<'a> {
         if let Some(value) = self.compile_time(name, args, range) {
             return value;
         }
-        if name.starts_with("__builtin_va_")
-            || name == "__builtin_c23_va_start"
-            || name == "_Static_assert"
-        {
+        if name.starts_with("__builtin_va_") || name == "__builtin_c23_va_start" {
             if let Some(value) = self.variable_list(name, args, range) {
                 return value;
             }

@@ -13,8 +13,13 @@ use crate::attributes::{LayoutAttribute, Mode};
 use crate::layout::{Member, Record, lay_out, size_align};
 use crate::types::{FunctionType, Type, int, keyword_type, named_type};
 
+use super::assumptions::Assumption;
 use super::lvalue::{Place, Slot};
 use super::{Binding, Init, Lower, Rank, Scope, Tag, Val};
+
+/// The advice for errors that may stem from the sizes of types.
+const CHECK_THE_MODEL: &str =
+    "correct it, or choose the program's data model with --32 or --64 and -f[un]signed-char";
 
 impl<'a> Lower<'a> {
     /// A declaration at file scope.
@@ -71,11 +76,13 @@ impl<'a> Lower<'a> {
                 && *other == tag
                 && self.records[index].union == *union
             {
+                let invalid = self.invalid.clone();
                 self.record(*union, Some(tag), Some(fields), *pack, *align);
-                if self.records[index].layout.is_some() {
+                if self.records[index].layout.is_some() && self.invalid == invalid {
                     self.completed.insert(fields.as_ptr() as usize, index);
                 } else {
-                    self.records[index].members = None;
+                    self.records[index] = Record { union: *union, members: None, layout: None };
+                    self.invalid = invalid;
                 }
                 return;
             }
@@ -118,6 +125,7 @@ impl<'a> Lower<'a> {
                         );
                     }
                 }
+                lower.normalise_booleans(&place, &ty, range);
             }
             None => lower.static_zero(&place, &ty, range),
             Some(init) => lower.initialise(&place, &ty, init, true, range),
@@ -231,6 +239,7 @@ impl<'a> Lower<'a> {
                     self.declare_function(name, &ty, storage, name_range);
                 }
                 (Storage::Extern, ty) => self.global(name, ty, Storage::Extern, None, *range),
+                (_, ty) if !self.require_complete(&ty, declarator) => {}
                 (Storage::Static, ty) => {
                     let ty = self.completed_by(ty, *init);
                     let full = format!("{}::{name}", self.cx.name);
@@ -316,10 +325,44 @@ impl<'a> Lower<'a> {
                 self.attributed(ty, *attribute)
             }
             TypeSpec::Qualified(spec, _) | TypeSpec::Unqualified(spec) => self.spec_type(spec),
-            TypeSpec::Enum { tag, items, plain } => {
-                self.enumeration(*tag, items.as_deref(), *plain)
+            TypeSpec::Enum { tag, items, attribute } => {
+                self.enumeration(*tag, items.as_deref(), *attribute)
+            }
+            TypeSpec::StaticAssertion(condition, at) => {
+                self.static_assertion(*condition, *at);
+                Type::Void
             }
         }
+    }
+
+    fn static_assertion(&mut self, condition: ExprRef, at: u32) {
+        let range = self.expr_range(condition);
+        let truth = self.unevaluated(|lower| {
+            let value = lower.value(condition);
+            lower.condition(value, range)
+        });
+        match self.exprs.as_const(truth) {
+            Some(0) => {
+                let construct = format!("a static assertion that fails for {}", self.machine);
+                self.reject(at, construct, CHECK_THE_MODEL);
+            }
+            Some(_) => {}
+            None => self.rely_on(Assumption::StaticAssertion, range),
+        }
+    }
+
+    /// Whether an object or member can have a type; reports it otherwise (C17 6.7p7, 6.7.2.1p3).
+    fn require_complete(&mut self, ty: &Type, declarator: &Declarator<'a>) -> bool {
+        let is_complete = match ty.innermost_element() {
+            Type::Record(index) => self.records[*index].members.is_some(),
+            Type::Void | Type::Function(_) => false,
+            _ => true,
+        };
+        if !is_complete && let Some((name, (at, _))) = declarator.name() {
+            let construct = format!("'{name}' has a type that is incomplete here");
+            self.reject(at, construct, "define the type before this point, or use a pointer");
+        }
+        is_complete
     }
 
     /// Applies attributes to a type. Changing its alignment is unsupported.
@@ -433,14 +476,22 @@ impl<'a> Lower<'a> {
                 }
                 for (at, (declarator, width)) in field.declarators.iter().enumerate() {
                     let ty = self.declarator_type(base.clone(), declarator);
+                    if !self.require_complete(&ty, declarator) {
+                        continue;
+                    }
                     let name = declarator.name().map(|(name, _)| name.to_owned());
                     let width = match width {
                         None => None,
                         Some(width) => {
-                            let bits = self
-                                .constant_value(*width)
-                                .and_then(|bits| u32::try_from(bits).ok());
+                            let bits = self.constant_value(*width);
                             let room = ty.storage(self.machine).map_or(0, |storage| storage.bits);
+                            if bits.is_some_and(|bits| bits < 0 || (room > 0 && bits > room.into()))
+                            {
+                                let construct =
+                                    "a bit-field whose width is negative or exceeds its type";
+                                self.reject(self.expr_range(*width).0, construct, CHECK_THE_MODEL);
+                            }
+                            let bits = bits.and_then(|bits| u32::try_from(bits).ok());
                             plain &= bits.is_some_and(|bits| bits <= room);
                             self.wide_fields |= bits.is_some_and(|bits| bits > 32 && bits < room);
                             Some(bits.unwrap_or(1))
@@ -542,7 +593,12 @@ impl<'a> Lower<'a> {
         let size_type = self.machine.size_type();
         match size {
             Val::Int(expr, Type::Int(_) | Type::Bool) => match self.exprs.as_const(expr) {
-                Some(length) => Type::Array(element.into(), u64::try_from(length).ok()),
+                Some(length) => {
+                    if length < 0 {
+                        self.reject(range.0, "an array of negative length", CHECK_THE_MODEL);
+                    }
+                    Type::Array(element.into(), u64::try_from(length).ok())
+                }
                 None => {
                     self.check_array_length(expr, &element, range);
                     let length = self.exprs.cast(expr, size_type);

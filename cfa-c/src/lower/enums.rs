@@ -9,6 +9,7 @@ use cfa::ir::IntTy;
 use rustc_hash::FxHashSet;
 
 use crate::ast::{Ast, Decl, Expr, ExprRef, Item, Stmt, TypeSpec};
+use crate::attributes::LayoutAttribute;
 use crate::types::{Type, int};
 
 use super::assumptions::Assumption;
@@ -18,12 +19,12 @@ const UNSIGNED: Type = int(32, false);
 
 impl<'a> Lower<'a> {
     /// Declares an enumeration. Its type is unsigned unless a value is negative, and has 32 bits if
-    /// they suffice. It is unknown if an attribute changes it, that is, unless `plain`.
+    /// they suffice. With `packed` it has the fewest bits that do; other attributes make it unknown.
     pub(super) fn enumeration(
         &mut self,
         tag: Option<&'a str>,
         items: Option<&'a [(&'a str, Option<ExprRef>)]>,
-        plain: bool,
+        attribute: LayoutAttribute,
     ) -> Type {
         let Some(items) = items else {
             return tag.map_or(UNSIGNED, |tag| self.enumeration_named(tag));
@@ -32,10 +33,10 @@ impl<'a> Lower<'a> {
         let holds_all = |ty: &IntTy| {
             values.as_ref().is_some_and(|all| all.iter().all(|value| fits(*value, *ty)))
         };
-        let candidates = [(32, false), (32, true), (64, false), (64, true)]
-            .map(|(bits, signed)| IntTy { bits, signed });
-        let ty =
-            candidates.into_iter().find(holds_all).map_or(Type::Unknown("enumeration"), Type::Int);
+        let widths = if attribute.packed { &[8, 16, 32, 64][..] } else { &[32, 64] };
+        let mut candidates =
+            widths.iter().flat_map(|&bits| [false, true].map(|signed| IntTy { bits, signed }));
+        let ty = candidates.find(holds_all).map_or(Type::Unknown("enumeration"), Type::Int);
         let wide = !holds_all(&IntTy::INT);
         for (at, (name, _)) in items.iter().enumerate() {
             let binding = match (&ty, &values) {
@@ -52,6 +53,7 @@ impl<'a> Lower<'a> {
             };
             self.bind(name, binding, None);
         }
+        let plain = LayoutAttribute { packed: false, ..attribute } == LayoutAttribute::default();
         let ty =
             if plain { ty } else { Type::Unknown("value of an enumeration with an attribute") };
         let tags = &mut self.scopes.last_mut().expect("there is a scope").tags;

@@ -88,7 +88,6 @@ impl<'a> Lower<'a> {
         signature.ret = ty.ret.clone();
         signature.params = ty.params.clone();
         signature.unspecified = false;
-        signature.empty_list = ty.unspecified;
         signature.vars = vars;
         signature.variadic = ty.variadic;
         signature.arguments = arguments;
@@ -123,6 +122,9 @@ impl<'a> Lower<'a> {
                 self.qualify(&param.spec, &param.declarator, None);
                 // No caller provides the object.
                 let slots = if is_main && self.is_large(ty) { &Rc::default() } else { slots };
+                if is_main && !slots.is_empty() {
+                    self.normalise_booleans(&Place::Vars(slots.clone(), 0), ty, range);
+                }
                 self.parameter(name, param, ty, slots, range);
             }
         }

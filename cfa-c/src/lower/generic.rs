@@ -1,22 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Type compatibility (C17 6.2.7) and generic selection (6.5.1.1).
-//!
-//! A [`Type`] gives the representation, and a [`Qualification`] the rest. The latter is partial, so
-//! compatibility is three-valued: `None` stands for unknown.
+//! Generic selection (C17 6.5.1.1).
+
+use c_sema::compatibility::are_compatible;
 
 use crate::ast::{Binary, Expr, ExprRef, Qualifiers, TypeName, Unary};
 use crate::qualifiers::{Qualification, Rank};
 use crate::types::Type;
 
 use super::{Binding, Lower};
-
-fn both(left: Option<bool>, right: Option<bool>) -> Option<bool> {
-    if left == Some(false) || right == Some(false) { Some(false) } else { left.and(right) }
-}
-
-fn rank(qualification: &Qualification) -> Option<Rank> {
-    if let Qualification::Basic(_, rank) = qualification { *rank } else { None }
-}
 
 impl<'a> Lower<'a> {
     /// The expression that a generic selection selects, if that is known.
@@ -35,8 +26,10 @@ impl<'a> Lower<'a> {
         for (name, value) in associations {
             let matches = name.as_ref().and_then(|name| {
                 let (other, theirs) = self.full_type(name);
-                let unqualified = theirs.top() == Qualifiers::default();
-                both(Some(unqualified), self.are_compatible((&ty, &own), (&other, &theirs)))
+                if theirs.top() != Qualifiers::default() {
+                    return Some(false);
+                }
+                are_compatible((&ty, &own), (&other, &theirs), self.machine)
             });
             match matches {
                 Some(true) => {
@@ -92,51 +85,7 @@ impl<'a> Lower<'a> {
             Expr::Ident(name) if matches!(self.lookup(name), Some(Binding::Const(..))) => {
                 Some(Rank::Int)
             }
-            _ => rank(&self.qualification(at)),
-        }
-    }
-
-    /// Whether two types are compatible, apart from their top-level qualifiers.
-    pub(super) fn are_compatible(
-        &self,
-        (left, ours): (&Type, &Qualification),
-        (right, theirs): (&Type, &Qualification),
-    ) -> Option<bool> {
-        let ranks = rank(ours).zip(rank(theirs));
-        let (ours, theirs) = (ours.target(), theirs.target());
-        match (left, right) {
-            (Type::Unknown(_) | Type::VaList | Type::Vla(..), _)
-            | (_, Type::Unknown(_) | Type::VaList | Type::Vla(..))
-            | (Type::Function(_), Type::Function(_)) => None,
-            (Type::Pointer(left), Type::Pointer(right)) => {
-                let known = [&ours, &theirs]
-                    .iter()
-                    .all(|one| !matches!(one, Qualification::Basic(_, None)));
-                both(
-                    known.then(|| ours.top() == theirs.top()),
-                    self.are_compatible((left, &ours), (right, &theirs)),
-                )
-            }
-            (Type::Array(left, n), Type::Array(right, m)) => both(
-                Some(n.zip(*m).is_none_or(|(n, m)| n == m)),
-                self.are_compatible((left, &ours), (right, &theirs)),
-            ),
-            _ if left != right => Some(false),
-            (Type::Int(ty), _) => {
-                let (ours, theirs) = ranks.filter(|&(a, b)| a.min(b) > Rank::NonInteger)?;
-                let distinct = match (ty.bits, self.machine.long_bits()) {
-                    (8, _) => Rank::PlainChar,
-                    (32, 32) => Rank::Long,
-                    (64, 64) => Rank::LongLong,
-                    _ => return Some(true),
-                };
-                Some((ours == distinct) == (theirs == distinct))
-            }
-            // `_Float32` is not `float`.
-            (Type::Float(..), _) => ranks.map(|_| true),
-            // The ranks of their elements are not tracked.
-            (Type::Complex(_) | Type::Vector(..), _) => None,
-            _ => Some(true),
+            _ => self.qualification(at).rank(),
         }
     }
 }

@@ -113,8 +113,8 @@ impl<'a> Lower<'a> {
                     self.jump_into(from, *node, alive, *at_label, range)
                 }
                 _ => {
-                    let construct = format!("goto to the undefined label '{}'", name.0).into();
-                    self.edge(from, exit, Op::Unsupported { construct }, range);
+                    let construct = format!("goto to the undefined label '{}'", name.0);
+                    self.reject(range.0, construct, "define it in this function");
                 }
             }
         }

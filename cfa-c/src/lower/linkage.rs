@@ -2,20 +2,27 @@
 //! Declarations with linkage. All declarations of a symbol share its storage or function, which
 //! each translation unit sees with the type that it declares (C17 6.2.7).
 
+use c_sema::compatibility::{self, composite};
 use cfa::ids::FuncId;
 use cfa::ir::{Function, Linkage, Op, Scope as VarScope};
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::ast::{ExprRef, Item, Range, Storage};
-use crate::layout::{Member, size_align};
+use crate::layout::size_align;
 use crate::symbols::SymbolKey;
 use crate::types::{FunctionType, Type};
 
 use super::lvalue::{Place, Slot};
 use super::{Binding, Init, Lower, Rank, Signature};
 
-/// Size and alignment in bytes of external objects: the maximum over their definitions.
-pub(super) type Extents<'a> = FxHashMap<&'a str, (u64, u64)>;
+/// The storage that external objects need, which only all their declarations determine.
+#[derive(Clone, Default)]
+pub(super) struct Extents<'a> {
+    /// Size and alignment in bytes: the maximum over the definitions.
+    largest: FxHashMap<&'a str, (u64, u64)>,
+    /// The objects whose declarations can share only bytes in memory.
+    disputed: FxHashSet<&'a str>,
+}
 
 impl<'a> Lower<'a> {
     fn symbol_key(&self, name: &'a str, storage: Storage) -> SymbolKey<'a> {
@@ -85,7 +92,6 @@ impl<'a> Lower<'a> {
                 variadic: ty.variadic,
                 arguments: None,
                 unspecified: ty.unspecified,
-                empty_list: false,
                 declared: true,
             });
             FuncId::new(self.funcs.len() - 1)
@@ -101,7 +107,7 @@ impl<'a> Lower<'a> {
         }
         self.bind_symbol(key, Binding::Func(func));
         self.view_result(func, ty.ret.clone());
-        self.result_types[self.file].push((func, ty.ret.clone()));
+        self.declared.function(self.file, name, func, ty, range.0);
         if matches!(self.lookup(name), Some(Binding::Func(_)) | None) {
             self.scopes[0].names.insert(name, Binding::Func(func));
         } else {
@@ -113,7 +119,7 @@ impl<'a> Lower<'a> {
     /// Gives functions the result types that the current unit declares, before its bodies are
     /// lowered.
     pub(super) fn view_results(&mut self) {
-        for (func, ty) in std::mem::take(&mut self.result_types[self.file]) {
+        for (func, ty) in self.declared.results(self.file) {
             self.view_result(func, ty);
         }
     }
@@ -124,28 +130,9 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// Whether two types have the same representation, as compatible types of different units do.
+    /// Whether two types have the same representation.
     pub(super) fn interchangeable(&self, left: &Type, right: &Type) -> bool {
-        match (left, right) {
-            (Type::Pointer(_), Type::Pointer(_)) => true,
-            (Type::Array(left, n), Type::Array(right, m)) => {
-                n == m && self.interchangeable(left, right)
-            }
-            (Type::Record(left), Type::Record(right)) if left != right => {
-                let (left, right) = (&self.records[*left], &self.records[*right]);
-                let (Some(ours), Some(theirs)) = (&left.members, &right.members) else {
-                    return false;
-                };
-                let same = |a: &Member, b: &Member| {
-                    (a.bit, a.width) == (b.bit, b.width) && self.interchangeable(&a.ty, &b.ty)
-                };
-                left.layout.is_some()
-                    && (left.union, left.layout, ours.len())
-                        == (right.union, right.layout, theirs.len())
-                    && ours.iter().all(|a| theirs.iter().any(|b| same(a, b)))
-            }
-            _ => left == right,
-        }
+        compatibility::interchangeable(left, right, &self.records)
     }
 
     /// Declares an object with linkage in the current scope.
@@ -167,16 +154,21 @@ impl<'a> Lower<'a> {
         let extent = size_align(&ty, &self.records, self.machine).zip(more);
         let extent = extent.map(|((size, align), more)| (size.saturating_add(more), align));
         if let Some((size, align)) = extent.filter(|_| defines && key.unit.is_none()) {
-            let largest = self.extents.entry(key.name).or_default();
+            let largest = self.extents.largest.entry(key.name).or_default();
             *largest = (largest.0.max(size), largest.1.max(align));
         }
         let definition = self.symbols.get(key).and_then(|symbol| symbol.definition);
         let prevails =
             defines && definition.is_none_or(|found| found.span.file as usize == self.file);
+        if prevails {
+            self.declared.objects.insert(key, ty.clone());
+        }
+        self.scopes.last_mut().expect("there is a scope").linked.insert(name);
         let binding = match self.symbol_binding(key).cloned() {
             Some(shared @ (Binding::Var(..) | Binding::Place(..))) => {
                 let fits = !prevails || self.has_room(&shared, extent);
                 self.view(shared, &ty).filter(|_| fits).unwrap_or_else(|| {
+                    self.extents.disputed.insert(key.name);
                     let why = format!("'{name}', whose declarations differ in type or size");
                     if prevails {
                         // Other declarations would see the object without its initial value.
@@ -212,8 +204,9 @@ impl<'a> Lower<'a> {
     /// Allocates a symbol at its first declaration, whose type may be incomplete or overridden.
     fn allocate(&mut self, key: SymbolKey<'a>, ty: Type, more: Option<u64>) -> Binding {
         let own = size_align(&ty, &self.records, self.machine);
-        if let Some(&extent) =
-            self.extents.get(key.name).filter(|extent| key.unit.is_none() && own != Some(**extent))
+        if key.unit.is_none()
+            && let Some(&extent) = self.extents.largest.get(key.name)
+            && (own != Some(extent) || self.extents.disputed.contains(key.name))
         {
             let name = self.names.fresh(key.name);
             let addr = self.object(name, extent, VarScope::Global, false);
@@ -296,8 +289,11 @@ impl<'a> Lower<'a> {
                 if declarator.name().is_none_or(|(other, _)| other != name) {
                     continue;
                 }
+                // Errors are reported when the declaration is reached.
+                let invalid = self.invalid.clone();
                 let base = self.spec_type(&decl.spec);
                 let found = self.declarator_type(base, declarator);
+                self.invalid = invalid;
                 match self.completed_by(found, *init) {
                     Type::Array(_, None) if init.is_none() => {
                         tentative |= decl.storage != Storage::Extern
@@ -308,19 +304,5 @@ impl<'a> Lower<'a> {
             }
         }
         Type::Array(element, tentative.then_some(1))
-    }
-}
-
-/// The composite of two compatible types (C17 6.2.7p3).
-fn composite(ty: Type, earlier: &Type) -> Type {
-    match (ty, earlier) {
-        (Type::Array(element, length), Type::Array(other, known)) => {
-            Type::Array(composite((*element).clone(), other).into(), length.or(*known))
-        }
-        (Type::Pointer(target), Type::Pointer(other)) => {
-            Type::Pointer(composite((*target).clone(), other).into())
-        }
-        (Type::Function(function), Type::Function(_)) if function.unspecified => earlier.clone(),
-        (ty, _) => ty,
     }
 }

@@ -8,6 +8,7 @@
 
 mod addresses;
 mod aggregates;
+mod agreement;
 mod alignment;
 mod assembly;
 mod assertion;
@@ -42,7 +43,6 @@ mod lvalue;
 mod multiword;
 mod object;
 mod ops;
-mod preanalysis;
 mod qualifiers;
 mod scope;
 mod side_effects;
@@ -61,6 +61,7 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use c_emit::Val;
+use c_sema::preanalysis::Preanalysis;
 use cfa::MachineModel;
 use cfa::builder::RawGraph;
 use cfa::exprs::Exprs;
@@ -83,7 +84,6 @@ use context::{Alive, Cx, Feedback, Label, Switch};
 use linkage::Extents;
 use lvalue::{Place, Slot};
 use object::Memory;
-use preanalysis::Preanalysis;
 use scope::Scope;
 use special_symbols::Links;
 
@@ -128,8 +128,6 @@ struct Signature {
     /// The hidden parameter of a definition that reads its variadic arguments.
     arguments: Option<VarId>,
     unspecified: bool,
-    /// Whether the definition has an empty parameter list, and so ignores its arguments.
-    empty_list: bool,
     /// Whether the function has been declared.
     declared: bool,
 }
@@ -193,8 +191,9 @@ struct Lower<'a> {
     internals: FxHashMap<SymbolKey<'a>, Binding>,
     symbols: &'a Symbols<'a>,
     extents: Extents<'a>,
-    /// The result types of functions as each unit declares them.
-    result_types: Vec<Vec<(FuncId, Type)>>,
+    declared: agreement::Declared<'a>,
+    /// The first violated constraint of C.
+    invalid: Option<LoadError>,
     /// Whether each file mentions `volatile`, `_Atomic` or `_Generic`.
     has_qualifiers: Vec<bool>,
     /// The qualifiers of member accesses and pointer values, by file and expression.
@@ -315,7 +314,8 @@ fn lowering<'a>(
         internals: FxHashMap::default(),
         symbols,
         extents: Extents::default(),
-        result_types: vec![Vec::new(); asts.len()],
+        declared: agreement::Declared::new(asts.len()),
+        invalid: None,
         has_qualifiers: sources
             .iter()
             .map(|s| ["volatile", "_Atomic", "_Generic"].iter().any(|word| s.text.contains(word)))
@@ -327,7 +327,7 @@ fn lowering<'a>(
         graph,
         cur: nowhere,
         cx,
-        preanalysis: Preanalysis::new(asts, symbols, &options.entry),
+        preanalysis: Preanalysis::new(asts, symbols, options, c_libc::places_read),
         links: Links(symbols),
         before_start: false,
         memory: Memory::default(),
@@ -394,12 +394,17 @@ impl<'a> Lower<'a> {
             .ok_or_else(|| LoadError::NoEntry(options.entry.clone()))?
             .func;
         self.define_errno();
-        for function in &pending {
+        for (at, function) in pending.iter().enumerate() {
             self.file = function.file;
-            self.view_results();
+            if at == 0 || pending[at - 1].file != function.file {
+                self.view_results();
+            }
             self.scopes = std::mem::take(&mut file_scopes[function.file]);
             self.function(function, function.func == main).map_err(|error| self.locate(error))?;
             file_scopes[function.file] = std::mem::take(&mut self.scopes);
+        }
+        if let Some(error) = self.invalid {
+            return Err(error);
         }
         if self.feedback.forward_enums.is_empty() && !self.wanted.forward_enums.is_empty() {
             return Ok(Err(self.wanted));
@@ -407,6 +412,13 @@ impl<'a> Lower<'a> {
         let (start, feedback) = (self.initialisation(main), self.feedback.clone());
         let repeat = |NeedsExternalsInMemory| Feedback { externals_in_memory: true, ..feedback };
         Ok(self.finish(start, main, options).map_err(repeat))
+    }
+
+    /// Reports invalid C. The lowering goes on, and fails with the first such error.
+    fn reject(&mut self, at: u32, construct: impl Into<String>, advice: &str) {
+        if self.invalid.is_none() {
+            self.invalid = Some(self.locate(ParseError::new(at, construct, advice)));
+        }
     }
 
     fn locate(&self, error: ParseError) -> LoadError {
@@ -454,6 +466,10 @@ impl<'a> Lower<'a> {
                         self.symbols.definition(self.file, name).map(|definition| definition.span);
                     if self.file < self.library && prevailing != Some(self.span(name_range)) {
                         continue;
+                    }
+                    let head = name_range.1 as usize..self.ast().stmt_range(*body).0 as usize;
+                    if ty.unspecified || self.sources[self.file].text[head].contains(';') {
+                        self.declared.old_style.insert(func);
                     }
                     self.define_function(func, &ty, params, (range.0, range.1));
                     pending.push(Pending {

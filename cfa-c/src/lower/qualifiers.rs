@@ -68,7 +68,9 @@ impl<'a> Lower<'a> {
             TypeSpec::Record { .. } => {
                 Qualification::Basic(Qualifiers::default(), Some(Rank::NonInteger))
             }
-            TypeSpec::Enum { .. } | TypeSpec::Unknown(_) => Qualification::default(),
+            TypeSpec::Enum { .. } | TypeSpec::StaticAssertion(..) | TypeSpec::Unknown(_) => {
+                Qualification::default()
+            }
         }
     }
 

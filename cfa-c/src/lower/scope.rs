@@ -23,6 +23,8 @@ pub(super) struct Scope<'a> {
     pub(super) alignments: FxHashMap<&'a str, Option<u64>>,
     /// Enumeration constants of type `int` that have the type of their enumeration in C23.
     pub(super) retyped_in_c23: FxHashSet<&'a str>,
+    /// The names that denote objects with linkage.
+    pub(super) linked: FxHashSet<&'a str>,
     /// The source range of the scope.
     pub(super) range: Range,
     /// Whether it is the block of a statement expression.

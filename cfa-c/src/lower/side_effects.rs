@@ -91,7 +91,6 @@ impl Lower<'_> {
             variadic: false,
             arguments: None,
             unspecified: true,
-            empty_list: false,
             declared: true,
         });
         self.emit(Op::Call { callee: func, args, result: None }, range);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! References to symbols that need more than a binding: aliases and assembler labels, which are
+//! References to symbols that need more than a binding: assembler labels, which are
 //! unsupported, undefined weak symbols, `noreturn`, and code that runs without a call.
 
 use c_libc::names::{self, NORETURN};
@@ -17,9 +17,11 @@ use super::{Binding, Lower};
 pub(super) struct Links<'a>(pub(super) &'a Symbols<'a>);
 
 impl Links<'_> {
-    /// The reason why an identifier of a unit cannot be used, if it is an alias.
+    /// The reason why an identifier of a unit cannot be used, if it is an alias that symbol
+    /// resolution does not handle.
     pub(super) fn alias(&self, file: usize, name: &str) -> Option<String> {
         let other = match self.0.definition(file, name) {
+            Some(_) if self.0.is_alias(file, name) && !has_meaning(name) => None,
             Some(definition) => {
                 definition.alias.or(Some(definition.identifier).filter(|other| *other != name))
             }
@@ -27,13 +29,10 @@ impl Links<'_> {
                 let symbol = self.0.get(self.0.key(file, label));
                 let has_state =
                     symbol.is_some_and(|symbol| !symbol.is_function || symbol.definition.is_some());
-                let asserts = cfa::assertions::AssertionFunction::named(label).is_some();
                 has_state
                     || c_libc::is_redirected(self.0, file, name)
-                    || asserts
+                    || has_meaning(label)
                     || self.0.defines(name)
-                    || NORETURN.contains(label)
-                    || label.starts_with("__VERIFIER")
             }),
         };
         other.map(|other| format!("'{name}', an alias of '{other}'"))
@@ -73,6 +72,7 @@ impl Lower<'_> {
         if !matches!(self.lookup(name), Some(Binding::Func(_) | Binding::Place(..))) {
             return;
         }
+        self.check_declared_type(name, range);
         if self.is_undefined_weak(name) {
             self.rely_on(Assumption::UndefinedWeak(name.into()), range);
         }
@@ -99,6 +99,13 @@ impl Lower<'_> {
             })
         })
     }
+}
+
+/// Whether calls of this name have a meaning for the verifier.
+fn has_meaning(name: &str) -> bool {
+    cfa::assertions::AssertionFunction::named(name).is_some()
+        || NORETURN.contains(&name)
+        || name.starts_with("__VERIFIER")
 }
 
 /// Whether a name is reserved for the implementation or known as that of a library function.

@@ -14,12 +14,15 @@ use crate::types::Type;
 use super::assumptions::Assumption;
 use super::call::Call;
 use super::expr::opaque;
-use super::lvalue::{PARTS, Place};
+use super::lvalue::Place;
 use super::side_effects::Agent;
 use super::{Lower, Val};
 
 /// The most functions that an assumption lists.
 const MAX_NAMES: usize = 8;
+
+/// The most Booleans of one object that are restricted to 0 and 1.
+const MAX_BOOLEANS: usize = 1024;
 
 /// The prefixes, after `__`, of functions of compilers, verifiers and the C library.
 const IMPLEMENTATION: &str = "builtin_ atomic_ sync_ c11_ VERIFIER_ CPROVER_ ESBMC_ isoc libc_ cxa_ ctype_ xpg_ pthread_ sysv_";
@@ -88,7 +91,10 @@ impl<'a> Lower<'a> {
                 }
                 let read_only = self.environment.read_only.get(&(self.file, name.to_owned()));
                 let read_only = read_only.cloned().unwrap_or_default();
-                self.side_effects(Agent::Function(name.into()), values, &read_only, range);
+                let values =
+                    args.iter().zip(values).map(|(arg, value)| self.with_array_type(*arg, value));
+                let values = Vec::from_iter(values);
+                self.side_effects(Agent::Function(name.into()), &values, &read_only, range);
             }
         }
         if ret == Type::Void {
@@ -168,40 +174,39 @@ impl<'a> Lower<'a> {
             for slot in slots.iter() {
                 self.emit(Op::Havoc { var: slot.var, origin: origin.clone() }, range);
             }
-            for offset in self.boolean_offsets(ty) {
-                let part = self.offset_place(&place, offset);
-                let byte = cfa::IntTy { bits: 8, signed: false };
-                let value = Val::Int(self.load(&part, byte, None, range), Type::Int(byte));
-                let value = self.convert_int(value, &Type::Bool, range);
-                self.store_at(&part, value, range);
-            }
+            self.normalise_booleans(&place, ty, range);
         }
         Val::Aggregate(place, ty.clone())
     }
 
     /// The offsets of the first bytes of a type that can only be 0 or 1.
     pub(super) fn boolean_offsets(&self, ty: &Type) -> Vec<u64> {
-        let Some((size, _)) = crate::layout::size_align(ty, &self.records, self.machine) else {
-            return Vec::new();
-        };
-        let at =
-            |start: u64, ty: &Type| self.boolean_offsets(ty).into_iter().map(move |at| start + at);
-        match ty {
-            Type::Bool => vec![0],
-            Type::Array(element, Some(length)) if at(0, element).next().is_some() => (0..*length)
-                .flat_map(|index| at(size / length * index, element))
-                .take(PARTS)
-                .collect(),
-            Type::Record(index) if !self.records[*index].union => {
-                let members = self.records[*index].members.iter().flatten();
-                members
-                    .filter(|m| m.width.is_none())
-                    .flat_map(|m| at(m.bit / 8, &m.ty))
-                    .take(PARTS)
-                    .collect()
-            }
-            _ => Vec::new(),
+        crate::layout::boolean_offsets(ty, &self.records, self.machine, MAX_BOOLEANS)
+    }
+
+    /// Turns the arbitrary bytes of the Booleans in an object into 0 or 1.
+    pub(super) fn normalise_booleans(&mut self, place: &Place, ty: &Type, range: Range) {
+        if let (Place::Vars(slots, _), Type::Bool) = (place, ty) {
+            slots.iter().for_each(|slot| self.vars[slot.var.index()].truth = true);
         }
+        for offset in self.boolean_offsets(ty) {
+            let part = self.offset_place(place, offset);
+            let byte = cfa::IntTy { bits: 8, signed: false };
+            let value = Val::Int(self.load(&part, byte, None, range), Type::Int(byte));
+            let value = self.convert_int(value, &Type::Bool, range);
+            self.store_at(&part, value, range);
+        }
+    }
+
+    /// Gives a pointer to the first Boolean of an array the type of a pointer to the whole array.
+    fn with_array_type(&mut self, arg: ExprRef, value: &Val) -> Val {
+        if let Val::Int(pointer, Type::Pointer(target)) = value
+            && !self.boolean_offsets(target).is_empty()
+            && let array @ Type::Array(..) = self.type_of(arg)
+        {
+            return Val::Int(*pointer, Type::Pointer(array.into()));
+        }
+        value.clone()
     }
 
     /// Whether the program uses pointers from the environment under the competition's convention.

@@ -98,6 +98,28 @@ fn unsupported_syntax() {
 }
 
 #[test]
+fn violated_constraints() {
+    let incomplete = "has a type that is incomplete here";
+    for (text, message) in [
+        ("struct s { struct s inner; } outer;", incomplete),
+        ("union u { int a; union u inner[2]; };", incomplete),
+        ("struct b; struct a { struct b b; }; struct b { struct a a; } x;", incomplete),
+        ("struct s early; struct s { struct s inner; };", incomplete),
+        ("struct s { void v; };", incomplete),
+        ("void f(void) { struct s local; }", incomplete),
+        ("typedef char check[sizeof(long) == 8 ? 1 : -1];", "an array of negative length"),
+        ("struct s { int a : -1; };", "a bit-field whose width"),
+        ("struct s { char a : 9; };", "a bit-field whose width"),
+        ("void f(void) { goto out; }", "goto to the undefined label 'out'"),
+        ("struct s { int a; _Static_assert(sizeof(int) == 2, \"\"); };", "a static assertion"),
+        ("enum { N = 1 }; void f(void) { enum { N }; _Static_assert(N); }", "a static assertion"),
+    ] {
+        let error = try_load(&format!("{text} int main(void) {{}}"), MachineModel::Ilp32).err();
+        assert!(error.is_some_and(|error| error.to_string().contains(message)), "{text}");
+    }
+}
+
+#[test]
 fn deep_nesting() {
     // Unoptimised builds need more than the default stack of a test thread.
     let thread = std::thread::Builder::new().stack_size(64 << 20);

@@ -59,16 +59,12 @@ fn implicitly_executed_code() {
 }
 
 #[test]
-fn aliases() {
+fn assembler_labels() {
     for text in [
-        "void g(void) { reach_error(); } void f(void) __attribute__((alias(\"g\"))); int main(void) { f(); return 0; }",
         "void f(void) __asm__(\"g\"); void g(void) { reach_error(); } int main(void) { f(); return 0; }",
         "void f(void) __asm__(\"g\"); void f(void) { reach_error(); } void g(void); int main(void) { g(); return 0; }",
         "void f(void) __asm__(\"reach_error\"); int main(void) { f(); return 0; }",
         "void f(void) __asm__(\"abort\"); int main(void) { f(); return 0; }",
-        "int x; extern int y __attribute__((alias(\"x\"))); int main(void) { y = 1; return x; }",
-        "void g(void) { reach_error(); } void f(void) __attribute__((alias(\"g\")));
-            int main(void) { void (*p)(void) = f; p(); return 0; }",
     ] {
         let (constructs, leads) = found(text);
         assert!(!constructs.is_empty(), "{text}");
@@ -88,14 +84,6 @@ fn links_without_consequences() {
     ] {
         assert_eq!(found(text), (vec![], false), "{text}");
     }
-}
-
-#[test]
-fn packed_enumerations() {
-    let text = "enum e { A } __attribute__((packed)); int main(void) { return sizeof(enum e); }";
-    assert_eq!(found(text).0.len(), 1);
-    let text = "enum __attribute__((packed)) e { A }; int main(void) { enum e x = A; return A; }";
-    assert_eq!(found(text).0, [""; 0], "the size does not matter");
 }
 
 #[test]

@@ -5,14 +5,17 @@
 //! Identifiers are resolved to symbols regardless of block scopes, so a local variable also counts
 //! as the symbol that it shadows. All results are over-approximations.
 
-use cfa::on_cycles;
-use cfa::plain_name;
+use cfa::{Options, UndefinedFunctions, on_cycles, plain_name};
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use crate::ast::{Ast, Declarator, Expr, ExprRef, Item, LabelName, Range, Stmt, Unary};
 use crate::symbols::{SymbolKey, Symbols};
+use c_syntax::ast::{Ast, Declarator, Expr, ExprRef, Item, LabelName, Range, Stmt, Unary};
 
-pub(super) struct Preanalysis<'a> {
+/// The arguments `&x` of a call of the named library function that do not let the address escape.
+pub type Destinations = fn(&Ast<'_>, &str, &[ExprRef]) -> Vec<ExprRef>;
+
+/// The results of the analysis.
+pub struct Preanalysis<'a> {
     symbols: &'a Symbols<'a>,
     /// The address-taken names, by file and function offset.
     taken: FxHashMap<(usize, u32), FxHashSet<&'a str>>,
@@ -39,7 +42,13 @@ struct Calls<'a> {
 }
 
 impl<'a> Preanalysis<'a> {
-    pub(super) fn new(asts: &'a [Ast<'a>], symbols: &'a Symbols<'a>, entry: &str) -> Self {
+    /// Analyses the translation units of a program.
+    pub fn new(
+        asts: &'a [Ast<'a>],
+        symbols: &'a Symbols<'a>,
+        options: &Options,
+        destinations: Destinations,
+    ) -> Self {
         let mut preanalysis = Preanalysis {
             symbols,
             taken: FxHashMap::default(),
@@ -63,12 +72,18 @@ impl<'a> Preanalysis<'a> {
         for (file, ast) in asts.iter().enumerate() {
             let functions = functions_of(ast);
             preanalysis.cycles.push(cycles_of(ast, &functions));
-            preanalysis.scan(file, ast, &functions, &mut calls);
+            preanalysis.scan(file, ast, &functions, &mut calls, destinations);
+            // Removed code may have given these addresses to the environment. The competition's
+            // convention excludes that.
+            if options.undefined_functions != UndefinedFunctions::Competition {
+                let keys = ast.taken_in_removed_code.iter().map(|name| symbols.key(file, name));
+                preanalysis.taken_anywhere.extend(keys);
+            }
         }
         preanalysis.analyse_call_graph(
             &order,
             &calls,
-            symbols.key(symbols.entry().file as usize, entry),
+            symbols.key(symbols.entry().file as usize, &options.entry),
         );
         preanalysis
     }
@@ -79,6 +94,7 @@ impl<'a> Preanalysis<'a> {
         ast: &'a Ast<'a>,
         functions: &[(Range, &'a str)],
         calls: &mut FxHashMap<SymbolKey<'a>, Calls<'a>>,
+        destinations: Destinations,
     ) {
         let symbols = self.symbols;
         self.valued.extend(ast.hooks.iter().map(|(name, _)| symbols.key(file, name).name));
@@ -104,7 +120,7 @@ impl<'a> Preanalysis<'a> {
                 })
                 .find(|key| calls.contains_key(key));
             if let (Some(name), None) = (direct, known) {
-                for place in c_libc::places_read(ast, name, args) {
+                for place in destinations(ast, name, args) {
                     places[place.0 as usize] = true;
                 }
             }
@@ -131,7 +147,7 @@ impl<'a> Preanalysis<'a> {
                 }
                 Expr::Unary(Unary::AddrOf, arg) if !places[at] => {
                     let start = function_at(functions, range.0).map(|(range, _)| range.0);
-                    for name in roots(ast, *arg) {
+                    for name in ast.addressed_names(*arg) {
                         self.taken_anywhere.insert(symbols.key(file, name));
                         if let Some(start) = start {
                             self.taken.entry((file, start)).or_default().insert(name);
@@ -195,27 +211,27 @@ impl<'a> Preanalysis<'a> {
     }
 
     /// Whether the address of a local variable is taken in the function with this file and offset.
-    pub(super) fn is_taken(&self, name: &str, function: (usize, u32)) -> bool {
+    pub fn is_taken(&self, name: &str, function: (usize, u32)) -> bool {
         self.taken.get(&function).is_some_and(|names| names.contains(name))
     }
 
     /// Whether the address of an object with linkage is taken anywhere.
-    pub(super) fn is_symbol_taken(&self, symbol: SymbolKey<'a>) -> bool {
+    pub fn is_symbol_taken(&self, symbol: SymbolKey<'a>) -> bool {
         self.taken_anywhere.contains(&symbol)
     }
 
     /// Whether the address of a function of this name may be taken.
-    pub(super) fn is_function_taken(&self, name: &str) -> bool {
+    pub fn is_function_taken(&self, name: &str) -> bool {
         self.valued.contains(name)
     }
 
     /// Whether a function may be active more than once at a time.
-    pub(super) fn is_recursive(&self, function: &str, file: usize) -> bool {
+    pub fn is_recursive(&self, function: &str, file: usize) -> bool {
         self.functions.get(&self.symbols.key(file, function)).is_none_or(|facts| facts.recursive)
     }
 
     /// Whether the code at a position of a function may run more than once.
-    pub(super) fn repeats(&self, function: &str, file: usize, at: u32) -> bool {
+    pub fn repeats(&self, function: &str, file: usize, at: u32) -> bool {
         self.functions.get(&self.symbols.key(file, function)).is_none_or(|facts| facts.repeats)
             || within(&self.cycles[file], at)
     }
@@ -261,25 +277,6 @@ fn locals_of<'a>(ast: &'a Ast<'a>, functions: &[(Range, &'a str)]) -> FxHashSet<
 fn function_at<'a>(functions: &[(Range, &'a str)], at: u32) -> Option<(Range, &'a str)> {
     let position = functions.partition_point(|(range, _)| range.0 <= at);
     position.checked_sub(1).map(|position| functions[position]).filter(|(range, _)| at < range.1)
-}
-
-/// The names of the variables that an address may point into. Subscripts contribute none: arrays,
-/// and structures with arrays, are in memory anyway, and the pointer in `&p[i]` is only read.
-fn roots<'a>(ast: &Ast<'a>, arg: ExprRef) -> Vec<&'a str> {
-    let mut found = Vec::new();
-    let mut todo = vec![arg];
-    while let Some(at) = todo.pop() {
-        match ast.expr(at) {
-            Expr::Ident(name) => found.push(*name),
-            Expr::Member { object, arrow: false, .. } => todo.push(*object),
-            Expr::Generic(_, all) => todo.extend(all.iter().map(|(_, value)| value)),
-            Expr::Comma(parts) => todo.extend(parts.last()),
-            Expr::Cond(_, yes, no) => todo.extend(yes.iter().chain([no])),
-            Expr::Cast(_, inner) | Expr::Assign(_, inner, _) => todo.push(*inner),
-            _ => {}
-        }
-    }
-    found
 }
 
 /// The source ranges of loops and backward gotos.

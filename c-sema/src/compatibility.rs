@@ -1,0 +1,201 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Compatibility of types (C17 6.2.7), and the weaker relations by which declarations, calls and
+//! definitions of different translation units are compared.
+
+use cfa::MachineModel;
+use cfa::ir::FloatTy;
+
+use crate::layout::{Member, Record};
+use crate::qualifiers::{Qualification, Rank};
+use crate::types::{FunctionType, Type};
+
+/// Whether two types are compatible, apart from their top-level qualifiers; `None` if
+/// that is unknown, because a [`Qualification`] is partial.
+pub fn are_compatible(
+    (left, ours): (&Type, &Qualification),
+    (right, theirs): (&Type, &Qualification),
+    machine: MachineModel,
+) -> Option<bool> {
+    let ranks = ours.rank().zip(theirs.rank());
+    let (ours, theirs) = (ours.target(), theirs.target());
+    match (left, right) {
+        (Type::Unknown(_) | Type::VaList | Type::Vla(..), _)
+        | (_, Type::Unknown(_) | Type::VaList | Type::Vla(..))
+        | (Type::Function(_), Type::Function(_)) => None,
+        (Type::Pointer(left), Type::Pointer(right)) => {
+            let known =
+                [&ours, &theirs].iter().all(|one| !matches!(one, Qualification::Basic(_, None)));
+            both(
+                known.then(|| ours.top() == theirs.top()),
+                are_compatible((left, &ours), (right, &theirs), machine),
+            )
+        }
+        (Type::Array(left, n), Type::Array(right, m)) => both(
+            Some(n.zip(*m).is_none_or(|(n, m)| n == m)),
+            are_compatible((left, &ours), (right, &theirs), machine),
+        ),
+        _ if left != right => Some(false),
+        (Type::Int(ty), _) => {
+            let (ours, theirs) = ranks.filter(|&(a, b)| a.min(b) > Rank::NonInteger)?;
+            let distinct = match (ty.bits, machine.long_bits()) {
+                (8, _) => Rank::PlainChar,
+                (32, 32) => Rank::Long,
+                (64, 64) => Rank::LongLong,
+                _ => return Some(true),
+            };
+            Some((ours == distinct) == (theirs == distinct))
+        }
+        // `_Float32` is not `float`.
+        (Type::Float(..), _) => ranks.map(|_| true),
+        // The ranks of their elements are not tracked.
+        (Type::Complex(_) | Type::Vector(..), _) => None,
+        _ => Some(true),
+    }
+}
+
+fn both(left: Option<bool>, right: Option<bool>) -> Option<bool> {
+    if left == Some(false) || right == Some(false) { Some(false) } else { left.and(right) }
+}
+
+/// The composite of two compatible types (C17 6.2.7p3).
+pub fn composite(ty: Type, earlier: &Type) -> Type {
+    match (ty, earlier) {
+        (Type::Array(element, length), Type::Array(other, known)) => {
+            Type::Array(composite((*element).clone(), other).into(), length.or(*known))
+        }
+        (Type::Pointer(target), Type::Pointer(other)) => {
+            Type::Pointer(composite((*target).clone(), other).into())
+        }
+        (Type::Function(function), Type::Function(_)) if function.unspecified => earlier.clone(),
+        (ty, _) => ty,
+    }
+}
+
+/// Whether two types have the same representation, as compatible types of different units do.
+pub fn interchangeable(left: &Type, right: &Type, records: &[Record]) -> bool {
+    match (left, right) {
+        (Type::Pointer(_), Type::Pointer(_)) => true,
+        (Type::Array(left, n), Type::Array(right, m)) => {
+            n == m && interchangeable(left, right, records)
+        }
+        (Type::Record(left), Type::Record(right)) if left != right => {
+            let (left, right) = (&records[*left], &records[*right]);
+            left.layout.is_some()
+                && members_match(left, right, |a, b| interchangeable(a, b, records))
+        }
+        _ => left == right,
+    }
+}
+
+/// Whether two records have one layout, and members at the same places whose types are `alike`.
+fn members_match(left: &Record, right: &Record, alike: impl Fn(&Type, &Type) -> bool) -> bool {
+    let (Some(ours), Some(theirs)) = (&left.members, &right.members) else { return false };
+    let same = |a: &Member, b: &Member| (a.bit, a.width) == (b.bit, b.width) && alike(&a.ty, &b.ty);
+    (left.union, left.layout, ours.len()) == (right.union, right.layout, theirs.len())
+        && ours.iter().all(|a| theirs.iter().any(|b| same(a, b)))
+}
+
+/// Whether two types are certainly incompatible. Qualifiers, signedness, the names of members and
+/// the targets of pointers are not compared.
+pub fn disagree(left: &Type, right: &Type, records: &[Record]) -> bool {
+    match (left, right) {
+        (Type::Unknown(_) | Type::VaList | Type::Vla(..), _)
+        | (_, Type::Unknown(_) | Type::VaList | Type::Vla(..))
+        | (Type::Pointer(_), Type::Pointer(_))
+        | (Type::Int128 { .. }, Type::Int128 { .. }) => false,
+        (Type::Int(left), Type::Int(right)) => left.bits != right.bits,
+        (Type::Array(left, n), Type::Array(right, m)) => {
+            n.zip(*m).is_some_and(|(n, m)| n != m) || disagree(left, right, records)
+        }
+        (Type::Record(left), Type::Record(right)) if left != right => {
+            let (left, right) = (&records[*left], &records[*right]);
+            left.layout.is_some()
+                && right.layout.is_some()
+                && !members_match(left, right, |a, b| !disagree(a, b, records))
+        }
+        _ => left != right,
+    }
+}
+
+/// How well a call agrees with the definition of its callee, from best to worst.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum Agreement {
+    /// No types [`disagree`].
+    Compatible,
+    /// The behaviour is undefined (C17 6.5.2.2), but the values arrive by the System V ABI.
+    Passable,
+    /// The callee or the caller would read something other than what is passed.
+    Incompatible,
+}
+
+/// A call, as its translation unit sees it.
+pub struct CallSite<'c> {
+    /// The type of the called expression.
+    pub ty: &'c FunctionType,
+    /// The types of the arguments.
+    pub arguments: &'c [Type],
+    /// Whether the result is used.
+    pub uses_result: bool,
+}
+
+impl CallSite<'_> {
+    /// Compares the call with a definition. One in the `old_style` of K&R, which includes an empty
+    /// parameter list, takes promoted arguments.
+    pub fn agreement(
+        &self,
+        callee: &FunctionType,
+        old_style: bool,
+        records: &[Record],
+        machine: MachineModel,
+    ) -> Agreement {
+        let word = |ty: &Type| ty.storage(machine).filter(|_| !ty.is_float()).map(|ty| ty.bits);
+        let compare = |ours: &Type, theirs: &Type| match (word(ours), word(theirs)) {
+            _ if !disagree(ours, theirs, records) => Agreement::Compatible,
+            (Some(a), Some(b)) if a == b => Agreement::Passable,
+            _ => Agreement::Incompatible,
+        };
+        let mut worst = compare(&self.ty.ret, &callee.ret);
+        let is_scalar = |ty: &Type| *ty == Type::Void || word(ty).is_some();
+        if self.ty.ret == Type::Void || (!self.uses_result && is_scalar(&callee.ret)) {
+            worst = worst.min(Agreement::Passable);
+        }
+        if callee.unspecified {
+            return worst;
+        }
+        let unprototyped = self.ty.unspecified;
+        let declared = if unprototyped { callee.params.len() } else { self.ty.params.len() };
+        if self.arguments.len() < callee.params.len()
+            || (declared != callee.params.len() && !callee.variadic && !old_style)
+        {
+            return Agreement::Incompatible;
+        }
+        if (self.arguments.len() > callee.params.len() && !callee.variadic)
+            || (!unprototyped
+                && (self.ty.variadic, declared) != (callee.variadic, callee.params.len()))
+        {
+            worst = worst.max(Agreement::Passable);
+        }
+        for (at, (argument, param)) in self.arguments.iter().zip(&callee.params).enumerate() {
+            let promote = |ty| promoted(ty, machine);
+            worst = worst.max(match self.ty.params.get(at) {
+                Some(ours) if old_style => compare(&promote(ours), &promote(param)),
+                Some(ours) => compare(ours, param),
+                None if word(argument).is_some() && word(param).is_some() => {
+                    compare(&promote(argument), &promote(param)).min(Agreement::Passable)
+                }
+                None if old_style => compare(&promote(argument), &promote(param)),
+                None => compare(&promote(argument), param),
+            });
+        }
+        worst
+    }
+}
+
+/// The default argument promotions (C17 6.5.2.2p6).
+fn promoted(ty: &Type, machine: MachineModel) -> Type {
+    match ty.integer() {
+        Some(integer) if integer.bits < 32 => Type::INT,
+        _ if ty.format() == Some(FloatTy::F32) => Type::of_format(FloatTy::F64, machine),
+        _ => ty.clone(),
+    }
+}

@@ -1,0 +1,130 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Checks that calls and uses of objects agree with the types of the definitions (C17 6.2.7p2,
+//! 6.5.2.2). No compiler does so across translation units or through pointers.
+
+use c_sema::compatibility::{Agreement, CallSite, disagree};
+use cfa::{Fault, FuncId, Operands};
+use indexmap::IndexMap;
+use rustc_hash::{FxBuildHasher, FxHashMap, FxHashSet};
+
+use crate::ast::Range;
+use crate::symbols::SymbolKey;
+use crate::types::{FunctionType, Type};
+
+use super::call::Call;
+use super::{Binding, Lower, Val};
+
+/// The types that declarations give to symbols.
+pub(super) struct Declared<'a> {
+    /// The functions of each unit, by identifier.
+    functions: Vec<IndexMap<&'a str, Declaration, FxBuildHasher>>,
+    /// The functions that are defined without a prototype.
+    pub(super) old_style: FxHashSet<FuncId>,
+    /// The types of the prevailing definitions of objects.
+    pub(super) objects: FxHashMap<SymbolKey<'a>, Type>,
+}
+
+/// The first prototype of a function in a unit, or else a declaration without one.
+struct Declaration {
+    func: FuncId,
+    ty: FunctionType,
+    offset: u32,
+}
+
+impl<'a> Declared<'a> {
+    pub(super) fn new(units: usize) -> Self {
+        Self {
+            functions: std::iter::repeat_with(IndexMap::default).take(units).collect(),
+            old_style: FxHashSet::default(),
+            objects: FxHashMap::default(),
+        }
+    }
+
+    /// Records the declaration of a function at an offset of a unit.
+    pub(super) fn function(
+        &mut self,
+        file: usize,
+        name: &'a str,
+        func: FuncId,
+        ty: &FunctionType,
+        offset: u32,
+    ) {
+        let known = self.functions[file].get(name);
+        if known.is_none_or(|known| known.ty.unspecified) {
+            self.functions[file].insert(name, Declaration { func, ty: ty.clone(), offset });
+        }
+    }
+
+    /// The result types of functions as a unit declares them.
+    pub(super) fn results(&self, file: usize) -> Vec<(FuncId, Type)> {
+        self.functions[file].values().map(|one| (one.func, one.ty.ret.clone())).collect()
+    }
+}
+
+impl<'a> Lower<'a> {
+    /// Compares a call through the type `ty` with the callee.
+    pub(super) fn agreement(
+        &self,
+        func: FuncId,
+        ty: &FunctionType,
+        values: &[Val],
+        uses_result: bool,
+    ) -> Agreement {
+        let arguments = &Vec::from_iter(values.iter().map(Val::ty));
+        let callee = self.signatures[func.index()].function_type();
+        let old_style = self.declared.old_style.contains(&func);
+        CallSite { ty, arguments, uses_result }.agreement(
+            &callee,
+            old_style,
+            &self.records,
+            self.machine,
+        )
+    }
+
+    /// Lowers a call by name of a function that the program defines.
+    pub(super) fn call_by_name(&mut self, func: FuncId, call: &Call<'_, 'a>) -> Val {
+        let Call { name, range, .. } = *call;
+        let uses_result = call.usage != c_libc::Usage::Discarded;
+        let unprototyped = |ret: &Type| FunctionType {
+            ret: ret.clone(),
+            params: Vec::new(),
+            unspecified: true,
+            variadic: false,
+        };
+        let ty = match self.declared.functions[self.file].get(name) {
+            Some(declaration) if declaration.offset <= range.0 => declaration.ty.clone(),
+            Some(declaration) => unprototyped(&declaration.ty.ret),
+            None if uses_result => unprototyped(&Type::INT),
+            None => unprototyped(&self.signatures[func.index()].ret),
+        };
+        let values = self.values(call, &ty.params);
+        let agreement = self.agreement(func, &ty, &values, uses_result);
+        if agreement != Agreement::Compatible {
+            let always = self.exprs.truth_const(true);
+            self.guard(Fault::IncompatibleCall, always, Operands::None, range);
+        }
+        if agreement == Agreement::Incompatible {
+            let construct =
+                format!("call of '{name}' that disagrees with the type of its definition");
+            return self.unsupported_value(construct, range);
+        }
+        self.call_values(func, values, range)
+    }
+
+    /// Checks the use of an object that another unit defines. Weak objects are exempt: they are
+    /// commonly overridden by longer arrays.
+    pub(super) fn check_declared_type(&mut self, name: &str, range: Range) {
+        let scope = self.scopes.iter().rfind(|scope| scope.names.contains_key(name));
+        let Some(scope) = scope.filter(|_| self.is_checked(Fault::IncompatibleObject)) else {
+            return;
+        };
+        if let (Some(&name), Binding::Place(_, ty)) = (scope.linked.get(name), &scope.names[name])
+            && let key = self.symbols.key(self.file, name)
+            && self.symbols.get(key).is_some_and(|symbol| !symbol.weak)
+            && self.declared.objects.get(&key).is_some_and(|own| disagree(ty, own, &self.records))
+        {
+            let always = self.exprs.truth_const(true);
+            self.guard(Fault::IncompatibleObject, always, Operands::None, range);
+        }
+    }
+}

@@ -1,0 +1,1 @@
+float ratio = 0.5f;

@@ -1,0 +1,1 @@
+struct point { int x; float y; } origin;

@@ -1,0 +1,1 @@
+char name[8] = "name";
