@@ -19,7 +19,7 @@ use cpa_core::{
     Arg, ArgId, Assurance, Convergence, Counting, Cx, Engine, Outcome, Progress, Reason,
     Statistics, Stop, Target, Verdict,
 };
-use cpa_predicate::{Manager, PredicateOptions};
+use cpa_predicate::Manager;
 use smt::Value;
 use smt::solver::Model;
 
@@ -53,8 +53,6 @@ pub struct Options {
     pub forward_condition: bool,
     /// Whether target states are checked; if not, the verdict is always UNKNOWN.
     pub check_targets: bool,
-    /// Add simple-path constraints, which exclude loop iterations that change no live value.
-    pub changes: bool,
 }
 
 impl Default for Options {
@@ -66,7 +64,6 @@ impl Default for Options {
             increase: Increase::Double,
             forward_condition: true,
             check_targets: true,
-            changes: true,
         }
     }
 }
@@ -128,16 +125,7 @@ impl Bmc {
         manager: &Rc<RefCell<Manager>>,
         options: Options,
     ) -> Self {
-        let predicate =
-            PredicateOptions { changes: options.changes, ..PredicateOptions::default() };
-        let unrolling = Unrolling::with_options(
-            program,
-            targets,
-            manager,
-            Start::Entry,
-            options.counting,
-            predicate,
-        );
+        let unrolling = Unrolling::new(program, targets, manager, Start::Entry, options.counting);
         Self { unrolling, options, times: Times::default(), k: 0, bounds_checked: 0, open: None }
     }
 

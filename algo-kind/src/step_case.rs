@@ -10,7 +10,7 @@ use std::time::Duration;
 use algo_bmc::query::{Answer, ask};
 use cpa_core::{Cx, Stop};
 use invgen::houdini::nonlinear::is_unsat;
-use invgen::{Segments, TransitionSystem, preserves_sums, with_instances};
+use invgen::{Segments, TransitionSystem, with_instances};
 use smt::{TermId, Terms};
 
 /// Whether some error condition of a first segment satisfies `test`.
@@ -27,7 +27,7 @@ pub(crate) fn holds_algebraically(cx: &Cx, system: &TransitionSystem) -> Result<
         let known = manager.terms.and_all(&known);
         for &error in step.first_errors() {
             let formula = manager.terms.and(known, error);
-            if !is_unsat(cx, manager, formula, true)? {
+            if !is_unsat(cx, manager, formula)? {
                 return Ok(false);
             }
         }
@@ -46,10 +46,8 @@ pub(crate) fn holds(cx: &Cx, system: &TransitionSystem, timeout: Duration) -> Re
         let mut known = vec![invariant];
         for (point, path) in step.inner_ends() {
             for fact in manager.terms.conjuncts(system.invariants()[point]) {
-                if preserves_sums(manager, path, fact) {
-                    let fact = path.instantiate(&mut manager.terms, fact);
-                    known.push(manager.terms.implies(path.pc, fact));
-                }
+                let fact = path.instantiate(&mut manager.terms, fact);
+                known.push(manager.terms.implies(path.pc, fact));
             }
         }
         let formulas = [vec![error], with_instances(manager, step, false, known)].concat();

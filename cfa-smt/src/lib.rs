@@ -84,10 +84,6 @@ pub struct Encoder {
     has_floats: bool,
     /// Edges that set new objects to zero.
     fresh_zeros: FxHashSet<EdgeId>,
-    /// See [`Encoder::set_case_split_limit`].
-    case_split_limit: u64,
-    /// Symbols for the results of out-of-bounds reads.
-    out_of_bounds: FxHashSet<SymId>,
 }
 
 impl Encoder {
@@ -105,15 +101,7 @@ impl Encoder {
             values: FxHashMap::default(),
             truths: FxHashMap::default(),
             intervals: FxHashMap::default(),
-            case_split_limit: 0,
-            out_of_bounds: FxHashSet::default(),
         }
-    }
-
-    /// Encodes accesses to regions of at most `cells` cells by a case split on the address. All
-    /// array indices are then constant, which helps on long paths.
-    pub fn set_case_split_limit(&mut self, cells: u64) {
-        self.case_split_limit = cells;
     }
 
     /// The program.
@@ -211,11 +199,6 @@ impl Encoder {
     /// The variable of a symbol; `None` for auxiliary symbols.
     pub fn variable(&self, symbol: SymId) -> Option<VarId> {
         self.vars.get(&symbol).copied()
-    }
-
-    /// Whether a symbol is part of the program state rather than local to one step.
-    pub fn is_state(&self, symbol: SymId) -> bool {
-        !self.out_of_bounds.contains(&symbol)
     }
 
     /// Converts a scalar model value to a machine integer of type `ty`.

@@ -104,39 +104,13 @@ impl Encoder {
                 let addr = self.value(terms, addr)?;
                 let bits = program.vars[var.index()].ty.bits;
                 let var = self.symbol(terms, var);
-                match self.case_split(terms, region, addr, bits) {
-                    Some(slots) => {
-                        let outside = terms.symbol(&format!("outside!{bits}"), Sort::Bv(bits));
-                        self.out_of_bounds.insert(outside);
-                        let mut value = terms.var(outside, 0);
-                        let memory = self.cells(terms, region).symbol;
-                        let memory = terms.var(memory, 0);
-                        for (here, index) in slots {
-                            let cell = terms.select(memory, index);
-                            value = terms.ite(here, cell, value);
-                        }
-                        vec![Stmt::Havoc(outside), Stmt::Assign(var, value)]
-                    }
-                    None => vec![Stmt::Assign(var, self.read(terms, region, addr, bits))],
-                }
+                vec![Stmt::Assign(var, self.read(terms, region, addr, bits))]
             }
             Op::Store { addr, value, region } => {
                 let addr = self.value(terms, addr)?;
                 let value = self.value(terms, value)?;
                 let cells = self.cells(terms, region);
-                let after = match self.case_split(terms, region, addr, terms.width(value)) {
-                    Some(slots) => {
-                        let mut memory = terms.var(cells.symbol, 0);
-                        for (here, index) in slots {
-                            let old = terms.select(memory, index);
-                            let new = terms.ite(here, value, old);
-                            memory = terms.store(memory, index, new);
-                        }
-                        memory
-                    }
-                    None => stored(terms, cells, addr, value),
-                };
-                vec![Stmt::Assign(cells.symbol, after)]
+                vec![Stmt::Assign(cells.symbol, stored(terms, cells, addr, value))]
             }
             Op::Alloc { var, size, .. } => {
                 let size = self.value(terms, size)?;
@@ -150,48 +124,6 @@ impl Encoder {
             Op::Free { .. } => Vec::new(),
             _ => unreachable!("the caller has an operation on memory"),
         })
-    }
-
-    /// The guard and index of each cell that `addr` may denote; `None` if no case split applies. If
-    /// no guard holds, a read is arbitrary and a write has no effect; replay rejects such accesses.
-    fn case_split(
-        &mut self,
-        terms: &mut Terms,
-        region: RegionId,
-        addr: TermId,
-        bits: u32,
-    ) -> Option<Vec<(TermId, TermId)>> {
-        let cells = self.cells(terms, region);
-        if self.case_split_limit == 0 || bits != cells.element() || terms.as_value(addr).is_some() {
-            return None;
-        }
-        let slots = self.slots(region)?;
-        let pointer = cells.pointer;
-        let cases = slots.into_iter().map(|slot| {
-            let slot = terms.bv(pointer, slot.into());
-            (terms.eq(addr, slot), cells.index(terms, slot))
-        });
-        Some(cases.collect())
-    }
-
-    /// The addresses of all cells of a region, if they are known and few.
-    fn slots(&self, region: RegionId) -> Option<Vec<u64>> {
-        let region = self.program.region(region);
-        let bytes = u64::from(region.width.filter(|_| !region.others)? / 8);
-        let mut slots = Vec::new();
-        for &addr in &region.objects {
-            let object =
-                self.program.objects.binary_search_by_key(&addr, |object| object.addr).ok()?;
-            let size = self.program.objects[object].size;
-            if size / bytes > self.case_split_limit
-                || !size.is_multiple_of(bytes)
-                || !addr.is_multiple_of(bytes)
-            {
-                return None;
-            }
-            slots.extend((0..size / bytes).map(|at| addr + at * bytes));
-        }
-        (slots.len() as u64 <= self.case_split_limit).then_some(slots)
     }
 
     /// Reads `bits` bits, little-endian, at the pointer-sized `addr`. Requires

@@ -26,7 +26,6 @@ use crate::iterations::{IterationCounter, Iterations};
 use crate::manager::Manager;
 use crate::precision::{Precision, PredId};
 use crate::reducer::BlockPredicates;
-use crate::simple_path::{HeadVisits, SimplePath};
 use crate::stats::Times;
 
 /// An abstract state of the Predicate CPA.
@@ -52,8 +51,6 @@ pub struct PredicateState {
     tracked: Rc<[PredId]>,
     /// The active functions.
     calls: Activations,
-    /// Recent loop-head visits, for simple-path constraints.
-    heads: HeadVisits,
 }
 
 impl PredicateState {
@@ -97,7 +94,7 @@ impl PredicateState {
     ) -> Self {
         let path = Rc::new(PathFormula::empty());
         let entry = Rc::clone(&path);
-        let (counts, heads) = (Iterations::default(), HeadVisits::default());
+        let counts = Iterations::default();
         Self {
             formula,
             block,
@@ -109,7 +106,6 @@ impl PredicateState {
             counts,
             tracked,
             calls,
-            heads,
         }
     }
 
@@ -150,7 +146,6 @@ impl PartialEq for PredicateState {
             && self.length == other.length
             && self.abstraction == other.abstraction
             && self.counts == other.counts
-            && self.heads == other.heads
             && (Rc::ptr_eq(&self.path, &other.path) || self.path == other.path)
     }
 }
@@ -173,13 +168,11 @@ pub struct PredicateOptions {
     /// Check the satisfiability of a path at a branch if this many edges were added since the last
     /// check; 0 for never.
     pub sat_check: u32,
-    /// Add simple-path constraints, which exclude loop iterations that change no live value.
-    pub changes: bool,
 }
 
 impl Default for PredicateOptions {
     fn default() -> Self {
-        Self { merge: true, sat_check: 0, changes: false }
+        Self { merge: true, sat_check: 0 }
     }
 }
 
@@ -190,8 +183,6 @@ pub struct PredicateCpa {
     options: PredicateOptions,
     /// Partitions loop iterations if blocks may span several.
     counts: Option<IterationCounter>,
-    /// Present if simple-path constraints are enabled.
-    changes: Option<SimplePath>,
     /// Present under block-abstraction memoization.
     bam: Option<Rc<BlockPredicates>>,
     next_block: u64,
@@ -211,8 +202,7 @@ impl PredicateCpa {
     ) -> Self {
         let unrolls = options.merge && operator.unrolls();
         let counts = unrolls.then(|| IterationCounter::new(manager.borrow().encoder.program()));
-        let changes = options.changes.then(|| SimplePath::new(manager.borrow().encoder.program()));
-        Self { manager, operator, options, counts, changes, bam: None, next_block: 0 }
+        Self { manager, operator, options, counts, bam: None, next_block: 0 }
     }
 
     /// Prepares the CPA for BAM. The block operator must end blocks at the borders of BAM blocks.
@@ -273,16 +263,7 @@ impl Cpa for PredicateCpa {
         if manager.is_false(state.formula) {
             return Ok(Vec::new());
         }
-        let mut path = state.follow(manager, step)?;
-        let mut heads = HeadVisits::default();
-        if let Some(changes) = &self.changes {
-            heads = changes.after(&state.heads, &state.path, manager.encoder.program(), step);
-            if let Some(changed) =
-                changes.condition(&mut manager.terms, &manager.encoder, &heads, &path, step)
-            {
-                path.pc = manager.terms.and(path.pc, changed);
-            }
-        }
+        let path = state.follow(manager, step)?;
         if path.pc == Terms::fls() {
             return Ok(Vec::new());
         }
@@ -299,7 +280,6 @@ impl Cpa for PredicateCpa {
             abstraction: false,
             calls,
             counts,
-            heads,
             ..state.clone()
         }])
     }
@@ -333,8 +313,7 @@ impl Cpa for PredicateCpa {
         if new.counts != reached.counts {
             return Ok(Merge::Separate);
         }
-        let heads = reached.heads.common(&new.heads);
-        if new.path == reached.path && new.length <= reached.length && heads == reached.heads {
+        if new.path == reached.path && new.length <= reached.length {
             return Ok(Merge::Contained);
         }
         let manager = &mut *self.manager.borrow_mut();
@@ -344,7 +323,6 @@ impl Cpa for PredicateCpa {
             path: Rc::new(path),
             checked: new.checked.min(reached.checked),
             length: new.length.max(reached.length),
-            heads,
             ..reached.clone()
         }))
     }

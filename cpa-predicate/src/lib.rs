@@ -34,7 +34,7 @@
 //! - [`reducer`]: operators for block-abstraction memoization.
 //! - [`path_check`]: counterexample checks for other domains.
 //! - `symbolic_execution`, `model_cache`: incremental feasibility checks.
-//! - `simple_path`, `iterations`, `activations`: loops and recursion within a block.
+//! - `iterations`, `activations`: loops and recursion within a block.
 //! - [`manager`], [`stats`]: shared solvers, caches and counters.
 
 mod abstract_path;
@@ -53,7 +53,6 @@ pub mod precision;
 pub mod reducer;
 pub mod refiner;
 pub mod region;
-mod simple_path;
 pub mod stats;
 mod symbolic_execution;
 mod unwinding;

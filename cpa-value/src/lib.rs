@@ -19,11 +19,9 @@
 //! | `transfer`, `assume`, `origin` | strongest postcondition, backward propagation |
 //! | `cpa`, `precision`, `reducer` | the CPA and its operators for BAM |
 //! | `refiner`, `interpolation` | refinement from sliced path prefixes |
-//! | `input_search` | inputs for feasible paths |
 
 mod assume;
 mod cpa;
-mod input_search;
 mod interpolation;
 mod lvalue;
 mod origin;

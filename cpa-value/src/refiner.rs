@@ -2,7 +2,7 @@
 //! Solver-free lazy refinement (Stieglmaier, 2014, section 2.4.2).
 //!
 //! An infeasible path yields lvalues to track, and the ARG is cut at the first node that lacks one.
-//! For any other path the refiner searches for inputs, and is inconclusive if it finds none.
+//! For any other path the refiner is inconclusive, so an exact one must follow it.
 
 use std::cell::Cell;
 use std::collections::BTreeMap;
@@ -13,10 +13,9 @@ use cpa_core::{Arg, ArgId, ComponentPrecision, Cut, Cx, Handle, Refinement, Refi
 use rustc_hash::FxHashSet;
 
 use crate::cpa::ValueCpa;
-use crate::input_search::search;
-use crate::interpolation::{Refutation, refutations, run};
+use crate::interpolation::{Refutation, refutations};
 use crate::lvalue::{Lvalue, Slot, var_slot};
-use crate::precision::{Precision, SlotSet, Tracked};
+use crate::precision::{Precision, SlotSet};
 use crate::transfer::ValueTransfer;
 
 /// The scope of newly tracked lvalues.
@@ -48,8 +47,6 @@ pub struct RefinerStatistics {
     pub paths: u64,
     /// Paths found infeasible.
     pub refuted: u64,
-    /// Paths for which inputs were found.
-    pub feasible: u64,
     /// The total number of lvalues in the chosen refutations.
     pub lvalues: u64,
 }
@@ -173,18 +170,7 @@ impl Refiner for ValueRefiner {
         let path = arg.path_to(target);
         let found = refutations(cx, &self.transfer, &path.steps, &|slot| self.cost(slot))?;
         let Some(refutation) = self.choose(found) else {
-            if self.transfer.recurs(&path.steps) {
-                // The search has one instance of each variable.
-                return Ok(Refinement::Inconclusive);
-            }
-            let states = run(cx, &self.transfer, &path.steps, Tracked::All, usize::MAX)?.states;
-            return Ok(match search(&self.transfer, &path.steps, &states) {
-                Some(counterexample) => {
-                    self.count(|statistics| statistics.feasible += 1);
-                    Refinement::Feasible(counterexample)
-                }
-                None => Refinement::Inconclusive,
-            });
+            return Ok(Refinement::Inconclusive);
         };
         let lacking = |position: &usize| {
             let node = path.nodes[*position];

@@ -86,20 +86,6 @@ impl ValueTransfer {
         self.lvalues.borrow().heap()
     }
 
-    /// The initial state with all objects zeroed.
-    pub(crate) fn start(&self) -> ValueState {
-        let mut state = self.initial();
-        for object in &self.program.objects {
-            self.fill(&mut state, object.region, object.addr, object.addr + object.size);
-        }
-        state
-    }
-
-    /// Zeroes `start..end`.
-    pub(crate) fn fill(&self, state: &mut ValueState, region: RegionId, start: u64, end: u64) {
-        state.zero(&mut self.lvalues.borrow_mut(), (region, start, end), Tracked::All);
-    }
-
     /// The value of an expression, if the state determines it.
     pub fn eval(&self, state: &ValueState, expr: ExprId) -> Option<i128> {
         self.eval_with(expr, |var, ty| state.var(var, ty))
@@ -199,14 +185,6 @@ impl ValueTransfer {
     /// The local variables of a function.
     pub(crate) fn locals_of(&self, func: FuncId) -> impl Iterator<Item = VarId> + '_ {
         self.locals[func.index()].iter().copied()
-    }
-
-    /// Whether a path enters a recursive function.
-    pub(crate) fn recurs(&self, steps: &[Step]) -> bool {
-        steps.iter().any(|step| match (step, &self.program.edge(step.edge()).op) {
-            (Step::Enter(_), Op::Call { callee, .. }) => self.recursive.contains(callee),
-            _ => false,
-        })
     }
 
     /// Restores the caller's live locals after a call, except for the result variable.

@@ -24,11 +24,11 @@
 //! | `cutpoints`, `system` | a program as a [`TransitionSystem`] over its loop heads |
 //! | `signature` | the inputs and outputs of recursive functions |
 //! | [`houdini`] | the fixpoint, quantifier instantiation, nonlinear arithmetic |
-//! | [`generators`] | intervals, octagons, polyhedra, state partitioning, function contracts |
+//! | [`generators`] | intervals, octagons, function contracts |
 //! | `templates` | scalar, polynomial and quantified array templates |
 //! | `schedule` | the order of generators: [`InvariantGenerator`] |
 //! | `sampling`, `observable` | random executions, and equations fitted to them |
-//! | `memory` | arrays and cells recovered from addresses; prefix sums |
+//! | `memory` | arrays and cells recovered from addresses |
 //! | `syntax`, `terms` | syntactic hints and term builders |
 
 mod cutpoints;
@@ -46,7 +46,6 @@ mod terms;
 
 pub use cutpoints::{Cutpoint, Cutpoints, Unsupported};
 pub use houdini::instantiation::with_instances;
-pub use memory::prefix_sums::preserves_sums;
 pub use sampling::calls::{Activation, Activations, sample_calls};
 pub use schedule::{InvariantGenerator, Strategy};
 pub use signature::{Formal, Signature, signatures};

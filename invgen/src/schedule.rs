@@ -5,8 +5,6 @@ use cpa_core::{Cx, Stop};
 use cpa_interval::dataflow::PRECISIONS;
 
 use crate::generators::intervals::Intervals;
-use crate::generators::partitioning::{Partitioning, has_modes};
-use crate::generators::polyhedra::Polyhedra;
 use crate::generators::sampled::Sampled;
 use crate::generators::{Generators, LoopContext};
 use crate::houdini::Candidates;
@@ -49,10 +47,6 @@ impl InvariantGenerator {
                 if context.has_bitvectors() && context.has_memory() {
                     generators.push(Box::new(Sampled::Memory));
                 }
-                generators.push(Box::new(Polyhedra));
-                // In a state machine, the control states matter most.
-                let at = if has_modes(&context.system.program) { 2 } else { generators.len() };
-                generators.insert(at, Box::new(Partitioning));
                 if context.has_bitvectors() {
                     generators.push(Box::new(Sampled::Conditional));
                 }

@@ -9,13 +9,12 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use rustc_hash::FxHashMap;
 use smt::term::polynomial::{Monomial, Polynomial};
-use smt::{BvBin, Sort, Term, TermId, Terms};
+use smt::{Sort, Term, TermId, Terms};
 
 use crate::bounds::Bounds;
-use crate::cardinality::without_counts;
 use crate::elimination::Definitions;
 use crate::groebner::Ideal;
-use crate::{MAX_SIZE, equation, is_bitvector, linearisation};
+use crate::{MAX_SIZE, equation, linearisation};
 
 /// Maximum number of cases.
 const MAX_CASES: usize = 64;
@@ -27,80 +26,12 @@ const MAX_ITERATIONS: usize = 4;
 /// Simplifies a formula by case splitting. The result is equivalent, and `false` if every case is
 /// refuted.
 pub fn by_cases(terms: &mut Terms, formula: TermId) -> TermId {
-    let mut formula = formula;
-    let mut nodes = terms.subterms(formula);
-    if nodes.len() > MAX_SIZE {
-        return formula;
-    }
-    if let Some(decided) = without_counts(terms, formula, &nodes) {
-        formula = decided;
-        nodes = terms.subterms(formula);
-    }
-    if !is_hard(terms, &nodes) {
-        return formula;
-    }
-    let formula = without_increments(terms, formula);
     cases(terms, formula).map_or(formula, |left| terms.or_all(&left))
 }
 
 /// Whether a formula is small and has an equation that is hard to bit-blast.
 fn is_hard(terms: &mut Terms, nodes: &[TermId]) -> bool {
     nodes.len() <= MAX_SIZE && nodes.iter().any(|&node| hard(terms, node, MIN_ITES).is_some())
-}
-
-/// Factors out conditional increments: `ite(c, x + 1, x)` becomes `x + ite(c, 1, 0)`, so that
-/// equations about `x` apply.
-fn without_increments(terms: &mut Terms, formula: TermId) -> TermId {
-    let (mut increments, mut found) = (Increments::default(), false);
-    let rewritten = terms.rewrite(formula, |terms, t| {
-        let sum = increments.factor_out(terms, t);
-        found |= sum.is_some();
-        sum.unwrap_or(t)
-    });
-    if found { simplify_case(terms, rewritten) } else { formula }
-}
-
-/// A cache of which terms are piecewise constant.
-#[derive(Default)]
-struct Increments {
-    memo: FxHashMap<TermId, bool>,
-}
-
-impl Increments {
-    /// Rewrites `ite(c, a, b)` to `b + ite(c, a - b, 0)` if the difference is piecewise constant.
-    fn factor_out(&mut self, terms: &mut Terms, t: TermId) -> Option<TermId> {
-        let Term::Ite(condition, yes, no) = *terms.get(t) else { return None };
-        if !is_bitvector(terms, yes) || self.is_choice(terms, yes) || self.is_choice(terms, no) {
-            return None;
-        }
-        let difference = terms.polynomial_difference(yes, no)?;
-        let is_choice = |part: &TermId| self.is_choice(terms, *part);
-        if difference.is_empty() || !difference.keys().flatten().all(is_choice) {
-            return None;
-        }
-        let width = terms.width(yes);
-        let difference = terms.polynomial_term(width, &difference);
-        let zero = terms.bv(width, 0);
-        let choice = terms.ite(condition, difference, zero);
-        Some(terms.bv_bin(BvBin::Add, no, choice))
-    }
-
-    /// Whether a term is piecewise constant.
-    fn is_choice(&mut self, terms: &Terms, t: TermId) -> bool {
-        for node in terms
-            .post_order(&[t], |node| self.memo.contains_key(&node) || !is_bitvector(terms, node))
-        {
-            let is_choice = match *terms.get(node) {
-                Term::Ite(_, yes, no) => self.memo[&yes] && self.memo[&no],
-                Term::BvBin(BvBin::Add | BvBin::Sub | BvBin::Mul, a, b) => {
-                    self.memo[&a] && self.memo[&b]
-                }
-                _ => terms.as_value(node).is_some(),
-            };
-            self.memo.insert(node, is_choice);
-        }
-        self.memo[&t]
-    }
 }
 
 /// Splits a formula into unrefuted cases whose disjunction is equivalent to it. `None` if it is

@@ -17,13 +17,12 @@
 //! |---|---|
 //! | `case_split` | equivalence-preserving simplification ([`by_cases`]) |
 //! | `groebner`, `elimination` | reduction modulo polynomial equations |
-//! | `bounds`, `cardinality` | interval reasoning and pseudo-Boolean sums |
+//! | `bounds` | interval reasoning |
 //! | `product_abstraction`, `linearisation` | nonlinear terms as variables, and lemmas for them |
 //! | `int_blasting` | over-approximation in linear integer arithmetic ([`in_integers`]) |
 //! | [`finite_domain`] | a constraint solver for small domains |
 
 mod bounds;
-mod cardinality;
 mod case_split;
 mod elimination;
 pub mod finite_domain;
@@ -39,7 +38,7 @@ use smt::{Sort, Term, TermId, Terms};
 pub use case_split::{by_cases, cases};
 
 pub use int_blasting::{InIntegers, in_integers};
-pub use linearisation::{conjectures, consequences, low_bits_of_products};
+pub use linearisation::{consequences, low_bits_of_products};
 pub use product_abstraction::{
     all_without_products, has_product, has_quotient, is_expensive, without_products,
 };
@@ -47,14 +46,10 @@ pub use product_abstraction::{
 /// Larger formulas are left alone.
 const MAX_SIZE: usize = 4_000;
 
-fn is_bitvector(terms: &Terms, t: TermId) -> bool {
-    matches!(terms.sort(t), Sort::Bv(_))
-}
-
 /// The sides of a bit-vector equation.
 fn equation(terms: &Terms, t: TermId) -> Option<(TermId, TermId)> {
     match *terms.get(t) {
-        Term::Eq(a, b) if is_bitvector(terms, a) => Some((a, b)),
+        Term::Eq(a, b) if matches!(terms.sort(a), Sort::Bv(_)) => Some((a, b)),
         _ => None,
     }
 }

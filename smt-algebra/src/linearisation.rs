@@ -1,18 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Lemmas for abstracted products, after incremental linearisation (Cimatti et al., 2018).
-//!
-//! [`consequences`] are implied and may be added freely; [`conjectures`] must be proved first.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::bounds::{Bounds, extend_operands};
+use crate::bounds::Bounds;
 use crate::elimination::Definitions;
 use crate::{MAX_SIZE, equation};
 use smt::term::polynomial::{Monomial, Polynomial};
 use smt::term::{BvBin, BvCmp, Term, TermId, Terms};
 
-/// Maximum number of conjectures per formula.
-const MAX_CONJECTURES: usize = 12;
 /// Maximum number of products that get zero, unit and low-bit lemmas.
 const MAX_PRODUCTS: usize = 30;
 /// Maximum number of bits in a low-bit lemma.
@@ -238,29 +234,5 @@ pub(crate) fn all_definitions(
         }
         found.insert(width, definitions);
     }
-    found
-}
-
-/// Unproved but useful facts: that divisions are exact and that extended sums do not overflow.
-pub fn conjectures(terms: &mut Terms, formula: TermId) -> Vec<TermId> {
-    let mut found = Vec::new();
-    for t in terms.subterms(formula) {
-        let fact = match *terms.get(t) {
-            Term::Sext { width, arg } | Term::Zext { width, arg } if terms.is_arithmetic(arg) => {
-                let signed = matches!(terms.get(t), Term::Sext { .. });
-                let sum = extend_operands(terms, width, arg, signed);
-                terms.eq(t, sum)
-            }
-            _ => {
-                let Some(Division { rest, .. }) = division(terms, t) else { continue };
-                let zero = terms.bv(terms.width(t), 0);
-                terms.eq(rest, zero)
-            }
-        };
-        if !found.contains(&fact) && terms.as_value(fact).is_none() {
-            found.push(fact);
-        }
-    }
-    found.truncate(MAX_CONJECTURES);
     found
 }

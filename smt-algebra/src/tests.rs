@@ -4,7 +4,7 @@
 use proptest::prelude::*;
 
 use crate::product_abstraction::{ProductAbstraction, without_products};
-use crate::{by_cases, conjectures, consequences, in_integers};
+use crate::{by_cases, consequences, in_integers};
 use smt::solver::{CheckResult, Limits, Solver};
 use smt::term::{ArrayValue, BvBin, BvCmp, BvUn, Sort, Term, TermId, Terms, Value};
 use smt::testing::{Builder, config};
@@ -52,68 +52,6 @@ fn equations_are_used_together() {
     let goal = n.terms.eq(x, after);
     assert!(proves(&mut n, &facts, goal));
     assert!(!proves(&mut n, &facts[1..], goal));
-}
-
-#[test]
-fn increments_may_depend_on_several_conditions() {
-    // A machine that takes coins: 25 or 10 go in, 35 go out.
-    let mut n = Builder::new(32);
-    let [balance, q, d, v] = ["balance", "q", "d", "v"].map(|name| n.var(name));
-    let [is_q, is_d, is_v, enough] = ["is_q", "is_d", "is_v", "enough"].map(|name| n.bool(name));
-    let paid = n.terms.and(is_v, enough);
-    let sum = |n: &mut Builder, [balance, q, d, v]: [TermId; 4]| {
-        let [a, b, c] = [(25, q), (10, d), (-35, v)].map(|(factor, x)| {
-            let factor = n.k(factor);
-            n.mul(factor, x)
-        });
-        let sum = n.add(a, b);
-        let sum = n.add(sum, c);
-        n.terms.eq(balance, sum)
-    };
-    let before = sum(&mut n, [balance, q, d, v]);
-    let mut after = |coin: i128| {
-        let [one, of_q, of_d, of_v] = [1, coin, 10, -35].map(|k| n.k(k));
-        let [q1, d1, v1] = [(is_q, q), (is_d, d), (paid, v)].map(|(condition, x)| {
-            let more = n.add(x, one);
-            n.terms.ite(condition, more, x)
-        });
-        let [with_q, with_d, with_v] = [of_q, of_d, of_v].map(|more| n.add(balance, more));
-        let other = n.terms.ite(paid, with_v, balance);
-        let other = n.terms.ite(is_d, with_d, other);
-        let after = n.terms.ite(is_q, with_q, other);
-        let goal = sum(&mut n, [after, q1, d1, v1]);
-        let one_at_a_time =
-            [n.terms.and(is_q, is_d), n.terms.and(is_q, paid), n.terms.and(is_d, paid)];
-        let facts: Vec<TermId> =
-            one_at_a_time.map(|both| n.terms.not(both)).into_iter().chain([before]).collect();
-        follows(&mut n, &facts, goal)
-    };
-    assert!(after(25));
-    assert!(!after(26));
-}
-
-#[test]
-fn conditions_are_counted_in_any_order() {
-    let mut n = Builder::new(32);
-    let conditions: Vec<TermId> = (0..40).map(|at| n.bool(&format!("c{at}"))).collect();
-    let [zero, one] = [0, 1].map(|k| n.k(k));
-    let mut count = |order: &[TermId], begin: TermId| {
-        order.iter().fold(begin, |sum, &condition| {
-            let more = n.add(sum, one);
-            n.terms.ite(condition, more, sum)
-        })
-    };
-    let forwards = count(&conditions, zero);
-    let turned: Vec<TermId> = conditions.iter().rev().copied().collect();
-    let (backwards, more) = (count(&turned, zero), count(&turned, one));
-    let fewer = count(&turned[1..], zero);
-    let mut decided = |a: TermId, b: TermId| {
-        let equation = n.terms.eq(a, b);
-        by_cases(&mut n.terms, equation)
-    };
-    assert_eq!(decided(forwards, backwards), Terms::tru());
-    assert_eq!(decided(forwards, more), Terms::fls());
-    assert!(![Terms::tru(), Terms::fls()].contains(&decided(forwards, fewer)));
 }
 
 #[test]
@@ -229,8 +167,6 @@ fn exact_halves_and_definitions() {
     let even = n.terms.eq(rest, zero);
     assert!(proves(&mut n, &[even], goal));
     assert!(!proves(&mut n, &[], goal));
-    let same = n.terms.not(goal);
-    assert!(conjectures(&mut n.terms, same).contains(&even));
     // Definitions go through products: q = d p and d = x + p.
     let (dp, sum) = (n.mul(d, p), n.add(x, p));
     let facts = [n.terms.eq(q, dp), n.terms.eq(d, sum)];

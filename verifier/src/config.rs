@@ -10,6 +10,7 @@ use toml::{Table, Value};
 pub use self::options::Config;
 pub use self::values::*;
 use crate::error::{Error, require};
+use crate::schedule::{Schedule, Stage};
 
 macro_rules! presets {
     ($($name:literal)+) => {
@@ -85,6 +86,13 @@ impl Config {
     /// Whether several analyses run, as stages of a schedule.
     pub fn is_portfolio(&self) -> bool {
         self.schedule.is_some() || self.restart.is_some()
+    }
+
+    /// Whether some stage abstracts loops, so that the program must be loaded with
+    /// [`cfa::Options::loop_sites`].
+    pub fn needs_loop_sites(&self) -> bool {
+        let abstracts = |stage: &Stage| stage.config.loop_abstraction;
+        Schedule::of(self).is_ok_and(|schedule| schedule.stages.iter().any(abstracts))
     }
 
     /// Whether `domain` is the only configured domain.

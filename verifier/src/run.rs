@@ -62,8 +62,7 @@ impl Verifier {
     /// Decides the `checks` of `program`. Checks that are still open when a limit is reached or
     /// `cancel` is triggered are unknown. Time limits count from this call.
     ///
-    /// `program` must be as the front end has loaded it, because loop abstraction, a stage of the
-    /// default schedule, loads its sources again.
+    /// For loop abstraction, load `program` as [`Config::needs_loop_sites`] says.
     ///
     /// # Errors
     /// If the configuration is invalid, a thread cannot be started, or all stages panic.

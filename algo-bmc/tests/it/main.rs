@@ -38,12 +38,6 @@ fn the_forward_condition_proves_bounded_recursion() {
 }
 
 #[test]
-fn simple_path_constraints_bound_busy_waiting() {
-    let text = "int main() { int x = 0; while (input()) x = 1 - x; if (x > 1) reach_error(); }";
-    assert_eq!(check(text, 8), Verdict::True);
-}
-
-#[test]
 fn counterexamples_with_heap_memory_replay() {
     let text = "void *calloc(__typeof__(sizeof 0), __typeof__(sizeof 0));
         int main() { char *p = calloc(4, 1); if (!p) return 0;

@@ -3,14 +3,10 @@
 
 mod arrays;
 mod conditions;
-mod guarded_updates;
 mod nonlinear;
 mod parallel_arrays;
-mod partitioning;
 mod pointers;
-mod polyhedra;
 mod preconditions;
-mod prefix_sums;
 
 use std::cell::RefCell;
 use std::rc::Rc;

@@ -67,7 +67,7 @@ impl Executor<'_> {
 
     /// The states after the loop, and those at targets inside it.
     pub(crate) fn leave(&mut self, lp: &Loop, solved: Solved) -> Result<Exits> {
-        let Solved { explored, base, essential, summary } = solved;
+        let Solved { explored, base, summary } = solved;
         let paths =
             explored.back.iter().map(|x| self.terms.and(x.facts[base..].to_vec())).collect();
         let continues = self.terms.or(paths);
@@ -78,7 +78,7 @@ impl Executor<'_> {
             let mut number = 0;
             state.facts.retain(|fact| {
                 number += 1;
-                let says_more = number <= essential || number > base;
+                let says_more = number <= lp.before.facts.len() || number > base;
                 says_more || !matches!(self.terms.cond(*fact), CondKind::AtMostZero(_))
             });
             self.forget_last(lp, &summary, at, &mut state)?;

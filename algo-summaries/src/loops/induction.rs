@@ -68,13 +68,6 @@ impl Executor<'_> {
                 failed.limits.push(limit);
             }
         }
-        for extremum in std::mem::take(&mut summary.extrema) {
-            if self.extremum_holds(lp, back, &extremum)? {
-                summary.extrema.push(extremum);
-            } else {
-                failed.extrema.insert(extremum);
-            }
-        }
         Ok(failed.count() > known)
     }
 

@@ -2,7 +2,6 @@
 //! Loop summarisation: closed forms are guessed from one iteration and proved by induction.
 
 mod exits;
-mod extrema;
 mod induction;
 mod iteration_bounds;
 mod multidimensional;

@@ -127,13 +127,13 @@ impl Executor<'_> {
                     Ok(_) => self.execute_body(lp, &summary)?,
                     Err(allocations) => Err(allocations),
                 };
-                let Pass { start, unsolved, explored } = match last {
+                let Pass { start, explored, .. } = match last {
                     Ok(last) => last,
                     Err(allocations) => return Ok(Err(allocations)),
                 };
                 if !exact || !self.refute(lp, &start, &explored.back, &mut summary, &mut failed)? {
-                    let (base, essential) = (start.facts.len(), unsolved.essential);
-                    solved = Some(Solved { explored, base, essential, summary: summary.clone() });
+                    let base = start.facts.len();
+                    solved = Some(Solved { explored, base, summary: summary.clone() });
                     break;
                 }
             }
@@ -196,10 +196,6 @@ impl Executor<'_> {
                     self.prover.coarse = false;
                     self.guess_limits(lp, &pass.explored.back, &guess, summary)?;
                     self.guess_relations(lp, &pass.explored.back, guess.base, failed, summary)?;
-                    self.guess_extrema(lp, &pass.explored.back, &guess, summary)?;
-                    if self.program.loops.heads.iter().any(|head| self.is_within(lp, *head)) {
-                        self.guess_extrema_within(lp, failed, summary)?;
-                    }
                 }
                 return Ok(Ok(Some(pass)));
             }
@@ -212,8 +208,6 @@ impl Executor<'_> {
         let (head, before) = (lp.scope.head, lp.before);
         let mut state = before.clone();
         let mut unsolved = Unsolved::default();
-        self.assume_extrema(lp, summary, &mut state)?;
-        unsolved.essential = state.facts.len();
         for var in lp.vars {
             let value = match summary.vars.get(var).cloned() {
                 Some(value) => {
@@ -265,11 +259,6 @@ impl Executor<'_> {
         }
         self.assume_limits(lp, summary, &mut state)?;
         Ok((state, unsolved))
-    }
-
-    /// Whether `head` belongs to an inner loop.
-    fn is_within(&self, lp: &Loop, head: NodeId) -> bool {
-        head != lp.scope.head && lp.scope.body.contains(&head)
     }
 
     /// The unknown value of a variable at the start of an iteration.

@@ -42,8 +42,6 @@ pub(crate) struct Summary {
     pub(crate) cells: BTreeMap<Cells, ArrayForm>,
     /// Invariants of arrays without a closed form.
     pub(crate) relations: Vec<Relation<Cells>>,
-    /// Invariants of variables without a closed form.
-    pub(crate) extrema: Vec<Extremum>,
     /// Increasing functions of `t` that are at most 0 at the start of every iteration.
     pub(crate) limits: Vec<Poly>,
 }
@@ -63,8 +61,6 @@ pub(crate) struct Solved {
     pub(crate) explored: Explored,
     /// The number of facts at the start of the iteration.
     pub(crate) base: usize,
-    /// The number of facts that precede the type bounds.
-    pub(crate) essential: usize,
     pub(crate) summary: Summary,
 }
 
@@ -75,14 +71,13 @@ pub(crate) struct Failed {
     pub(crate) cells: BTreeSet<Cells>,
     pub(crate) elements: BTreeSet<(Cells, usize)>,
     pub(crate) relations: bool,
-    pub(crate) extrema: BTreeSet<Extremum>,
     pub(crate) limits: Vec<Poly>,
 }
 
 impl Failed {
     pub(crate) fn count(&self) -> usize {
         let forms = self.vars.len() + self.cells.len() + self.elements.len();
-        forms + usize::from(self.relations) + self.extrema.len() + self.limits.len()
+        forms + usize::from(self.relations) + self.limits.len()
     }
 
     pub(crate) fn add(&mut self, other: Failed) {
@@ -106,34 +101,11 @@ impl Failed {
     }
 }
 
-/// An invariant that relates a variable to earlier iterations.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(crate) struct Extremum {
-    pub(crate) var: VarId,
-    /// A condition on the variable and an iteration.
-    pub(crate) cond: CondId,
-    pub(crate) of: Quantifier,
-}
-
-/// How the condition of an [`Extremum`] is quantified.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(crate) enum Quantifier {
-    /// It holds for no earlier iteration. With a width above 1, `k` ranges over a flattened nest:
-    /// outer iteration `k div width`, inner iteration `k mod width`.
-    None(i128),
-    /// It is false for the current iteration count.
-    Number,
-    /// It holds for some earlier iteration, or the variable has its initial value.
-    One,
-}
-
 /// The values and arrays without a closed form at the start of an iteration.
 #[derive(Default)]
 pub(crate) struct Unsolved {
     pub(crate) atoms: FxHashSet<Atom>,
     pub(crate) arrays: FxHashSet<ArrayId>,
-    /// The number of facts that precede the type bounds.
-    pub(crate) essential: usize,
 }
 
 impl Unsolved {
@@ -145,11 +117,6 @@ impl Unsolved {
     /// Whether a value depends on something unsolved.
     pub(crate) fn in_poly(&self, terms: &TermStore, poly: &Poly) -> bool {
         terms.mentions(poly, &|atom| self.is(terms, atom))
-    }
-
-    /// Whether a condition depends on something unsolved other than `known`.
-    pub(crate) fn in_cond_but(&self, terms: &TermStore, cond: CondId, known: Atom) -> bool {
-        terms.mentions_in_cond(cond, &|atom| atom != known && self.is(terms, atom))
     }
 
     pub(crate) fn in_cond(&self, terms: &TermStore, cond: CondId) -> bool {

@@ -60,44 +60,6 @@ fn cells_of_tables_that_satisfy_conditions_are_counted() {
 }
 
 #[test]
-fn matrices_have_extrema() {
-    let body = "static int t[30][40]; int seen = __VERIFIER_nondet_int();
-        for (int i = 0; i < 30; i++) for (int j = 0; j < 40; j++) t[i][j] = __VERIFIER_nondet_int();
-        int least = t[0][0];
-        for (int i = 0; i < 30; i++) for (int j = 0; j < 40; j++) if (t[i][j] < least) least = t[i][j];
-        for (int i = 0; i < 30; i++) for (int j = 0; j < 40; j++) check(least <= t[i][j]);
-        int k = __VERIFIER_nondet_int(), l = __VERIFIER_nondet_int();
-        if (k < 0 || k >= 30 || l < 0 || l >= 40) return 0; check(t[k][l] >= least);";
-    right_and_wrong(body, "t[k][l] >= least", "t[k][l] > least");
-    // The extremum is reset midway.
-    right_and_wrong(
-        body,
-        "for (int i = 0; i < 30; i++) for (int j = 0; j < 40; j++) if",
-        "for (int i = 0; i < 30; i++, least = i ? seen : least) for (int j = 0; j < 40; j++) if",
-    );
-    let deep = "static short t[10][10][10]; int most = -32768;
-        for (int i = 0; i < 10; i++) for (int j = 0; j < 10; j++) for (int k = 0; k < 10; k++) t[i][j][k] = __VERIFIER_nondet_short();
-        for (int i = 0; i < 10; i++) for (int j = 0; j < 10; j++) for (int k = 0; k < 10; k++) if (t[i][j][k] > most) most = t[i][j][k];
-        for (int i = 0; i < 10; i++) for (int j = 0; j < 10; j++) for (int k = 0; k < 10; k++) check(t[i][j][k] <= most);";
-    assert!(proved(&format!("{HEAD} int main(void) {{ {deep} return 0; }}")));
-}
-
-#[test]
-fn matrices_with_rows_of_any_length_have_extrema() {
-    let body = "int n = __VERIFIER_nondet_int(); int k = __VERIFIER_nondet_int(); if (n < 1 || k < 1 || n > 500 || k > 500) return 0;
-        int t[n][k]; for (int i = 0; i < n; i++) for (int j = 0; j < k; j++) t[i][j] = __VERIFIER_nondet_int();
-        int most = t[0][0]; for (int i = 0; i < n; i++) for (int j = 0; j < k; j++) if (t[i][j] > most) most = t[i][j];
-        for (int i = 0; i < n; i++) for (int j = 0; j < k; j++) check(most >= t[i][j]);";
-    right_and_wrong(body, "check(most >=", "check(most >");
-    right_and_wrong(body, "j < k; j++) if", "j < k - 1; j++) if");
-    right_and_wrong(body, "j++) if", "j += 2) if");
-    let triangle = body
-        .replace("int t[n][k]", "if (n > k) return 0; int t[n][k]")
-        .replace("j < k; j++) if", "j <= i; j++) if");
-    assert!(!proved(&format!("{HEAD} int main(void) {{ {triangle} return 0; }}")));
-}
-
-#[test]
 fn matrices_may_have_rows_of_any_length() {
     let begin = "int n = __VERIFIER_nondet_int(); int k = __VERIFIER_nondet_int(); if (n < 1 || k < 1 || n > 500 || k > 500) return 0;";
     let transposed = format!(

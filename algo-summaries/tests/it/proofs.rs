@@ -343,29 +343,6 @@ fn positions_that_are_permuted_have_the_same_sum_of_cases() {
 }
 
 #[test]
-fn the_greatest_element_is_one_of_them_also_of_a_permutation() {
-    let greatest = |m: &str| {
-        format!("int {m} = a[0]; for (int i = 1; i < n; i++) if (a[i] > {m}) {m} = a[i];")
-    };
-    let (m, k) = (greatest("m"), greatest("k"));
-    let body = |change: &str| {
-        format!(
-            "int n = __VERIFIER_nondet_int(); if (n < 2 || n > 1000) return 0;
-            for (int i = 0; i < n; i++) a[i] = __VERIFIER_nondet_int(); {m} int first = a[0]; {change} {k} check(m == k);"
-        )
-    };
-    let swapped = body("a[0] = a[1]; a[1] = first;");
-    right_and_wrong(&swapped, "a[0] = a[1]", "a[0] = 7");
-    let rotated = body("for (int i = 0; i < n - 1; i++) a[i] = a[i + 1]; a[n - 1] = first;");
-    right_and_wrong(&rotated, "a[n - 1] = first", "a[n - 1] = 4");
-    // The initial value may survive without being an element.
-    let from = body("a[0] = a[1]; a[1] = first;")
-        .replace("int m = a[0]", "int m = 5")
-        .replace("int k = a[0]", "int k = 5");
-    right_and_wrong(&from.replace("int i = 1;", "int i = 0;"), "int k = 5", "int k = 4");
-}
-
-#[test]
 fn path_dependent_index_equality() {
     let body = "int m = __VERIFIER_nondet_int(); if (m < 0 || m >= 1000) return 0;
         for (int i = 0; i < 1000; i++) if (i == m) a[m] = 3; else a[i] = i;
@@ -380,34 +357,6 @@ fn a_number_is_divisible_by_itself_unless_it_is_0() {
         for (int i = 0; i < n; i++) l[i] = l[i] % (n + 1); for (int i = 0; i < n; i++) check(l[i] == 0);";
     right_and_wrong(body, "% (n + 1)", "% (n + 2)");
     right_and_wrong(body, "% (n + 1)", "/ (n + 1)");
-}
-
-#[test]
-fn no_value_is_beyond_the_extremum_of_all() {
-    let body = "for (int i = 0; i < 1000; i++) a[i] = __VERIFIER_nondet_int(); int least = a[0]; int most = 0;
-        for (int i = 0; i < 1000; i++) { if (a[i] < least) least = a[i]; if (a[i] >= most) most = a[i]; }
-        int k = __VERIFIER_nondet_int(); if (k < 0 || k >= 1000) return 0; check(least <= a[k]); check(most >= a[k]); check(most >= 0);";
-    right_and_wrong(body, "i < 1000; i++) { if", "i < 999; i++) { if");
-    right_and_wrong(body, "least <= a[k]", "least < a[k]");
-    right_and_wrong(body, "int most = 0", "int most = -1");
-    right_and_wrong(body, "a[i] < least", "a[i] < least && i != 5");
-}
-
-/// The index of the minimum, and of the last occurrence.
-#[test]
-fn positions_have_extrema() {
-    let body = "for (int i = 0; i < 1000; i++) a[i] = __VERIFIER_nondet_int(); int least = 0;
-        for (int i = 1; i < 1000; i++) if (a[i] < a[least]) least = i;
-        check(least >= 0 && least < 1000); for (int i = 0; i < 1000; i++) check(a[least] <= a[i]);";
-    right_and_wrong(body, "int least = 0", "int least = 1");
-    right_and_wrong(body, "a[least] <= a[i]", "a[least] < a[i]");
-    right_and_wrong(body, "i < 1000; i++) if", "i < 999; i++) if");
-    let body =
-        "int x = __VERIFIER_nondet_int(); for (int i = 0; i < 1000; i++) a[i] = __VERIFIER_nondet_int(); int last = -1;
-        for (int i = 0; i < 1000; i++) if (a[i] == x) last = i;
-        check(last < 1000); for (int i = last + 1; i < 1000; i++) check(a[i] != x);";
-    right_and_wrong(body, "int i = last + 1", "int i = last < 0 ? 0 : last");
-    right_and_wrong(body, "a[i] == x) last = i;", "a[i] == x && i != 7) last = i;");
 }
 
 /// A read before the write of the same iteration sees the initial contents.
@@ -430,14 +379,6 @@ fn elements_are_counted_in_both_directions() {
     right_and_wrong(body, "i >= 0", "i > 0");
     right_and_wrong(body, "p[i] > 0) d++", "p[i] >= 0) d++");
     right_and_wrong(body, "int i = n - 1", "int i = n - 2");
-}
-
-#[test]
-fn inputs_have_extrema() {
-    let body = "int most = -5; int last = 0; for (int i = 0; i < 9; i++) { last = __VERIFIER_nondet_int(); if (most < last) most = last; }
-        check(most >= -5 && most >= last);";
-    right_and_wrong(body, "most >= last", "most > last");
-    right_and_wrong(body, "most = last", "most = last - 1");
 }
 
 #[test]
@@ -500,23 +441,6 @@ fn pointers_that_walk_and_loops_that_end_at_a_value() {
     right_and_wrong(body, "i += 4", "i += 8");
     right_and_wrong(body, "i != 1000", "i != 998");
     right_and_wrong(body, "i != -4", "i != -8");
-}
-
-#[test]
-fn the_least_element_is_one_of_them() {
-    let body = "int m; for (int i = 0; i < 1000; i++) { a[i] = __VERIFIER_nondet_int(); if (a[i] <= -100 || a[i] >= 100) return 0; }
-        m = a[0]; for (int i = 1; i < 1000; i++) if (a[i] < m) m = a[i];
-        for (int i = 0; i < 1000; i++) b[i] = a[i] - m; for (int i = 0; i < 1000; i++) check(b[i] >= 0);
-        check(m > -100 && m < 100);";
-    right_and_wrong(body, "m > -100", "m > -99");
-    right_and_wrong(body, "m < 100", "m < 99");
-    right_and_wrong(body, "m = a[0];", "m = -100;");
-    right_and_wrong(body, "a[i] <= -100 ||", "");
-    right_and_wrong(
-        &body.replace("a[i] < m", "a[i] > m").replace("a[i] - m", "m - a[i]"),
-        "a[i] >= 100",
-        "a[i] > 100",
-    );
 }
 
 #[test]

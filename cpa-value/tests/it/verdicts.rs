@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Whole analyses: what is proved, what is refuted, and how little is tracked.
+//! Whole analyses: what is proved, and how little is tracked.
 
 use std::collections::BTreeSet;
 use std::rc::Rc;
@@ -45,18 +45,15 @@ fn verify(
         let status = run(cx, &mut composite, &mut exploration, &mut at_target, None).unwrap();
         let Status::Target(target) = status else { break "TRUE".to_owned() };
         match refiner.refine(cx, exploration.arg(), target).unwrap() {
-            Refinement::Feasible(run) => {
-                let inputs: Vec<String> =
-                    run.inputs.iter().map(|(_, value)| value.to_string()).collect();
-                break format!("FALSE {}", inputs.join(" "));
-            }
             Refinement::Spurious { cuts } => {
                 for cut in cuts {
                     exploration.cut(&composite, &cut);
                 }
                 assert!(!exploration.arg().is_alive(target));
             }
-            Refinement::Inconclusive | Refinement::Strengthened { .. } => {
+            Refinement::Feasible(_)
+            | Refinement::Inconclusive
+            | Refinement::Strengthened { .. } => {
                 break "UNKNOWN".to_owned();
             }
         }
@@ -127,27 +124,12 @@ fn values_pass_through_calls() {
 }
 
 #[test]
-fn inputs_are_found() {
-    check(
-        "int main(void) { int x = __VERIFIER_nondet_int(); int y = __VERIFIER_nondet_int();
-           if (x == 42) { int z = y; if (z > 5 && z < 9) reach_error(); } return 0; }",
-        "FALSE 42 6",
-        "",
-    );
-}
-
-#[test]
 fn values_pass_through_memory() {
     check(
         "struct s { int x; int y; } t[3]; int main(void) { struct s *p = &t[1]; p->y = 4; int n = t[1].y + t[2].x;
            if (n != 4) reach_error(); return 0; }",
         "TRUE",
         "main::p main::n main::__tmp1 main::__tmp2",
-    );
-    check(
-        "int main(void) { int *p = malloc(8); p[1] = __VERIFIER_nondet_int(); if (p[1] == 3) reach_error(); return 0; }",
-        &format!("FALSE {} 3", program("int main(void) { return 0; }").heap_start()),
-        "",
     );
 }
 
@@ -160,7 +142,7 @@ fn new_objects_have_addresses() {
             if (*p->steps != 0) reach_error();
         } return 0; }";
     assert_eq!(cegar(&object.replace("LAST", "1")).0, "TRUE");
-    assert!(cegar(&object.replace("LAST", "3")).0.starts_with("FALSE"));
+    assert_eq!(cegar(&object.replace("LAST", "3")).0, "UNKNOWN");
     // Where the second object lies depends on an input.
     let sized = "int main(void) { int n = __VERIFIER_nondet_int(); int *p = malloc(n); int *q = malloc(4); *q = 1;
         if (*q != 1) reach_error(); return 0; }";
@@ -185,13 +167,13 @@ fn assumptions_constrain_memory() {
         .0,
         "TRUE"
     );
-    assert!(cegar(&object.replace("CHANGE", "n.phase = 5")).0.starts_with("FALSE 3 4"));
+    assert_eq!(cegar(&object.replace("CHANGE", "n.phase = 5")).0, "UNKNOWN");
     // Each change breaks the equality between the variable and the cell.
     let between = "int m; int main(void) { int *p = &m; *p = __VERIFIER_nondet_int(); int x = *p; CHANGE; if (x == 3) {
         if (*p != 3) reach_error(); } return 0; }";
     assert_eq!(cegar(&between.replace("CHANGE", "")).0, "TRUE");
     for change in ["*p = 4", "x = x - 1", "p = malloc(4); *p = 5"] {
-        assert!(cegar(&between.replace("CHANGE", change)).0.starts_with("FALSE"), "{change}");
+        assert_eq!(cegar(&between.replace("CHANGE", change)).0, "UNKNOWN", "{change}");
     }
 }
 

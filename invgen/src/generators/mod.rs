@@ -4,8 +4,6 @@
 pub mod contracts;
 pub(crate) mod intervals;
 pub mod octagons;
-pub(crate) mod partitioning;
-pub(crate) mod polyhedra;
 pub(crate) mod sampled;
 
 use cfa::liveness::Current;
@@ -14,7 +12,7 @@ use cpa_core::{Cx, Stop};
 
 use crate::houdini::Candidates;
 use crate::memory::layout::Layout;
-use crate::sampling::loops::{Sample, SamplingPlan, sample_loops};
+use crate::sampling::loops::{Sample, sample_loops};
 use crate::system::TransitionSystem;
 use crate::templates::{Fallback, Templates};
 
@@ -73,17 +71,12 @@ impl LoopContext {
         self.layout != Layout::default()
     }
 
-    fn sample(
-        &mut self,
-        cx: &Cx,
-        layout: &Layout,
-        plan: SamplingPlan,
-    ) -> Result<Vec<Vec<Sample>>, Stop> {
+    fn sample(&mut self, cx: &Cx) -> Result<Vec<Vec<Sample>>, Stop> {
         let TransitionSystem { program, cutpoints, .. } = &self.system;
         if self.has_memory() && self.current == Current::default() {
             self.current = Current::at(program, cutpoints.iter().flat_map(|x| x.frames(program)));
         }
-        sample_loops(cx, &self.system, &self.current, layout, plan)
+        sample_loops(cx, &self.system, &self.current, &self.layout)
     }
 
     /// Calls `visit` with the index and the templates of each cut point.

@@ -10,7 +10,6 @@ use smt::Term;
 use crate::generators::{CandidateGenerator, Generators, LoopContext};
 use crate::houdini::Candidates;
 use crate::memory::layout::Layout;
-use crate::sampling::loops::DEEP;
 use crate::syntax::has_polynomials;
 use crate::templates::Templates;
 use crate::templates::preconditions::weakest_preconditions;
@@ -40,7 +39,7 @@ impl CandidateGenerator for Sampled {
         if context.samples.is_none() {
             let steps = &context.system.steps;
             context.preconditions = weakest_preconditions(&mut manager.borrow_mut().terms, steps);
-            context.samples = Some(context.sample(cx, &context.layout.clone(), DEEP)?);
+            context.samples = Some(context.sample(cx)?);
         }
         let samples = context.samples.as_deref().unwrap_or_default();
         let layout = if self.uses_memory() { &context.layout } else { &Layout::default() };

@@ -15,7 +15,6 @@ use smt::{BvBin, PathFormula, SymId, TermId, Terms};
 
 use crate::houdini::Candidates;
 use crate::memory::layout::region_symbol;
-use crate::memory::prefix_sums::PrefixSums;
 use crate::system::Segments;
 use crate::terms::{INDEX, any_index, apply, index_symbol};
 
@@ -94,7 +93,7 @@ pub fn with_instances(
     with_instances_at(manager, &indices, facts, None)
 }
 
-/// Extends `facts` by their instances at `indices` and `more`, and by the axioms of prefix sums.
+/// Extends `facts` by their instances at `indices` and `more`.
 fn with_instances_at(
     manager: &mut Manager,
     indices: &Indices,
@@ -113,10 +112,7 @@ fn with_instances_at(
             }
         }
     }
-    let sums = PrefixSums::of(manager, facts.iter().copied());
     facts.extend(instances);
-    facts.extend(sums.zero(&mut manager.terms, &FxHashMap::default()));
-    facts.extend(sums.steps(manager, indices));
     facts
 }
 
@@ -124,17 +120,11 @@ fn with_instances_at(
 pub(crate) struct Goals<'a> {
     steps: &'a Segments,
     written: Indices,
-    sums: PrefixSums,
-    /// The axiom instances for the prefix sums in the goals.
-    pub(crate) axioms: Vec<TermId>,
 }
 
 impl<'a> Goals<'a> {
-    /// Prepares the goals for these candidates.
-    pub(super) fn new(manager: &mut Manager, steps: &'a Segments, candidates: &Candidates) -> Self {
-        let written = accesses(manager, steps, true, true);
-        let sums = PrefixSums::of(manager, candidates.iter().flatten().copied());
-        Self { steps, written, sums, axioms: Vec::new() }
+    pub(super) fn new(manager: &mut Manager, steps: &'a Segments) -> Self {
+        Self { steps, written: accesses(manager, steps, true, true) }
     }
 
     /// Extends `facts` by their instances at all accessed indices and next to the Skolem index.
@@ -158,25 +148,18 @@ impl<'a> Goals<'a> {
         with_instances_at(manager, &indices, facts, next)
     }
 
-    /// The negation of each candidate at the end of `path`. `number` must be positive and unique to
-    /// the path.
+    /// The negation of each candidate at the end of `path`.
     pub(super) fn negations(
-        &mut self,
-        manager: &mut Manager,
+        &self,
+        terms: &mut Terms,
         candidates: &[TermId],
         path: &PathFormula,
-        number: u32,
     ) -> Vec<TermId> {
-        let sums = self.sums.at(manager, path, number);
-        self.axioms.extend(self.sums.zero(&mut manager.terms, &sums));
-        let mut refuted = Vec::new();
-        for &candidate in candidates {
-            let value = path.instantiate(&mut manager.terms, candidate);
-            let value = PrefixSums::renamed(&mut manager.terms, value, &sums);
-            let value = self.sums.across_writes(manager, self.steps, (path, &sums), value);
-            refuted.push(self.skolemise(&mut manager.terms, candidate, value));
-        }
-        refuted
+        let negation = |&candidate: &TermId| {
+            let value = path.instantiate(terms, candidate);
+            self.skolemise(terms, candidate, value)
+        };
+        candidates.iter().map(negation).collect()
     }
 
     fn skolemise(&self, terms: &mut Terms, candidate: TermId, value: TermId) -> TermId {

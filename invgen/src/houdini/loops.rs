@@ -77,15 +77,15 @@ impl TransitionSystem {
         arithmetic: Arithmetic,
     ) -> Result<Vec<Candidate>, Stop> {
         let (segments, manager) = (self.segments(source), &mut *self.manager.borrow_mut());
-        let mut goals = Goals::new(manager, segments, candidates);
+        let goals = Goals::new(manager, segments);
         let assumptions = source.map_or(Vec::new(), |point| {
             let facts = [&[self.invariants[point]], &candidates[point][..]].concat();
             goals.assumptions(manager, facts, candidates)
         });
         let mut batch = Batch { assumptions, claims: Vec::new() };
         let (mut violations, mut ends) = (Vec::new(), Vec::new());
-        for ((point, path), fresh) in segments.first_ends().zip(1..) {
-            let negations = goals.negations(manager, &candidates[point], path, fresh);
+        for (point, path) in segments.first_ends() {
+            let negations = goals.negations(&mut manager.terms, &candidates[point], path);
             let any = manager.terms.or_all(&negations);
             violations.push(manager.terms.and(path.pc, any));
             let claims =
@@ -95,7 +95,6 @@ impl TransitionSystem {
                 .extend(claims.iter().map(|&(key, not)| (key, manager.terms.and(path.pc, not))));
             ends.push((path.pc, claims));
         }
-        batch.assumptions.extend(goals.axioms);
         match arithmetic {
             Arithmetic::Exact => {}
             Arithmetic::Uninterpreted => {

@@ -27,17 +27,11 @@ fn refuted(cx: &Cx, manager: &mut Manager, case: TermId) -> Result<bool, Stop> {
     Ok(ask(cx, manager, &[free], Some(TIMEOUT), |_, _| ())? == Answer::Unsat)
 }
 
-/// Whether `formula` is shown unsatisfiable. With `lemmas`, a case that remains open is retried
-/// with the conjectures that follow from it.
+/// Whether `formula` is shown unsatisfiable.
 ///
 /// # Errors
 /// If the budget runs out.
-pub fn is_unsat(
-    cx: &Cx,
-    manager: &mut Manager,
-    formula: TermId,
-    lemmas: bool,
-) -> Result<bool, Stop> {
+pub fn is_unsat(cx: &Cx, manager: &mut Manager, formula: TermId) -> Result<bool, Stop> {
     cx.check()?;
     let cases = smt_algebra::cases(&mut manager.terms, formula).unwrap_or_else(|| vec![formula]);
     if cases.len() > CASES {
@@ -45,33 +39,10 @@ pub fn is_unsat(
     }
     for case in cases {
         if !refuted(cx, manager, case)? {
-            let more = if lemmas { with_lemmas(cx, manager, case)? } else { case };
-            if more == case || !is_unsat(cx, manager, more, false)? {
-                return Ok(false);
-            }
+            return Ok(false);
         }
     }
     Ok(true)
-}
-
-/// Conjoins the conjectures about products that provably follow from the formula.
-fn with_lemmas(cx: &Cx, manager: &mut Manager, formula: TermId) -> Result<TermId, Stop> {
-    let mut formula = formula;
-    let mut simple = manager.terms.conjuncts(formula);
-    simple.retain(|&part| !smt_algebra::has_product(&manager.terms, part));
-    let mut simple = manager.terms.and_all(&simple);
-    for conjecture in smt_algebra::conjectures(&mut manager.terms, formula) {
-        let not = manager.terms.not(conjecture);
-        // The linear conjuncts usually suffice.
-        let (few, all) = (manager.terms.and(simple, not), manager.terms.and(formula, not));
-        if ask(cx, manager, &[few], Some(TIMEOUT), |_, _| ())? == Answer::Unsat
-            || is_unsat(cx, manager, all, false)?
-        {
-            formula = manager.terms.and(formula, conjecture);
-            simple = manager.terms.and(simple, conjecture);
-        }
-    }
-    Ok(formula)
 }
 
 /// The claims, given as negations, that could not be proved. Proved claims are assumed for the
@@ -85,13 +56,12 @@ pub(crate) fn unproved<K: Copy>(
     let mut known = manager.terms.and_all(assumptions);
     let mut open: Vec<(K, TermId)> =
         claims.iter().copied().filter(|claim| claim.1 != Terms::fls()).collect();
-    let mut lemmas = false;
     while !open.is_empty() && known != Terms::fls() {
         let before = open.len();
         let mut left = Vec::new();
         for (key, broken) in open {
             let both = manager.terms.and(known, broken);
-            if is_unsat(cx, manager, both, false)? {
+            if is_unsat(cx, manager, both)? {
                 let claim = manager.terms.not(broken);
                 known = manager.terms.and(known, claim);
             } else {
@@ -100,15 +70,7 @@ pub(crate) fn unproved<K: Copy>(
         }
         open = left;
         if open.len() == before {
-            if lemmas {
-                break;
-            }
-            lemmas = true;
-            let more = with_lemmas(cx, manager, known)?;
-            if more == known {
-                break;
-            }
-            known = more;
+            break;
         }
     }
     if known == Terms::fls() {

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 
 use cfa::Program;
 use cfa::ids::{ExprId, RegionId, VarId};
-use cfa::ir::{BinOp, ExprKind, IntTy, Op};
+use cfa::ir::{ExprKind, IntTy, Op};
 use cpa_predicate::Manager;
 use rustc_hash::FxHashMap;
 use smt::{BvBin, Sort, SymId, TermId};
@@ -64,16 +64,9 @@ pub(crate) struct Array {
     pub(crate) sizes: Vec<Index>,
     /// Its constant lengths.
     pub(crate) lengths: Vec<i128>,
-    /// Whether its elements occur in additions.
-    pub(crate) summed: bool,
 }
 
 impl Array {
-    /// Whether an access refers to an element of this array.
-    pub(crate) fn contains(&self, access: &Access) -> bool {
-        (self.base, self.offset, self.stride) == (access.base, access.offset, access.stride)
-    }
-
     fn key(&self) -> (Base, i128, i128, u32) {
         (self.base, self.offset, self.stride, self.ty.bits)
     }
@@ -131,7 +124,6 @@ impl Layout {
         }
         layout.cells_of_objects(program);
         layout.find_sizes(program);
-        layout.find_summed(program, &pointers);
         layout.aliases(program);
         layout.arrays.truncate(ARRAYS);
         layout
@@ -184,7 +176,6 @@ impl Layout {
                     uses: vec![index],
                     lengths,
                     sizes: Vec::new(),
-                    summed: false,
                 });
             }
         }
@@ -207,28 +198,6 @@ impl Layout {
                         .collect();
                     array.sizes.push(Index { constant: 0, parts, cursor: None });
                 }
-            }
-        }
-    }
-
-    /// Finds arrays whose elements are operands of sums.
-    fn find_summed(&mut self, program: &Program, pointers: &Pointers) {
-        let mut added: BTreeSet<VarId> = BTreeSet::new();
-        for id in program.exprs.ids() {
-            if let ExprKind::Binary(BinOp::Add | BinOp::Sub, ..) = program.exprs.get(id).kind {
-                added.extend(
-                    program.exprs.operands(id).filter_map(|x| program.exprs.converted_var(x)),
-                );
-            }
-        }
-        for edge in &program.edges {
-            let Op::Load { var, addr, region } = edge.op else { continue };
-            if !added.contains(&var) {
-                continue;
-            }
-            let Some(access) = pointers.access(program, region, addr) else { continue };
-            for array in self.arrays.iter_mut().filter(|array| array.region == region) {
-                array.summed |= array.contains(&access);
             }
         }
     }
@@ -298,7 +267,7 @@ mod tests {
     }
 
     #[test]
-    fn sizes_and_rows_of_allocated_arrays_and_which_are_summed() {
+    fn sizes_and_rows_of_allocated_arrays() {
         let found = layout(
             "extern void *malloc(unsigned); int main(void) { int m = 3, n = 4, i = 0, s = 0; int a[m][n];
             short *b = malloc(n * sizeof(short)); while (i < 3) { a[i][1] = i; b[i] = 1; s += b[i]; i++; } return s; }",
@@ -309,7 +278,6 @@ mod tests {
         assert_eq!((a.stride, products(&a.sizes[0])), (4, vec![2]), "m times n elements");
         assert_eq!(a.uses[0].rows().count(), 1, "a row begins at i times n");
         assert_eq!((b.stride, products(&b.sizes[0])), (2, vec![1]));
-        assert_eq!((a.summed, b.summed), (false, true));
     }
 
     #[test]

@@ -4,4 +4,3 @@
 pub(crate) mod address;
 pub(crate) mod layout;
 pub(crate) mod pointers;
-pub(crate) mod prefix_sums;

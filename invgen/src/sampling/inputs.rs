@@ -35,8 +35,6 @@ pub(super) struct RandomInputs {
     pub(super) consumed: usize,
     /// Whether every fourth execution has monotone inputs, which yields sorted arrays.
     pub(super) monotone: bool,
-    /// Whether some executions favour zero and the limits of narrow types.
-    pub(super) boundary_values: bool,
 }
 
 impl RandomInputs {
@@ -54,7 +52,6 @@ impl RandomInputs {
             recorded: Vec::new(),
             consumed: 0,
             monotone: false,
-            boundary_values: false,
         }
     }
 
@@ -97,22 +94,17 @@ impl RandomInputs {
         // Fixed per execution and edge, so that a branch is rare in one execution and common in
         // another.
         let site = || Pcg64Mcg::seed_from_u64(u64::from(self.run) << 32 | edge.index() as u64);
-        if ty.max() == 1 || self.boundary_values && self.run % 3 == 1 {
+        if ty.max() == 1 {
             let (zeros, total) = ZERO_ODDS[site().random_range(0..ZERO_ODDS.len())];
-            let is_zero = self.random.random_ratio(zeros, total);
-            if is_zero || ty.max() == 1 {
-                return i128::from(!is_zero);
-            }
+            return i128::from(!self.random.random_ratio(zeros, total));
         }
         let magnitude = if self.run % 3 == 2 {
             1 << site().random_range(0..MAGNITUDES / 2)
         } else {
             self.magnitude
         };
-        let extreme = ty.bits <= 16 && self.boundary_values && self.run % 4 == 1;
         match self.random.random_range(0..8) {
             0 => self.constant(),
-            _ if extreme => [ty.min(), ty.max(), 0, 1][self.random.random_range(0..4usize)],
             1 => -self.random.random_range(0..magnitude),
             _ => self.random.random_range(0..=magnitude),
         }

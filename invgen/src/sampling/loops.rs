@@ -19,6 +19,10 @@ use crate::memory::layout::{Array, Layout};
 use crate::sampling::Sampler;
 use crate::system::TransitionSystem;
 
+/// The number of executions.
+const RUNS: u32 = 1500;
+/// The maximum number of samples per cut point.
+const KEPT: usize = 60;
 /// The maximum number of steps of a short execution.
 const STEPS: u32 = 400;
 /// How often a short execution may backtrack.
@@ -45,8 +49,6 @@ const RARE: usize = 3;
 const DUPLICATES: usize = 3;
 /// The memory limit of an execution, in bytes.
 const MAX_BYTES: usize = 64 << 20;
-/// The maximum length of a sampled prefix sum.
-const MAX_SUMMANDS: i128 = 1 << 17;
 
 /// A snapshot of the state at a cut point.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -57,8 +59,6 @@ pub(crate) struct Sample {
     pub(crate) cells: Vec<Option<i128>>,
     /// Some elements of each array, sorted by index.
     pub(crate) arrays: Vec<Vec<(i128, i128)>>,
-    /// Some prefix sums of each summed array, sorted by length.
-    pub(crate) sums: Vec<Vec<(i128, i128)>>,
 }
 
 impl Sample {
@@ -70,29 +70,12 @@ impl Sample {
     }
 }
 
-/// The extent of sampling.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) struct SamplingPlan {
-    /// The number of executions.
-    runs: u32,
-    /// The maximum number of samples per cut point.
-    kept: usize,
-    /// Whether some executions are long; otherwise inputs include more boundary values.
-    long_runs: bool,
-}
-
-/// Few samples, including states after long loops.
-pub(crate) const DEEP: SamplingPlan = SamplingPlan { runs: 1500, kept: 60, long_runs: true };
-/// Many samples from short executions, for inferring bounds.
-pub(crate) const BROAD: SamplingPlan = SamplingPlan { runs: 1500, kept: 2000, long_runs: false };
-
 /// Collects distinct samples for each cut point, including the memory that `layout` describes.
 pub(crate) fn sample_loops(
     cx: &Cx,
     system: &TransitionSystem,
     current: &Current,
     layout: &Layout,
-    plan: SamplingPlan,
 ) -> Result<Vec<Vec<Sample>>, Stop> {
     let TransitionSystem { program, targets, cutpoints, .. } = system;
     let mut samples = vec![Vec::new(); system.steps.len()];
@@ -117,19 +100,18 @@ pub(crate) fn sample_loops(
     };
     let within: FxHashMap<NodeId, Vec<NodeId>> =
         loops.heads.iter().map(|&head| (head, within(head))).collect();
-    sampler.inputs.boundary_values = !plan.long_runs;
     sampler.inputs.monotone = !layout.arrays.is_empty();
     let mut long = LONG_STEPS * if layout.arrays.is_empty() { 1 } else { WITH_ARRAYS };
     let mut stale = 0;
-    let capacity = if layout.arrays.is_empty() { plan.kept } else { OVERSAMPLING * plan.kept };
-    for number in 0..plan.runs {
+    let capacity = if layout.arrays.is_empty() { KEPT } else { OVERSAMPLING * KEPT };
+    for number in 0..RUNS {
         let all_have = |some| samples.iter().all(|seen: &Vec<Sample>| seen.len() >= some);
-        if all_have(capacity) || stale >= STALE && !(plan.long_runs && number < LONG.end) {
+        if all_have(capacity) || stale >= STALE && number >= LONG.end {
             break;
         }
 
-        let is_long = plan.long_runs && LONG.contains(&number);
-        if is_long && all_have(plan.kept) {
+        let is_long = LONG.contains(&number);
+        if is_long && all_have(KEPT) {
             sampler.inputs.next_run();
             continue;
         }
@@ -183,7 +165,7 @@ pub(crate) fn sample_loops(
         }
     }
     let points = samples.into_iter().zip(&vars);
-    Ok(points.map(|(seen, (current, _))| subsample(seen, current, plan.kept)).collect())
+    Ok(points.map(|(seen, (current, _))| subsample(seen, current, KEPT)).collect())
 }
 
 /// A variable with the sign and the binary magnitude of its value.
@@ -223,7 +205,7 @@ fn values<'a>(vars: &'a [VarId], sample: &'a Sample) -> impl Iterator<Item = i12
 fn key(vars: &[VarId], sample: &Sample) -> Vec<i128> {
     let mut key: Vec<i128> = values(vars, sample).collect();
     key.extend(sample.cells.iter().map(|cell| cell.unwrap_or(i128::MIN)));
-    for (index, value) in sample.arrays.iter().chain(&sample.sums).flatten() {
+    for (index, value) in sample.arrays.iter().flatten() {
         key.extend([index, value]);
     }
     key
@@ -248,30 +230,7 @@ fn snapshot(program: &Program, machine: &Interpreter, layout: &Layout) -> Sample
         layout.cells.iter().map(|cell| machine.peek(cell.address(&vars)?, cell.ty)).collect();
     let arrays =
         layout.arrays.iter().map(|array| elements(program, machine, array, &vars)).collect();
-    let sums = layout.arrays.iter().map(|array| prefix_sums(machine, array, &vars)).collect();
-    Sample { vars, cells, arrays, sums }
-}
-
-/// The prefix sums whose length is the value of a variable or the length of the array.
-fn prefix_sums(
-    machine: &Interpreter,
-    array: &Array,
-    vars: &FxHashMap<VarId, i128>,
-) -> Vec<(i128, i128)> {
-    if !array.summed {
-        return Vec::new();
-    }
-    let Some(start) = array.start(vars) else { return Vec::new() };
-    let counts = vars.values().chain(&array.lengths).filter(|n| (0..=MAX_SUMMANDS).contains(n));
-    let (mut sum, mut done) = (0i64, 0);
-    let advance = |&count: &i128| {
-        for index in std::mem::replace(&mut done, count)..count {
-            let addr = u64::try_from(start + index * array.stride).ok()?;
-            sum = sum.wrapping_add(machine.peek(addr, array.ty)? as i64);
-        }
-        Some((count, sum.into()))
-    };
-    counts.sorted().dedup().map_while(advance).collect()
+    Sample { vars, cells, arrays }
 }
 
 /// Samples the first, middle and last elements, and those around current indices.

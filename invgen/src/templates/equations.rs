@@ -1,18 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Linear and quadratic equations over variables, cells and prefix sums, fitted to the samples.
+//! Linear and quadratic equations over variables and cells, fitted to the samples.
 
-use cfa::ir::{CmpOp, IntTy};
+use cfa::ir::CmpOp;
 use itertools::Itertools;
 use numeric::gauss::MAX_COEFFICIENT;
 use smt::TermId;
 
-use crate::memory::prefix_sums::{SUM_WIDTH, prefix_sum};
 use crate::observable::{
     Feature, Observable, affine_basis, equation, fit_equations, linear, products,
 };
 use crate::syntax::has_polynomials;
 use crate::templates::Templates;
-use crate::terms::INDEX;
 
 /// The maximum number of atoms in linear equations.
 const LINEAR: usize = 12;
@@ -40,32 +38,6 @@ impl Templates<'_> {
                 let features = [linear(basis.clone()), products(&basis, MULTIPLIED)].concat();
                 out.extend(self.fit(&features, samples, width));
             }
-        }
-        out
-    }
-
-    /// Linear equations between `atoms` and prefix sums of arrays.
-    pub(super) fn sum_equations(&mut self, atoms: &[Observable]) -> Vec<TermId> {
-        let (mut sums, mut out) = (Vec::new(), Vec::new());
-        for (at, array) in self.layout.arrays.iter().enumerate().filter(|(_, array)| array.summed) {
-            let mut counts = self.bounds(array);
-            counts.extend(array.lengths.first().map(|&length| self.constant(length)));
-            for count in counts {
-                let index = count.resized(&mut self.manager.terms, INDEX);
-                let term = prefix_sum(&mut self.manager.terms, at, index);
-                let values = self.samples.iter().zip(count.values).map(|(sample, count)| {
-                    sample.sums[at].iter().find(|sum| Some(sum.0) == count).map(|sum| sum.1)
-                });
-                sums.push(Observable::new(term, IntTy { bits: SUM_WIDTH, signed: true }, values));
-            }
-        }
-        sums.retain(Observable::is_total);
-        let usable = |x: &&Observable| x.is_total() && x.var.is_none_or(|var| self.is_live(var));
-        let atoms = atoms.iter().filter(usable).take(LINEAR).sorted_by_key(|x| x.var.is_none());
-        let widths = atoms.clone().map(|x| x.ty.bits).sorted().dedup();
-        for width in widths.filter(|&width| width >= 32 && !sums.is_empty()) {
-            let basis = affine_basis(atoms.clone().filter(|x| x.ty.bits <= width));
-            out.extend(self.fit(&linear(sums.iter().chain(basis)), self.samples.len(), width));
         }
         out
     }

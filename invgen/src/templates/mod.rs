@@ -4,7 +4,6 @@
 mod arrays;
 mod conditions;
 mod equations;
-mod guarded_updates;
 pub(crate) mod preconditions;
 mod scalars;
 
@@ -53,12 +52,10 @@ impl Templates<'_> {
             facts.extend(self.powers_of_two(&atoms));
         }
         facts.extend(self.copies());
-        facts.extend(self.guarded_updates());
         facts.extend(self.relaxed_preconditions(preconditions));
         facts.retain(|&fact| self.fits_samples(fact));
         facts.extend(self.comparisons(&atoms));
         facts.extend(self.equations(&atoms));
-        facts.extend(self.sum_equations(&atoms));
         facts.extend(self.scaled_bounds(&atoms));
         facts.extend(self.quantified());
         nontrivial(facts)

@@ -169,7 +169,7 @@ fn check(text: &str, stages: usize, random: &mut Pcg64Mcg) -> (bool, bool) {
     let manager = &mut *manager.borrow_mut();
     let excluded = system.steps[0].first_errors().iter().all(|&error| {
         let formula = manager.terms.and(known, error);
-        is_unsat(&cx, manager, formula, true).expect("no limits")
+        is_unsat(&cx, manager, formula).expect("no limits")
     });
     assert!(!(excluded && violated), "excluded, but there is a run: {text}");
     (excluded, violated)

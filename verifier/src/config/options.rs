@@ -221,10 +221,6 @@ options! {
     /// Check the forward condition. Without it, BMC proves only programs whose loops are bounded by
     /// constant propagation.
     "bmc.boundingAssertions" bounding_assertions: bool = "true";
-    /// Prune stuttering iterations, which change no live variable; this bounds busy-waiting loops.
-    "bmc.changingIterations" changes: bool = "true";
-    /// BMC splits cases on the index for arrays with at most this many elements.
-    "bmc.maxSplitCells" max_split_cells: u32 = "16";
     /// The auxiliary invariants of k-induction: none, data-flow analysis, or also Houdini.
     "bmc.invariantGenerationStrategy" invariant_strategy: invgen::Strategy = "INDUCTION";
     /// A numerical preset that proposes candidate invariants to k-induction.

@@ -35,7 +35,7 @@ pub(super) fn install(task: &Task, assembly: &mut Assembly) -> Result<(), Error>
         reducers.add(handle, PredicateReducer::new(manager.clone(), relevant));
     } else {
         let merge = config.predicate_merge == PredicateMerge::Abe;
-        let options = PredicateOptions { merge, sat_check: config.sat_check, changes: false };
+        let options = PredicateOptions { merge, sat_check: config.sat_check };
         let cpa = PredicateCpa::with_options(manager.clone(), block_operator(task), options);
         handle = assembly.composite.add(cpa);
     }

@@ -44,6 +44,5 @@ pub(super) fn add_refiner(assembly: &mut Assembly, refiner: ValueRefiner) {
         Statistics::default()
             .with("Number of paths refuted by values", counters.get().refuted)
             .with("Number of lvalues in value refutations", counters.get().lvalues)
-            .with("Number of paths with inputs found by values", counters.get().feasible)
     }));
 }

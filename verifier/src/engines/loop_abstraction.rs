@@ -29,8 +29,6 @@ use crate::{Error, Task};
 pub struct LoopAbstraction {
     /// The original problem, with the configuration of the wrapped analysis.
     task: Task,
-    /// The same program, loaded with its loop sites.
-    source: Arc<Program>,
     property: Property,
     loops: Loops,
     order: Order,
@@ -61,6 +59,7 @@ struct Attempt {
 
 impl LoopAbstraction {
     /// Wraps the analysis of `task`. For [`Purpose::Emission`] each loop gets one strategy.
+    /// Only a program loaded with [`cfa::Options::loop_sites`] has loops to abstract.
     ///
     /// # Errors
     /// As for [`build`].
@@ -76,19 +75,16 @@ impl LoopAbstraction {
             config.loop_strategies.clear();
         }
         config.loop_strategies.push(Strategy::Base);
-        let options = cfa::Options { loop_sites: true, ..program.options.clone() };
-        // Loop sites that the caller knows must keep their numbers.
-        let load = if program.options.loop_sites { cfa_c::load } else { cfa_c::load_reachable };
-        let source = load(&program.sources[..program.user_sources], &options);
-        let source = Arc::new(source.map_err(|error| Stop::Internal(error.to_string()))?);
-        let loops = Loops::new(&source, &source.targets(&property), purpose);
+        let loops = Loops::new(program, &program.targets(&property), purpose);
         let enabled = |strategy: &Strategy| config.loop_strategies.contains(strategy);
         let allowed = |site| loops.applicable(site).into_iter().filter(enabled).collect();
-        let allowed = (0..source.loop_sites.sites.len()).map(allowed).collect();
+        let allowed = (0..program.loop_sites.sites.len()).map(allowed).collect();
         let prefers_exact = purpose == Purpose::Analysis && config.uses_only("value");
+        if !program.options.loop_sites {
+            task.note("loops were not abstracted: the program has no loop sites".into());
+        }
         let mut this = Self {
             task,
-            source,
             property,
             loops,
             order,
@@ -174,7 +170,8 @@ impl LoopAbstraction {
             return Ok(());
         }
         let mut shared = cx.share(Phase::WithInvariants.time(cx, self.purpose));
-        let found = InductionProof::find(&mut shared, &self.task_on(&self.source), &self.loops)?;
+        let found =
+            InductionProof::find(&mut shared, &self.task_on(&self.task.program), &self.loops)?;
         let Some(mut proof) = found else { return Ok(()) };
         let known = proof.invariants();
         if self.purpose == Purpose::Emission {
@@ -201,7 +198,7 @@ impl LoopAbstraction {
 
     /// Gives each loop the summary with the invariants of a proof.
     fn summarize(&mut self, known: &Invariants) {
-        let (program, allowed) = (&self.source, &self.task.config.loop_strategies);
+        let (program, allowed) = (&self.task.program, &self.task.config.loop_strategies);
         self.loops =
             Loops::with_proof(program, &program.targets(&self.property), self.purpose, known);
         // A loop without an invariant needed none for the proof.
@@ -242,7 +239,7 @@ impl LoopAbstraction {
     /// CEGAR on the strategy-augmented CFA.
     fn augmented(&self) -> Result<Attempt, Error> {
         let allowed: BTreeSet<Strategy> = self.allowed.iter().flatten().copied().collect();
-        let cfa = Arc::new(Augmented::new(&self.source, &self.loops, &allowed));
+        let cfa = Arc::new(Augmented::new(&self.task.program, &self.loops, &allowed));
         let strategies = Strategies { augmented: cfa.clone(), order: self.order.clone(), allowed };
         let analysis = Box::new(CegarAnalysis::new(&self.task_on(&cfa.program), Some(strategies))?);
         Ok(Attempt { analysis, grafted: Some(cfa), chosen: None })
@@ -259,7 +256,7 @@ impl LoopAbstraction {
             self.order.select(&offered).last().copied().unwrap_or(Strategy::Base)
         };
         let chosen: Vec<Strategy> = self.allowed.iter().enumerate().map(choose).collect();
-        let cfa = Arc::new(Augmented::fixed(&self.source, &self.loops, |site| chosen[site]));
+        let cfa = Arc::new(Augmented::fixed(&self.task.program, &self.loops, |site| chosen[site]));
         let mut task = self.task_on(&cfa.program);
         task.config.algorithm = technique;
         Ok(Attempt { analysis: build(&task)?, grafted: Some(cfa), chosen: Some(chosen) })

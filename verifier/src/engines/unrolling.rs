@@ -28,7 +28,6 @@ fn options(config: &Config, counting: Counting) -> Result<algo_bmc::Options, Err
         increase: config.adjuster,
         forward_condition: config.bounding_assertions,
         check_targets: config.check_targets,
-        changes: config.changes,
     })
 }
 
@@ -38,7 +37,6 @@ fn options(config: &Config, counting: Counting) -> Result<algo_bmc::Options, Err
 /// As for [`build`](super::build).
 pub fn bmc(task: &Task) -> Result<Bmc, Error> {
     let (manager, options) = (task.manager()?, options(&task.config, Counting::Iterations)?);
-    manager.borrow_mut().encoder.set_case_split_limit(task.config.max_split_cells.into());
     Ok(Bmc::new(&task.program, &task.targets, &manager, options))
 }
 

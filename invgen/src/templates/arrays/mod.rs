@@ -6,7 +6,6 @@
 //! see `houdini::instantiation`.
 
 mod conditions;
-mod copies;
 mod facts;
 mod pivots;
 mod ranges;
@@ -64,7 +63,6 @@ impl Templates<'_> {
             let array = &self.layout.arrays[at];
             let (ranges, pivots) = (self.ranges(array), self.pivots(array));
             found.extend(self.cursor_bounds(array));
-            found.extend(self.strided_copies(at, &vocabulary.arrays, &ranges));
             // Each fact with the ranges in which it holds and their numbers of sampled elements.
             let mut tiers: [IndexMap<Fact, Vec<(&IndexRange, usize)>>; 2] = Default::default();
             for range in &ranges {

@@ -1,6 +1,5 @@
 // expect: FALSE
-// run: --checks assertions
-// output: Found by: loop abstraction
+// run: --checks assertions --preset bmc-la
 // The error needs one input among 2^32, and then a loop that is too long to unroll.
 extern void reach_error(void);
 extern int __VERIFIER_nondet_int(void);
