@@ -14,6 +14,9 @@
 //! | Modules | Role |
 //! |---|---|
 //! | [`types`], [`qualifiers`] | C types and conversions |
+//! | [`environment`] | scopes, tables, and the interface to the evaluation of expressions |
+//! | [`declarations`], [`records`], [`enumerations`] | the types that declarations denote |
+//! | [`qualification`], [`selection`], [`initialisers`] | qualifiers of expressions, `_Generic`, brace elision |
 //! | [`layout`] | sizes, alignments and member offsets by the System V ABI |
 //! | [`compatibility`] | agreement of the types of declarations, calls and definitions |
 //! | [`literals`] | values and types of constants |
@@ -22,10 +25,17 @@
 //! | [`reachability`] | removal of unreachable definitions |
 
 pub mod compatibility;
+pub mod declarations;
+pub mod enumerations;
+pub mod environment;
+pub mod initialisers;
 pub mod layout;
 pub mod literals;
 pub mod preanalysis;
+pub mod qualification;
 pub mod qualifiers;
 pub mod reachability;
+pub mod records;
+pub mod selection;
 pub mod symbols;
 pub mod types;

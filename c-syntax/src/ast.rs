@@ -160,6 +160,8 @@ pub enum TypeSpec<'a> {
     /// A typedef name or a builtin type name.
     Name(&'a str),
     Record {
+        /// The offset of the keyword, which identifies the specifier.
+        at: u32,
         union: bool,
         tag: Option<&'a str>,
         fields: Option<Vec<Field<'a>>>,
@@ -175,6 +177,8 @@ pub enum TypeSpec<'a> {
     /// A type with a width or alignment attribute.
     Attributed(Box<TypeSpec<'a>>, LayoutAttribute),
     Enum {
+        /// The offset of the keyword, which identifies the specifier.
+        at: u32,
         tag: Option<&'a str>,
         items: Option<Vec<(&'a str, Option<ExprRef>)>>,
         attribute: LayoutAttribute,
@@ -274,6 +278,8 @@ impl<'a> Declarator<'a> {
 
 #[derive(Clone, Debug)]
 pub struct Param<'a> {
+    /// The offset of the declaration, which identifies it.
+    pub at: u32,
     pub spec: TypeSpec<'a>,
     pub declarator: Declarator<'a>,
 }

@@ -21,7 +21,7 @@
 mod lower;
 
 use c_sema::{layout, literals, qualifiers, reachability, symbols, types};
-use c_syntax::{annotations, ast, attributes, error, lazy_parsing};
+use c_syntax::{annotations, ast, error, lazy_parsing};
 use cfa::{Options, Program, Source, verify};
 
 pub use error::LoadError;

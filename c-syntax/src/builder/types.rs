@@ -235,9 +235,12 @@ impl<'a> Builder<'a, '_> {
         for child in children(node) {
             if child.kind() == "declaration" {
                 let Decl { spec, items, .. } = self.declaration(child)?;
-                let params = items
-                    .into_iter()
-                    .map(|(declarator, ..)| Param { spec: spec.clone(), declarator });
+                let at = self.range(child).0;
+                let params = items.into_iter().map(|(declarator, ..)| Param {
+                    at,
+                    spec: spec.clone(),
+                    declarator,
+                });
                 self.old_style.extend(params);
             }
         }
@@ -256,6 +259,7 @@ impl<'a> Builder<'a, '_> {
             Some(param) => Ok(param.clone()),
             None if self.old_style.is_empty() => self.reject(node, "a parameter without a type"),
             None => Ok(Param {
+                at: self.range(node).0,
                 spec: TypeSpec::Words(vec!["int"]),
                 declarator: Declarator::Name(name, self.range(node)),
             }),
@@ -280,6 +284,7 @@ impl<'a> Builder<'a, '_> {
     }
 
     pub(super) fn type_spec(&mut self, node: Node<'_>) -> Result<TypeSpec<'a>, ParseError> {
+        let at = self.range(node).0;
         Ok(match node.kind() {
             "primitive_type" | "type_identifier" => {
                 let range = self.range(node);
@@ -336,6 +341,7 @@ impl<'a> Builder<'a, '_> {
                 let union = node.kind() == "union_specifier";
                 let Some(body) = node.child_by_field("body") else {
                     return Ok(TypeSpec::Record {
+                        at,
                         union,
                         tag,
                         fields: None,
@@ -361,7 +367,7 @@ impl<'a> Builder<'a, '_> {
                     || (own.aligned.is_some() && operand.is_some())
                     || (limit.is_some() && aligned)
                     || (limit > Some(1) && own.packed && has_bit_fields);
-                let spec = TypeSpec::Record { union, tag, fields: Some(fields), pack, align };
+                let spec = TypeSpec::Record { at, union, tag, fields: Some(fields), pack, align };
                 if unclear || own.other || own.mode.is_some() { layout_changed(spec) } else { spec }
             }
             "enum_specifier" => {
@@ -384,7 +390,7 @@ impl<'a> Builder<'a, '_> {
                     }
                     items = Some(found);
                 }
-                TypeSpec::Enum { tag, items, attribute }
+                TypeSpec::Enum { at, tag, items, attribute }
             }
             _ => return self.reject(node, "an unexpected type"),
         })
@@ -489,7 +495,7 @@ impl<'a> Builder<'a, '_> {
                                 Some(declarator) => self.declarator(declarator)?,
                                 None => Declarator::Abstract,
                             };
-                            params.push(Param { spec, declarator });
+                            params.push(Param { at: self.range(param).0, spec, declarator });
                         }
                         "identifier" => params.push(self.old_style_param(param)?),
                         _ => return self.reject(param, "a parameter without a type"),
@@ -626,11 +632,11 @@ fn has_plain_declarator(node: Node<'_>) -> bool {
 /// Applies an unsupported attribute: records keep their fields but lose their layout.
 fn layout_changed(spec: TypeSpec<'_>) -> TypeSpec<'_> {
     match spec {
-        TypeSpec::Record { union, tag, fields: Some(mut fields), pack, align } => {
+        TypeSpec::Record { at, union, tag, fields: Some(mut fields), pack, align } => {
             for field in &mut fields {
                 field.plain = false;
             }
-            TypeSpec::Record { union, tag, fields: Some(fields), pack, align }
+            TypeSpec::Record { at, union, tag, fields: Some(fields), pack, align }
         }
         TypeSpec::Qualified(spec, qualifiers) => {
             TypeSpec::Qualified(layout_changed(*spec).into(), qualifiers)

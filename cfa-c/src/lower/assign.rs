@@ -37,7 +37,9 @@ impl Lower<'_> {
         right: ExprRef,
         range: Range,
     ) -> Val {
-        if self.wide_fields && op.is_some_and(|op| self.updates_with_wide_field(op, left, right)) {
+        if self.tables.wide_fields
+            && op.is_some_and(|op| self.updates_with_wide_field(op, left, right))
+        {
             return self
                 .unsupported_value("arithmetic with a bit-field that is wider than an int", range);
         }

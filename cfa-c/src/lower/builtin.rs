@@ -3,6 +3,7 @@
 
 use crate::ast::{Expr, ExprRef, Range};
 use crate::types::Type;
+use c_sema::selection::Selection;
 
 use super::{Lower, Val};
 
@@ -49,22 +50,6 @@ impl<'a> Lower<'a> {
             }
             _ => return None,
         })
-    }
-
-    /// The operand that `_Generic` or `__builtin_choose_expr` selects; any other expression is
-    /// returned as it is.
-    pub(super) fn chosen(&mut self, at: ExprRef) -> ExprRef {
-        if let Some(value) = self.selected(at) {
-            return self.chosen(value);
-        }
-        if let Expr::Call(callee, args) = self.ast().expr(at)
-            && let (Expr::Ident("__builtin_choose_expr"), [cond, yes, no]) =
-                (self.ast().expr(*callee), &args[..])
-            && let Some(cond) = self.constant_value(*cond)
-        {
-            return self.chosen(if cond != 0 { *yes } else { *no });
-        }
-        at
     }
 
     /// `__builtin_types_compatible_p`, whose operands the pre-pass wraps in `sizeof`.

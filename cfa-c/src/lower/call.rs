@@ -2,6 +2,7 @@
 //! Function calls, direct and through pointers: dispatch to a body, a model, an input or an
 //! undefined function.
 
+use c_sema::selection::Selection;
 use std::sync::Arc;
 
 use c_libc::Usage;

@@ -119,7 +119,7 @@ impl Cx<'_> {
 #[derive(Clone, Default)]
 pub(super) struct Feedback {
     /// The types of the enumerations that are used before their definitions and are not `unsigned`.
-    pub(super) forward_enums: FxHashMap<*const u8, Type>,
+    pub(super) forward_enums: FxHashMap<c_sema::environment::Position, Type>,
     /// Whether all objects with external linkage lie in memory, because the program dereferences a
     /// pointer from the environment, which may point to any of them.
     pub(super) externals_in_memory: bool,

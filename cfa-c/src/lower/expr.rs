@@ -2,6 +2,8 @@
 //! Lowering of expressions. Side effects become edges at the current node; the result is a pure
 //! expression that stays valid until one of its variables is written.
 
+use c_sema::declarations::Declarations;
+use c_sema::selection::Selection;
 use cfa::ids::{ExprId, VarId};
 use cfa::ir::{IntTy, Op, Scope as VarScope, UnOp};
 
@@ -263,7 +265,9 @@ impl<'a> Lower<'a> {
         match self.lookup(name).cloned() {
             Some(Binding::Var(var, ty)) => self.read(var, &ty),
             Some(Binding::Const(value, ty)) => {
-                self.note_enumerator(at, name);
+                if c_sema::enumerations::depends_on_version(self, at, name) {
+                    self.rely_on(super::assumptions::Assumption::EnumeratorIsInt, range);
+                }
                 self.constant(value, ty)
             }
             Some(Binding::Place(..) | Binding::Opaque(_) | Binding::Func(_)) => {

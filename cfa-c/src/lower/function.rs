@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Lowering of function definitions: parameters, results and bodies.
 
+use c_sema::declarations::Declarations;
 use std::rc::Rc;
 
 use crate::ast::{Param, Range};

@@ -3,11 +3,13 @@
 //! each translation unit sees with the type that it declares (C17 6.2.7).
 
 use c_sema::compatibility::{self, composite};
+use c_sema::declarations::Declarations;
+use c_sema::initialisers::Initialisers;
 use cfa::ids::FuncId;
 use cfa::ir::{Function, Linkage, Op, Scope as VarScope};
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use crate::ast::{ExprRef, Item, Range, Storage};
+use crate::ast::{ExprRef, Range, Storage};
 use crate::layout::size_align;
 use crate::symbols::SymbolKey;
 use crate::types::{FunctionType, Type};
@@ -273,36 +275,8 @@ impl<'a> Lower<'a> {
         if let Type::Record(index) = ty.innermost_element()
             && self.records[*index].members.is_none()
         {
-            self.complete_record(*index);
+            c_sema::records::complete(self, *index);
         }
         ty
-    }
-
-    /// Completes an array type by a later declaration. A tentative definition that stays incomplete
-    /// has one element (C17 6.9.2p5).
-    fn completed_later(&mut self, name: &str, ty: Type, storage: Storage) -> Type {
-        let Type::Array(element, _) = ty else { return ty };
-        let mut tentative = storage != Storage::Extern;
-        for item in &self.ast().items {
-            let Item::Decl(decl) = item else { continue };
-            for (declarator, init, _) in &decl.items {
-                if declarator.name().is_none_or(|(other, _)| other != name) {
-                    continue;
-                }
-                // Errors are reported when the declaration is reached.
-                let invalid = self.invalid.clone();
-                let base = self.spec_type(&decl.spec);
-                let found = self.declarator_type(base, declarator);
-                self.invalid = invalid;
-                match self.completed_by(found, *init) {
-                    Type::Array(_, None) if init.is_none() => {
-                        tentative |= decl.storage != Storage::Extern
-                    }
-                    Type::Array(_, length) => return Type::Array(element, length),
-                    _ => return Type::Array(element, None),
-                }
-            }
-        }
-        Type::Array(element, tentative.then_some(1))
     }
 }

@@ -6,6 +6,9 @@
 //! with bit-fields is a single variable, accessed by shifts and masks. Everything else is in
 //! memory.
 
+use c_sema::declarations::Declarations;
+use c_sema::qualification::Qualifications;
+use c_sema::selection::Selection;
 use std::rc::Rc;
 
 pub(super) use c_emit::{Place, Slot};
@@ -136,7 +139,9 @@ impl<'a> Lower<'a> {
                 } else {
                     self.lvalue(*object)
                 };
-                self.qualify_member(at, &record.ty);
+                if self.has_qualifiers[self.file] {
+                    self.qualify_member(at, &record.ty);
+                }
                 match self.member_of(&record, field) {
                     Some(member) => member,
                     None => {
@@ -244,7 +249,7 @@ impl<'a> Lower<'a> {
         let Some(width) = width else { return Lvalue::new(self.offset_place(whole, bit / 8), ty) };
         let end = bit + u64::from(width) - 1;
         let bytes = (end / 8 - bit / 8 + 1) as u32;
-        if self.packed_fields && bytes <= 8 {
+        if self.tables.packed_fields && bytes <= 8 {
             let unit = IntTy { bits: 8 * bytes.next_power_of_two(), signed: false };
             let bits = Some(Bits { unit, bytes: Some(bytes), shift: (bit % 8) as u32, width });
             return Lvalue { place: self.offset_place(whole, bit / 8), ty, bits };

@@ -24,12 +24,11 @@ mod copy;
 mod cprover;
 mod decl;
 mod emitter;
-mod enums;
+mod evaluator;
 mod expr;
 mod finish;
 mod float;
 mod function;
-mod generic;
 mod globals;
 mod heap;
 mod implicit_calls;
@@ -56,11 +55,13 @@ mod unwinding;
 mod variables;
 mod variadic;
 
+use c_sema::declarations::Declarations;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::sync::Arc;
 
 use c_emit::Val;
+use c_sema::environment::{Position, Tables};
 use c_sema::preanalysis::Preanalysis;
 use cfa::MachineModel;
 use cfa::builder::RawGraph;
@@ -71,12 +72,11 @@ use cfa::names::{Declaration, LoopStatement};
 use cfa::objects::UniqueNames;
 use cfa::{Options, Program, Source, UndefinedFunctions};
 use cfa_passes::{Annotations, NeedsExternalsInMemory};
-use rustc_hash::{FxHashMap, FxHashSet};
+use rustc_hash::FxHashMap;
 
 use crate::ast::{Ast, ExprRef, Item, Param, Range, StmtRef};
 use crate::error::{LoadError, ParseError};
 use crate::layout::Record;
-use crate::qualifiers::Qualification;
 use crate::symbols::{SymbolKey, Symbols};
 use crate::types::{FunctionType, Type};
 
@@ -103,14 +103,6 @@ enum Binding {
     Func(FuncId),
     /// An enumeration constant.
     Const(i128, Type),
-}
-
-#[derive(Clone, Debug)]
-enum Tag {
-    Record(usize),
-    Enum(Type),
-    /// An enumeration that is used before its definition, with the address of its first tag token.
-    ForwardEnum(*const u8),
 }
 
 /// The C-level information that supplements a [`Function`].
@@ -179,12 +171,11 @@ struct Lower<'a> {
     funcs: Vec<Function>,
     signatures: Vec<Signature>,
     records: Vec<Record>,
-    /// Records completed ahead of their definitions, keyed by the address of their AST member list.
-    completed: FxHashMap<usize, usize>,
+    tables: Tables,
     /// The scope stack, starting with file scope.
     scopes: Vec<Scope<'a>>,
-    /// The scopes of parameter lists that declare tags or constants.
-    prototypes: FxHashMap<*const Param<'a>, Scope<'a>>,
+    /// The scopes of parameter lists that declare tags or constants, by first parameter.
+    prototypes: FxHashMap<Position, Scope<'a>>,
     /// Objects and functions with external linkage.
     externals: FxHashMap<&'a str, Binding>,
     /// Objects and functions with internal linkage.
@@ -192,14 +183,8 @@ struct Lower<'a> {
     symbols: &'a Symbols<'a>,
     extents: Extents<'a>,
     declared: agreement::Declared<'a>,
-    /// The first violated constraint of C.
-    invalid: Option<LoadError>,
     /// Whether each file mentions `volatile`, `_Atomic` or `_Generic`.
     has_qualifiers: Vec<bool>,
-    /// The qualifiers of member accesses and pointer values, by file and expression.
-    qualifications: FxHashMap<(usize, u32), Qualification>,
-    /// The expressions of each file whose type is irrelevant; computed on demand.
-    converted: FxHashMap<usize, FxHashSet<u32>>,
     reliances: Vec<assumptions::Reliance>,
     /// Within an unevaluated operand, the node of the enclosing evaluated code.
     unevaluated_at: Option<NodeId>,
@@ -224,9 +209,8 @@ struct Lower<'a> {
     annotations: Annotations,
     /// The number of operand groups so far.
     groups: usize,
-    /// The feedback of earlier passes and of this one.
+    /// The feedback of earlier passes.
     feedback: Feedback,
-    wanted: Feedback,
     /// For each file, the offsets of the functions that read variadic arguments.
     variadic_readers: Vec<Vec<u32>>,
     /// The edge count after each `va_arg`.
@@ -252,10 +236,6 @@ struct Lower<'a> {
     environment: undefined::Environment,
     declarations: Vec<Declaration>,
     loop_statements: Vec<LoopStatement>,
-    /// Whether there is a bit-field with more than 32 bits.
-    wide_fields: bool,
-    /// Whether there is a packed bit-field, whose storage unit may extend beyond its structure.
-    packed_fields: bool,
 }
 
 /// Lowers all translation units. Those from index `library` on contain library models, over which
@@ -307,7 +287,7 @@ fn lowering<'a>(
         funcs: Vec::new(),
         signatures: Vec::new(),
         records: Vec::new(),
-        completed: FxHashMap::default(),
+        tables: Tables::default(),
         scopes: Vec::new(),
         prototypes: FxHashMap::default(),
         externals: FxHashMap::default(),
@@ -315,13 +295,10 @@ fn lowering<'a>(
         symbols,
         extents: Extents::default(),
         declared: agreement::Declared::new(asts.len()),
-        invalid: None,
         has_qualifiers: sources
             .iter()
             .map(|s| ["volatile", "_Atomic", "_Generic"].iter().any(|word| s.text.contains(word)))
             .collect(),
-        qualifications: FxHashMap::default(),
-        converted: FxHashMap::default(),
         reliances: Vec::new(),
         unevaluated_at: None,
         graph,
@@ -342,7 +319,6 @@ fn lowering<'a>(
         annotations: Annotations::default(),
         groups: 0,
         feedback: Feedback::default(),
-        wanted: Feedback::default(),
         variadic_readers: asts.iter().map(variadic::readers).collect(),
         lists_read: Vec::new(),
         atomic_writes: Vec::new(),
@@ -360,8 +336,6 @@ fn lowering<'a>(
         environment: undefined::Environment::default(),
         declarations: Vec::new(),
         loop_statements: Vec::new(),
-        wide_fields: false,
-        packed_fields: false,
     }
 }
 
@@ -383,6 +357,7 @@ impl<'a> Lower<'a> {
 
     /// One pass of the lowering: the program, or the feedback with which it must be repeated.
     fn program(mut self, options: &Options) -> Result<Result<Program, Feedback>, LoadError> {
+        self.tables.forward_enums = self.feedback.forward_enums.clone();
         let (pending, mut file_scopes) = self.file_scopes()?;
         let entry = self.symbols.entry();
         let is_entry = |f: &&Pending<'_>| {
@@ -403,22 +378,15 @@ impl<'a> Lower<'a> {
             self.function(function, function.func == main).map_err(|error| self.locate(error))?;
             file_scopes[function.file] = std::mem::take(&mut self.scopes);
         }
-        if let Some(error) = self.invalid {
-            return Err(error);
+        if let Some((file, error)) = self.tables.invalid {
+            return Err(error.locate(&self.sources[file], options.line_markers));
         }
-        if self.feedback.forward_enums.is_empty() && !self.wanted.forward_enums.is_empty() {
-            return Ok(Err(self.wanted));
+        if self.feedback.forward_enums.is_empty() && !self.tables.forward_enums.is_empty() {
+            return Ok(Err(Feedback { forward_enums: self.tables.forward_enums, ..self.feedback }));
         }
         let (start, feedback) = (self.initialisation(main), self.feedback.clone());
         let repeat = |NeedsExternalsInMemory| Feedback { externals_in_memory: true, ..feedback };
         Ok(self.finish(start, main, options).map_err(repeat))
-    }
-
-    /// Reports invalid C. The lowering goes on, and fails with the first such error.
-    fn reject(&mut self, at: u32, construct: impl Into<String>, advice: &str) {
-        if self.invalid.is_none() {
-            self.invalid = Some(self.locate(ParseError::new(at, construct, advice)));
-        }
     }
 
     fn locate(&self, error: ParseError) -> LoadError {

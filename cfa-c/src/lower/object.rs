@@ -5,6 +5,8 @@
 //! remaining locals are allocated dynamically: those of recursive functions, variable-length arrays,
 //! and large uninitialised objects whose declaration may execute repeatedly.
 
+use c_sema::declarations::Declarations;
+use c_sema::initialisers::Initialisers;
 use std::rc::Rc;
 use std::sync::Arc;
 

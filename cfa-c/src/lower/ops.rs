@@ -12,7 +12,7 @@ use super::{Lower, Val};
 impl<'a> Lower<'a> {
     /// A chain of left-nested binary operators, without recursion into the left operands.
     pub(super) fn binary_chain(&mut self, at: ExprRef) -> Val {
-        if self.wide_fields && self.computes_with_wide_field(at) {
+        if self.tables.wide_fields && self.computes_with_wide_field(at) {
             return self.unsupported_value(
                 "arithmetic with a bit-field that is wider than an int",
                 self.expr_range(at),
@@ -81,7 +81,7 @@ impl<'a> Lower<'a> {
     /// Whether an expression may be a bit-field wider than `int` and narrower than its declared
     /// type.
     pub(super) fn is_wide_field(&mut self, at: ExprRef) -> bool {
-        if !self.wide_fields {
+        if !self.tables.wide_fields {
             return false;
         }
         match self.ast().expr(at) {

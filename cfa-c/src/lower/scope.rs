@@ -4,38 +4,15 @@
 use std::sync::Arc;
 
 use cfa::names::Declaration;
-use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::ast::{Param, Range};
-use crate::qualifiers::Qualification;
 use crate::types::Type;
 
 use super::lvalue::{Place, Slot};
-use super::{Binding, Lower, Tag};
+use super::{Binding, Lower};
 
 /// A lexical scope.
-#[derive(Default)]
-pub(super) struct Scope<'a> {
-    pub(super) names: FxHashMap<&'a str, Binding>,
-    pub(super) tags: FxHashMap<&'a str, Tag>,
-    pub(super) qualifications: FxHashMap<&'a str, Qualification>,
-    /// The alignments that declarations request, in bytes; `None` if one is not a constant.
-    pub(super) alignments: FxHashMap<&'a str, Option<u64>>,
-    /// Enumeration constants of type `int` that have the type of their enumeration in C23.
-    pub(super) retyped_in_c23: FxHashSet<&'a str>,
-    /// The names that denote objects with linkage.
-    pub(super) linked: FxHashSet<&'a str>,
-    /// The source range of the scope.
-    pub(super) range: Range,
-    /// Whether it is the block of a statement expression.
-    pub(super) has_value: bool,
-}
-
-impl Scope<'_> {
-    pub(super) fn of(range: Range) -> Self {
-        Scope { range, ..Scope::default() }
-    }
-}
+pub(super) type Scope<'a> = c_sema::environment::Scope<'a, Binding>;
 
 impl<'a> Lower<'a> {
     /// Binds a name in the innermost scope, visible from offset `from` or else throughout.
@@ -71,14 +48,17 @@ impl<'a> Lower<'a> {
     pub(super) fn leave_prototype(&mut self, params: &'a [Param<'a>]) {
         let mut scope = self.scopes.pop().expect("the parameters have a scope");
         scope.names.retain(|_, binding| !matches!(binding, Binding::Place(..)));
-        if !scope.names.is_empty() || !scope.tags.is_empty() {
-            self.prototypes.insert(params.as_ptr(), scope);
+        if let [first, ..] = params
+            && (!scope.names.is_empty() || !scope.tags.is_empty())
+        {
+            self.prototypes.insert((self.file, first.at), scope);
         }
     }
 
     /// Enters the scope of a function definition, which continues that of its parameter list.
     pub(super) fn enter_function(&mut self, params: &'a [Param<'a>], range: Range) {
-        let scope = self.prototypes.remove(&params.as_ptr()).unwrap_or_default();
+        let scope = params.first().and_then(|first| self.prototypes.remove(&(self.file, first.at)));
+        let scope = scope.unwrap_or_default();
         self.scopes.push(Scope { range, ..scope });
     }
 

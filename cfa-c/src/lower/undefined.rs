@@ -3,6 +3,7 @@
 
 use c_libc::names::{self, is_side_effect_free};
 use c_libc::{format_of, may_be_written, may_use_percent_n};
+use c_sema::qualification::Qualifications;
 use cfa::ir::{HavocOrigin, Op};
 use cfa::{Construct, UndefinedFunctions};
 use itertools::Itertools;

@@ -6,6 +6,7 @@
 //! argument, or 0 if invalid. A `va_arg` with a mismatched tag or past the end reaches an
 //! unsupported edge.
 
+use c_sema::declarations::Declarations;
 use cfa::ids::{ExprId, VarId};
 use cfa::ir::{BinOp, CmpOp, ExprKind, IntTy, Op};
 

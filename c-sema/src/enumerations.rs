@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Enumerations as gcc 12 implements them, including values outside the range of `int`.
+//!
+//! Since C23 (6.7.3.3), one such value gives all constants the type of the enumeration, and gcc 14
+//! applies that rule in every mode. A use that can tell the difference is reported as an
+//! assumption.
+
+use c_syntax::ast::{Ast, Decl, Expr, ExprRef, Item, Stmt, TypeSpec};
+use c_syntax::attributes::LayoutAttribute;
+use cfa::IntTy;
+use rustc_hash::FxHashSet;
+
+use crate::environment::{Evaluator, Tag};
+use crate::types::{Type, int};
+
+const UNSIGNED: Type = int(32, false);
+
+/// An enumeration constant with its explicit value.
+type Enumerator<'a> = (&'a str, Option<ExprRef>);
+
+/// Defines an enumeration. Its type is unsigned unless a value is negative, and has 32 bits if they
+/// suffice. With `packed` it has the fewest bits that do; other attributes make it unknown.
+pub(crate) fn define<'a>(
+    cx: &mut impl Evaluator<'a>,
+    tag: Option<&'a str>,
+    items: &[Enumerator<'a>],
+    attribute: LayoutAttribute,
+) -> Type {
+    let values = values(cx, items);
+    let holds_all =
+        |ty: &IntTy| values.as_ref().is_some_and(|all| all.iter().all(|value| fits(*value, *ty)));
+    let widths = if attribute.packed { &[8, 16, 32, 64][..] } else { &[32, 64] };
+    let mut candidates =
+        widths.iter().flat_map(|&bits| [false, true].map(|signed| IntTy { bits, signed }));
+    let mut ty = candidates.find(holds_all).map_or(Type::Unknown("enumeration"), Type::Int);
+    let wide = !holds_all(&IntTy::INT);
+    for (at, (name, _)) in items.iter().enumerate() {
+        match (&ty, &values) {
+            (Type::Int(_), Some(values)) if fits(values[at], IntTy::INT) => {
+                cx.innermost().retyped_in_c23.extend(wide.then_some(*name));
+                cx.bind_enumerator(name, Some(values[at]), Type::INT);
+            }
+            (Type::Int(_), Some(values)) => cx.bind_enumerator(name, Some(values[at]), ty.clone()),
+            _ => cx.bind_enumerator(name, None, ty.clone()),
+        }
+    }
+    if (LayoutAttribute { packed: false, ..attribute }) != LayoutAttribute::default() {
+        ty = Type::Unknown("value of an enumeration with an attribute");
+    }
+    if let Some(tag) = tag
+        && let Some(Tag::ForwardEnum(first)) =
+            cx.innermost().tags.insert(tag, Tag::Enum(ty.clone()))
+        && ty != UNSIGNED
+    {
+        cx.tables_mut().forward_enums.insert(first, ty.clone());
+    }
+    ty
+}
+
+/// The type of `enum tag` at an offset. Before its definition (a GNU extension) it is `unsigned`,
+/// unless an earlier pass has left its type in the tables.
+pub(crate) fn refer<'a>(cx: &mut impl Evaluator<'a>, tag: Option<&'a str>, at: u32) -> Type {
+    let Some(tag) = tag else { return UNSIGNED };
+    let first = match cx.find_tag(tag) {
+        Some(Tag::Enum(ty)) => return ty.clone(),
+        Some(Tag::ForwardEnum(first)) => *first,
+        Some(Tag::Record(_)) | None => {
+            let first = (cx.file(), at);
+            cx.innermost().tags.insert(tag, Tag::ForwardEnum(first));
+            first
+        }
+    };
+    cx.tables().forward_enums.get(&first).cloned().unwrap_or(UNSIGNED)
+}
+
+/// The values of the enumerators; `None` if one is not constant or overflows. Within the list, a
+/// constant outside the range of `int` has the type of its expression.
+fn values<'a>(cx: &mut impl Evaluator<'a>, items: &[Enumerator<'a>]) -> Option<Vec<i128>> {
+    let (mut value, mut ty) = (0, IntTy::INT);
+    let mut values = Vec::new();
+    for (name, explicit) in items {
+        if let Some(explicit) = explicit {
+            (value, ty) = cx.typed_constant(*explicit)?;
+        }
+        ty = [IntTy::INT, ty].into_iter().find(|ty| fits(value, *ty))?;
+        cx.bind_enumerator(name, Some(value), Type::Int(ty));
+        values.push(value);
+        value += 1;
+    }
+    Some(values)
+}
+
+fn fits(value: i128, ty: IntTy) -> bool {
+    ty.wrap(value) == value
+}
+
+/// Whether the type of the enumeration constant `name`, at a use of it, depends on the version of
+/// the compiler.
+pub fn depends_on_version<'a>(cx: &mut impl Evaluator<'a>, at: ExprRef, name: &str) -> bool {
+    let (file, ast) = (cx.file(), cx.ast());
+    cx.scope_of(name).is_some_and(|scope| scope.retyped_in_c23.contains(name))
+        && !cx.tables_mut().converted.entry(file).or_insert_with(|| converted(ast)).contains(&at.0)
+}
+
+/// Expressions that are immediately converted to a given type, so that only their values matter.
+fn converted(ast: &Ast<'_>) -> FxHashSet<u32> {
+    let initialisers = |decl: &Decl<'_>| match decl.spec.unqualified() {
+        TypeSpec::Name("__auto_type" | "auto") => Vec::new(),
+        _ => decl.items.iter().filter_map(|(_, init, _)| *init).collect(),
+    };
+    let in_exprs = ast.exprs.iter().flat_map(|(expr, _)| match expr {
+        Expr::Assign(None, _, value) | Expr::Cast(_, value) | Expr::Index(_, value) => vec![*value],
+        Expr::Init(items) => items.iter().map(|item| item.value).collect(),
+        _ => Vec::new(),
+    });
+    let in_stmts = ast.stmts.iter().flat_map(|(stmt, _)| match stmt {
+        Stmt::Return(Some(value)) | Stmt::Case(Some((value, _)), _) => vec![*value],
+        Stmt::Decl(decl) => initialisers(decl),
+        _ => Vec::new(),
+    });
+    let in_items = ast.items.iter().flat_map(|item| match item {
+        Item::Decl(decl) => initialisers(decl),
+        Item::Function { .. } => Vec::new(),
+    });
+    in_exprs.chain(in_stmts).chain(in_items).map(|at| at.0).collect()
+}

@@ -1,0 +1,150 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Declarations and definitions of structures and unions (C17 6.7.2.1, 6.7.2.3).
+
+use c_syntax::ast::{Decl, ExprRef, Field, Item, TypeSpec};
+
+use crate::declarations::Declarations;
+use crate::environment::{CHECK_THE_MODEL, Evaluator, Tag};
+use crate::layout::{Member, Record, lay_out};
+use crate::qualification::Qualifications;
+use crate::types::Type;
+
+/// Declares an incomplete structure or union in the current scope.
+pub(crate) fn declare<'a>(cx: &mut impl Evaluator<'a>, union: bool, tag: Option<&'a str>) -> usize {
+    let index = cx.records().len();
+    cx.records_mut().push(Record { union, members: None, layout: None });
+    cx.innermost().tags.extend(tag.map(|tag| (tag, Tag::Record(index))));
+    index
+}
+
+/// The type of a specifier `struct` or `union`, which it declares or defines.
+pub(crate) fn resolve<'a>(cx: &mut impl Evaluator<'a>, spec: &'a TypeSpec<'a>) -> Type {
+    let &TypeSpec::Record { at, union, tag, ref fields, pack, align } = spec else {
+        unreachable!("callers pass the specifier of a record")
+    };
+    if let Some(index) = cx.tables().completed.get(&(cx.file(), at)) {
+        return Type::Record(*index);
+    }
+    let visible = match (tag, fields) {
+        (None, _) => None,
+        (Some(tag), None) => cx.find_tag(tag),
+        // A definition completes only a type of its own scope.
+        (Some(tag), Some(_)) => cx.scopes().last().and_then(|scope| scope.tags.get(tag)),
+    };
+    let index = match visible {
+        Some(&Tag::Record(index)) if fields.is_none() || cx.records()[index].members.is_none() => {
+            index
+        }
+        _ => declare(cx, union, tag),
+    };
+    if let Some(fields) = fields {
+        let requested = align.map(|request| cx.alignment_in_bytes(request));
+        let mut known = requested != Some(None);
+        let mut members = Vec::new();
+        for field in fields {
+            known &= add_members(cx, field, &mut members);
+        }
+        cx.tables_mut().packed_fields |= members
+            .iter()
+            .any(|member| member.width.is_some() && (member.packed || pack.is_some()));
+        let limits = (pack, requested.flatten());
+        let layout = lay_out(&mut members, union, limits, cx.records(), cx.machine());
+        let layout = if known { layout } else { None };
+        cx.records_mut()[index] = Record { union, members: Some(members), layout };
+    }
+    Type::Record(index)
+}
+
+/// Appends the members that a field declares; returns whether their layout is known.
+fn add_members<'a>(
+    cx: &mut impl Evaluator<'a>,
+    field: &'a Field<'a>,
+    members: &mut Vec<Member>,
+) -> bool {
+    let base = cx.spec_type(&field.spec);
+    let qualification = cx.spec_qualification(&field.spec);
+    let mut known = field.plain;
+    let mut alignas = None;
+    for operand in &field.alignas {
+        match cx.constant_value(*operand).and_then(|bytes| u32::try_from(bytes).ok()) {
+            Some(0) => {}
+            Some(bytes) if bytes.is_power_of_two() => alignas = alignas.max(Some(u64::from(bytes))),
+            _ => known = false,
+        }
+    }
+    // Only an untagged structure or union is an anonymous member (C17 6.7.2.1p13). gcc ignores
+    // attributes that have no declarator to apply to.
+    if field.declarators.is_empty()
+        && matches!(field.spec.unqualified(), TypeSpec::Record { tag: None, .. })
+    {
+        members.push(Member {
+            name: None,
+            ty: base,
+            qualification,
+            width: None,
+            bit: 0,
+            packed: false,
+            aligned: alignas,
+        });
+        return known;
+    }
+    for (at, (declarator, width)) in field.declarators.iter().enumerate() {
+        let ty = cx.declarator_type(base.clone(), declarator);
+        if !cx.require_complete(&ty, declarator) {
+            continue;
+        }
+        let width = width.map(|width| bit_width(cx, width, &ty));
+        known &= width != Some(None);
+        let attribute = field.attributes.get(at).copied().unwrap_or_default();
+        members.push(Member {
+            name: declarator.name().map(|(name, _)| name.to_owned()),
+            ty,
+            qualification: qualification.clone().derive(declarator),
+            width: width.map(|bits| bits.unwrap_or(1)),
+            bit: 0,
+            packed: attribute.packed,
+            aligned: attribute.aligned.max(alignas),
+        });
+    }
+    known
+}
+
+/// The width of a bit-field, if it is a valid constant and the type is modelled.
+fn bit_width<'a>(cx: &mut impl Evaluator<'a>, width: ExprRef, ty: &Type) -> Option<u32> {
+    let bits = cx.constant_value(width)?;
+    let room = ty.storage(cx.machine())?.bits;
+    let Some(bits) = u32::try_from(bits).ok().filter(|bits| *bits <= room) else {
+        let construct = "a bit-field whose width is negative or exceeds its type";
+        cx.reject(cx.ast().expr_range(width).0, construct, CHECK_THE_MODEL);
+        return None;
+    };
+    cx.tables_mut().wide_fields |= bits > 32 && bits < room;
+    Some(bits)
+}
+
+/// Completes the record type of an object at file scope from a later definition. The type stays
+/// incomplete if it depends on intervening declarations.
+pub fn complete<'a>(cx: &mut impl Evaluator<'a>, index: usize) {
+    let union = cx.records()[index].union;
+    let mut specs = cx.ast().items.iter().map(|item| {
+        let (Item::Decl(Decl { spec, .. }) | Item::Function { spec, .. }) = item;
+        spec.unqualified()
+    });
+    let definition = specs.find_map(|spec| match *spec {
+        TypeSpec::Record { at, union: other, tag: Some(tag), fields: Some(_), .. }
+            if other == union
+                && matches!(cx.find_tag(tag), Some(Tag::Record(found)) if *found == index) =>
+        {
+            Some((spec, at))
+        }
+        _ => None,
+    });
+    let Some((spec, at)) = definition else { return };
+    let (_, is_valid) = cx.tentatively(|cx| resolve(cx, spec));
+    if is_valid && cx.records()[index].layout.is_some() {
+        let position = (cx.file(), at);
+        cx.tables_mut().completed.insert(position, index);
+    } else {
+        cx.records_mut()[index] = Record { union, members: None, layout: None };
+    }
+}
