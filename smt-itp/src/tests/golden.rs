@@ -37,39 +37,39 @@ fn golden_equal_counters() {
         "counters",
         4,
         expect![[r#"
-        assertion
-        x = y
-        x = y
-        x = y
-        x = y
-        x = y
-    "#]],
+            invariants
+            x = y
+            x = y
+            x = y
+            x = y
+            x = y
+        "#]],
     );
     check(
         Mode::Int,
         "counters",
         4,
         expect![[r#"
-        assertion
-        x - y = 0
-        x - y = 0
-        x - y = 0
-        x - y = 0
-        x - y = 0
-    "#]],
+            invariants
+            x - y = 0
+            x - y = 0
+            x - y = 0
+            x - y = 0
+            x - y = 0
+        "#]],
     );
     check(
         Mode::Bounded(1000),
         "counters",
         4,
         expect![[r#"
-        assertion
-        x - y = 0
-        x - y = 0
-        x - y = 0
-        x - y = 0
-        x - y = 0
-    "#]],
+            invariants
+            x - y = 0
+            x - y = 0
+            x - y = 0
+            x - y = 0
+            x - y = 0
+        "#]],
     );
 }
 
