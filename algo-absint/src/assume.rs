@@ -88,7 +88,10 @@ impl<'c> State<'c> {
         if let Some(truth) = self.compare(op, difference) {
             let is_feasible =
                 difference.terms().is_empty() || self.separate_cells(difference).is_ok();
-            return branches[usize::from(truth)].extend(is_feasible.then_some(self));
+            if is_feasible {
+                branches[usize::from(truth)].push(self);
+            }
+            return;
         }
         for (truth, mut state) in [(false, self.clone()), (true, self)] {
             let (op, difference, _) = op.holding(difference.clone(), difference.negated(), truth);

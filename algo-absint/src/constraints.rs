@@ -45,10 +45,8 @@ impl Constraints {
         if plain.leq(goal) || self.relations.is_empty() {
             return plain;
         }
-        let (low, high) = (
-            -self.maximum(form, -1, -plain.low, -goal.low),
-            self.maximum(form, 1, plain.high, goal.high),
-        );
+        let low = -self.maximum(form, -1, -plain.low, -goal.low);
+        let high = self.maximum(form, 1, plain.high, goal.high);
         Interval::new(low, high).non_empty().unwrap_or(plain)
     }
 
@@ -108,7 +106,9 @@ impl Constraints {
                         factor,
                     );
                     let slot = self.symbols.entry(symbol).or_insert(Interval::TOP);
-                    changed.extend((!slot.leq(implied)).then_some(symbol));
+                    if !slot.leq(implied) {
+                        changed.push(symbol);
+                    }
                     *slot = slot.meet(implied).non_empty().ok_or(Infeasible)?;
                 }
             }

@@ -267,8 +267,8 @@ impl State<'_> {
                     .chain(&next)
                     .filter(|other| other.value.as_constant().is_some() || is_tested(other))
                 {
-                    let (difference, most) =
-                        (cell.value.minus(&other.value), (1 << cell.ty.bits) - 1);
+                    let difference = cell.value.minus(&other.value);
+                    let most = (1 << cell.ty.bits) - 1;
                     if other.ty.bits == cell.ty.bits
                         && bases(other) == bases(cell)
                         && self.constraints.entails(&difference, Interval::new(-most, most))

@@ -54,15 +54,14 @@ fn straight_body<'p>(program: &'p Program, it: &Loop, first: EdgeId) -> Option<V
         let edge = match program.node(node).leaving[..] {
             [only] => program.edge(only),
             [yes, no] => {
-                program.edge(if program.exprs.as_const(program.edge(yes).op.operands()[0])? != 0 {
-                    yes
-                } else {
-                    no
-                })
+                let cond = program.exprs.as_const(program.edge(yes).op.operands()[0])?;
+                program.edge(if cond != 0 { yes } else { no })
             }
             _ => return None,
         };
-        ops.extend((!matches!(edge.op, Op::Skip | Op::Assume { .. })).then_some(&edge.op));
+        if !matches!(edge.op, Op::Skip | Op::Assume { .. }) {
+            ops.push(&edge.op);
+        }
         node = edge.dst;
     }
     None
@@ -82,16 +81,19 @@ impl BlockLoop {
         let (&&Op::Assign { var: counter, value }, accesses) = ops.split_last()? else {
             return None;
         };
-        let increments = matches!(exprs.get(value).kind, ExprKind::Binary(BinOp::Add, a, b) if a == index && exprs.as_const(b) == Some(1));
+        let ExprKind::Binary(BinOp::Add, old, step) = exprs.get(value).kind else { return None };
+        let counts_up = old == index
+            && exprs.as_const(step) == Some(1)
+            && exprs.get(index).kind == ExprKind::Var(counter)
+            && exprs.ty(index) == program.machine.size_type();
         let varies = Vec::from_iter(ops.iter().filter_map(|op| op.written()));
         let stride = |id| stride(program, id, counter, &varies);
-        (increments
-            && exprs.get(index).kind == ExprKind::Var(counter)
-            && exprs.ty(index) == program.machine.size_type()
-            && stride(bound)? == 0)
-            .then_some(())?;
-        let (mut loads, mut transfers, mut strides) =
-            (Vec::new(), Vec::<Transfer>::new(), Vec::new());
+        if !counts_up || stride(bound)? != 0 {
+            return None;
+        }
+        let mut loads = Vec::new();
+        let mut transfers: Vec<Transfer> = Vec::new();
+        let mut strides = Vec::new();
         for op in accesses {
             let is_written = |region| transfers.iter().any(|transfer| transfer.region == region);
             match **op {
@@ -105,20 +107,14 @@ impl BlockLoop {
                 Op::Store { addr: to, value, region }
                     if exprs.ty(value).bits == 8 && !is_written(region) =>
                 {
-                    transfers.push(
-                        match loads.iter().rfind(|load| Some(load.0) == exprs.converted_var(value))
-                        {
-                            Some(&(_, value, from)) => {
-                                Transfer { region, to, value, from: Some(from) }
-                            }
-                            None => (stride(value)? == 0).then_some(Transfer {
-                                region,
-                                to,
-                                value,
-                                from: None,
-                            })?,
-                        },
-                    )
+                    let load =
+                        loads.iter().rfind(|load| Some(load.0) == exprs.converted_var(value));
+                    let (value, from) = match load {
+                        Some(&(_, address, from)) => (address, Some(from)),
+                        None if stride(value)? == 0 => (value, None),
+                        None => return None,
+                    };
+                    transfers.push(Transfer { region, to, value, from });
                 }
                 _ => return None,
             }
@@ -139,10 +135,9 @@ impl BlockLoop {
                 .all(|other| one.from != Some(other.region) || one.region == other.region)
         });
         let descends = strides.first() == Some(&-1);
-        (are_dead
-            && are_independent
-            && strides.iter().all(|&stride| stride == if descends { -1 } else { 1 }))
-        .then_some(Self { counter, bound, descends, transfers })
+        let are_contiguous = strides.iter().all(|&stride| stride == if descends { -1 } else { 1 });
+        let block = Self { counter, bound, descends, transfers };
+        (are_dead && are_independent && are_contiguous).then_some(block)
     }
 }
 
@@ -161,16 +156,14 @@ impl Executor<'_> {
             self.set(&mut lowest, it.counter, last);
         }
         for transfer in &it.transfers {
-            let (to, value) =
-                (self.evaluate(&lowest, transfer.to), self.evaluate(&lowest, transfer.value));
+            let to = self.evaluate(&lowest, transfer.to);
+            let value = self.evaluate(&lowest, transfer.value);
             let Some(from) = transfer.from else {
                 writes.push((transfer.region, to, Data::Value(value)));
                 continue;
             };
-            let (sources, destinations) = (
-                self.dereference(state, from, value, false),
-                self.dereference(state, transfer.region, to, true),
-            );
+            let sources = self.dereference(state, from, value, false);
+            let destinations = self.dereference(state, transfer.region, to, true);
             for (source, destination) in itertools::iproduct!(&sources, &destinations)
                 .filter(|(a, b)| a.location == b.location)
             {

@@ -96,7 +96,9 @@ impl Executor<'_> {
         let Some(offset) = self.circuit.value(case.offset) else { return };
         let (cell, cells) = ((case.location, offset, bits), &mut self.cursor_cells);
         if let Op::Load { var, .. } = self.program.edge(edge).op {
-            cells.loaded.extend(self.cursors.variables.contains(&var).then_some(cell));
+            if self.cursors.variables.contains(&var) {
+                cells.loaded.insert(cell);
+            }
         } else if self.cursors.updates.contains(&edge)
             && cells.loaded.contains(&cell)
             && cells.updated.len() < MAX_CELLS

@@ -102,7 +102,9 @@ impl Executor<'_> {
             _ => self.float(state, id),
         };
         let word = self.circuit.resize(word, ty.bits, false);
-        self.memo.extend((exprs.depth(id) > SHALLOW).then_some((id, word)));
+        if exprs.depth(id) > SHALLOW {
+            self.memo.insert(id, word);
+        }
         word
     }
 
@@ -124,10 +126,8 @@ impl Executor<'_> {
                     ),
                 )
             });
-            let (ordered, holds) = (
-                self.circuit.and(x, y),
-                self.compare(op, IntTy { signed: true, ..format.bits() }, a, b),
-            );
+            let ordered = self.circuit.and(x, y);
+            let holds = self.compare(op, IntTy { signed: true, ..format.bits() }, a, b);
             return self.circuit.and(ordered, holds);
         }
         let value = cfa::eval(exprs, id, &mut |var| {

@@ -113,8 +113,10 @@ impl Executor<'_> {
         } else {
             facts.high
         };
-        let all = (high.checked_sub(facts.low)? / step < 8 * most as u64)
-            .then_some(facts.low.checked_next_multiple_of(step)?..=high)?;
+        if high.checked_sub(facts.low)? / step >= 8 * most as u64 {
+            return None;
+        }
+        let all = facts.low.checked_next_multiple_of(step)?..=high;
         let cases = Vec::from_iter(
             all.step_by(step as usize)
                 .filter(|&at| facts.contains(at) && (!is_valid || region.offsets.contains(at))),
@@ -148,8 +150,8 @@ impl Executor<'_> {
             return self.decision_tree(offset, &cells);
         }
         let facts = self.circuit.facts(offset);
-        let (cells, rest) =
-            (block.cells.range(facts.low..=facts.high), self.select(location, block.rest, offset));
+        let cells = block.cells.range(facts.low..=facts.high);
+        let rest = self.select(location, block.rest, offset);
         self.chain(offset, cells.map(|(&at, &value)| (at, value)), rest)
     }
 
@@ -177,11 +179,9 @@ impl Executor<'_> {
         }
         let bit = (cells[0].0 ^ cells[cells.len() - 1].0).ilog2();
         let (low, high) = cells.split_at(cells.partition_point(|cell| cell.0 >> bit & 1 == 0));
-        let (cond, low, high) = (
-            self.circuit.extract(offset, bit, 1),
-            self.decision_tree(offset, low),
-            self.decision_tree(offset, high),
-        );
+        let cond = self.circuit.extract(offset, bit, 1);
+        let low = self.decision_tree(offset, low);
+        let high = self.decision_tree(offset, high);
         self.circuit.ite(cond, high, low)
     }
 
@@ -206,7 +206,9 @@ impl Executor<'_> {
 
     fn initial(&mut self, location: Location, offset: Word) -> Word {
         let input = self.fresh(self.cell_width(location.region));
-        self.indeterminate.extend((!self.objects[&location.base].is_external).then_some(input));
+        if !self.objects[&location.base].is_external {
+            self.indeterminate.insert(input);
+        }
         self.unrolling.arrays.extents.insert(location.base, self.objects[&location.base].extent);
         let earlier = self.unrolling.arrays.initial.entry(location).or_default();
         let value = earlier.iter().rfold(input, |otherwise, &(at, input)| {

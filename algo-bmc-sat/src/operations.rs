@@ -50,8 +50,9 @@ impl Executor<'_> {
             Op::Havoc { var, ref origin } => {
                 let input = self.fresh(if program.var(var).truth { 1 } else { width });
                 let is_local = matches!(program.var(var).scope, Scope::Local(func) if !program.func(func).params.contains(&var));
-                self.indeterminate
-                    .extend((*origin == HavocOrigin::Uninitialised && is_local).then_some(input));
+                if *origin == HavocOrigin::Uninitialised && is_local {
+                    self.indeterminate.insert(input);
+                }
                 match origin.unmodelled() {
                     None => self.unrolling.choices.push((state.path.word(), edge, input)),
                     Some(_) if *origin == HavocOrigin::Placement => self

@@ -146,7 +146,9 @@ fn disjunction(circuit: &mut Circuit, a: Word, b: Word) -> Word {
             }
             _ => {
                 let at = atoms.iter().position(|&atom| atom == bit).unwrap_or(atoms.len());
-                atoms.extend((at == atoms.len()).then_some(bit));
+                if at == atoms.len() {
+                    atoms.push(bit);
+                }
                 (at < 6).then(|| u64::MAX / ((1 << (1 << at)) + 1))?
             }
         })

@@ -191,8 +191,8 @@ impl Executor<'_> {
         }
         let mut cases = Vec::new();
         for (base, (cond, offset)) in objects {
-            let (location, offset) =
-                (Location { base, region }, state.path.simplify(self.circuit, offset));
+            let location = Location { base, region };
+            let offset = state.path.simplify(self.circuit, offset);
             if let Some(at) = self.circuit.value(offset) {
                 self.scans.visit(base, &self.objects[&base], at);
             }

@@ -280,6 +280,7 @@ impl<'a, 'd> Portfolio<'a, 'd> {
 
     fn receive(&mut self, index: usize, event: Event) {
         match event {
+            Event::Violation(_) if self.ending == Some(Ending::Finished) => {}
             Event::Violation(outcome) => {
                 self.record_violation(index, outcome);
                 self.restart_stages(index);
