@@ -23,8 +23,9 @@ const CONVERGING: f64 = 10.0;
 const DIVERGING: f64 = 0.25;
 /// A time slice lasts at least this fraction of the stage's time, which makes switches rare.
 const SLICE_DIVISOR: u32 = 8;
-/// After a violation, a time slice lasts for at least this further fraction of the stage's time.
-const PROLONGATION_DIVISOR: u32 = 2;
+/// After a violation, a stage goes on for this multiple of its time, up to a limit.
+const PROLONGATION_FACTOR: u32 = 2;
+const MAX_PROLONGATION: Duration = Duration::from_secs(1);
 /// Fewer bytes are not worth freeing.
 pub(super) const SMALL_MEMORY: u64 = 8 * MIB;
 /// The allowance for all stages together: bytes at the start, and per squared second of CPU time.
@@ -119,10 +120,10 @@ impl Account {
         self.status = Status::Running(self.time.saturating_add(length));
     }
 
-    /// Lets a running stage go on after a violation, since the next one tends to follow soon.
+    /// Lets a running stage go on after a violation, since more tend to follow.
     pub(super) fn prolong_slice(&mut self) {
-        if let (Status::Running(end), Some(slice)) = (self.status, self.time_slice) {
-            let more = slice.max(self.time / PROLONGATION_DIVISOR);
+        if let Status::Running(end) = self.status {
+            let more = (self.time * PROLONGATION_FACTOR).min(MAX_PROLONGATION);
             self.status = Status::Running(end.max(self.time + more));
         }
     }
@@ -283,6 +284,15 @@ mod tests {
         accounts[0].memory = 0;
         while step(&mut accounts) != 1 {}
         assert_eq!(accounts[1].time - accounts[1].lost, RESTART_FACTOR * SLICE);
+    }
+
+    #[test]
+    fn a_violation_prolongs_the_time_slice() {
+        let account = &mut accounts(&[Convergence::Unknown])[0];
+        account.start_slice();
+        account.charge(3 * SLICE);
+        account.prolong_slice();
+        assert_eq!(account.left_of_slice(), Some(PROLONGATION_FACTOR * 3 * SLICE));
     }
 
     #[test]
