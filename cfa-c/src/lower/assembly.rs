@@ -9,7 +9,7 @@ use crate::types::Type;
 use super::assumptions::Assumption;
 use super::checks::Use;
 use super::lvalue::{Lvalue, Place};
-use super::side_effects::Agent;
+use super::side_effects::OpaqueCode;
 use super::{Lower, Val};
 
 /// Instructions that only wait or order memory accesses.
@@ -73,7 +73,7 @@ impl<'a> Lower<'a> {
                     exposed.extend(address_of(output));
                 }
             }
-            self.side_effects(Agent::Assembly, &exposed, &[], range);
+            self.side_effects(OpaqueCode::Assembly, &exposed, &[], range);
         }
         let origin = if !is_barrier && only(&INPUTS) {
             HavocOrigin::Output { function: "asm".into() }

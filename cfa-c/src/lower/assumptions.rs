@@ -96,7 +96,7 @@ impl fmt::Display for Assumption {
 }
 
 /// A construct that relies on an assumption.
-pub(super) struct Reliance {
+pub(super) struct AssumptionUse {
     assumption: Assumption,
     /// Where it is evaluated; `None` for file scope and static initialisers.
     node: Option<NodeId>,
@@ -109,7 +109,7 @@ impl Lower<'_> {
         let node = (!self.at_file_scope() && !self.before_start)
             .then_some(self.unevaluated_at.unwrap_or(self.cur));
         self.sites.assumption(self.span(range), &assumption);
-        self.reliances.push(Reliance { assumption, node, span: self.span(range) });
+        self.assumption_uses.push(AssumptionUse { assumption, node, span: self.span(range) });
     }
 
     /// The assumptions of the code that is reachable from `start`, each with its first use.
@@ -120,7 +120,7 @@ impl Lower<'_> {
                 found.insert(Assumption::Interposed(name), own.span);
             }
         }
-        if self.reliances.is_empty() {
+        if self.assumption_uses.is_empty() {
             return found;
         }
         let leaving = self.graph.leaving();
@@ -145,10 +145,8 @@ impl Lower<'_> {
             [] => entry(self.graph.func(node)).is_some_and(|entry| reached[entry.index()]),
             _ => reached[node.index()],
         };
-        for reliance in
-            self.reliances.iter().filter(|reliance| reliance.node.is_none_or(is_reachable))
-        {
-            found.entry(reliance.assumption.clone()).or_insert(reliance.span);
+        for used in self.assumption_uses.iter().filter(|used| used.node.is_none_or(is_reachable)) {
+            found.entry(used.assumption.clone()).or_insert(used.span);
         }
         found
     }

@@ -185,7 +185,7 @@ struct Lower<'a> {
     declared: agreement::Declared<'a>,
     /// Whether each file mentions `volatile`, `_Atomic` or `_Generic`.
     has_qualifiers: Vec<bool>,
-    reliances: Vec<assumptions::Reliance>,
+    assumption_uses: Vec<assumptions::AssumptionUse>,
     /// Within an unevaluated operand, the node of the enclosing evaluated code.
     unevaluated_at: Option<NodeId>,
     graph: RawGraph,
@@ -299,7 +299,7 @@ fn lowering<'a>(
             .iter()
             .map(|s| ["volatile", "_Atomic", "_Generic"].iter().any(|word| s.text.contains(word)))
             .collect(),
-        reliances: Vec::new(),
+        assumption_uses: Vec::new(),
         unevaluated_at: None,
         graph,
         cur: nowhere,

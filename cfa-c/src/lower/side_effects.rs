@@ -16,12 +16,12 @@ use super::lvalue::{PARTS, Place};
 use super::{Lower, Signature, Val};
 
 /// Code that is not analysed.
-pub(super) enum Agent {
+pub(super) enum OpaqueCode {
     Function(Arc<str>),
     Assembly,
 }
 
-impl Agent {
+impl OpaqueCode {
     fn name(&self) -> &str {
         match self {
             Self::Function(name) => name,
@@ -42,7 +42,7 @@ impl Lower<'_> {
     /// Havocs what is reachable from `values`, except the targets of those that are `read_only`.
     pub(super) fn side_effects(
         &mut self,
-        agent: Agent,
+        opaque: OpaqueCode,
         values: &[Val],
         read_only: &[bool],
         range: Range,
@@ -56,7 +56,7 @@ impl Lower<'_> {
             match self.possible_addresses(value, writable, range) {
                 Some(found) => arguments.extend(found),
                 None => {
-                    return self.unsupported(Construct::UndefinedCall(agent.name().into()), range);
+                    return self.unsupported(Construct::UndefinedCall(opaque.name().into()), range);
                 }
             }
         }
@@ -65,7 +65,7 @@ impl Lower<'_> {
             return;
         }
         let (func, word) = (FuncId::new(self.funcs.len()), self.machine.size_type());
-        let name = self.names.fresh(&format!("(effects of {})", agent.name()));
+        let name = self.names.fresh(&format!("(effects of {})", opaque.name()));
         let (mut params, mut args) = (Vec::new(), Vec::new());
         for Argument { pointer, .. } in &mut arguments {
             if !self.exprs.is_constant(*pointer) {
@@ -94,7 +94,7 @@ impl Lower<'_> {
             declared: true,
         });
         self.emit(Op::Call { callee: func, args, result: None }, range);
-        self.annotations.stubs.push(agent.stub(func, arguments));
+        self.annotations.stubs.push(opaque.stub(func, arguments));
     }
 
     /// The parts of a value that may be addresses; `None` if they are not modelled.

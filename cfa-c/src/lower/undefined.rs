@@ -16,7 +16,7 @@ use super::assumptions::Assumption;
 use super::call::Call;
 use super::expr::opaque;
 use super::lvalue::Place;
-use super::side_effects::Agent;
+use super::side_effects::OpaqueCode;
 use super::{Lower, Val};
 
 /// The most functions that an assumption lists.
@@ -95,7 +95,7 @@ impl<'a> Lower<'a> {
                 let values =
                     args.iter().zip(values).map(|(arg, value)| self.with_array_type(*arg, value));
                 let values = Vec::from_iter(values);
-                self.side_effects(Agent::Function(name.into()), &values, &read_only, range);
+                self.side_effects(OpaqueCode::Function(name.into()), &values, &read_only, range);
             }
         }
         if ret == Type::Void {
