@@ -4,7 +4,7 @@
 use c_emit::{Emitter, Val};
 use c_sema::types::{FunctionType, Type};
 use c_syntax::ast::{Ast, ExprRef};
-use cfa::{BinOp, ExprId, Fault, Operands};
+use cfa::{ExprId, Fault, Operands};
 
 use crate::Usage;
 
@@ -96,10 +96,6 @@ pub trait Caller: Emitter + Sized {
     /// The number of bytes from `pointer`, the value of an argument, to the end of the member array
     /// that the argument names; `None` if it names none, or if members are not checked.
     fn room_in_member(&mut self, arg: ExprRef, pointer: ExprId) -> Option<ExprId>;
-    /// Whether the mathematical result of `+`, `-` or `*` is outside of the operands' type.
-    fn overflows(&mut self, op: BinOp, a: ExprId, b: ExprId) -> ExprId;
-    /// `value < low || high < value`.
-    fn outside(&mut self, value: ExprId, low: i128, high: i128) -> ExprId;
 }
 
 /// Continues only if `cond` holds.

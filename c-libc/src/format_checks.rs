@@ -5,7 +5,7 @@ use c_emit::Val;
 use c_sema::types::Type;
 use c_syntax::ast::Expr;
 use c_syntax::strings;
-use cfa::{CmpOp, Fault, IntTy, MachineModel, Operands, plain_name};
+use cfa::{Fault, IntTy, MachineModel, Operands, plain_name};
 
 use crate::caller::fail;
 use crate::format::{Count, Size, Specification, format_of};
@@ -74,8 +74,7 @@ pub(crate) fn check_format(out: &mut impl Caller, call: &Call<'_>, values: &[Val
         let is_read = if may_be_null { text } else { out.exprs().truth_const(true) };
         out.when(is_read, |out| {
             scan_string(out, text, bits, None, |out, character| {
-                let percent = out.exprs().constant(IntTy { bits, signed: true }, b'%'.into());
-                let converts = out.exprs().cmp(CmpOp::Eq, character, percent);
+                let converts = out.exprs().equals(character, b'%'.into());
                 out.guard(Fault::UncheckedCall, converts, Operands::None);
             });
         });

@@ -17,6 +17,7 @@
 //! |---|---|
 //! | `selection`, `models/*.c` | the models in C, and their selection for a program |
 //! | [`names`], `usage` | facts about functions and variables; how a program uses results |
+//! | `macros` | the expansions of `errno` and of the macros of `<ctype.h>` |
 //! | `caller` | the interface to the lowering |
 //! | `printf`, `scanf`, `format` | formatted output and input |
 //! | `math`, `builtins`, `overflow`, `atomic` | `<math.h>` and type-generic builtins |
@@ -27,6 +28,7 @@ mod builtins;
 mod caller;
 mod format;
 mod format_checks;
+mod macros;
 mod math;
 mod members;
 pub mod names;
@@ -42,13 +44,14 @@ use c_emit::Val;
 pub use atomic::atomic;
 pub use caller::{Call, Caller, MemoryCheck};
 pub use format::{format_of, literal_format, may_be_written, may_use_percent_n};
+pub use macros::{character_table, errno_escapes, is_errno};
 pub use math::{infinity, quiet_nan};
 pub use members::{check_extent, member_in};
 pub use preconditions::{check_preconditions, covers_accesses, has_preconditions, reads_argument};
 pub use printf::printing;
 pub use scanf::{places_read, reads_characters, restricts_characters};
-pub use selection::{called_name, forget_inline_copies, imports, is_redirected, source, tables};
-pub use selection::{modelled_functions, reading_functions};
+pub use selection::{called_name, forget_inline_copies, imports, is_redirected, source};
+pub use selection::{fits_declaration, modelled_functions, reading_functions};
 pub use usage::{Usage, usages};
 
 /// Expands a call of a function without a body; `None`, and no code, if it has no such model.

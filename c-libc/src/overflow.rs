@@ -92,7 +92,7 @@ fn overflowing(
             let unsigned = IntTy { signed: false, ..ty };
             let [x, y] = [a, b].map(|operand| out.exprs().cast(operand, unsigned));
             let value = Val::Int(out.exprs().binary(op, x, y), Type::Int(unsigned));
-            let overflows = out.overflows(op, a, b);
+            let overflows = c_arith::overflows(out.exprs(), op, a, b);
             return Some((value, out.exprs().truth(overflows)));
         }
         if widest <= 32 {
@@ -100,7 +100,7 @@ fn overflowing(
             return Some((Val::Int(value, Type::Int(ty)), overflows));
         }
     }
-    Some(c_multiword::exact_arithmetic(out, op, operands, ty))
+    Some(c_arith::exact_arithmetic(out, op, operands, ty))
 }
 
 /// Operands of at most 32 bits: 64 bits hold the exact result.

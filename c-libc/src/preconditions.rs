@@ -183,7 +183,7 @@ fn require(
         Line => {
             let (line, bytes) = (arg(0)?, arg(1)?);
             let size = out.exprs().cast(bytes, IntTy::INT);
-            let positive = out.outside(size, i128::MIN, 0);
+            let positive = out.exprs().outside(size, i128::MIN, 0);
             out.when(positive, |out| check_range(out, call.args[0], line, bytes, true));
         }
         Disjoint => {
@@ -217,15 +217,10 @@ fn require(
         Closes => out.close(arg(0)?),
         Optional(at, inner) => out.when(arg(at)?, |out| require(out, call, *inner, values))?,
         Character => {
-            let cond = out.outside(first()?, *CHARACTERS.start(), *CHARACTERS.end());
+            let cond = out.exprs().outside(first()?, *CHARACTERS.start(), *CHARACTERS.end());
             out.guard(Fault::Precondition, cond, Operands::Value(first()?));
         }
-        Negatable => {
-            let ty = out.exprs().ty(first()?);
-            let zero = out.exprs().constant(ty, 0);
-            let cond = out.overflows(BinOp::Sub, zero, first()?);
-            out.guard(Fault::SignedOverflow, cond, Operands::Value(first()?));
-        }
+        Negatable => c_arith::check_negation(out, first()?),
         NonZero => {
             let (cond, operands) = (out.exprs().not(first()?), Operands::Value(first()?));
             out.guard(Fault::Precondition, cond, operands);
@@ -240,7 +235,7 @@ fn require(
 }
 
 fn saturating_product(out: &mut impl Caller, a: ExprId, b: ExprId) -> ExprId {
-    let overflows = out.overflows(BinOp::Mul, a, b);
+    let overflows = c_arith::overflows(out.exprs(), BinOp::Mul, a, b);
     let most = out.size(-1);
     let product = out.exprs().binary(BinOp::Mul, a, b);
     out.exprs().ite(overflows, most, product)

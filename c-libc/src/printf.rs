@@ -159,7 +159,7 @@ pub fn printing(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
     if to_stream {
         let result = out.call_model("__output", vec![end])?;
         let count = out.promoted(result.clone());
-        let failed = out.outside(count, 0, i128::MAX);
+        let failed = out.exprs().outside(count, 0, i128::MAX);
         // Only a call that flushes the buffer can fail.
         out.when(failed, |out| {
             let what = format!("whether '{name}' flushes its stream and fails");

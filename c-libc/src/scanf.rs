@@ -389,8 +389,8 @@ fn store_scanned(
     let value = scanned(out, name, suffix, is_input);
     if stored == (Stored::Character { blank: false }) {
         let character = out.words(value.clone())[0];
-        let no_control = out.outside(character, b'\t'.into(), b'\r'.into());
-        let no_space = out.outside(character, b' '.into(), b' '.into());
+        let no_control = out.exprs().outside(character, b'\t'.into(), b'\r'.into());
+        let no_space = out.exprs().outside(character, b' '.into(), b' '.into());
         let visible = out.exprs().and(no_control, no_space);
         only_if(out, visible);
     }

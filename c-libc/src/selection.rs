@@ -10,6 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 
 use c_sema::symbols::Symbols;
+use c_sema::types::{FunctionType, Type};
 use c_syntax::ast::{Ast, Decl, Expr, Item, Stmt, Storage};
 use cfa::{Program, Source, plain_name};
 use rustc_hash::FxHashSet;
@@ -81,7 +82,7 @@ const PRINTING: [&str; 9] = [
 ];
 
 /// glibc's `<ctype.h>` table accessors, each with the model that computes an entry.
-pub fn tables() -> impl Iterator<Item = (&'static str, &'static str)> {
+pub(crate) fn tables() -> impl Iterator<Item = (&'static str, &'static str)> {
     NEEDS
         .iter()
         .copied()
@@ -214,6 +215,19 @@ pub fn is_redirected(symbols: &Symbols<'_>, file: usize, name: &str) -> bool {
             || label.replace("64", "") == name.replace("64", "");
         !is_variant && [name, label].into_iter().any(names::is_function)
     })
+}
+
+/// Whether the type of a model is compatible with the program's declaration.
+pub fn fits_declaration(model: &FunctionType, declared: &FunctionType) -> bool {
+    let alike = |(a, b): (&Type, &Type)| match (a.decayed(), b.decayed()) {
+        (Type::Pointer(_), Type::Pointer(_))
+        | (Type::Int(_) | Type::Bool, Type::Int(_) | Type::Bool) => true,
+        (a, b) => a == b,
+    };
+    let params = declared.unspecified
+        || (declared.params.len() == model.params.len()
+            && declared.params.iter().zip(&model.params).all(alike));
+    params && (declared.ret == Type::Void || alike((&declared.ret, &model.ret)))
 }
 
 /// The name by which a program refers to a model.

@@ -6,7 +6,7 @@ use c_syntax::attributes::{LayoutAttribute, Mode};
 use cfa::IntTy;
 
 use crate::environment::Evaluator;
-use crate::initialisers::Initialisers;
+use crate::initialisers::completed_by;
 use crate::layout::size_align;
 use crate::qualification::Qualifications;
 use crate::types::{Type, int, keyword_type, named_type};
@@ -130,7 +130,7 @@ pub trait Declarations<'a>: Evaluator<'a> {
                     let base = cx.spec_type(&decl.spec);
                     cx.declarator_type(base, declarator)
                 });
-                match self.completed_by(found, *init) {
+                match completed_by(self, found, *init) {
                     Type::Array(_, None) if init.is_none() => {
                         tentative |= decl.storage != Storage::Extern
                     }

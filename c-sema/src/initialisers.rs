@@ -1,192 +1,346 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The shape of initialisers (C17 6.7.9): brace elision and the lengths that they imply.
+//! Matches initialisers with subobjects (C17 6.7.9): designators, brace elision and strings.
 
 use c_syntax::ast::{Designator, Expr, ExprRef, InitItem};
 use c_syntax::strings::string;
+use rustc_hash::FxHashMap;
 
 use crate::environment::Evaluator;
-use crate::layout::size_align;
+use crate::layout::{Record, size_align};
 use crate::types::Type;
 
-/// Matches initialisers with types.
-pub trait Initialisers<'a>: Evaluator<'a> {
-    /// An array without a length takes it from its initialiser.
-    fn completed_by(&mut self, ty: Type, init: Option<ExprRef>) -> Type {
-        let (Type::Array(element, None), Some(init)) = (&ty, init) else { return ty };
-        let length = match self.ast().expr(init) {
-            Expr::Str(text) if is_text_of(element, text) => length_of(text),
-            Expr::Init(items) => match items.as_slice() {
-                [only] => match self.ast().expr(only.value) {
-                    Expr::Str(text) if only.path.is_empty() && is_text_of(element, text) => {
-                        length_of(text)
-                    }
-                    _ => count_elements(self, element, items),
-                },
-                items => count_elements(self, element, items),
-            },
-            _ => None,
-        };
-        Type::Array(element.clone(), length)
+/// The most elements that a range designator may cover.
+const MAX_RANGE: u64 = 100_000;
+
+/// A part of the object that is initialised.
+#[derive(Clone)]
+pub struct Subobject {
+    /// Its type.
+    pub ty: Type,
+    /// Its byte offset in the complete object; for a bit-field, that of its structure.
+    pub offset: u64,
+    /// For a bit-field, its bit offset in its structure and its width.
+    pub bits: Option<(u64, u32)>,
+    /// Whether the layouts of all enclosing structures are known.
+    pub is_placed: bool,
+    /// The enclosing unions, by offset and type, each with the member that contains the part.
+    unions: Vec<((u64, usize), usize)>,
+}
+
+/// What an initialiser does to a subobject.
+pub enum Step {
+    /// A list or string for it begins, which discards its earlier initialisers.
+    Clear,
+    /// A scalar gets a value that is no expression: a character of a string, or the 0 of `{}`.
+    Constant(i128),
+    /// It gets the value of the expression.
+    Value,
+    /// The steps of a range designator follow, which repeat a value that C evaluates once.
+    Repeat,
+    /// The described construct is not supported.
+    Unsupported(String),
+}
+
+/// Calls `visit` for each step in source order, with the initialiser that causes it.
+///
+/// Returns the number of elements that an array of unknown length gets, be it the object or its
+/// flexible array member; `None` if the position of an initialiser is unknown.
+pub fn walk<'a, C: Evaluator<'a>>(
+    cx: &mut C,
+    ty: &Type,
+    init: ExprRef,
+    visit: &mut dyn FnMut(&mut C, &Subobject, Step, ExprRef),
+) -> Option<u64> {
+    let object =
+        Subobject { ty: ty.clone(), offset: 0, bits: None, is_placed: true, unions: vec![] };
+    let mut walk = Walk { cx, visit, active: FxHashMap::default(), length: Some(0) };
+    walk.fill(&object, init);
+    walk.length
+}
+
+/// An array without a length takes it from its initialiser.
+pub fn completed_by<'a>(cx: &mut impl Evaluator<'a>, ty: Type, init: Option<ExprRef>) -> Type {
+    let (Type::Array(element, None), Some(init)) = (&ty, init) else { return ty };
+    Type::Array(element.clone(), walk(cx, &ty, init, &mut |_, _, _, _| {}))
+}
+
+/// The size in bytes of a static object's initialised flexible array member, if known.
+pub fn flexible_room<'a>(
+    cx: &mut impl Evaluator<'a>,
+    ty: &Type,
+    init: Option<ExprRef>,
+) -> Option<u64> {
+    let (Type::Record(index), Some(init)) = (ty, init) else { return Some(0) };
+    let (records, machine) = (cx.records(), cx.machine());
+    let last = records[*index].members.iter().flatten().last();
+    let Some(Type::Array(element, None)) = last.map(|member| &member.ty) else { return Some(0) };
+    let (size, _) = size_align(element, records, machine)?;
+    walk(cx, ty, init, &mut |_, _, _, _| {})?.checked_mul(size)
+}
+
+/// A stack of nested aggregates, each with the index of the subobject at which to continue.
+type Levels = Vec<(Subobject, u64)>;
+
+struct Walk<'w, C> {
+    cx: &'w mut C,
+    visit: &'w mut dyn FnMut(&mut C, &Subobject, Step, ExprRef),
+    /// The initialised member of each union, by offset and type.
+    active: FxHashMap<(u64, usize), usize>,
+    /// The result of [`walk`] so far.
+    length: Option<u64>,
+}
+
+impl<'a, C: Evaluator<'a>> Walk<'_, C> {
+    fn step(&mut self, target: &Subobject, step: Step, init: ExprRef) {
+        (self.visit)(self.cx, target, step, init);
     }
 
-    /// The size in bytes of a static object's initialised flexible array member, if known.
-    fn flexible_room(&mut self, ty: &Type, init: Option<ExprRef>) -> Option<u64> {
-        let (Type::Record(index), Some(init)) = (ty, init) else { return Some(0) };
-        let members = self.records()[*index].members.clone().unwrap_or_default();
-        let Some(Type::Array(element, None | Some(0))) = members.last().map(|member| &member.ty)
-        else {
-            return Some(0);
-        };
-        let Expr::Init(items) = self.ast().expr(init) else { return Some(0) };
-        if self.records()[*index].union {
-            return None;
-        }
-        let mut position = 0;
-        let mut room = 0;
-        for item in items {
-            match item.path.as_slice() {
-                [] => {}
-                [Designator::Field(name)] => {
-                    position =
-                        members.iter().position(|member| member.name.as_deref() == Some(*name))?;
-                }
-                [Designator::Field(name), ..] => {
-                    position =
-                        members.iter().position(|member| member.name.as_deref() == Some(*name))?;
-                    if position + 1 == members.len() {
-                        return None;
-                    }
-                }
-                _ => return None,
+    /// Reports an initialiser of which it is unknown what it covers.
+    fn unresolved(&mut self, target: &Subobject, construct: String, init: ExprRef) {
+        self.length = None;
+        self.step(target, Step::Unsupported(construct), init);
+    }
+
+    fn size(&self, ty: &Type) -> Option<u64> {
+        size_align(ty, self.cx.records(), self.cx.machine()).map(|(size, _)| size)
+    }
+
+    fn fill(&mut self, target: &Subobject, init: ExprRef) {
+        let (ast, ty) = (self.cx.ast(), &target.ty);
+        for &(union @ (_, index), member) in &target.unions {
+            // Selecting another member discards the earlier one, which only a full overwrite models.
+            let overwrites =
+                target.bits.is_none() && self.size(ty) == self.size(&Type::Record(index));
+            if self.active.insert(union, member).is_some_and(|earlier| earlier != member)
+                && !overwrites
+            {
+                let construct = "initialisers for several members of a union";
+                self.step(target, Step::Unsupported(construct.into()), init);
             }
-            let value = self.ast().expr(item.value);
-            if position + 1 == members.len() {
-                let length = match value {
-                    Expr::Str(text) if is_text_of(element, text) => length_of(text),
-                    Expr::Init(items) => count_elements(self, element, items),
-                    _ => None,
+        }
+        match (ty, ast.expr(init)) {
+            (Type::Array(element, length), Expr::Str(text)) if is_text_of(element, text) => {
+                self.step(target, Step::Clear, init);
+                let Some((units, _)) = string(text) else {
+                    return self.unresolved(
+                        target,
+                        "string literal with unknown characters".into(),
+                        init,
+                    );
                 };
-                let (size, _) = size_align(element, self.records(), self.machine())?;
-                room = room.max(length?.checked_mul(size)?);
-            } else {
-                let member = members.get(position)?;
-                if member.name.is_none() && member.width.is_some() {
-                    return None;
-                }
-                let whole =
-                    matches!(value, Expr::Init(_)) || self.takes_whole(&member.ty, item.value);
-                if matches!(member.ty, Type::Array(..) | Type::Record(_)) && !whole {
-                    return None;
+                for (at, unit) in (0..length.unwrap_or(u64::MAX)).zip(units.into_iter().chain([0]))
+                {
+                    let part = self.element(target, element, at);
+                    self.step(&part, Step::Constant(unit), init);
                 }
             }
-            position += 1;
+            (Type::Array(..) | Type::Record(_), Expr::Init(items)) => {
+                if let ([item], Type::Array(element, _)) = (items.as_slice(), ty)
+                    && item.path.is_empty()
+                    && matches!(ast.expr(item.value), Expr::Str(text) if is_text_of(element, text))
+                {
+                    return self.fill(target, item.value);
+                }
+                self.step(target, Step::Clear, init);
+                self.fill_parts(target, &mut items.as_slice(), 0, true);
+            }
+            (Type::Array(..), _) => self.unresolved(target, "initialiser of an array".into(), init),
+            (Type::Vector(element, count), Expr::Init(_)) => {
+                let ty = Type::Array(element.clone(), Some(*count));
+                self.fill(&Subobject { ty, ..target.clone() }, init);
+            }
+            (Type::Vector(..), _) if !matches!(self.cx.type_of(init), Type::Vector(..)) => {
+                let construct = "initialiser of a vector without braces";
+                self.step(target, Step::Unsupported(construct.into()), init);
+            }
+            (_, Expr::Init(items)) => match items.first() {
+                Some(item) => self.fill(target, item.value),
+                None if ty.is_multiword() => self.step(target, Step::Clear, init),
+                None => self.step(target, Step::Constant(0), init),
+            },
+            _ => self.step(target, Step::Value, init),
         }
-        Some(room)
+    }
+
+    fn element(&mut self, array: &Subobject, element: &Type, at: u64) -> Subobject {
+        if let Type::Array(_, None) = array.ty {
+            self.length = self.length.map(|length| length.max(at.saturating_add(1)));
+        }
+        let offset =
+            array.offset.saturating_add(at.saturating_mul(self.size(element).unwrap_or(0)));
+        Subobject { ty: element.clone(), offset, ..array.clone() }
+    }
+
+    fn member(&self, whole: &Subobject, index: usize, position: usize) -> Subobject {
+        let record = &self.cx.records()[index];
+        let member = &record.members.as_ref().expect("a complete type")[position];
+        let mut unions = whole.unions.clone();
+        unions.extend(record.union.then_some(((whole.offset, index), position)));
+        Subobject {
+            ty: member.ty.clone(),
+            offset: whole.offset + if member.width.is_some() { 0 } else { member.bit / 8 },
+            bits: member.width.map(|width| (member.bit, width)),
+            is_placed: whole.is_placed && record.layout.is_some(),
+            unions,
+        }
+    }
+
+    /// Initialises the subobjects of an aggregate in order, starting at `position`, and removes the
+    /// items that it uses. With `braced`, the list and its designators belong to this aggregate.
+    fn fill_parts(
+        &mut self,
+        target: &Subobject,
+        items: &mut &[InitItem<'a>],
+        mut position: u64,
+        braced: bool,
+    ) {
+        while let Some((item, rest)) = items.split_first() {
+            if !item.path.is_empty() {
+                if !braced {
+                    return;
+                }
+                *items = rest;
+                position = self.fill_designated(target, item, items).unwrap_or(position);
+                continue;
+            }
+            // Excess initialisers are ignored within braces, and otherwise belong to the next object.
+            let Some(part) = self.next_part(target, &mut position) else { return };
+            if self.takes_whole(&part.ty, item.value) {
+                self.fill(&part, item.value);
+            } else {
+                self.fill_parts(&part, items, 0, false);
+            }
+            // An empty aggregate also uses up one item.
+            if items.len() > rest.len() {
+                *items = rest;
+            }
+        }
+    }
+
+    /// Applies an item with designators, and the following items that continue within the same
+    /// subobject of `target`. Returns the position after that subobject.
+    fn fill_designated(
+        &mut self,
+        target: &Subobject,
+        item: &InitItem<'a>,
+        items: &mut &[InitItem<'a>],
+    ) -> Option<u64> {
+        let (parts, levels) = (self.designated(target, &item.path))
+            .map_err(|construct| self.unresolved(target, construct, item.value))
+            .ok()?;
+        if parts.len() > 1 {
+            self.step(target, Step::Repeat, item.value);
+        }
+        for part in parts {
+            self.fill(&part, item.value);
+        }
+        let ((_, position), inner) = levels.split_first()?;
+        for (object, next) in inner.iter().rev() {
+            self.fill_parts(object, items, *next, false);
+        }
+        Some(*position)
     }
 
     /// Whether `value` initialises the whole object rather than its first subobject.
     fn takes_whole(&mut self, ty: &Type, value: ExprRef) -> bool {
-        match (ty, self.ast().expr(value)) {
+        match (ty, self.cx.ast().expr(value)) {
             (_, Expr::Init(_)) => true,
             (Type::Array(element, _), Expr::Str(text)) => is_text_of(element, text),
             (Type::Array(..), _) => false,
-            (Type::Record(_), _) => self.type_of(value) == *ty,
+            (Type::Record(_), _) => self.cx.type_of(value) == *ty,
             _ => true,
         }
     }
 
-    /// Whether a record, or an anonymous one within it, has a member of this name.
-    fn has_member(&self, record: usize, name: &str) -> bool {
-        self.records()[record].members.as_deref().unwrap_or(&[]).iter().any(|member| {
-            match (&member.name, &member.ty) {
-                (Some(found), _) => found == name,
-                (None, Type::Record(inner)) => self.has_member(*inner, name),
-                _ => false,
-            }
-        })
-    }
-}
-
-impl<'a, T: Evaluator<'a>> Initialisers<'a> for T {}
-
-/// The array length implied by an initialiser list; `None` if a value after a designator
-/// continues within the same element.
-fn count_elements<'a>(
-    cx: &mut impl Evaluator<'a>,
-    element: &Type,
-    items: &'a [InitItem<'a>],
-) -> Option<u64> {
-    let (mut at, mut position, mut length) = (0, 0u64, 0u64);
-    while let Some(item) = items.get(at) {
-        if let Some(Designator::Index(from, to)) = item.path.first() {
-            position = u64::try_from(cx.constant_value(to.unwrap_or(*from))?).ok()?;
-        }
-        if item.path.is_empty() {
-            skip_part(cx, element, items, &mut at);
-        } else if item.path.len() > 1 && items.get(at + 1).is_some_and(|next| next.path.is_empty())
-        {
-            return None;
-        } else {
-            at += 1;
-        }
-        position += 1;
-        length = length.max(position);
-    }
-    Some(length)
-}
-
-/// Skips the items that initialise a subobject with elided braces.
-fn skip_part<'a>(
-    cx: &mut impl Evaluator<'a>,
-    ty: &Type,
-    items: &'a [InitItem<'a>],
-    at: &mut usize,
-) {
-    let Some(item) = items.get(*at) else { return };
-    if !item.path.is_empty() {
-        return;
-    }
-    let before = *at;
-    if !cx.takes_whole(ty, item.value) {
-        match ty {
-            Type::Array(element, length) => {
-                let goes_on = |at: usize| items.get(at).is_some_and(|item| item.path.is_empty());
-                for _ in 0..length.unwrap_or(u64::MAX) {
-                    if !goes_on(*at) {
-                        break;
-                    }
-                    skip_part(cx, element, items, at);
-                }
+    fn next_part(&mut self, target: &Subobject, position: &mut u64) -> Option<Subobject> {
+        let at = *position;
+        match target.ty {
+            Type::Array(ref element, length) if length.is_none_or(|length| at < length) => {
+                *position += 1;
+                Some(self.element(target, element, at))
             }
             Type::Record(index) => {
-                let record = &cx.records()[*index];
-                let members = record
-                    .members
-                    .iter()
-                    .flatten()
-                    .filter(|m| m.name.is_some() || m.width.is_none());
-                let types: Vec<Type> = members.map(|member| member.ty.clone()).collect();
-                let some = if record.union { types.len().min(1) } else { types.len() };
-                types[..some].iter().for_each(|ty| skip_part(cx, ty, items, at));
+                let record = &self.cx.records()[index];
+                if record.union && at > 0 {
+                    return None;
+                }
+                // Unnamed bit-fields are not initialised.
+                let mut rest = record.members.iter().flatten().enumerate().skip(at as usize);
+                let (next, _) =
+                    rest.find(|(_, member)| member.name.is_some() || member.width.is_none())?;
+                *position = next as u64 + 1;
+                Some(self.member(target, index, next))
             }
-            _ => {}
+            _ => None,
         }
     }
-    if *at == before {
-        *at += 1;
+
+    /// Resolves designators to their subobjects and to the aggregates that enclose the last one,
+    /// outermost first. The error describes an unsupported construct.
+    fn designated(
+        &mut self,
+        target: &Subobject,
+        path: &[Designator<'a>],
+    ) -> Result<(Vec<Subobject>, Levels), String> {
+        let (mut parts, mut levels) = (vec![target.clone()], Vec::new());
+        for designator in path {
+            let above = levels.len();
+            for mut part in std::mem::take(&mut parts) {
+                levels.truncate(above);
+                match (part.ty.clone(), designator) {
+                    (Type::Array(element, _), Designator::Index(from, to)) => {
+                        let mut index = |at| {
+                            let value = self
+                                .cx
+                                .constant_value(at)
+                                .and_then(|value| u64::try_from(value).ok());
+                            value.ok_or("designator that is not constant")
+                        };
+                        let from = index(*from)?;
+                        let to = to.map_or(Ok(from), index)?;
+                        if to.saturating_sub(from) > MAX_RANGE {
+                            return Err("designator of many elements".into());
+                        }
+                        parts.extend((from..=to).map(|at| self.element(&part, &element, at)));
+                        levels.push((part, to.saturating_add(1)));
+                    }
+                    (Type::Record(index), Designator::Field(name)) => {
+                        let steps = member_path(self.cx.records(), index, name)
+                            .ok_or_else(|| format!("the member '{name}'"))?;
+                        for (index, position) in steps.into_iter().rev() {
+                            let member = self.member(&part, index, position);
+                            levels
+                                .push((std::mem::replace(&mut part, member), position as u64 + 1));
+                        }
+                        parts.push(part);
+                    }
+                    _ => return Err("designator that does not fit".into()),
+                }
+            }
+        }
+        Ok((parts, levels))
     }
+}
+
+/// The records and the positions in them that lead to a member through anonymous ones, innermost
+/// first.
+fn member_path(records: &[Record], index: usize, name: &str) -> Option<Vec<(usize, usize)>> {
+    records[index].members.iter().flatten().enumerate().find_map(|(position, member)| {
+        let mut path = match (&member.name, &member.ty) {
+            (Some(found), _) if found == name => Vec::new(),
+            (None, Type::Record(inner)) => member_path(records, *inner, name)?,
+            _ => return None,
+        };
+        path.push((index, position));
+        Some(path)
+    })
 }
 
 /// Whether a string literal can initialise an array of `element`.
-pub fn is_text_of(element: &Type, text: &str) -> bool {
+fn is_text_of(element: &Type, text: &str) -> bool {
     match (element, string(text)) {
         (Type::Int(ty), Some((_, of_text))) => ty.bits == of_text.bits,
         (Type::Int(ty), None) => ty.bits == 8,
         _ => false,
     }
-}
-
-/// The array length of a string literal.
-fn length_of(text: &str) -> Option<u64> {
-    string(text).map(|(units, _)| units.len() as u64 + 1)
 }

@@ -16,14 +16,17 @@
 //! | [`types`], [`qualifiers`] | C types and conversions |
 //! | [`environment`] | scopes, tables, and the interface to the evaluation of expressions |
 //! | [`declarations`], [`records`], [`enumerations`] | the types that declarations denote |
-//! | [`qualification`], [`selection`], [`initialisers`] | qualifiers of expressions, `_Generic`, brace elision |
+//! | [`qualification`], [`selection`], [`initialisers`] | qualifiers of expressions, `_Generic`, designators and brace elision |
 //! | [`layout`] | sizes, alignments and member offsets by the System V ABI |
 //! | [`compatibility`] | agreement of the types of declarations, calls and definitions |
+//! | [`parts`] | the scalar parts of an object, as C lvalues |
+//! | [`assembly`] | what the template of inline assembly may do |
 //! | [`literals`] | values and types of constants |
 //! | [`symbols`] | linkage and ELF symbol resolution |
 //! | [`preanalysis`] | address-taken variables, recursion and repeated code |
 //! | [`reachability`] | removal of unreachable definitions |
 
+pub mod assembly;
 pub mod compatibility;
 pub mod declarations;
 pub mod enumerations;
@@ -31,6 +34,7 @@ pub mod environment;
 pub mod initialisers;
 pub mod layout;
 pub mod literals;
+pub mod parts;
 pub mod preanalysis;
 pub mod qualification;
 pub mod qualifiers;

@@ -22,8 +22,8 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("c-syntax", &["cfa"]),
     ("c-sema", &["cfa", "c-syntax"]),
     ("c-emit", &["cfa", "c-syntax", "c-sema"]),
-    ("c-multiword", &["cfa", "c-syntax", "c-sema", "c-emit"]),
-    ("c-libc", &["cfa", "c-syntax", "c-sema", "c-emit", "c-multiword"]),
+    ("c-arith", &["cfa", "c-syntax", "c-sema", "c-emit"]),
+    ("c-libc", &["cfa", "c-syntax", "c-sema", "c-emit", "c-arith"]),
     (
         "cfa-c",
         &[
@@ -34,7 +34,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "c-syntax",
             "c-sema",
             "c-emit",
-            "c-multiword",
+            "c-arith",
             "c-libc",
         ],
     ),

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Inline assembly, over-approximated by what its constraints and clobbers allow.
 
+use c_sema::assembly::{Template, is_memory};
 use cfa::{HavocOrigin, Roots, UndefinedFunctions};
 
 use crate::ast::{Assembly, Range};
@@ -12,52 +13,21 @@ use super::lvalue::{Lvalue, Place};
 use super::side_effects::OpaqueCode;
 use super::{Lower, Val};
 
-/// Instructions that only wait or order memory accesses.
-const BARRIERS: [&str; 6] = ["nop", "rep", "pause", "mfence", "lfence", "sfence"];
-
-/// Instructions whose results come from the environment.
-const INPUTS: [&str; 5] = ["in", "inb", "inw", "inl", "rdtsc"];
-
-/// Instructions that run other code or may not continue.
-const TRANSFERS: &str = "call calll callq lcall ljmp ret retl retq iret iretq int int3 syscall \
-                         sysenter hlt ud2 svc swi bkpt brk udf blx blr ecall ebreak";
-
-/// Instructions that change the floating-point environment.
-const MODE_SWITCHES: &str = "ldmxcsr vldmxcsr fldcw fldenv";
-
-/// The statements of a template as lists of words, without labels.
-fn statements(template: &str) -> Vec<Vec<&str>> {
-    let is_separator = |c: char| !c.is_ascii_alphanumeric() && !"_%.".contains(c);
-    let mut found = Vec::new();
-    for mut text in template.split([';', '\n']) {
-        while let Some((label, rest)) = text.split_once(':')
-            && !label.trim().contains(is_separator)
-        {
-            text = rest;
-        }
-        found.push(Vec::from_iter(text.split(is_separator).filter(|word| !word.is_empty())));
-    }
-    found.retain(|words| !words.is_empty());
-    found
-}
-
-/// Whether a constraint admits only memory operands.
-fn is_memory(constraint: &str) -> bool {
-    constraint.chars().all(|c| "=+&moV".contains(c))
-}
-
 impl<'a> Lower<'a> {
     pub(super) fn assembly(&mut self, assembly: &Assembly<'a>, range: Range) -> Val {
-        let statements = statements(&assembly.template);
-        let only = |names: &[&str]| statements.iter().all(|words| names.contains(&words[0]));
-        let is_barrier = statements.iter().flatten().all(|word| BARRIERS.contains(word));
+        let template = Template::new(&assembly.template);
+        let is_barrier = template.is_barrier();
         let (outputs, inputs) = self.assembly_operands(assembly, is_barrier, range);
-        if statements.first().is_some_and(|words| words[0] == "ud2") {
+        if template.traps() {
             self.check_exit(Roots::StaticAndStack, range);
             self.cur = self.fresh();
             return Val::Void;
         }
-        if let Some(word) = self.undeclared_effect(&statements) {
+        let may_call = self.undefined_functions == UndefinedFunctions::Competition;
+        let is_symbol = |word: &str| {
+            self.symbols.definition(self.file, word).is_some() || self.links.is_noreturn(word)
+        };
+        if let Some(word) = template.undeclared_effect(may_call, is_symbol) {
             self.unsupported(format!("inline assembly that uses '{word}'"), range);
             return Val::Void;
         }
@@ -75,7 +45,7 @@ impl<'a> Lower<'a> {
             }
             self.side_effects(OpaqueCode::Assembly, &exposed, &[], range);
         }
-        let origin = if !is_barrier && only(&INPUTS) {
+        let origin = if !is_barrier && template.reads_inputs() {
             HavocOrigin::Output { function: "asm".into() }
         } else {
             HavocOrigin::Unmodelled { what: "result of inline assembly".into() }
@@ -168,24 +138,6 @@ impl<'a> Lower<'a> {
         {
             self.check_range(address, size, write, range);
         }
-    }
-
-    /// An instruction or symbol through which a template does more than its operands declare.
-    fn undeclared_effect<'t>(&self, statements: &[Vec<&'t str>]) -> Option<&'t str> {
-        let is_in =
-            |list: &str, word: &str| list.split(' ').any(|one| one.eq_ignore_ascii_case(word));
-        let may_call = self.undefined_functions == UndefinedFunctions::Competition;
-        statements.iter().find_map(|words| {
-            let is_indirect_jump =
-                words[0].starts_with("jmp") && words.iter().any(|word| word.starts_with('%'));
-            let transfers = is_indirect_jump || is_in(TRANSFERS, words[0]);
-            if is_in(MODE_SWITCHES, words[0]) || transfers && !(may_call && words[0] == "call") {
-                return Some(words[0]);
-            }
-            words[1..].iter().copied().find(|word| {
-                self.symbols.definition(self.file, word).is_some() || self.links.is_noreturn(word)
-            })
-        })
     }
 }
 

@@ -153,11 +153,11 @@ impl Lower<'_> {
                     (&value, &ty, &target.bits)
                     && let Some(format) = from.format()
                 {
-                    self.check_truncation(
+                    c_arith::check_truncation(
+                        &mut self.emitter(range),
                         *value,
                         format,
                         cfa::IntTy { bits: bits.width, ..*to },
-                        range,
                     );
                 }
                 let value = self.convert_implicitly(value, &ty, range);

@@ -189,7 +189,7 @@ impl<'a> Lower<'a> {
         if asserts
             || self.links.is_noreturn(name)
             || names::is_function(name)
-            || name == super::globals::ERRNO_LOCATION
+            || name == names::ERRNO_LOCATION
         {
             return self.call_external(call);
         }
@@ -225,7 +225,7 @@ impl<'a> Lower<'a> {
                 && ty.storage(self.machine).is_some()
             {
                 let arg_range = self.expr_range(*arg);
-                self.check_conversion(&value, ty, arg_range);
+                c_arith::check_conversion(&mut self.emitter(arg_range), &value, ty);
                 value = self.convert(value, ty, arg_range);
             }
             values.push(value);

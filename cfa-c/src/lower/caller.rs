@@ -4,7 +4,7 @@
 use c_libc::{Caller, MemoryCheck};
 use c_sema::types::Type;
 use c_syntax::ast::ExprRef;
-use cfa::{BinOp, ExprId, Fault};
+use cfa::{ExprId, Fault};
 
 use super::call::Call;
 use super::emitter::{Construct, forward};
@@ -109,13 +109,5 @@ impl<'a> Caller for Construct<'_, 'a, Call<'_, 'a>> {
 
     fn is_selected(&self, fault: Fault) -> bool {
         self.lower.checks.has(fault) && self.lower.checks_call(self.syntax.name)
-    }
-
-    fn overflows(&mut self, op: BinOp, a: ExprId, b: ExprId) -> ExprId {
-        self.lower.overflows(op, a, b)
-    }
-
-    fn outside(&mut self, value: ExprId, low: i128, high: i128) -> ExprId {
-        self.lower.exprs.outside(value, low, high)
     }
 }

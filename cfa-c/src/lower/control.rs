@@ -4,8 +4,9 @@
 use cfa::ids::{ExprId, NodeId};
 
 use crate::ast::{Binary, Expr, ExprRef, Range, Unary};
+use crate::types::Type;
 
-use super::Lower;
+use super::{Lower, Val};
 
 impl<'a> Lower<'a> {
     /// Branches to `yes` or `no`. Invalidates the current node.
@@ -82,6 +83,19 @@ impl<'a> Lower<'a> {
             operand = next;
         }
         self.branch(operand, yes, no);
+    }
+
+    /// An integer that is 0 exactly if the value compares equal to 0 (C11 6.3.1.2).
+    pub(super) fn condition(&mut self, mut value: Val, range: Range) -> ExprId {
+        if value.is_multiword() {
+            let zero = self.constant(0, Type::INT);
+            value = c_arith::arithmetic(&mut self.emitter(range), Binary::Ne, value, zero);
+        }
+        let (expr, ty) = self.integer(value, range);
+        match ty.format() {
+            Some(format) => c_arith::float_truth(&mut self.emitter(range), expr, format),
+            None => expr,
+        }
     }
 
     /// Continues only if `cond` holds.

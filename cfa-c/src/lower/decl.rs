@@ -2,7 +2,7 @@
 //! Lowering of declarations, and of operands that are not evaluated.
 
 use c_sema::declarations::Declarations;
-use c_sema::initialisers::Initialisers;
+use c_sema::initialisers::{completed_by, flexible_room};
 use cfa::ids::ExprId;
 use cfa::ir::{HavocOrigin, Op, Scope as VarScope};
 use rustc_hash::FxHashMap;
@@ -183,10 +183,10 @@ impl<'a> Lower<'a> {
                 (Storage::Extern, ty) => self.global(name, ty, Storage::Extern, None, *range),
                 (_, ty) if !self.require_complete(&ty, declarator) => {}
                 (Storage::Static, ty) => {
-                    let ty = self.completed_by(ty, *init);
+                    let ty = completed_by(self, ty, *init);
                     let full = format!("{}::{name}", self.cx.name);
                     let taken = self.preanalysis.is_taken(name, (self.file, self.cx.start));
-                    let more = self.flexible_room(&ty, *init);
+                    let more = flexible_room(self, &ty, *init);
                     let binding = self.static_binding(&full, name, ty, taken, more);
                     self.bind(name, binding.clone(), Some(name_range.1));
                     self.static_init(&binding, false, *init, *range);
@@ -201,7 +201,7 @@ impl<'a> Lower<'a> {
     }
 
     fn local(&mut self, name: &'a str, ty: Type, init: Option<ExprRef>, range: Range) {
-        let ty = self.completed_by(ty, init);
+        let ty = completed_by(self, ty, init);
         let taken = self.preanalysis.is_taken(name, (self.file, self.cx.start));
         let (binding, lifetime) = self.local_binding(name, ty, init.is_some(), taken, range.0);
         self.bind(name, binding.clone(), Some(range.1));

@@ -113,13 +113,13 @@ impl<'a> Lower<'a> {
         match number {
             Number::Int(value, ty) => self.constant(value, Type::Int(ty)),
             Number::Float(bits, ty) if ty.is_multiword() => {
-                c_multiword::extended_constant(&mut self.emitter(range), bits.cast_unsigned())
+                c_arith::extended_constant(&mut self.emitter(range), bits.cast_unsigned())
             }
             Number::Float(bits, ty) => self.constant(bits, ty),
             Number::Imaginary(number) => {
                 let parts = vec![self.constant(0, Type::INT), self.numeric_literal(*number, range)];
                 let ty = Type::Complex(parts[1].ty().into());
-                c_multiword::value_of_elements(&mut self.emitter(range), parts, &ty)
+                c_arith::value_of_elements(&mut self.emitter(range), parts, &ty)
             }
         }
     }
@@ -371,20 +371,29 @@ impl<'a> Lower<'a> {
                 if to.is_multiword()
                     || (value.is_multiword() && to.storage(self.machine).is_some()) =>
             {
-                c_multiword::convert(&mut self.emitter(range), value, to)
+                c_arith::convert(&mut self.emitter(range), value, to)
             }
             (Type::Float(..), value @ Val::Int(..)) if to.format().is_some() => {
                 let format = to.format().expect("checked by the guard");
-                Val::Int(self.in_format(value, format, range), to.clone())
+                Val::Int(c_arith::in_format(&mut self.emitter(range), value, format), to.clone())
             }
             (Type::Bool | Type::Int(_), value) => {
                 let (expr, from) = self.integer(value, range);
                 let storage = to.storage(self.machine).expect("an integer type");
                 if let Some(format) = from.format() {
                     if *to != Type::Bool {
-                        self.check_truncation(expr, format, storage, range);
+                        c_arith::check_truncation(&mut self.emitter(range), expr, format, storage);
                     }
-                    return Val::Int(self.float_as_integer(expr, format, to, storage), to.clone());
+                    return Val::Int(
+                        c_arith::float_as_integer(
+                            &mut self.emitter(range),
+                            expr,
+                            format,
+                            to,
+                            storage,
+                        ),
+                        to.clone(),
+                    );
                 }
                 let expr = match from {
                     Type::Pointer(_) if *to != Type::Bool => self.exprs.expose(expr),
@@ -579,7 +588,7 @@ impl<'a> Lower<'a> {
             Unary::Plus | Unary::Neg | Unary::BitNot => {
                 let value = self.value(arg);
                 if value.is_multiword() {
-                    return c_multiword::unary(&mut self.emitter(range), op, value);
+                    return c_arith::unary(&mut self.emitter(range), op, value);
                 }
                 if let Val::Opaque(ty, why) = &value
                     && ty.is_float()
@@ -591,13 +600,17 @@ impl<'a> Lower<'a> {
                     && let Some(format) = ty.format()
                     && op != Unary::BitNot
                 {
-                    let expr = if op == Unary::Neg { self.negated(*expr, format) } else { *expr };
+                    let expr = if op == Unary::Neg {
+                        c_arith::negated(&mut self.emitter(range), *expr, format)
+                    } else {
+                        *expr
+                    };
                     return Val::Int(self.bounded(expr, range), ty.clone());
                 }
                 let expr = self.promoted(value, range);
                 let expr = match op {
                     Unary::Neg => {
-                        self.check_negation(expr, range);
+                        c_arith::check_negation(&mut self.emitter(range), expr);
                         self.exprs.unary(UnOp::Neg, expr)
                     }
                     Unary::BitNot => self.exprs.unary(UnOp::BitNot, expr),

@@ -4,35 +4,19 @@
 //! They are modelled only in programs that mention them. `errno` is a variable unless its address
 //! escapes, so that a counterexample may pass a call that clobbers it as long as it is not read.
 
+use c_libc::names::{GLOBALS, Initial};
+use c_libc::{errno_escapes, is_errno};
 use cfa::ir::{HavocOrigin, Op, Scope as VarScope};
 
-use crate::ast::{Ast, Expr, ExprRef, Range, Unary};
+use crate::ast::{ExprRef, Range};
 use crate::layout::leaves;
 use crate::types::Type;
-use c_libc::names::{GLOBALS, Initial};
 
 use super::lvalue::{Lvalue, PARTS, Place, Slot};
 use super::{Binding, Init, Lower, Rank, Val};
 
-/// The function to which glibc's macro `errno` expands.
-pub(super) const ERRNO_LOCATION: &str = "__errno_location";
-
 /// The size of glibc's `FILE` in bytes; an upper bound for both data models.
 pub(super) const STREAM_SIZE: u64 = 216;
-
-/// Whether an expression is `*__errno_location()`.
-fn is_errno(ast: &Ast<'_>, expr: &Expr<'_>) -> bool {
-    let Expr::Unary(Unary::Deref, call) = expr else { return false };
-    let Expr::Call(callee, args) = ast.expr(*call) else { return false };
-    args.is_empty() && matches!(ast.expr(*callee), Expr::Ident(ERRNO_LOCATION))
-}
-
-fn errno_escapes(ast: &Ast<'_>) -> bool {
-    let exprs = || ast.exprs.iter().map(|(expr, _)| expr);
-    let mentions = exprs().filter(|expr| matches!(expr, Expr::Ident(ERRNO_LOCATION))).count();
-    mentions > exprs().filter(|expr| is_errno(ast, expr)).count()
-        || exprs().any(|expr| matches!(expr, Expr::Unary(Unary::AddrOf, inner) if is_errno(ast, ast.expr(*inner))))
-}
 
 fn lvalue_of(binding: &Binding) -> Option<Lvalue> {
     match binding {

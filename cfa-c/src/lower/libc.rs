@@ -4,7 +4,7 @@
 
 use std::collections::BTreeSet;
 
-use c_libc::names::{self, NORETURN};
+use c_libc::names::{self, ERRNO_LOCATION, NORETURN};
 use c_libc::{Usage, format_of};
 use cfa::Choice;
 use cfa::ids::{ExprId, FuncId, NodeId};
@@ -12,12 +12,11 @@ use cfa::ir::{CmpOp, HavocOrigin, IntTy, Op, Scope as VarScope};
 use cfa::{Allocation, Options};
 use rustc_hash::FxHashMap;
 
-use crate::ast::{Ast, Binary, Expr, ExprRef, Range, Unary};
+use crate::ast::{Ast, Binary, ExprRef, Range};
 use crate::types::{FunctionType, Type};
 
 use super::assumptions::Assumption;
 use super::call::Call;
-use super::globals::ERRNO_LOCATION;
 use super::lvalue::{Lvalue, Place};
 use super::{Binding, Init, Lower, Rank, Val, heap};
 
@@ -154,16 +153,7 @@ impl<'a> Lower<'a> {
         if self.funcs[func.index()].body.is_some() {
             return false;
         }
-        let declared = &self.signatures[func.index()];
-        let alike = |(a, b): (&Type, &Type)| match (a.decayed(), b.decayed()) {
-            (Type::Pointer(_), Type::Pointer(_))
-            | (Type::Int(_) | Type::Bool, Type::Int(_) | Type::Bool) => true,
-            (a, b) => a == b,
-        };
-        let params = declared.unspecified
-            || (declared.params.len() == ty.params.len()
-                && declared.params.iter().zip(&ty.params).all(alike));
-        params && (declared.ret == Type::Void || alike((&declared.ret, &ty.ret)))
+        c_libc::fits_declaration(ty, &self.signatures[func.index()].function_type())
     }
 
     /// The result of a call, given glibc's. If the program observes more of it than C specifies,
@@ -273,12 +263,13 @@ impl<'a> Lower<'a> {
     /// The model that computes the elements of the table in `(*__ctype_b_loc())[c]`, to which
     /// macros of `<ctype.h>` expand.
     fn character_table(&self, table: ExprRef) -> Option<FuncId> {
-        let Expr::Unary(Unary::Deref, call) = self.ast().expr(table) else { return None };
-        let Expr::Call(callee, args) = self.ast().expr(*call) else { return None };
-        let Expr::Ident(name) = self.ast().expr(*callee) else { return None };
-        let function = c_libc::tables().find(|(table, _)| table == name)?.1;
-        let is_declared = matches!(self.lookup(name), Some(Binding::Func(func)) if self.funcs[func.index()].body.is_none());
-        if args.is_empty() && is_declared { self.library_function(function) } else { None }
+        let (accessor, model) = c_libc::character_table(self.ast(), table)?;
+        match self.lookup(accessor)? {
+            Binding::Func(func) if self.funcs[func.index()].body.is_none() => {
+                self.library_function(model)
+            }
+            _ => None,
+        }
     }
 
     /// Lowers a `<ctype.h>` table lookup; `None` for other subscripts.

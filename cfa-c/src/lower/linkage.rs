@@ -4,7 +4,7 @@
 
 use c_sema::compatibility::{self, composite};
 use c_sema::declarations::Declarations;
-use c_sema::initialisers::Initialisers;
+use c_sema::initialisers::{completed_by, flexible_room};
 use cfa::ids::FuncId;
 use cfa::ir::{Function, Linkage, Op, Scope as VarScope};
 use rustc_hash::{FxHashMap, FxHashSet};
@@ -151,7 +151,7 @@ impl<'a> Lower<'a> {
         if let Some(place) = self.unallocated(name) {
             return self.bind(name, Binding::Place(place, ty), Some(range.1));
         }
-        let more = self.flexible_room(&ty, init);
+        let more = flexible_room(self, &ty, init);
         let defines = init.is_some() || storage != Storage::Extern;
         let extent = size_align(&ty, &self.records, self.machine).zip(more);
         let extent = extent.map(|((size, align), more)| (size.saturating_add(more), align));
@@ -265,7 +265,7 @@ impl<'a> Lower<'a> {
             Some(Binding::Var(_, earlier) | Binding::Place(_, earlier)) => composite(ty, earlier),
             _ => ty,
         };
-        let mut ty = self.completed_by(ty, init);
+        let mut ty = completed_by(self, ty, init);
         if !self.at_file_scope() {
             return ty;
         }

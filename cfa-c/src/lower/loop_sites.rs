@@ -3,25 +3,22 @@
 
 use std::collections::BTreeSet;
 
+use c_sema::parts::{parts, scalar};
 use cfa::builder::Finished;
 use cfa::ids::NodeId;
 use cfa::ir::{Op, Span};
 use cfa::sites::{
-    FileFunction, FileVariable, LoopGraph, LoopSite, LoopSites, LoopSyntax, Part, ScalarType,
-    SiteKind, Visible, VisibleStorage,
+    FileFunction, FileVariable, LoopGraph, LoopSite, LoopSites, LoopSyntax, SiteKind, Visible,
+    VisibleStorage,
 };
 use rustc_hash::FxHashMap;
 
 use crate::ast::{Declarator, Item, Range, Stmt, StmtRef};
-use crate::layout::size_align;
 use crate::types::Type;
 
 use super::assumptions::Assumption;
 use super::lvalue::{Place, Slot};
 use super::{Binding, Lower};
-
-/// Objects with more scalar parts than this are not listed.
-const MAX_PARTS: usize = 64;
 
 /// What was recorded so far, in terms of the nodes and edges of the unfinished graph.
 #[derive(Default)]
@@ -251,97 +248,8 @@ impl<'a> Lower<'a> {
             Binding::Opaque(ty) => (VisibleStorage::Elsewhere, ty),
             Binding::Typedef(_) | Binding::Func(_) | Binding::Const(..) => return None,
         };
-        let mut parts = Vec::new();
         let in_memory = !matches!(storage, VisibleStorage::Vars(_));
-        let complete = self.list_parts(name, ty, 0, in_memory, &mut parts).is_some();
-        Some(Visible { name: name.to_owned(), storage, parts: complete.then_some(parts) })
+        let parts = parts(name, ty, in_memory, &self.records, self.machine);
+        Some(Visible { name: name.to_owned(), storage, parts })
     }
-
-    /// Lists the scalar parts of an lvalue that begins at `bit`. Fails if there are too many, if
-    /// one cannot be assigned, or if the object is in memory and has padding.
-    fn list_parts(
-        &self,
-        text: &str,
-        ty: &Type,
-        bit: u64,
-        in_memory: bool,
-        parts: &mut Vec<Part>,
-    ) -> Option<()> {
-        let width = |ty: &Type| size_align(ty, &self.records, self.machine)?.0.checked_mul(8);
-        match ty {
-            Type::Array(element, Some(length)) => {
-                if *length > MAX_PARTS as u64 {
-                    return None;
-                }
-                for at in 0..*length {
-                    self.list_parts(
-                        &format!("{text}[{at}]"),
-                        element,
-                        bit + at * width(element)?,
-                        in_memory,
-                        parts,
-                    )?;
-                }
-            }
-            Type::Record(index) => {
-                let record = &self.records[*index];
-                let mut padding = record.layout?.size * 8;
-                if record.union {
-                    return None;
-                }
-                for member in record.members.as_ref()? {
-                    let bit = bit + member.bit;
-                    match (&member.name, member.width) {
-                        (Some(name), Some(width)) => {
-                            let bits = bit..bit + u64::from(width);
-                            parts.push(Part {
-                                text: format!("{text}.{name}"),
-                                ty: scalar(&member.ty)?,
-                                bits,
-                            });
-                        }
-                        (Some(name), None) => {
-                            self.list_parts(
-                                &format!("{text}.{name}"),
-                                &member.ty,
-                                bit,
-                                in_memory,
-                                parts,
-                            )?;
-                        }
-                        (None, Some(_)) => continue,
-                        (None, None) => self.list_parts(text, &member.ty, bit, in_memory, parts)?,
-                    }
-                    padding -= match member.width {
-                        Some(width) => width.into(),
-                        None => width(&member.ty)?,
-                    };
-                }
-                if in_memory && padding > 0 {
-                    return None;
-                }
-            }
-            // A `_Bool` in memory may hold any byte.
-            Type::Bool if in_memory => return None,
-            _ => parts.push(Part {
-                text: text.to_owned(),
-                ty: scalar(ty)?,
-                bits: bit..bit + width(ty)?,
-            }),
-        }
-        (parts.len() <= MAX_PARTS).then_some(())
-    }
-}
-
-fn scalar(ty: &Type) -> Option<ScalarType> {
-    Some(match ty {
-        Type::Bool => ScalarType::Bool,
-        Type::Int(ty) => ScalarType::Int(*ty),
-        Type::Float(4, _) => ScalarType::Float,
-        Type::Float(8, _) => ScalarType::Double,
-        Type::Pointer(_) => ScalarType::Pointer,
-        Type::Int128 { .. } | Type::Complex(_) | Type::Vector(..) => return None,
-        Type::Void | Type::Float(..) | Type::Array(..) | Type::Vla(..) => return None,
-        Type::Record(_) | Type::Function(_) | Type::VaList | Type::Unknown(_) => return None,
-    })
 }

@@ -98,7 +98,7 @@ impl<'a> Lower<'a> {
                 let mut pending = [self.subscripted(first, self.expr_range(*array))];
                 let (length, second) = (self.array_length(*array), *index);
                 let index = self.sequence(begin, &mut pending, second, range);
-                let index = c_multiword::saturated(&mut self.emitter(range), index);
+                let index = c_arith::saturated(&mut self.emitter(range), index);
                 let length = length.or_else(|| self.array_length(second));
                 let [array] = pending;
                 let (array, index) =
@@ -536,7 +536,8 @@ impl<'a> Lower<'a> {
                 if overwritten { self.load(&lvalue.place, ty, format, range) } else { value };
             return Val::Int(value, lvalue.ty.clone());
         };
-        self.check_narrowing(value, IntTy { bits: bits.width, ..self.exprs.ty(value) }, range);
+        let field = IntTy { bits: bits.width, ..self.exprs.ty(value) };
+        c_arith::check_narrowing(&mut self.emitter(range), value, field);
         let overwritten = self.is_overwritten(value, &lvalue.place);
         let old = self.load_unit(&lvalue.place, bits, range);
         let new = self.insert_bits(old, value, bits.shift, bits.width);

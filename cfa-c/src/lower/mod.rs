@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Lowering of C to control-flow automata: the driver and its shared state.
 //!
-//! Floating-point values are represented by their bits (`float`) and pointers by addresses. Objects
+//! Floating-point values are represented by their bits and pointers by addresses. Objects
 //! that need no address live in variables, all others in memory (`lvalue`, `object`). A value of an
 //! unmodelled type such as `_Float128` is *opaque*: it may be declared and copied, but any other
 //! use becomes an [`Op::Unsupported`] edge.
@@ -27,7 +27,6 @@ mod emitter;
 mod evaluator;
 mod expr;
 mod finish;
-mod float;
 mod function;
 mod globals;
 mod heap;

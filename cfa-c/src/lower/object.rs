@@ -6,7 +6,7 @@
 //! and large uninitialised objects whose declaration may execute repeatedly.
 
 use c_sema::declarations::Declarations;
-use c_sema::initialisers::Initialisers;
+use c_sema::initialisers::{completed_by, flexible_room};
 use std::rc::Rc;
 use std::sync::Arc;
 
@@ -293,9 +293,9 @@ impl<'a> Lower<'a> {
 
     /// `(T){..}`, which lives as long as its block.
     pub(super) fn compound_literal(&mut self, ty: Type, init: ExprRef, range: Range) -> Lvalue {
-        let ty = self.completed_by(ty, Some(init));
+        let ty = completed_by(self, ty, Some(init));
         let (binding, lifetime) = if self.at_file_scope() {
-            let more = self.flexible_room(&ty, Some(init));
+            let more = flexible_room(self, &ty, Some(init));
             (self.static_binding("(literal)", "literal", ty, true, more), LifetimeStart::Nothing)
         } else {
             self.local_binding("(literal)", ty, true, true, range.0)

@@ -2,7 +2,7 @@
 //! Binary operators, logical operators as values, and the conditional operator.
 
 use cfa::ids::{ExprId, NodeId};
-use cfa::ir::{BinOp, CmpOp, HavocOrigin, IntTy, Op};
+use cfa::ir::{BinOp, HavocOrigin, IntTy, Op};
 
 use crate::ast::{Binary, Expr, ExprRef, Range, Unary};
 use crate::types::{Type, common};
@@ -132,8 +132,15 @@ impl<'a> Lower<'a> {
             if let Some(value) = opaque_result(op, &left, &right) {
                 return value;
             }
-            if let Some(format) = self.common_format(&left, &right) {
-                return match self.float_arithmetic(op, format, left, right, range) {
+            if let Some(format) = c_arith::common_format(&left, &right) {
+                return match c_arith::float_arithmetic(
+                    &mut self.emitter(range),
+                    op,
+                    format,
+                    left,
+                    right,
+                ) {
+                    Some(Val::Int(value, ty)) => Val::Int(self.bounded(value, range), ty),
                     Some(value) => value,
                     None => {
                         self.unsupported_value("floating-point value in place of an integer", range)
@@ -143,42 +150,8 @@ impl<'a> Lower<'a> {
             let left = self.promoted(left, range);
             (left, self.promoted(right, range))
         };
-        let (left_ty, right_ty) = (self.exprs.ty(left), self.exprs.ty(right));
-        if matches!(op, Binary::Shl | Binary::Shr) {
-            let right = self.exprs.cast(right, left_ty);
-            let op = if op == Binary::Shl { BinOp::Shl } else { BinOp::Shr };
-            let expr = self.exprs.binary(op, left, right);
-            return Val::Int(self.bounded(expr, range), Type::Int(left_ty));
-        }
-        let ty = common(left_ty, right_ty);
-        let left = self.exprs.cast(left, ty);
-        let right = self.exprs.cast(right, ty);
-        let comparison = match op {
-            Binary::Lt => Some((CmpOp::Lt, left, right)),
-            Binary::Le => Some((CmpOp::Le, left, right)),
-            Binary::Gt => Some((CmpOp::Lt, right, left)),
-            Binary::Ge => Some((CmpOp::Le, right, left)),
-            Binary::Eq => Some((CmpOp::Eq, left, right)),
-            Binary::Ne => Some((CmpOp::Ne, left, right)),
-            _ => None,
-        };
-        if let Some((op, left, right)) = comparison {
-            let expr = self.exprs.cmp(op, left, right);
-            return Val::Int(self.bounded(expr, range), Type::INT);
-        }
-        let op = match op {
-            Binary::Add => BinOp::Add,
-            Binary::Sub => BinOp::Sub,
-            Binary::Mul => BinOp::Mul,
-            Binary::Div => BinOp::Div,
-            Binary::Rem => BinOp::Rem,
-            Binary::BitAnd => BinOp::BitAnd,
-            Binary::BitOr => BinOp::BitOr,
-            Binary::BitXor => BinOp::BitXor,
-            _ => unreachable!("shifts, comparisons and logical operators are handled above"),
-        };
-        let expr = self.exprs.binary(op, left, right);
-        Val::Int(self.bounded(expr, range), Type::Int(ty))
+        let result = c_arith::integer_operator(&mut self.exprs, op, left, right);
+        Val::Int(self.bounded(result, range), Type::Int(self.exprs.ty(result)))
     }
 
     /// Pointer addition and subtraction. Returns the operands as `Err` for any other operation.
@@ -421,7 +394,7 @@ impl<'a> Lower<'a> {
             (Type::Pointer(_), Type::Int(_) | Type::Bool) => Some(a),
             (Type::Int(_) | Type::Bool, Type::Pointer(_)) => Some(b),
             (Type::Float(..), _) | (_, Type::Float(..)) => {
-                self.common_format(yes, no).map(|format| self.float_type(format))
+                c_arith::common_format(yes, no).map(|format| Type::of_format(format, self.machine))
             }
             _ => match (a.storage(self.machine), b.storage(self.machine)) {
                 (Some(a), Some(b)) => Some(Type::Int(common(a, b))),

@@ -25,9 +25,6 @@ const MAX_NAMES: usize = 8;
 /// The most Booleans of one object that are restricted to 0 and 1.
 const MAX_BOOLEANS: usize = 1024;
 
-/// The prefixes, after `__`, of functions of compilers, verifiers and the C library.
-const IMPLEMENTATION: &str = "builtin_ atomic_ sync_ c11_ VERIFIER_ CPROVER_ ESBMC_ isoc libc_ cxa_ ctype_ xpg_ pthread_ sysv_";
-
 /// What the lowering records about code outside the program.
 #[derive(Default)]
 pub(super) struct Environment {
@@ -141,16 +138,12 @@ impl<'a> Lower<'a> {
     /// Whether a function may have a meaning that the implementation defines. The competition's
     /// tasks include kernel code, which uses reserved names for itself.
     fn is_reserved(&self, name: &str, values: &[Val]) -> bool {
-        let Some(rest) = name.strip_prefix("__") else { return false };
-        let plain = rest.trim_end_matches("_chk");
-        self.undefined_functions != UndefinedFunctions::Competition
-            || IMPLEMENTATION.split(' ').any(|prefix| rest.starts_with(prefix))
-            || names::is_function(name)
-            || plain != rest
-            || names::has_global_effects(plain)
-            || values
-                .iter()
-                .any(|v| matches!(v, Val::Int(_, ty) | Val::Opaque(ty, _) if ty.is_float()))
+        name.starts_with("__")
+            && (self.undefined_functions != UndefinedFunctions::Competition
+                || names::belongs_to_implementation(name)
+                || values
+                    .iter()
+                    .any(|v| matches!(v, Val::Int(_, ty) | Val::Opaque(ty, _) if ty.is_float())))
     }
 
     /// Records which parameters of a declared function point to `const`.

@@ -165,7 +165,7 @@ fn initialisers_and_sizes_that_are_refused() {
             "value with effects for several elements",
         ),
         (
-            "struct { int a[2]; } m[] = { [1].a[0] = 5, 6 }; int main(void) { return m[1].a[1]; }",
+            "int m[] = { [0 ... 999999] = 5 }; int main(void) { return m[1]; }",
             "array whose initialiser does not determine its length",
         ),
     ] {

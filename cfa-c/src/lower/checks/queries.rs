@@ -45,7 +45,7 @@ impl<'a> Lower<'a> {
         let ty = operator.map_or(word, |_| common(self.exprs.ty(args[0]), self.exprs.ty(args[1])));
         let args = Vec::from_iter(args.into_iter().map(|arg| self.exprs.cast(arg, ty)));
         let truth = match (name, operator) {
-            (_, Some((_, op))) => self.overflows(op, args[0], args[1]),
+            (_, Some((_, op))) => c_arith::overflows(&mut self.exprs, op, args[0], args[1]),
             ("POINTER_OBJECT", _) => {
                 return Some(Val::Int(self.query(Query::Object, args[0], range), Type::Int(word)));
             }

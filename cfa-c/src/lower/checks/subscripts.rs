@@ -168,7 +168,7 @@ impl Lower<'_> {
         let Some(size @ 1..) = self.exprs.as_const(size) else {
             let offset = IntTy { signed: true, ..self.machine.size_type() };
             let [a, b] = [index, size].map(|factor| self.exprs.cast(factor, offset));
-            let cond = self.overflows(cfa::BinOp::Mul, a, b);
+            let cond = c_arith::overflows(&mut self.exprs, cfa::BinOp::Mul, a, b);
             return self.guard_if_possible(fault, cond, Operands::Value(index), range);
         };
         let all = self.machine.size_type().max();
@@ -190,7 +190,8 @@ impl Lower<'_> {
             let cond = match self.size_of(of).filter(|&size| self.exprs.as_const(size).is_none()) {
                 Some(size) => {
                     let length = self.exprs.cast(length, self.machine.size_type());
-                    let overflows = self.overflows(cfa::BinOp::Mul, length, size);
+                    let overflows =
+                        c_arith::overflows(&mut self.exprs, cfa::BinOp::Mul, length, size);
                     self.exprs.or(cond, overflows)
                 }
                 None => cond,

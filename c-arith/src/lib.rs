@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Arithmetic types that need several words of the CFA: `__int128`, `long double`, complex numbers
-//! and vectors; also floating-point arithmetic with directed rounding.
+//! The arithmetic of C with its checks, on machine words. `__int128`, `long double`, complex numbers
+//! and vectors need several words.
 //!
 //! Operators expand in place to loop-free code, so that one implementation serves for run-time
 //! arithmetic, constant folding and static initialisers.
@@ -12,8 +12,8 @@
 //!
 //! /// Emits `(unsigned __int128)a * b`.
 //! fn full_product(out: &mut impl Emitter, a: Val, b: Val) -> Val {
-//!     let a = c_multiword::convert(out, a, &Type::Int128 { signed: false });
-//!     c_multiword::arithmetic(out, Binary::Mul, a, b)
+//!     let a = c_arith::convert(out, a, &Type::Int128 { signed: false });
+//!     c_arith::arithmetic(out, Binary::Mul, a, b)
 //! }
 //! ```
 //!
@@ -21,20 +21,26 @@
 //!
 //! | Modules | Role |
 //! |---|---|
-//! | `operators` | dispatch on types |
+//! | `scalar`, `guards` | operators on single words, and their checks |
+//! | `operators` | multiword operators: dispatch on types |
 //! | `integer`, `real`, `elementwise` | 128-bit integers; floating point; complex numbers and vectors |
 //! | `circuit`, `pair`, `softfloat` | straight-line code on words, double words and unpacked floats |
 
 mod circuit;
 mod elementwise;
+mod guards;
 mod integer;
 mod operators;
 mod pair;
 mod real;
+mod scalar;
 mod softfloat;
 
 pub use elementwise::{shuffle, value_of_elements};
-pub use integer::{check_int128_conversion, exact_arithmetic, saturated};
+pub use guards::{check_conversion, check_narrowing, check_negation, check_operator};
+pub use guards::{check_truncation, overflows};
+pub use integer::{exact_arithmetic, saturated};
 pub use operators::{arithmetic, convert, extended_constant, unary};
-pub use real::{convert_real, float_operator, if_nearest, narrow_for_predicate, rint};
-pub use real::{rounds_dynamically, soft_arithmetic};
+pub use real::{if_nearest, narrow_for_predicate, rint};
+pub use scalar::{common_format, float_arithmetic, float_as_integer, float_truth};
+pub use scalar::{in_format, integer_operator, negated};

@@ -77,7 +77,7 @@ pub fn saturated(out: &mut impl Emitter, value: Val) -> Val {
 }
 
 /// Guards an implicit conversion from or to a 128-bit integer.
-pub fn check_int128_conversion(out: &mut impl Emitter, value: &Val, to: &Type) {
+pub(crate) fn check_int128_conversion(out: &mut impl Emitter, value: &Val, to: &Type) {
     if out.is_checked(Fault::LossyConversion)
         && *to != Type::Bool
         && let (Some(from), Some(to)) = (value.ty().integer(), to.integer())

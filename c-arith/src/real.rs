@@ -13,7 +13,7 @@ use crate::pair::{Exact, Pair};
 use crate::softfloat::{DOWNWARD, Float, Format, TO_NEAREST, TOWARD_ZERO, UPWARD};
 
 /// Whether an operator depends on the rounding mode; gcc folds constants to nearest.
-pub fn rounds_dynamically(out: &mut impl Emitter, operands: &[ExprId]) -> bool {
+pub(crate) fn rounds_dynamically(out: &mut impl Emitter, operands: &[ExprId]) -> bool {
     out.rounding_mode().is_some()
         && operands.iter().any(|word| out.exprs().as_const(*word).is_none())
 }
@@ -51,7 +51,7 @@ pub fn if_nearest(out: &mut impl Emitter, name: &str, result: ExprId) -> ExprId 
 }
 
 /// An operator in a real floating type; `None` for integer-only operators.
-pub fn soft_arithmetic(
+pub(crate) fn soft_arithmetic(
     out: &mut impl Emitter,
     op: Binary,
     operands: [Val; 2],
@@ -76,7 +76,7 @@ pub fn soft_arithmetic(
 }
 
 /// Converts between real types; the target is not `_Bool`.
-pub fn convert_real(out: &mut impl Emitter, value: Val, to: &Type) -> Val {
+pub(crate) fn convert_real(out: &mut impl Emitter, value: Val, to: &Type) -> Val {
     let (from, words) = (value.ty(), out.words(value));
     let mode = mode_for(out, if to.is_float() { &words } else { &[] });
     let words = circuit(out, |circuit| {
@@ -126,7 +126,7 @@ pub fn narrow_for_predicate(out: &mut impl Emitter, values: &mut [Val]) {
 }
 
 /// The floating-point operation of an arithmetic operator.
-pub fn float_operator(op: Binary) -> Option<FloatOp> {
+pub(crate) fn float_operator(op: Binary) -> Option<FloatOp> {
     match op {
         Binary::Add => Some(FloatOp::Add),
         Binary::Sub => Some(FloatOp::Sub),
