@@ -2,6 +2,7 @@
 //! Declarations and definitions of structures and unions (C17 6.7.2.1, 6.7.2.3).
 
 use c_syntax::ast::{Decl, ExprRef, Field, Item, TypeSpec};
+use itertools::Itertools;
 
 use crate::declarations::Declarations;
 use crate::environment::{CHECK_THE_MODEL, Evaluator, Tag};
@@ -43,6 +44,13 @@ pub(crate) fn resolve<'a>(cx: &mut impl Evaluator<'a>, spec: &'a TypeSpec<'a>) -
         let mut members = Vec::new();
         for field in fields {
             known &= add_members(cx, field, &mut members);
+        }
+        if cx.records()[index].members.is_some() {
+            cx.reject(at, "a structure or union that is defined again within itself", "rename one");
+            return Type::Record(index);
+        }
+        if let Some(name) = members.iter().filter_map(|member| member.name.as_ref()).duplicates().next() {
+            cx.reject(at, format!("a second member '{name}'"), "rename one of them");
         }
         cx.tables_mut().packed_fields |= members
             .iter()

@@ -5,6 +5,7 @@ use cfa::ids::NodeId;
 use cfa::ir::{CmpOp, ExprKind, HavocOrigin, Op};
 use cfa::names::{LoopKind, LoopStatement};
 use cfa::sites::SiteKind;
+use itertools::Itertools;
 
 use crate::ast::{CaseLabel, ExprRef, Range, Stmt, StmtRef};
 use crate::error::ParseError;
@@ -247,6 +248,9 @@ impl<'a> Lower<'a> {
         self.cur = dispatch;
         if switch.unsupported {
             self.unsupported("case label that is not constant", range);
+        }
+        if let Some(case) = switch.cases.iter().duplicates_by(|case| case.0).next() {
+            return Err(ParseError::new(case.3.0, "a second label with this value", "remove one"));
         }
         let alive = self.cx.alive;
         for (label, to, node, range, alive_there) in switch.cases {
