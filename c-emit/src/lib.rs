@@ -14,12 +14,14 @@
 //! }
 //! ```
 
+mod assumptions;
 mod value;
 
 use c_sema::types::Type;
 use c_syntax::ast::Binary;
 use cfa::{ExprId, Exprs, Fault, HavocOrigin, MachineModel, NodeId, Op, Operands, VarId};
 
+pub use assumptions::{Assumption, Assumptions};
 pub use value::{Place, Slot, Val};
 
 /// Appends code for one construct of the source at a current node.

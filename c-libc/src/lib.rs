@@ -18,6 +18,7 @@
 //! | `selection`, `models/*.c` | the models in C, and their selection for a program |
 //! | [`names`], `usage` | facts about functions and variables; how a program uses results |
 //! | `macros` | the expansions of `errno` and of the macros of `<ctype.h>` |
+//! | `links` | aliases, weak symbols and functions that do not return |
 //! | `caller` | the interface to the lowering |
 //! | `printf`, `scanf`, `format` | formatted output and input |
 //! | `math`, `builtins`, `overflow`, `atomic` | `<math.h>` and type-generic builtins |
@@ -28,6 +29,7 @@ mod builtins;
 mod caller;
 mod format;
 mod format_checks;
+mod links;
 mod macros;
 mod math;
 mod members;
@@ -44,6 +46,7 @@ use c_emit::Val;
 pub use atomic::atomic;
 pub use caller::{Call, Caller, MemoryCheck};
 pub use format::{format_of, literal_format, may_be_written, may_use_percent_n};
+pub use links::Links;
 pub use macros::{character_table, errno_escapes, is_errno};
 pub use math::{infinity, quiet_nan};
 pub use members::{check_extent, member_in};

@@ -199,8 +199,8 @@ pub trait Evaluator<'a>: Environment<'a> {
     fn type_of(&mut self, at: ExprRef) -> Type;
     /// The type that a type name denotes. It has no effects.
     fn unevaluated_type(&mut self, name: &'a TypeName<'a>) -> Type;
-    /// Whether an expression has the type of a bit-field, on which compilers disagree.
-    fn is_bit_field(&mut self, at: ExprRef) -> bool;
+    /// The width and declared type of a member access, if it is one of a bit-field.
+    fn bit_field(&mut self, member: ExprRef) -> Option<(u32, Type)>;
 
     /// Evaluates an expression for its side effects.
     fn discard(&mut self, at: ExprRef);

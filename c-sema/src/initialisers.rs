@@ -6,7 +6,7 @@ use c_syntax::strings::string;
 use rustc_hash::FxHashMap;
 
 use crate::environment::Evaluator;
-use crate::layout::{Record, size_align};
+use crate::layout::{member_path, size_align};
 use crate::types::Type;
 
 /// The most elements that a range designator may cover.
@@ -288,7 +288,7 @@ impl<'a, C: Evaluator<'a>> Walk<'_, C> {
             for mut part in std::mem::take(&mut parts) {
                 levels.truncate(above);
                 match (part.ty.clone(), designator) {
-                    (Type::Array(element, _), Designator::Index(from, to)) => {
+                    (Type::Array(element, length), Designator::Index(from, to)) => {
                         let mut index = |at| {
                             let value = self
                                 .cx
@@ -296,8 +296,17 @@ impl<'a, C: Evaluator<'a>> Walk<'_, C> {
                                 .and_then(|value| u64::try_from(value).ok());
                             value.ok_or("designator that is not constant")
                         };
+                        let first = *from;
                         let from = index(*from)?;
                         let to = to.map_or(Ok(from), index)?;
+                        // A length of 0 is GNU's spelling of a flexible array member.
+                        if length.is_some_and(|length| length > 0 && to >= length) {
+                            let (at, construct) = (
+                                self.cx.ast().expr_range(first).0,
+                                "a designator beyond the end of its array",
+                            );
+                            self.cx.reject(at, construct, "correct the index or the length");
+                        }
                         if to.saturating_sub(from) > MAX_RANGE {
                             return Err("designator of many elements".into());
                         }
@@ -320,20 +329,6 @@ impl<'a, C: Evaluator<'a>> Walk<'_, C> {
         }
         Ok((parts, levels))
     }
-}
-
-/// The records and the positions in them that lead to a member through anonymous ones, innermost
-/// first.
-fn member_path(records: &[Record], index: usize, name: &str) -> Option<Vec<(usize, usize)>> {
-    records[index].members.iter().flatten().enumerate().find_map(|(position, member)| {
-        let mut path = match (&member.name, &member.ty) {
-            (Some(found), _) if found == name => Vec::new(),
-            (None, Type::Record(inner)) => member_path(records, *inner, name)?,
-            _ => return None,
-        };
-        path.push((index, position));
-        Some(path)
-    })
 }
 
 /// Whether a string literal can initialise an array of `element`.

@@ -249,6 +249,37 @@ pub fn boolean_offsets(
     }
 }
 
+/// The records and the positions in them that lead to a member through anonymous ones, innermost
+/// first.
+pub(crate) fn member_path(
+    records: &[Record],
+    index: usize,
+    name: &str,
+) -> Option<Vec<(usize, usize)>> {
+    records[index].members.iter().flatten().enumerate().find_map(|(position, member)| {
+        let mut path = match (&member.name, &member.ty) {
+            (Some(found), _) if found == name => Vec::new(),
+            (None, Type::Record(inner)) => member_path(records, *inner, name)?,
+            _ => return None,
+        };
+        path.push((index, position));
+        Some(path)
+    })
+}
+
+/// A member of a record or of an anonymous one within it, with its offset in bits.
+pub fn find_member<'r>(
+    records: &'r [Record],
+    index: usize,
+    name: &str,
+) -> Option<(u64, &'r Member)> {
+    let path = member_path(records, index, name)?;
+    let mut members =
+        path.iter().filter_map(|&(index, at)| records[index].members.as_ref()?.get(at));
+    let member = members.next()?;
+    Some((member.bit + members.map(|outer| outer.bit).sum::<u64>(), member))
+}
+
 /// Whether a record is treated as raw bytes because it has overlapping members or bit-fields.
 fn is_blob(record: &Record) -> bool {
     let members = record.members.as_deref().unwrap_or(&[]);

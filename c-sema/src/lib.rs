@@ -17,8 +17,9 @@
 //! | [`environment`] | scopes, tables, and the interface to the evaluation of expressions |
 //! | [`declarations`], [`records`], [`enumerations`] | the types that declarations denote |
 //! | [`qualification`], [`selection`], [`initialisers`] | qualifiers of expressions, `_Generic`, designators and brace elision |
+//! | [`bit_fields`] | expressions whose types differ between compilers |
 //! | [`layout`] | sizes, alignments and member offsets by the System V ABI |
-//! | [`compatibility`] | agreement of the types of declarations, calls and definitions |
+//! | [`compatibility`], [`declared`] | agreement of the types of declarations, calls and definitions |
 //! | [`parts`] | the scalar parts of an object, as C lvalues |
 //! | [`assembly`] | what the template of inline assembly may do |
 //! | [`literals`] | values and types of constants |
@@ -27,8 +28,10 @@
 //! | [`reachability`] | removal of unreachable definitions |
 
 pub mod assembly;
+pub mod bit_fields;
 pub mod compatibility;
 pub mod declarations;
+pub mod declared;
 pub mod enumerations;
 pub mod environment;
 pub mod initialisers;

@@ -23,6 +23,8 @@ pub struct Preanalysis<'a> {
     /// The names that occur other than as the callee of a direct call.
     valued: FxHashSet<&'a str>,
     functions: FxHashMap<SymbolKey<'a>, FunctionFacts>,
+    /// The functions that read variadic arguments, by file and offset.
+    variadic_readers: FxHashSet<(usize, u32)>,
     /// For each file, the sorted, disjoint source ranges that may lie on a control-flow cycle.
     cycles: Vec<Vec<Range>>,
 }
@@ -55,6 +57,7 @@ impl<'a> Preanalysis<'a> {
             taken_anywhere: FxHashSet::default(),
             valued: FxHashSet::default(),
             functions: FxHashMap::default(),
+            variadic_readers: FxHashSet::default(),
             cycles: Vec::new(),
         };
         let mut calls: FxHashMap<SymbolKey<'a>, Calls<'a>> = FxHashMap::default();
@@ -112,6 +115,9 @@ impl<'a> Preanalysis<'a> {
                 }
                 _ => None,
             };
+            if direct.is_some_and(is_va_start) {
+                self.variadic_readers.extend(caller.map(|(range, _)| (file, range.0)));
+            }
             // The compiler's `__builtin_memcpy` is the library's `memcpy`.
             let known = direct
                 .into_iter()
@@ -215,6 +221,11 @@ impl<'a> Preanalysis<'a> {
         self.taken.get(&function).is_some_and(|names| names.contains(name))
     }
 
+    /// Whether the function with this file and offset reads its variadic arguments.
+    pub fn reads_variadic_arguments(&self, function: (usize, u32)) -> bool {
+        self.variadic_readers.contains(&function)
+    }
+
     /// Whether the address of an object with linkage is taken anywhere.
     pub fn is_symbol_taken(&self, symbol: SymbolKey<'a>) -> bool {
         self.taken_anywhere.contains(&symbol)
@@ -235,6 +246,11 @@ impl<'a> Preanalysis<'a> {
         self.functions.get(&self.symbols.key(file, function)).is_none_or(|facts| facts.repeats)
             || within(&self.cycles[file], at)
     }
+}
+
+/// Whether `name` is a variant of `va_start`.
+pub fn is_va_start(name: &str) -> bool {
+    matches!(name, "__builtin_va_start" | "__builtin_stdarg_start" | "__builtin_c23_va_start")
 }
 
 /// The function definitions of a file, in source order.

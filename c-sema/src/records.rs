@@ -49,7 +49,9 @@ pub(crate) fn resolve<'a>(cx: &mut impl Evaluator<'a>, spec: &'a TypeSpec<'a>) -
             cx.reject(at, "a structure or union that is defined again within itself", "rename one");
             return Type::Record(index);
         }
-        if let Some(name) = members.iter().filter_map(|member| member.name.as_ref()).duplicates().next() {
+        if let Some(name) =
+            members.iter().filter_map(|member| member.name.as_ref()).duplicates().next()
+        {
             cx.reject(at, format!("a second member '{name}'"), "rename one of them");
         }
         cx.tables_mut().packed_fields |= members

@@ -3,6 +3,7 @@
 
 use c_syntax::ast::{Binary, Expr, ExprRef, Qualifiers, TypeName, Unary};
 
+use crate::bit_fields::BitFields;
 use crate::compatibility::are_compatible;
 use crate::environment::Evaluator;
 use crate::qualification::Qualifications;

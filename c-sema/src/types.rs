@@ -60,6 +60,13 @@ pub struct FunctionType {
     pub variadic: bool,
 }
 
+impl FunctionType {
+    /// The type `ret ()`.
+    pub fn unprototyped(ret: Type) -> Self {
+        Self { ret, params: Vec::new(), unspecified: true, variadic: false }
+    }
+}
+
 /// The integer type of this width and signedness.
 pub const fn int(bits: u32, signed: bool) -> Type {
     if bits == 128 { Type::Int128 { signed } } else { Type::Int(IntTy { bits, signed }) }

@@ -4,62 +4,12 @@
 
 use c_sema::compatibility::{Agreement, CallSite, disagree};
 use cfa::{Fault, FuncId, Operands};
-use indexmap::IndexMap;
-use rustc_hash::{FxBuildHasher, FxHashMap, FxHashSet};
 
 use crate::ast::Range;
-use crate::symbols::SymbolKey;
 use crate::types::{FunctionType, Type};
 
 use super::call::Call;
 use super::{Binding, Lower, Val};
-
-/// The types that declarations give to symbols.
-pub(super) struct Declared<'a> {
-    /// The functions of each unit, by identifier.
-    functions: Vec<IndexMap<&'a str, Declaration, FxBuildHasher>>,
-    /// The functions that are defined without a prototype.
-    pub(super) old_style: FxHashSet<FuncId>,
-    /// The types of the prevailing definitions of objects.
-    pub(super) objects: FxHashMap<SymbolKey<'a>, Type>,
-}
-
-/// The first prototype of a function in a unit, or else a declaration without one.
-struct Declaration {
-    func: FuncId,
-    ty: FunctionType,
-    offset: u32,
-}
-
-impl<'a> Declared<'a> {
-    pub(super) fn new(units: usize) -> Self {
-        Self {
-            functions: std::iter::repeat_with(IndexMap::default).take(units).collect(),
-            old_style: FxHashSet::default(),
-            objects: FxHashMap::default(),
-        }
-    }
-
-    /// Records the declaration of a function at an offset of a unit.
-    pub(super) fn function(
-        &mut self,
-        file: usize,
-        name: &'a str,
-        func: FuncId,
-        ty: &FunctionType,
-        offset: u32,
-    ) {
-        let known = self.functions[file].get(name);
-        if known.is_none_or(|known| known.ty.unspecified) {
-            self.functions[file].insert(name, Declaration { func, ty: ty.clone(), offset });
-        }
-    }
-
-    /// The result types of functions as a unit declares them.
-    pub(super) fn results(&self, file: usize) -> Vec<(FuncId, Type)> {
-        self.functions[file].values().map(|one| (one.func, one.ty.ret.clone())).collect()
-    }
-}
 
 impl<'a> Lower<'a> {
     /// Compares a call through the type `ty` with the callee.
@@ -85,18 +35,11 @@ impl<'a> Lower<'a> {
     pub(super) fn call_by_name(&mut self, func: FuncId, call: &Call<'_, 'a>) -> Val {
         let Call { name, range, .. } = *call;
         let uses_result = call.usage != c_libc::Usage::Discarded;
-        let unprototyped = |ret: &Type| FunctionType {
-            ret: ret.clone(),
-            params: Vec::new(),
-            unspecified: true,
-            variadic: false,
-        };
-        let ty = match self.declared.functions[self.file].get(name) {
-            Some(declaration) if declaration.offset <= range.0 => declaration.ty.clone(),
-            Some(declaration) => unprototyped(&declaration.ty.ret),
-            None if uses_result => unprototyped(&Type::INT),
-            None => unprototyped(&self.signatures[func.index()].ret),
-        };
+        let ty = self.declared.at_call(self.file, name, range.0).unwrap_or_else(|| {
+            // An implicit declaration, whose result type matters only if the result is used.
+            let own = self.signatures[func.index()].ret.clone();
+            FunctionType::unprototyped(if uses_result { Type::INT } else { own })
+        });
         let values = self.values(call, &ty.params);
         let agreement = self.agreement(func, &ty, &values, uses_result);
         if agreement != Agreement::Compatible {

@@ -23,7 +23,7 @@ impl<'a> Lower<'a> {
             self.cur = self.fresh();
             return Val::Void;
         }
-        let may_call = self.undefined_functions == UndefinedFunctions::Competition;
+        let may_call = self.options.undefined_functions == UndefinedFunctions::Competition;
         let is_symbol = |word: &str| {
             self.symbols.definition(self.file, word).is_some() || self.links.is_noreturn(word)
         };

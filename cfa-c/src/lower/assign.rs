@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Lowering of assignments, increments and decrements (C11 6.5.16, 6.5.2.4, 6.5.3.1).
 
+use c_sema::bit_fields::BitFields;
 use cfa::ids::{ExprId, VarId};
 use cfa::ir::Op;
 

@@ -1,101 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Assumptions that are reported only if the code that relies on them is reachable in the CFA.
+//! Records the assumptions on which the lowering relies.
 
 use std::collections::BTreeMap;
-use std::fmt;
 
-use cfa::ids::NodeId;
-use cfa::ir::{Op, Span};
+pub(super) use c_emit::Assumption;
+use cfa::{NodeId, Span};
 
 use crate::ast::Range;
 
 use super::Lower;
-
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Assumption {
-    Volatile,
-    NoGuessedPointers,
-    EnumeratorIsInt,
-    StaticAssertion,
-    UndefinedWeak(String),
-    ExternalDefinition(String),
-    /// One of [`c_libc::names::assumption`].
-    Library(&'static str),
-    NoModel(String),
-    ValidArguments,
-    Assembly,
-    ForeignCallee,
-    NoRetention,
-    Interposed(&'static str),
-    GlibcResult(String),
-}
-
-impl fmt::Display for Assumption {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        match self {
-            Self::Volatile => f.write_str("volatile objects are changed only by the program"),
-            Self::NoGuessedPointers => f.write_str(
-                "an uninitialised pointer points to no object, whatever is assumed about it",
-            ),
-            Self::EnumeratorIsInt => f.write_str(
-                "an enumeration constant that fits into int has type int even if others of \
-                 its enumeration do not, as in gcc 12 and unlike C23 and gcc 14",
-            ),
-            Self::StaticAssertion => f.write_str("static assertions that cannot be evaluated hold"),
-            Self::Library(text) => f.write_str(text),
-            Self::NoModel(name) => write!(
-                f,
-                "'{name}' of the C library, which is not modelled, returns, changes only \
-                 variables of the library, and does not call back"
-            ),
-            Self::ValidArguments => f.write_str(
-                "a function without a body makes no invalid access through its arguments and \
-                 frees none",
-            ),
-            Self::Assembly => f.write_str(
-                "inline assembly continues with the next statement, makes no invalid access, and \
-                 changes only its outputs and, if it clobbers memory, what its operands reach",
-            ),
-            Self::ForeignCallee => f.write_str(
-                "a called pointer that matches no function of the program points to a function \
-                 without a body",
-            ),
-            Self::NoRetention => f.write_str(
-                "a function without a body initialises the objects that it is given, unless as \
-                 const, and does not write through addresses that it got in earlier calls",
-            ),
-            Self::Interposed(name) => write!(
-                f,
-                "the program's own '{name}' is not called by internals of the C library or by \
-                 compiler-generated code"
-            ),
-            Self::GlibcResult(name) => {
-                write!(
-                    f,
-                    "'{name}' returns the values that it has with GCC and glibc; C allows others"
-                )
-            }
-            Self::UndefinedWeak(name) => {
-                write!(f, "no library defines the weak symbol '{name}', so its address is null")
-            }
-            Self::ExternalDefinition(name) => {
-                write!(
-                    f,
-                    "calls of '{name}' use its external definition, not the inline definition, \
-                 which may differ"
-                )
-            }
-        }
-    }
-}
-
-/// A construct that relies on an assumption.
-pub(super) struct AssumptionUse {
-    assumption: Assumption,
-    /// Where it is evaluated; `None` for file scope and static initialisers.
-    node: Option<NodeId>,
-    span: Span,
-}
 
 impl Lower<'_> {
     /// Records that the construct being lowered relies on an assumption.
@@ -103,44 +16,16 @@ impl Lower<'_> {
         let node = (!self.at_file_scope() && !self.before_start)
             .then_some(self.unevaluated_at.unwrap_or(self.cur));
         self.sites.assumption(self.span(range), &assumption);
-        self.assumption_uses.push(AssumptionUse { assumption, node, span: self.span(range) });
+        self.assumption_uses.add(assumption, node, self.span(range));
     }
 
     /// The assumptions of the code that is reachable from `start`, each with its first use.
     pub(super) fn reachable_assumptions(&self, start: NodeId) -> BTreeMap<Assumption, Span> {
-        let mut found = BTreeMap::new();
+        let mut found = self.assumption_uses.reachable(&self.graph, &self.funcs, start);
         for name in c_libc::names::INTERPOSABLE {
             if let Some(own) = self.symbols.external(name).and_then(|symbol| symbol.definition) {
                 found.insert(Assumption::Interposed(name), own.span);
             }
-        }
-        if self.assumption_uses.is_empty() {
-            return found;
-        }
-        let leaving = self.graph.leaving();
-        let entry = |func: cfa::FuncId| self.funcs[func.index()].body.map(|body| body.entry);
-        let mut reached = vec![false; self.graph.len()];
-        let mut worklist = vec![start];
-        while let Some(node) = worklist.pop() {
-            if std::mem::replace(&mut reached[node.index()], true) {
-                continue;
-            }
-            for edge in
-                leaving.of(node.index()).iter().map(|edge| &self.graph.edges[*edge as usize])
-            {
-                worklist.push(edge.dst);
-                if let Op::Call { callee, .. } = edge.op {
-                    worklist.extend(entry(callee));
-                }
-            }
-        }
-        // A side-effect-free operand is lowered at a node that is never connected.
-        let is_reachable = |node: NodeId| match leaving.of(node.index()) {
-            [] => entry(self.graph.func(node)).is_some_and(|entry| reached[entry.index()]),
-            _ => reached[node.index()],
-        };
-        for used in self.assumption_uses.iter().filter(|used| used.node.is_none_or(is_reachable)) {
-            found.entry(used.assumption.clone()).or_insert(used.span);
         }
         found
     }

@@ -122,7 +122,7 @@ impl<'a> Lower<'a> {
             };
             let is_bound = |variable, other| {
                 matches!(self.ast().expr(variable), Expr::Ident(own) if *own == name)
-                    && !self.uses_name(other, name)
+                    && !self.mentions(other, name)
             };
             if is_bound(less, greater) {
                 limit.get_or_insert(conjunct);
@@ -158,12 +158,6 @@ impl<'a> Lower<'a> {
         self.edge(step, head, Op::Assign { var, value }, range);
         let [all, some] = [is_universal, !is_universal].map(|truth| self.exprs.truth_const(truth));
         Some(Val::Int(self.join((exhausted, all), (found, some), &Type::INT, range), Type::INT))
-    }
-
-    fn uses_name(&self, at: ExprRef, name: &str) -> bool {
-        let (start, end) = self.expr_range(at);
-        let text = &self.sources[self.file].text[start as usize..end as usize];
-        text.split(|c: char| !c.is_alphanumeric() && c != '_').any(|word| word == name)
     }
 
     /// Ackermann's reduction over the latest applications. Once older ones are forgotten, new results

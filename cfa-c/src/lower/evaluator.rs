@@ -5,7 +5,7 @@ use c_sema::declarations::Declarations;
 use c_sema::environment::{CHECK_THE_MODEL, Environment, Evaluator, Tables};
 use cfa::{IntTy, Options};
 
-use crate::ast::{Ast, Expr, ExprRef, Param, TypeName};
+use crate::ast::{Ast, ExprRef, Param, TypeName};
 use crate::layout::Record;
 use crate::types::{FunctionType, Type};
 
@@ -67,12 +67,9 @@ impl<'a> Evaluator<'a> for Lower<'a> {
         self.unevaluated(|lower| lower.sized_type(name))
     }
 
-    fn is_bit_field(&mut self, at: ExprRef) -> bool {
-        match *self.ast().expr(at) {
-            Expr::Member { .. } => self.unevaluated(|lower| lower.lvalue(at)).bits.is_some(),
-            Expr::Assign(_, target, _) | Expr::Update { target, .. } => self.is_bit_field(target),
-            _ => false,
-        }
+    fn bit_field(&mut self, member: ExprRef) -> Option<(u32, Type)> {
+        let lvalue = self.unevaluated(|lower| lower.lvalue(member));
+        Some((lvalue.bits?.width, lvalue.ty))
     }
 
     fn discard(&mut self, at: ExprRef) {

@@ -2,6 +2,7 @@
 //! Lowering of expressions. Side effects become edges at the current node; the result is a pure
 //! expression that stays valid until one of its variables is written.
 
+use c_sema::bit_fields::BitFields;
 use c_sema::declarations::Declarations;
 use c_sema::selection::Selection;
 use cfa::ids::{ExprId, VarId};

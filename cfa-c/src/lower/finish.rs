@@ -121,7 +121,7 @@ impl Lower<'_> {
         all.scopes.has_exit_handlers = self.has_exit_handlers();
         all.arguments = self.argument_vector(main);
         all.externals_in_memory = self.feedback.externals_in_memory;
-        all.isolated = self.undefined_functions == UndefinedFunctions::Competition
+        all.isolated = self.options.undefined_functions == UndefinedFunctions::Competition
             && !self.undefined.is_empty()
             && !self.checks.has_memory();
         for (index, function) in self.funcs.iter().enumerate().filter(|(_, it)| it.body.is_some()) {

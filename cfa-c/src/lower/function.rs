@@ -51,7 +51,7 @@ impl<'a> Lower<'a> {
             };
             vars.push(slots);
         }
-        let reads = ty.variadic && self.variadic_readers[self.file].contains(&range.0);
+        let reads = ty.variadic && self.preanalysis.reads_variadic_arguments((self.file, range.0));
         let size_type = self.machine.size_type();
         let arguments = reads.then(|| {
             self.new_var(&format!("{name}::(arguments)"), size_type, VarScope::Local(func), true)

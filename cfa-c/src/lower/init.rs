@@ -181,7 +181,7 @@ impl<'a> Lower<'a> {
     fn is_filled(&self, target: &Target, filled: &Filled) -> bool {
         filled.end > target.offset
             && self.end_of(target).is_some_and(|end| {
-                filled.ranges.iter().any(|(from, to, _)| *from < end && target.offset < *to)
+                filled.ranges.iter().rev().any(|(from, to, _)| *from < end && target.offset < *to)
             })
     }
 

@@ -94,18 +94,15 @@ impl<'a> Lower<'a> {
                 variadic: ty.variadic,
                 arguments: None,
                 unspecified: ty.unspecified,
-                declared: true,
             });
             FuncId::new(self.funcs.len() - 1)
         });
         let signature = &mut self.signatures[func.index()];
-        if self.funcs[func.index()].body.is_none() && (signature.unspecified || !signature.declared)
-        {
+        if self.funcs[func.index()].body.is_none() && signature.unspecified {
             signature.ret = ty.ret.clone();
             signature.params = ty.params.clone();
             signature.unspecified = ty.unspecified;
             signature.variadic = ty.variadic;
-            signature.declared = true;
         }
         self.bind_symbol(key, Binding::Func(func));
         self.view_result(func, ty.ret.clone());

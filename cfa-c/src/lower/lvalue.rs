@@ -212,26 +212,9 @@ impl<'a> Lower<'a> {
     /// Looks up a member, searching anonymous structures and unions too.
     pub(super) fn member_of(&mut self, record: &Lvalue, name: &str) -> Option<Lvalue> {
         let Type::Record(index) = record.ty else { return self.complex_part(record, name) };
-        let (bit, ty, width) = self.find_member(index, name)?;
+        let (bit, member) = crate::layout::find_member(&self.records, index, name)?;
         let known = self.records[index].layout.is_some();
-        Some(self.part(&record.place, bit, ty, width, known))
-    }
-
-    fn find_member(&self, record: usize, name: &str) -> Option<(u64, Type, Option<u32>)> {
-        for member in self.records[record].members.as_ref()? {
-            match (&member.name, &member.ty) {
-                (Some(found), ty) if found == name => {
-                    return Some((member.bit, ty.clone(), member.width));
-                }
-                (None, Type::Record(inner)) => {
-                    if let Some((bit, ty, width)) = self.find_member(*inner, name) {
-                        return Some((member.bit + bit, ty, width));
-                    }
-                }
-                _ => {}
-            }
-        }
-        None
+        Some(self.part(&record.place, bit, member.ty.clone(), member.width, known))
     }
 
     /// The subobject at a bit offset.

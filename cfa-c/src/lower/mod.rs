@@ -60,6 +60,8 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use c_emit::Val;
+use c_libc::Links;
+use c_sema::declared::Declared;
 use c_sema::environment::{Position, Tables};
 use c_sema::preanalysis::Preanalysis;
 use cfa::MachineModel;
@@ -69,7 +71,7 @@ use cfa::ids::{ExprId, FuncId, NodeId, VarId};
 use cfa::ir::{Function, Op, Span, Var};
 use cfa::names::{Declaration, LoopStatement};
 use cfa::objects::UniqueNames;
-use cfa::{Options, Program, Source, UndefinedFunctions};
+use cfa::{Options, Program, Source};
 use cfa_passes::{Annotations, NeedsExternalsInMemory};
 use rustc_hash::FxHashMap;
 
@@ -84,7 +86,6 @@ use linkage::Extents;
 use lvalue::{Place, Slot};
 use object::Memory;
 use scope::Scope;
-use special_symbols::Links;
 
 /// Deeper expressions are spilled to temporaries, so that recursive traversals are safe.
 const DEPTH_LIMIT: u32 = 200;
@@ -119,8 +120,6 @@ struct Signature {
     /// The hidden parameter of a definition that reads its variadic arguments.
     arguments: Option<VarId>,
     unspecified: bool,
-    /// Whether the function has been declared.
-    declared: bool,
 }
 
 impl Signature {
@@ -181,10 +180,10 @@ struct Lower<'a> {
     internals: FxHashMap<SymbolKey<'a>, Binding>,
     symbols: &'a Symbols<'a>,
     extents: Extents<'a>,
-    declared: agreement::Declared<'a>,
+    declared: Declared<'a>,
     /// Whether each file mentions `volatile`, `_Atomic` or `_Generic`.
     has_qualifiers: Vec<bool>,
-    assumption_uses: Vec<assumptions::AssumptionUse>,
+    assumption_uses: c_emit::Assumptions,
     /// Within an unevaluated operand, the node of the enclosing evaluated code.
     unevaluated_at: Option<NodeId>,
     graph: RawGraph,
@@ -210,8 +209,6 @@ struct Lower<'a> {
     groups: usize,
     /// The feedback of earlier passes.
     feedback: Feedback,
-    /// For each file, the offsets of the functions that read variadic arguments.
-    variadic_readers: Vec<Vec<u32>>,
     /// The edge count after each `va_arg`.
     lists_read: Vec<usize>,
     /// The edge count after each atomic access.
@@ -223,9 +220,7 @@ struct Lower<'a> {
     checks: checks::Checks,
     /// The state of each uninterpreted function, by name and signature.
     applications: FxHashMap<(String, Vec<cfa::IntTy>), cprover::Applications>,
-    unwinding: cfa::Unwinding,
     libc: libc::Libc,
-    undefined_functions: UndefinedFunctions,
     options: &'a Options,
     /// The representation of plain `char`.
     plain_char: cfa::ir::IntTy,
@@ -293,12 +288,12 @@ fn lowering<'a>(
         internals: FxHashMap::default(),
         symbols,
         extents: Extents::default(),
-        declared: agreement::Declared::new(asts.len()),
+        declared: Declared::new(asts.len()),
         has_qualifiers: sources
             .iter()
             .map(|s| ["volatile", "_Atomic", "_Generic"].iter().any(|word| s.text.contains(word)))
             .collect(),
-        assumption_uses: Vec::new(),
+        assumption_uses: c_emit::Assumptions::default(),
         unevaluated_at: None,
         graph,
         cur: nowhere,
@@ -318,16 +313,13 @@ fn lowering<'a>(
         annotations: Annotations::default(),
         groups: 0,
         feedback: Feedback::default(),
-        variadic_readers: asts.iter().map(variadic::readers).collect(),
         lists_read: Vec::new(),
         atomic_writes: Vec::new(),
         scans: Vec::new(),
         library,
         checks: checks::Checks::new(&options.faults),
         applications: FxHashMap::default(),
-        unwinding: options.unwinding.clone(),
         libc: libc::Libc::new(asts, options),
-        undefined_functions: options.undefined_functions,
         options,
         plain_char: cfa::ir::IntTy { bits: 8, signed: !options.unsigned_char },
         sites: loop_sites::Sites::new(options.loop_sites),

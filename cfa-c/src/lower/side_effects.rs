@@ -91,7 +91,6 @@ impl Lower<'_> {
             variadic: false,
             arguments: None,
             unspecified: true,
-            declared: true,
         });
         self.emit(Op::Call { callee: func, args, result: None }, range);
         self.annotations.stubs.push(opaque.stub(func, arguments));

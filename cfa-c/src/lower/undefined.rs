@@ -62,8 +62,11 @@ impl<'a> Lower<'a> {
             .any(|(arg, value)| may_be_written(self.ast(), &self.exprs, *arg, value));
         may_write |= args.iter().any(|arg| self.is_address(*arg));
         let is_special = names::has_global_effects(name) || self.is_reserved(name, values);
-        let meaning =
-            if side_effect_free { UndefinedFunctions::Skip } else { self.undefined_functions };
+        let meaning = if side_effect_free {
+            UndefinedFunctions::Skip
+        } else {
+            self.options.undefined_functions
+        };
         let supported = match meaning {
             UndefinedFunctions::Error => false,
             UndefinedFunctions::Havoc | UndefinedFunctions::Competition => {
@@ -139,7 +142,7 @@ impl<'a> Lower<'a> {
     /// tasks include kernel code, which uses reserved names for itself.
     fn is_reserved(&self, name: &str, values: &[Val]) -> bool {
         name.starts_with("__")
-            && (self.undefined_functions != UndefinedFunctions::Competition
+            && (self.options.undefined_functions != UndefinedFunctions::Competition
                 || names::belongs_to_implementation(name)
                 || values
                     .iter()
@@ -206,7 +209,7 @@ impl<'a> Lower<'a> {
     /// Whether the program uses pointers from the environment under the competition's convention.
     pub(super) fn calls_foreign_pointers(&self) -> bool {
         self.feedback.externals_in_memory
-            && self.undefined_functions == UndefinedFunctions::Competition
+            && self.options.undefined_functions == UndefinedFunctions::Competition
     }
 
     /// A call through a pointer from the environment, which no counterexample may execute.
@@ -244,7 +247,7 @@ impl<'a> Lower<'a> {
             2..=MAX_NAMES => format!("{names} have no body; each"),
             count => format!("{names} and {} more have no body; each", count - MAX_NAMES),
         };
-        let effect = match self.undefined_functions {
+        let effect = match self.options.undefined_functions {
             UndefinedFunctions::Havoc => "only what its arguments reach",
             _ => "no program state",
         };

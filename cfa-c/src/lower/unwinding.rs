@@ -31,7 +31,7 @@ impl Lower<'_> {
 
     /// Loops and backward jumps are numbered by their ends.
     fn loop_bound(&self, range: Range) -> Option<u32> {
-        let named = self.unwinding.loops.iter().filter(|bound| {
+        let named = self.options.unwinding.loops.iter().filter(|bound| {
             bound.0 == *self.cx.name
                 || bound.0.starts_with("__CPROVER_file_local_")
                     && bound.0.ends_with(&format!("_{}", self.cx.name))
@@ -57,6 +57,6 @@ impl Lower<'_> {
                 .count()
         };
         let own = named.rev().find(|bound| bound.1 as usize == number()).map(|bound| bound.2);
-        own.or(self.unwinding.default).filter(|_| self.is_checked(Fault::UnwindingBound))
+        own.or(self.options.unwinding.default).filter(|_| self.is_checked(Fault::UnwindingBound))
     }
 }

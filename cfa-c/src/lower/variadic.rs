@@ -10,7 +10,7 @@ use c_sema::declarations::Declarations;
 use cfa::ids::{ExprId, VarId};
 use cfa::ir::{BinOp, CmpOp, ExprKind, IntTy, Op};
 
-use crate::ast::{Ast, Expr, ExprRef, Item, Range};
+use crate::ast::{Expr, ExprRef, Range};
 use crate::types::{Type, int};
 
 use super::lvalue::Place;
@@ -33,32 +33,6 @@ const OTHER: i128 = 5;
 const RECORD: i128 = 6;
 /// A flag: this or a later argument points to writable memory.
 const WRITABLE: i128 = 8;
-
-/// Whether `name` is a variant of `va_start`.
-fn is_start(name: &str) -> bool {
-    matches!(name, "__builtin_va_start" | "__builtin_stdarg_start" | "__builtin_c23_va_start")
-}
-
-/// The offsets of the functions that read variadic arguments.
-pub(super) fn readers(ast: &Ast<'_>) -> Vec<u32> {
-    let mut starts = Vec::new();
-    for (expr, range) in &ast.exprs {
-        if let Expr::Call(callee, _) = expr
-            && matches!(ast.expr(*callee), Expr::Ident(name) if is_start(name))
-        {
-            starts.push(range.0);
-        }
-    }
-    let mut found = Vec::new();
-    for item in &ast.items {
-        if let Item::Function { range, .. } = item
-            && starts.iter().any(|at| range.0 <= *at && *at < range.1)
-        {
-            found.push(range.0);
-        }
-    }
-    found
-}
 
 impl<'a> Lower<'a> {
     /// Builds the argument array and returns its address.
@@ -158,7 +132,7 @@ impl<'a> Lower<'a> {
         args: &'a [ExprRef],
         range: Range,
     ) -> Option<Val> {
-        if is_start(name) {
+        if c_sema::preanalysis::is_va_start(name) {
             let (list, from) = (args.first().and_then(|list| self.list(*list)), self.cx.arguments);
             let (Some(list), Some(from)) = (list, from) else { return None };
             let value = self.exprs.var(from, self.machine.size_type());

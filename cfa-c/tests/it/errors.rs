@@ -107,6 +107,7 @@ fn violated_constraints() {
         ("struct s early; struct s { struct s inner; };", incomplete),
         ("struct s { void v; };", incomplete),
         ("struct s { struct s { int x; } in; } v;", "defined again within itself"),
+        ("int a[2] = {[2] = 1};", "a designator beyond the end"),
         ("struct s { int a, b, a; };", "a second member 'a'"),
         ("void f(int x) { switch (x) { case 1: case 2 - 1: ; } }", "a second label with this"),
         ("void f(void) { struct s local; }", incomplete),

@@ -1,0 +1,157 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Assumptions that are reported only if the code that relies on them is reachable in the CFA.
+
+use std::collections::BTreeMap;
+use std::fmt;
+
+use cfa::builder::RawGraph;
+use cfa::{Function, NodeId, Op, Span};
+
+/// What a verdict may depend on. It displays as a clause for the user.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Assumption {
+    /// Only the program changes volatile objects.
+    Volatile,
+    /// No assumption makes an uninitialised pointer valid.
+    NoGuessedPointers,
+    /// Enumeration constants have the types of gcc 12.
+    EnumeratorIsInt,
+    /// A static assertion that cannot be evaluated holds.
+    StaticAssertion,
+    /// The named weak symbol is null.
+    UndefinedWeak(String),
+    /// Calls of the named function ignore its inline definition.
+    ExternalDefinition(String),
+    /// The condition under which a library model holds.
+    Library(&'static str),
+    /// The named library function without a model is harmless.
+    NoModel(String),
+    /// Functions without a body use their arguments correctly.
+    ValidArguments,
+    /// Inline assembly does only what it declares.
+    Assembly,
+    /// A called pointer from the environment denotes a function without a body.
+    ForeignCallee,
+    /// Functions without a body keep no addresses.
+    NoRetention,
+    /// Only the source calls the program's own version of the named library function.
+    Interposed(&'static str),
+    /// The named function has the results of glibc.
+    GlibcResult(String),
+}
+
+impl fmt::Display for Assumption {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Volatile => f.write_str("volatile objects are changed only by the program"),
+            Self::NoGuessedPointers => f.write_str(
+                "an uninitialised pointer points to no object, whatever is assumed about it",
+            ),
+            Self::EnumeratorIsInt => f.write_str(
+                "an enumeration constant that fits into int has type int even if others of \
+                 its enumeration do not, as in gcc 12 and unlike C23 and gcc 14",
+            ),
+            Self::StaticAssertion => f.write_str("static assertions that cannot be evaluated hold"),
+            Self::Library(text) => f.write_str(text),
+            Self::NoModel(name) => write!(
+                f,
+                "'{name}' of the C library, which is not modelled, returns, changes only \
+                 variables of the library, and does not call back"
+            ),
+            Self::ValidArguments => f.write_str(
+                "a function without a body makes no invalid access through its arguments and \
+                 frees none",
+            ),
+            Self::Assembly => f.write_str(
+                "inline assembly continues with the next statement, makes no invalid access, and \
+                 changes only its outputs and, if it clobbers memory, what its operands reach",
+            ),
+            Self::ForeignCallee => f.write_str(
+                "a called pointer that matches no function of the program points to a function \
+                 without a body",
+            ),
+            Self::NoRetention => f.write_str(
+                "a function without a body initialises the objects that it is given, unless as \
+                 const, and does not write through addresses that it got in earlier calls",
+            ),
+            Self::Interposed(name) => write!(
+                f,
+                "the program's own '{name}' is not called by internals of the C library or by \
+                 compiler-generated code"
+            ),
+            Self::GlibcResult(name) => {
+                write!(
+                    f,
+                    "'{name}' returns the values that it has with GCC and glibc; C allows others"
+                )
+            }
+            Self::UndefinedWeak(name) => {
+                write!(f, "no library defines the weak symbol '{name}', so its address is null")
+            }
+            Self::ExternalDefinition(name) => {
+                write!(
+                    f,
+                    "calls of '{name}' use its external definition, not the inline definition, \
+                 which may differ"
+                )
+            }
+        }
+    }
+}
+
+/// A construct that relies on an assumption.
+struct AssumptionUse {
+    assumption: Assumption,
+    node: Option<NodeId>,
+    span: Span,
+}
+
+/// The uses of assumptions in a program.
+#[derive(Default)]
+pub struct Assumptions {
+    uses: Vec<AssumptionUse>,
+}
+
+impl Assumptions {
+    /// Records a use that is evaluated at `node`; `None` for file scope and static initialisers.
+    pub fn add(&mut self, assumption: Assumption, node: Option<NodeId>, span: Span) {
+        self.uses.push(AssumptionUse { assumption, node, span });
+    }
+
+    /// The assumptions of the code that is reachable from `start`, each with its first use.
+    pub fn reachable(
+        &self,
+        graph: &RawGraph,
+        funcs: &[Function],
+        start: NodeId,
+    ) -> BTreeMap<Assumption, Span> {
+        let mut found = BTreeMap::new();
+        if self.uses.is_empty() {
+            return found;
+        }
+        let leaving = graph.leaving();
+        let entry = |func: cfa::FuncId| funcs[func.index()].body.map(|body| body.entry);
+        let mut reached = vec![false; graph.len()];
+        let mut worklist = vec![start];
+        while let Some(node) = worklist.pop() {
+            if std::mem::replace(&mut reached[node.index()], true) {
+                continue;
+            }
+            for edge in leaving.of(node.index()).iter().map(|edge| &graph.edges[*edge as usize]) {
+                worklist.push(edge.dst);
+                if let Op::Call { callee, .. } = edge.op {
+                    worklist.extend(entry(callee));
+                }
+            }
+        }
+        // A side-effect-free operand is lowered at a node that is never connected.
+        let is_reachable = |node: NodeId| match leaving.of(node.index()) {
+            [] => entry(graph.func(node)).is_some_and(|entry| reached[entry.index()]),
+            _ => reached[node.index()],
+        };
+        for used in self.uses.iter().filter(|used| used.node.is_none_or(is_reachable)) {
+            found.entry(used.assumption.clone()).or_insert(used.span);
+        }
+        found
+    }
+}
