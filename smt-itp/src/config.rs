@@ -12,6 +12,8 @@ pub enum EngineKind {
     Ic3,
     /// Weakest preconditions of a slice.
     Newton,
+    /// Weakest preconditions of single blocks, generalised at every cut.
+    Stepwise,
     /// Invariants of the path program.
     Invariants,
     /// Conjunctions and Boolean combinations of candidate atoms.
@@ -21,13 +23,14 @@ pub enum EngineKind {
 }
 
 impl EngineKind {
-    /// All engines in their default order.
-    pub const ALL: [EngineKind; 5] = [
+    /// All engines in their default order. [`EngineKind::Stepwise`] is disabled by default.
+    pub const ALL: [EngineKind; 6] = [
         EngineKind::Invariants,
         EngineKind::Ic3,
         EngineKind::Newton,
         EngineKind::Candidates,
         EngineKind::Strongest,
+        EngineKind::Stepwise,
     ];
 
     /// The name in statistics and configurations.
@@ -35,6 +38,7 @@ impl EngineKind {
         match self {
             EngineKind::Ic3 => "ic3",
             EngineKind::Newton => "newton",
+            EngineKind::Stepwise => "stepwise",
             EngineKind::Invariants => "invariants",
             EngineKind::Candidates => "candidates",
             EngineKind::Strongest => "sp",
@@ -71,7 +75,10 @@ pub struct PortfolioConfig {
 impl Default for PortfolioConfig {
     fn default() -> Self {
         PortfolioConfig {
-            engines: EngineKind::ALL.to_vec(),
+            engines: EngineKind::ALL
+                .into_iter()
+                .filter(|&kind| kind != EngineKind::Stepwise)
+                .collect(),
             core_attempts: 8,
             simplify_attempts: 12,
             family: 3,

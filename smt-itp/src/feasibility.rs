@@ -64,6 +64,8 @@ pub(crate) struct ComposedPath {
     pub(crate) conditions: Vec<TermId>,
     /// The instance that each `Havoc` edge reads, by block and edge.
     pub(crate) reads: BTreeMap<(usize, usize), TermId>,
+    /// The formulas at the ends of the blocks, with the path condition of the last block only.
+    formulas: Vec<PathFormula>,
     symbols: Vec<SymId>,
 }
 
@@ -80,8 +82,16 @@ impl ComposedPath {
             }
             composed.reads.extend(inputs.into_iter().map(|(edge, instance)| ((b, edge), instance)));
             composed.conditions.push(formula.pc);
+            composed.formulas.push(formula.clone());
         }
         composed
+    }
+
+    /// The formula of the path up to the end of a block.
+    pub(crate) fn prefix(&self, terms: &mut Terms, block: usize) -> PathFormula {
+        let mut formula = self.formulas[block].clone();
+        formula.pc = terms.and_all(&self.conditions[..=block]);
+        formula
     }
 
     /// The free choices of an execution: initial values and inputs.

@@ -22,9 +22,9 @@
 //! ```
 //!
 //! * Driver: `portfolio`, `feasibility`, `checker`, `simplify`, `divergence`, `backoff`.
-//! * Engines: `path_invariants`, `ic3`, `newton`, `candidates`, `strongest_post`.
+//! * Engines: `path_invariants`, `ic3`, `newton`, `stepwise`, `candidates`, `strongest_post`.
 //! * Slicing: `graph`, `ssa`, `unsat_core`, `slice`.
-//! * Preconditions: `weakest_pre`, `quantifier_elimination`.
+//! * Preconditions: `weakest_pre`, `quantifier_elimination`, `wraparound`.
 //! * Abstraction: `hoare`, `cartesian`, `boolean_abstraction`, `generalise`.
 //! * Candidate generation: `templates`, `path_program`, `samples`, `affine_equalities`.
 //!
@@ -53,6 +53,7 @@ mod samples;
 mod simplify;
 mod slice;
 mod ssa;
+mod stepwise;
 mod strongest_post;
 mod task;
 mod templates;
@@ -60,6 +61,7 @@ mod templates;
 mod tests;
 mod unsat_core;
 mod weakest_pre;
+mod wraparound;
 
 pub use config::{EngineKind, PortfolioConfig};
 pub use portfolio::{EngineStats, Portfolio};

@@ -8,6 +8,7 @@ use crate::slice::Slice;
 use crate::task::{Proposal, Task};
 use crate::unsat_core::{infeasible_slice, slice_for};
 use crate::weakest_pre::WeakestPre;
+use crate::wraparound::WrapCases;
 
 /// An infeasible slice, derived from an earlier sequence or else from an unsatisfiable core.
 pub(crate) fn slice(task: &mut Task<'_>) -> Result<Slice, String> {
@@ -23,7 +24,8 @@ pub(crate) fn slice(task: &mut Task<'_>) -> Result<Slice, String> {
 /// Interpolates with the weakest preconditions of an infeasible slice.
 pub(crate) fn interpolate(task: &mut Task<'_>) -> Proposal {
     let slice = slice(task)?;
-    let mut backward = WeakestPre::new(task.path, slice, task.solver, &task.attempt);
+    let cases = WrapCases::default();
+    let mut backward = WeakestPre::new(task.path, slice, &cases, task.solver, &task.attempt);
     let mut cuts = backward.sequence(task.terms)?;
     cuts.remove(0);
     // Later engines reuse the slice, with any restored assignments, and its preconditions.

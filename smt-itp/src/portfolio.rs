@@ -21,7 +21,7 @@ use crate::path_invariants::PathInvariants;
 use crate::query::{Hints, PathQuery, PathResult, Sequence, Witness};
 use crate::simplify::simplify;
 use crate::task::{Proposal, Task};
-use crate::{candidates, newton, strongest_post};
+use crate::{candidates, newton, stepwise, strongest_post};
 
 /// Statistics of one engine.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -163,7 +163,7 @@ impl Portfolio {
                     return PathResult::Feasible(witness);
                 }
                 // The other engines need a core of the whole path.
-                if undecided.is_some() {
+                if undecided.is_some() && kind != EngineKind::Stepwise {
                     continue;
                 }
             }
@@ -293,6 +293,7 @@ fn interpolate(kind: EngineKind, engines: &mut Engines, task: &mut Task<'_>) -> 
     match kind {
         EngineKind::Ic3 => engines.ic3.interpolate(task),
         EngineKind::Newton => newton::interpolate(task),
+        EngineKind::Stepwise => stepwise::interpolate(task),
         EngineKind::Invariants => engines.invariants.interpolate(task),
         EngineKind::Candidates => candidates::interpolate(task),
         EngineKind::Strongest => strongest_post::interpolate(task),

@@ -7,9 +7,11 @@ use crate::config::PortfolioConfig;
 use crate::hoare::HoareChecker;
 use smt::PathFormula;
 use std::collections::BTreeSet;
+use std::rc::Rc;
 
 use crate::graph::Path;
 use crate::query::Hints;
+use crate::samples::Samples;
 use crate::slice::Slice;
 use crate::templates::Facts;
 use smt::solver::{Limits, Solver};
@@ -87,6 +89,8 @@ pub(crate) struct SharedResults {
     pub(crate) preconditions: Option<Vec<TermId>>,
     /// Invariants of the path program.
     pub(crate) invariants: Facts,
+    /// Executions of a prefix of the path.
+    pub(crate) samples: Option<Rc<Samples>>,
 }
 
 /// An engine's unchecked sequence, one term per cut, or the reason why it has none.

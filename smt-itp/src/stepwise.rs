@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Stepwise interpolation: weakest preconditions of single blocks, generalised at every cut.
+//!
+//! Going backwards, the atoms of the next interpolant's precondition are used to build a simple
+//! formula that the path prefix implies. Failing that, the pruned precondition is used. This
+//! combines Newton-style refinement with IC3-style generalisation. It needs no core of the whole
+//! path, and so is faster on long paths whose branches are mostly decided by constants.
+
+use crate::feasibility::ComposedPath;
+use crate::generalise::CutProblem;
+use crate::simplify::fewer_disjuncts;
+use crate::slice::Slice;
+use crate::task::{Proposal, Task};
+use crate::weakest_pre::WeakestPre;
+use crate::wraparound::WrapCases;
+use smt::path::PathFormula;
+use smt::term::TermId;
+
+/// Maximum number of atoms per cut.
+const MAX_ATOMS: usize = 200;
+
+/// Interpolates backwards, one block at a time.
+pub(crate) fn interpolate(task: &mut Task<'_>) -> Proposal {
+    let cuts = task.path.len() - 1;
+    let composed = ComposedPath::new(task.terms, task.path);
+    let cases = WrapCases::new(task);
+    let mut interpolants = vec![TermId::FALSE; cuts];
+    let mut goal = TermId::FALSE;
+    // Syntactically unreachable cuts keep `false`.
+    for cut in (0..cuts.min(composed.conditions.len())).rev() {
+        let prefix = composed.prefix(task.terms, cut);
+        goal = step(task, cut + 1, &prefix, goal, &cases)?;
+        interpolants[cut] = goal;
+        if goal == TermId::TRUE {
+            interpolants[..cut].fill(TermId::TRUE);
+            break;
+        }
+    }
+    Ok(interpolants)
+}
+
+/// A formula that holds after `prefix` and establishes `goal` after the block.
+fn step(
+    task: &mut Task<'_>,
+    block: usize,
+    prefix: &PathFormula,
+    goal: TermId,
+    cases: &WrapCases,
+) -> Result<TermId, String> {
+    if task.open_block(block).implies(&[], goal) {
+        return Ok(TermId::TRUE);
+    }
+    // First speculate that nothing wraps around.
+    if !cases.is_empty() {
+        for cases in [cases, &cases.without_requirements()] {
+            if let Ok(guess) = replaced(task, block, prefix, goal, cases) {
+                return Ok(guess);
+            }
+        }
+    }
+    replaced(task, block, prefix, goal, &WrapCases::default())
+}
+
+/// The precondition of `goal` under `cases`, generalised with respect to `prefix`.
+fn replaced(
+    task: &mut Task<'_>,
+    block: usize,
+    prefix: &PathFormula,
+    goal: TermId,
+    cases: &WrapCases,
+) -> Result<TermId, String> {
+    let formula = task.path.formulas[block].as_ref();
+    let slice = Slice::uniform(task.path, true);
+    let mut backward = WeakestPre::new(task.path, slice, cases, task.solver, &task.attempt);
+    let precondition = backward.block(task.terms, block, goal)?;
+    let mut atoms = task.terms.atoms(precondition);
+    atoms.truncate(MAX_ATOMS);
+    let problem = CutProblem {
+        prefix: Some(prefix),
+        before: TermId::TRUE,
+        suffix: formula,
+        goal,
+        known: task.known(block - 1),
+    };
+    if let Some(solution) = problem.solve(task, &atoms) {
+        return Ok(solution);
+    }
+    let suffices = cases.is_empty() || task.open(formula).implies(&[precondition], goal);
+    let mut open = task.open(Some(prefix));
+    let explained = cases.is_empty() || suffices && open.implies(&[], precondition);
+    if !explained {
+        return Err("the path may wrap around".to_owned());
+    }
+    Ok(fewer_disjuncts(&mut open, &[], precondition))
+}
