@@ -2,7 +2,8 @@
 //! The interface through which C operations are expanded to CFA edges.
 //!
 //! The lowering implements [`Emitter`]. Multiword arithmetic and library models use it, and know
-//! nothing of scopes, declarations or the layout of memory.
+//! nothing of scopes, declarations or the layout of memory. [`Assumption`] and [`Sites`] are what the
+//! lowering records beside the edges.
 //!
 //! ```
 //! use c_emit::{Emitter, Val};
@@ -15,6 +16,7 @@
 //! ```
 
 mod assumptions;
+mod sites;
 mod value;
 
 use c_sema::types::Type;
@@ -22,6 +24,7 @@ use c_syntax::ast::Binary;
 use cfa::{ExprId, Exprs, Fault, HavocOrigin, MachineModel, NodeId, Op, Operands, VarId};
 
 pub use assumptions::{Assumption, Assumptions};
+pub use sites::{Header, Sites};
 pub use value::{Place, Slot, Val};
 
 /// Appends code for one construct of the source at a current node.

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 //! What the expansion of a library call needs from the lowering.
 
-use c_emit::{Emitter, Val};
+use c_emit::{Assumption, Emitter, Val};
 use c_sema::types::{FunctionType, Type};
 use c_syntax::ast::{Ast, ExprRef};
-use cfa::{ExprId, Fault, Operands};
+use cfa::objects::{Check, Query};
+use cfa::{ExprId, Fault, HavocOrigin, IntTy, Operands, VarId};
 
 use crate::Usage;
 
@@ -26,31 +27,6 @@ pub struct Call<'c> {
     pub characters_restricted: bool,
 }
 
-/// A check that depends on the objects that pointers point to.
-#[derive(Clone, Copy, Debug)]
-pub enum MemoryCheck {
-    /// A range lies within a live object.
-    Access {
-        /// The first byte.
-        pointer: ExprId,
-        /// The number of bytes.
-        bytes: ExprId,
-        /// Whether the object must be writable.
-        write: bool,
-    },
-    /// The destination and the source of a copy do not overlap.
-    Disjoint {
-        /// Their first bytes.
-        pointers: [ExprId; 2],
-        /// Their numbers of bytes.
-        bytes: [ExprId; 2],
-    },
-    /// A pointer points to a stream.
-    Stream(ExprId),
-    /// All bits of a value are initialised.
-    Initialised(ExprId),
-}
-
 /// The lowering of one [`Call`].
 pub trait Caller: Emitter + Sized {
     /// Evaluates the arguments, and converts the first ones to the types of `params`.
@@ -59,6 +35,8 @@ pub trait Caller: Emitter + Sized {
     fn values_except(&mut self, skipped: &[usize]) -> Vec<Val>;
     /// The type of an expression, which is not evaluated.
     fn type_of(&mut self, at: ExprRef) -> Type;
+    /// The size of a type in bytes, if it is known.
+    fn size_of(&mut self, ty: &Type) -> Option<ExprId>;
     /// The width of the member that an expression selects, if it is a bit-field.
     fn bit_width(&mut self, member: ExprRef) -> Option<u32>;
     /// Marks the point at which a function is entered.
@@ -68,6 +46,12 @@ pub trait Caller: Emitter + Sized {
     fn is_linked(&self, model: &str) -> bool;
     /// Calls a model in C; `None` if it is not linked.
     fn call_model(&mut self, model: &str, values: Vec<Val>) -> Option<Val>;
+    /// Reports an assumption if the call is reachable.
+    fn rely_on(&mut self, assumption: Assumption);
+    /// Global variables of these types that start as 0. Calls of one function share them.
+    fn state(&mut self, types: Vec<IntTy>) -> Vec<VarId>;
+    /// Any value of a scalar type.
+    fn havoc(&mut self, origin: HavocOrigin, ty: &Type) -> Val;
     /// An input, as from `__VERIFIER_nondet_` with this suffix.
     fn input(&mut self, suffix: &str) -> Val;
     /// A value of a scalar type that is chosen once per execution and `subject`.
@@ -79,8 +63,6 @@ pub trait Caller: Emitter + Sized {
     fn write(&mut self, address: ExprId, ty: &Type, value: Val);
     /// Evaluates an lvalue of a scalar type, and converts and stores a value there.
     fn assign(&mut self, lvalue: ExprRef, value: Val);
-    /// A pointer that is moved by some bytes, without a check.
-    fn displace(&mut self, address: ExprId, bytes: ExprId) -> ExprId;
     /// Runs `emit`, whose assignments the other operands of the full expression must not observe.
     fn unsequenced_writes(&mut self, emit: impl FnOnce(&mut Self));
     /// The length of the string literal at an address, if its characters have this many bits.
@@ -90,9 +72,9 @@ pub trait Caller: Emitter + Sized {
     /// [`Emitter::is_checked`], this may hold for a call in a model.
     fn is_selected(&self, fault: Fault) -> bool;
     /// Appends a check, if it is selected.
-    fn check(&mut self, check: MemoryCheck);
-    /// Ends the lifetime of a stream.
-    fn close(&mut self, stream: ExprId);
+    fn check(&mut self, check: Check);
+    /// A property of a pointer, as a `size_t`.
+    fn query(&mut self, query: Query, pointer: ExprId) -> ExprId;
     /// The number of bytes from `pointer`, the value of an argument, to the end of the member array
     /// that the argument names; `None` if it names none, or if members are not checked.
     fn room_in_member(&mut self, arg: ExprRef, pointer: ExprId) -> Option<ExprId>;

@@ -5,12 +5,13 @@ use c_emit::Val;
 use c_sema::types::Type;
 use c_syntax::ast::Expr;
 use c_syntax::strings;
+use cfa::objects::Check;
 use cfa::{Fault, IntTy, MachineModel, Operands, plain_name};
 
 use crate::caller::fail;
 use crate::format::{Count, Size, Specification, format_of};
 use crate::preconditions::{check_string, scan_string, word_argument};
-use crate::{Call, Caller, MemoryCheck};
+use crate::{Call, Caller};
 
 /// How a format uses an argument.
 #[derive(Clone, Copy)]
@@ -128,10 +129,7 @@ pub(crate) fn check_format(out: &mut impl Caller, call: &Call<'_>, values: &[Val
                         out.exprs().binary(cfa::BinOp::Add, length, one)
                     };
                     out.when(size, |out| {
-                        out.check(MemoryCheck::Disjoint {
-                            pointers: [to, text],
-                            bytes: [one, read],
-                        })
+                        out.check(Check::Disjoint { pointers: [to, text], bytes: [one, read] })
                     });
                 }
             }

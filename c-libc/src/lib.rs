@@ -16,17 +16,19 @@
 //! | Modules | Role |
 //! |---|---|
 //! | `selection`, `models/*.c` | the models in C, and their selection for a program |
-//! | [`names`], `usage` | facts about functions and variables; how a program uses results |
+//! | [`names`], `usage`, `results` | facts about functions and variables; how a program uses results |
 //! | `macros` | the expansions of `errno` and of the macros of `<ctype.h>` |
 //! | `links` | aliases, weak symbols and functions that do not return |
 //! | `caller` | the interface to the lowering |
 //! | `printf`, `scanf`, `format` | formatted output and input |
 //! | `math`, `builtins`, `overflow`, `atomic` | `<math.h>` and type-generic builtins |
+//! | `cprover` | CBMC's predicates and uninterpreted functions |
 //! | `preconditions`, `format_checks`, `members` | checks of arguments |
 
 mod atomic;
 mod builtins;
 mod caller;
+mod cprover;
 mod format;
 mod format_checks;
 mod links;
@@ -37,6 +39,7 @@ pub mod names;
 mod overflow;
 mod preconditions;
 mod printf;
+mod results;
 mod scanf;
 mod selection;
 mod usage;
@@ -44,7 +47,8 @@ mod usage;
 use c_emit::Val;
 
 pub use atomic::atomic;
-pub use caller::{Call, Caller, MemoryCheck};
+pub use caller::{Call, Caller};
+pub use cprover::cprover;
 pub use format::{format_of, literal_format, may_be_written, may_use_percent_n};
 pub use links::Links;
 pub use macros::{character_table, errno_escapes, is_errno};
@@ -52,6 +56,7 @@ pub use math::{infinity, quiet_nan};
 pub use members::{check_extent, member_in};
 pub use preconditions::{check_preconditions, covers_accesses, has_preconditions, reads_argument};
 pub use printf::printing;
+pub use results::unspecified_result;
 pub use scanf::{places_read, reads_characters, restricts_characters};
 pub use selection::{called_name, forget_inline_copies, imports, is_redirected, source};
 pub use selection::{fits_declaration, modelled_functions, reading_functions};

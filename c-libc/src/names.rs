@@ -8,8 +8,6 @@ use c_sema::types::{Type, int};
 use cfa::{FloatTy, MachineModel, plain_name};
 use rustc_hash::FxHashSet;
 
-use crate::Usage;
-
 type Names = LazyLock<FxHashSet<&'static str>>;
 
 fn names(text: &str) -> FxHashSet<&str> {
@@ -84,32 +82,6 @@ pub fn belongs_to_implementation(name: &str) -> bool {
 
 /// The arguments that the functions of `<ctype.h>` accept; glibc includes every `char`.
 pub const CHARACTERS: RangeInclusive<i128> = -128..=255;
-
-/// Functions of whose result C specifies only the sign.
-const COMPARISONS: [&str; 7] =
-    ["memcmp", "bcmp", "strcmp", "strncmp", "strcasecmp", "strncasecmp", "strcoll"];
-
-/// The classes of `<ctype.h>`, whose predicates return an unspecified non-zero value for true.
-const CLASSES: [&str; 12] = [
-    "alnum", "alpha", "blank", "cntrl", "digit", "graph", "lower", "print", "punct", "space",
-    "upper", "xdigit",
-];
-
-/// How much of the result of a function C specifies.
-pub fn specified_result(name: &str) -> Usage {
-    if name.strip_prefix("is").is_some_and(|class| CLASSES.contains(&class)) {
-        Usage::Truth
-    } else if COMPARISONS.contains(&name) || matches!(name, "puts" | "fputs") {
-        Usage::Sign
-    } else {
-        Usage::Value
-    }
-}
-
-/// Whether GCC has a builtin for a function that returns only the sign of glibc's result.
-pub fn may_return_sign(name: &str) -> bool {
-    name == "isdigit" || COMPARISONS.contains(&name)
-}
 
 /// The assumption under which the models hold in a program that calls the function.
 pub fn assumption(name: &str) -> Option<&'static str> {

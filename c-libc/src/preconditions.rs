@@ -6,13 +6,14 @@
 use c_emit::Val;
 use c_sema::types::{Type, int};
 use c_syntax::ast::ExprRef;
+use cfa::objects::Check;
 use cfa::{BinOp, CmpOp, ExprId, Fault, IntTy, Op, Operands, plain_name};
 
 use crate::caller::fail;
 use crate::format_checks::check_format;
 use crate::members::check_room;
 use crate::names::CHARACTERS;
-use crate::{Call, Caller, MemoryCheck, called_name};
+use crate::{Call, Caller, called_name};
 
 /// A requirement on the arguments at some positions.
 #[derive(Clone, Copy)]
@@ -187,14 +188,14 @@ fn require(
             out.when(positive, |out| check_range(out, call.args[0], line, bytes, true));
         }
         Disjoint => {
-            out.check(MemoryCheck::Disjoint { pointers: [arg(0)?, arg(1)?], bytes: [arg(2)?; 2] })
+            out.check(Check::Disjoint { pointers: [arg(0)?, arg(1)?], bytes: [arg(2)?; 2] })
         }
         String(at) => _ = check_string(out, arg(at)?, 8, None),
         Copies => {
             let length = check_string(out, arg(1)?, 8, None);
             let bytes = out.exprs().binary(BinOp::Add, length, one);
             check_range(out, call.args[0], arg(0)?, bytes, true);
-            out.check(MemoryCheck::Disjoint { pointers: [arg(0)?, arg(1)?], bytes: [bytes; 2] });
+            out.check(Check::Disjoint { pointers: [arg(0)?, arg(1)?], bytes: [bytes; 2] });
         }
         CopiesPadded | Appends => {
             let (to, from, limit) = (arg(0)?, arg(1)?, arg(2)?);
@@ -207,14 +208,14 @@ fn require(
                 written = out.exprs().binary(BinOp::Add, before, terminated);
             }
             out.when(limit, |out| {
-                out.check(MemoryCheck::Disjoint { pointers: [to, from], bytes: [written, read] })
+                out.check(Check::Disjoint { pointers: [to, from], bytes: [written, read] })
             });
         }
         Stream(at) => {
-            out.check(MemoryCheck::Access { pointer: arg(at)?, bytes: one, write: false });
-            out.check(MemoryCheck::Stream(arg(at)?));
+            out.check(Check::Access { pointer: arg(at)?, bytes: one, write: false });
+            out.check(Check::Stream(arg(at)?));
         }
-        Closes => out.close(arg(0)?),
+        Closes => out.emit(cfa::ObjectOp::Close(arg(0)?).into()),
         Optional(at, inner) => out.when(arg(at)?, |out| require(out, call, *inner, values))?,
         Character => {
             let cond = out.exprs().outside(first()?, *CHARACTERS.start(), *CHARACTERS.end());
@@ -248,7 +249,7 @@ fn check_buffer(out: &mut impl Caller, arg: ExprRef, pointer: ExprId, bytes: Exp
 
 /// Checks that a range lies within its object, and within the member array that `arg` names.
 fn check_range(out: &mut impl Caller, arg: ExprRef, pointer: ExprId, bytes: ExprId, write: bool) {
-    out.check(MemoryCheck::Access { pointer, bytes, write });
+    out.check(Check::Access { pointer, bytes, write });
     if let Some(room) = out.room_in_member(arg, pointer) {
         let fault = if write { Fault::OutOfBoundsWrite } else { Fault::OutOfBoundsRead };
         check_room(out, room, bytes, fault);
@@ -291,10 +292,10 @@ pub(crate) fn scan_string<C: Caller>(
     out.branch(more, body, after);
     out.resume(body);
     let offset = out.exprs().binary(BinOp::Mul, length, step);
-    let address = out.displace(text, offset);
+    let address = out.exprs().offset(text, offset, 1);
     let character = out.read(address, &int(bits, true));
     let character = out.words(character)[0];
-    out.check(MemoryCheck::Initialised(character));
+    out.check(Check::Initialised(character));
     out.branch(character, next, after);
     out.resume(next);
     visit(out, character);

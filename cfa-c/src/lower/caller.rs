@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The lowering as a [`Caller`], for the expansion of library calls.
 
-use c_libc::{Caller, MemoryCheck};
+use c_emit::Assumption;
+use c_libc::Caller;
 use c_sema::types::Type;
 use c_syntax::ast::ExprRef;
-use cfa::{ExprId, Fault};
+use cfa::objects::{Check, Query};
+use cfa::{ExprId, Fault, HavocOrigin, IntTy, VarId};
 
 use super::call::Call;
 use super::emitter::{Construct, forward};
@@ -37,8 +39,10 @@ impl<'a> Caller for Construct<'_, 'a, Call<'_, 'a>> {
     forward! {
         fn implementation_choice(subject: &str, ty: &Type) -> ExprId = implementation_choice;
         fn call_model(model: &str, values: Vec<Val>) -> Option<Val> = call_if_linked;
-        fn check(check: MemoryCheck) = check_for_library;
-        fn close(stream: ExprId) = close_stream;
+        fn check(check: Check) = check_for_library;
+        fn query(query: Query, pointer: ExprId) -> ExprId = query;
+        fn havoc(origin: HavocOrigin, ty: &Type) -> Val = havoc;
+        fn rely_on(assumption: Assumption) = rely_on;
         fn room_in_member(arg: ExprRef, pointer: ExprId) -> Option<ExprId> = room_in_member;
     }
 
@@ -52,6 +56,14 @@ impl<'a> Caller for Construct<'_, 'a, Call<'_, 'a>> {
 
     fn type_of(&mut self, at: ExprRef) -> Type {
         self.lower.type_of(at)
+    }
+
+    fn size_of(&mut self, ty: &Type) -> Option<ExprId> {
+        self.lower.size_of(ty)
+    }
+
+    fn state(&mut self, types: Vec<IntTy>) -> Vec<VarId> {
+        self.lower.state_of(self.syntax.name, types, self.range)
     }
 
     fn bit_width(&mut self, member: ExprRef) -> Option<u32> {
@@ -89,10 +101,6 @@ impl<'a> Caller for Construct<'_, 'a, Call<'_, 'a>> {
         let target = self.lower.lvalue(lvalue);
         let value = self.lower.convert_int(value, &target.ty, self.range);
         self.lower.write(&target, value, self.range);
-    }
-
-    fn displace(&mut self, address: ExprId, bytes: ExprId) -> ExprId {
-        self.lower.exprs.offset(address, bytes, 1)
     }
 
     fn unsequenced_writes(&mut self, emit: impl FnOnce(&mut Self)) {

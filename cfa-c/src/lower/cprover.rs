@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The harness language of CBMC: implication, bounded quantifiers and uninterpreted functions.
+//! The harness language of CBMC: implication, bounded quantifiers and equality of structures.
 
-use cfa::{BinOp, CmpOp, ExprId, HavocOrigin, IntTy, Op, Scope as VarScope, VarId};
+use cfa::{BinOp, CmpOp, IntTy, Op, Scope as VarScope, VarId};
 
 use super::call::Call;
 use super::{Init, Lower, Rank, Scope, Val};
@@ -10,12 +10,6 @@ use crate::types::Type;
 
 /// The most scalar members of structures that are compared.
 const MAX_MEMBERS: usize = 64;
-/// The number of applications of an uninterpreted function that are remembered.
-const APPLICATIONS: usize = 24;
-
-/// The latest applications of an uninterpreted function: whether there was one, its result and its
-/// arguments.
-pub(super) type Applications = Vec<Vec<VarId>>;
 
 impl<'a> Lower<'a> {
     /// Lowers a call of one of CBMC's built-in functions; `None` for other functions.
@@ -33,8 +27,10 @@ impl<'a> Lower<'a> {
                     )
                 }))
             }
-            (name, _) if name.starts_with("uninterpreted_") => self.uninterpreted(call),
-            (name, _) => self.cprover_predicate(name, call),
+            _ => {
+                let (mut out, call) = self.library_call(call);
+                c_libc::cprover(&mut out, &call)
+            }
         }
     }
 
@@ -160,68 +156,16 @@ impl<'a> Lower<'a> {
         Some(Val::Int(self.join((exhausted, all), (found, some), &Type::INT, range), Type::INT))
     }
 
-    /// Ackermann's reduction over the latest applications. Once older ones are forgotten, new results
-    /// are unmodelled.
-    fn uninterpreted(&mut self, call: &Call<'_, 'a>) -> Option<Val> {
-        let (signature, range) = (self.signatures[call.func?.index()].clone(), call.range);
-        let types: Option<Vec<IntTy>> = [&Type::Bool, &signature.ret]
-            .into_iter()
-            .chain(&signature.params)
-            .map(|ty| ty.storage(self.machine))
-            .collect();
-        let log = self.applications(
-            call.name,
-            &types.filter(|types| types.len() == call.args.len() + 2)?,
-            range,
-        );
-        let mut row = vec![self.exprs.constant(self.vars[log[0][0].index()].ty, 1)];
-        for (value, ty) in self.values(call, &signature.params).into_iter().zip(&signature.params) {
-            let value = self.convert_int(value, ty, range);
-            row.push(self.saved_as(value, ty, range));
-        }
-        let read = |var: &VarId| self.exprs.var(*var, self.vars[var.index()].ty);
-        let values: Vec<ExprId> = log.iter().flatten().map(read).collect();
-        let rows = Vec::from_iter(values.chunks(row.len() + 1));
-        let what = format!("more than {APPLICATIONS} applications of '{}'", call.name).into();
-        let branches = [self.fresh(), self.fresh()];
-        self.assume(rows[APPLICATIONS - 1][0], branches[0], branches[1], range);
-        let origins =
-            [HavocOrigin::Unmodelled { what }, HavocOrigin::Nondet { function: call.name.into() }];
-        let [forgotten, new] = [0, 1].map(|case| {
-            self.cur = branches[case];
-            let value = self.havoc(origins[case].clone(), &signature.ret, range);
-            (self.cur, self.integer(value, range).0)
-        });
-        let mut result = self.join(forgotten, new, &signature.ret, range);
-        for earlier in &rows {
-            let same = earlier[2..].iter().zip(&row[1..]).fold(earlier[0], |all, (&old, &new)| {
-                let equal = self.exprs.cmp(CmpOp::Eq, old, new);
-                self.exprs.and(all, equal)
-            });
-            result = self.exprs.ite(same, earlier[1], result);
-        }
-        row.insert(1, self.saved_as(result, &signature.ret, range));
-        let shifted = Vec::from_iter(log.iter().flatten().zip(row.iter().chain(&values)));
-        shifted
-            .into_iter()
-            .rev()
-            .for_each(|(&var, &value)| self.emit(Op::Assign { var, value }, range));
-        Some(Val::Int(row[1], signature.ret))
-    }
-
-    fn applications(&mut self, name: &str, types: &[IntTy], range: Range) -> Applications {
-        let key = (name.to_owned(), types.to_vec());
+    /// See [`c_libc::Caller::state`].
+    pub(super) fn state_of(&mut self, name: &str, types: Vec<IntTy>, range: Range) -> Vec<VarId> {
+        let key = (name.to_owned(), types);
         if !self.applications.contains_key(&key) {
-            let row =
-                |_| Vec::from_iter(types.iter().map(|&ty| self.ghost(name, ty, VarScope::Global)));
-            let log: Applications = (0..APPLICATIONS).map(row).collect();
-            let zero = |&var: &VarId| Op::Assign {
-                var,
-                value: self.exprs.constant(self.vars[var.index()].ty, 0),
-            };
-            let ops = log.iter().flatten().map(zero).collect();
+            let vars =
+                Vec::from_iter(key.1.iter().map(|&ty| self.ghost(name, ty, VarScope::Global)));
+            let zero = |(&var, &ty)| Op::Assign { var, value: self.exprs.constant(ty, 0) };
+            let ops = vars.iter().zip(&key.1).map(zero).collect();
             self.inits.push(Init { ops, rank: Rank::Explicit, span: self.span(range) });
-            self.applications.insert(key.clone(), log);
+            self.applications.insert(key.clone(), vars);
         }
         self.applications[&key].clone()
     }

@@ -8,7 +8,7 @@ use c_libc::names::{self, ERRNO_LOCATION, NORETURN};
 use c_libc::{Usage, format_of};
 use cfa::Choice;
 use cfa::ids::{ExprId, FuncId, NodeId};
-use cfa::ir::{CmpOp, HavocOrigin, IntTy, Op, Scope as VarScope};
+use cfa::ir::{HavocOrigin, Op, Scope as VarScope};
 use cfa::{Allocation, Options};
 use rustc_hash::FxHashMap;
 
@@ -101,9 +101,10 @@ impl<'a> Lower<'a> {
         self.check_preconditions(call, &values);
         c_libc::check_extent(&mut self.library_call(call).0, &description, &values);
         match self.call_values(func, values, call.range) {
-            Val::Int(result, ty) if self.file < self.library => {
-                Val::Int(self.unspecified_result(call, result), ty)
-            }
+            Val::Int(result, ty) if self.file < self.library => Val::Int(
+                c_libc::unspecified_result(&mut self.library_call(call).0, &description, result),
+                ty,
+            ),
             value => value,
         }
     }
@@ -154,27 +155,6 @@ impl<'a> Lower<'a> {
             return false;
         }
         c_libc::fits_declaration(ty, &self.signatures[func.index()].function_type())
-    }
-
-    /// The result of a call, given glibc's. If the program observes more of it than C specifies,
-    /// that is an assumption. GCC's builtins for `isdigit` and the comparisons return only the
-    /// sign.
-    fn unspecified_result(&mut self, call: &Call<'_, 'a>, glibc: ExprId) -> ExprId {
-        let name = call.name;
-        if call.usage <= names::specified_result(name) {
-            return glibc;
-        }
-        self.rely_on(Assumption::GlibcResult(name.into()), call.range);
-        if call.usage < Usage::Value || !names::may_return_sign(name) {
-            return glibc;
-        }
-        let [zero, minus_one] = [0, -1].map(|value| self.exprs.constant(IntTy::INT, value));
-        let (negative, non_zero) =
-            (self.exprs.cmp(CmpOp::Lt, glibc, zero), self.exprs.truth(glibc));
-        let sign = self.exprs.ite(negative, minus_one, non_zero);
-        let is_builtin = self.implementation_choice(name, &Type::Bool, call.range);
-        let is_builtin = self.exprs.truth(is_builtin);
-        self.exprs.ite(is_builtin, sign, glibc)
     }
 
     /// A value of a scalar type that is chosen once per execution and `subject`.

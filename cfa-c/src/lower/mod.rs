@@ -219,7 +219,7 @@ struct Lower<'a> {
     library: usize,
     checks: checks::Checks,
     /// The state of each uninterpreted function, by name and signature.
-    applications: FxHashMap<(String, Vec<cfa::IntTy>), cprover::Applications>,
+    applications: FxHashMap<(String, Vec<cfa::IntTy>), Vec<VarId>>,
     libc: libc::Libc,
     options: &'a Options,
     /// The representation of plain `char`.

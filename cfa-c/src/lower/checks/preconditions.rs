@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The checks at calls of the library, whose requirements [`c_libc`] states.
 
-use c_libc::{MemoryCheck, names};
+use c_libc::names;
 use cfa::objects::Check;
-use cfa::{BinOp, CmpOp, ExprId, Fault, ObjectOp, Operands, plain_name};
+use cfa::{BinOp, CmpOp, ExprId, Fault, Operands, plain_name};
 
 use crate::ast::{Binary, ExprRef, Range};
 use crate::lower::assumptions::Assumption;
@@ -64,22 +64,15 @@ impl<'a> Lower<'a> {
         }
     }
 
-    pub(in crate::lower) fn check_for_library(&mut self, check: MemoryCheck, range: Range) {
+    pub(in crate::lower) fn check_for_library(&mut self, check: Check, range: Range) {
         match check {
-            MemoryCheck::Access { pointer, bytes, write } => {
+            Check::Access { pointer, bytes, write } => {
                 self.check_range(pointer, bytes, write, range)
             }
-            MemoryCheck::Disjoint { .. } if !self.checks.has(Fault::OverlappingCopy) => {}
-            MemoryCheck::Disjoint { pointers, bytes } => {
-                self.check(Check::Disjoint { pointers, bytes }, range)
-            }
-            MemoryCheck::Stream(pointer) => self.check(Check::Stream(pointer), range),
-            MemoryCheck::Initialised(value) => self.check_initialised(value, range),
+            Check::Disjoint { .. } if !self.checks.has(Fault::OverlappingCopy) => {}
+            Check::Initialised(value) => self.check_initialised(value, range),
+            _ => self.check(check, range),
         }
-    }
-
-    pub(in crate::lower) fn close_stream(&mut self, stream: ExprId, range: Range) {
-        self.emit(ObjectOp::Close(stream).into(), range);
     }
 
     /// See [`c_libc::Caller::room_in_member`].

@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Results that C specifies only in part.
+
+use c_emit::Assumption;
+use c_sema::types::Type;
+use cfa::{CmpOp, ExprId, IntTy};
+
+use crate::{Call, Caller, Usage};
+
+/// Functions of whose result C specifies only the sign.
+const COMPARISONS: [&str; 7] =
+    ["memcmp", "bcmp", "strcmp", "strncmp", "strcasecmp", "strncasecmp", "strcoll"];
+
+/// The classes of `<ctype.h>`, whose predicates return an unspecified non-zero value for true.
+const CLASSES: [&str; 12] = [
+    "alnum", "alpha", "blank", "cntrl", "digit", "graph", "lower", "print", "punct", "space",
+    "upper", "xdigit",
+];
+
+/// How much of the result of a function C specifies.
+fn specified_result(name: &str) -> Usage {
+    if name.strip_prefix("is").is_some_and(|class| CLASSES.contains(&class)) {
+        Usage::Truth
+    } else if COMPARISONS.contains(&name) || matches!(name, "puts" | "fputs") {
+        Usage::Sign
+    } else {
+        Usage::Value
+    }
+}
+
+/// Whether GCC has a builtin for a function that returns only the sign of glibc's result.
+fn may_return_sign(name: &str) -> bool {
+    name == "isdigit" || COMPARISONS.contains(&name)
+}
+
+/// The result of a call, given glibc's. If the program observes more of it than C specifies,
+/// that is an assumption. GCC's builtins for `isdigit` and the comparisons return only the
+/// sign.
+pub fn unspecified_result(out: &mut impl Caller, call: &Call<'_>, glibc: ExprId) -> ExprId {
+    let name = call.name;
+    if call.usage <= specified_result(name) {
+        return glibc;
+    }
+    out.rely_on(Assumption::GlibcResult(name.into()));
+    if call.usage < Usage::Value || !may_return_sign(name) {
+        return glibc;
+    }
+    let [zero, minus_one] = [0, -1].map(|value| out.exprs().constant(IntTy::INT, value));
+    let (negative, non_zero) = (out.exprs().cmp(CmpOp::Lt, glibc, zero), out.exprs().truth(glibc));
+    let sign = out.exprs().ite(negative, minus_one, non_zero);
+    let is_builtin = out.implementation_choice(name, &Type::Bool);
+    let is_builtin = out.exprs().truth(is_builtin);
+    out.exprs().ite(is_builtin, sign, glibc)
+}
