@@ -229,6 +229,8 @@ impl<'a> Lower<'a> {
     fn switch(&mut self, value: ExprRef, body: StmtRef, range: Range) -> Result<(), ParseError> {
         let value_range = self.expr_range(value);
         let value = self.value(value);
+        // Otherwise the labels are converted to the type of a placeholder.
+        let is_scalar = matches!(value, Val::Int(..));
         let mut value = self.promoted(value, value_range);
         if !matches!(self.exprs.get(value).kind, ExprKind::Const(_) | ExprKind::Var(_)) {
             value = self.saved(value, value_range);
@@ -249,7 +251,7 @@ impl<'a> Lower<'a> {
         if switch.unsupported {
             self.unsupported("case label that is not constant", range);
         }
-        if let Some(case) = switch.cases.iter().duplicates_by(|case| case.0).next() {
+        if is_scalar && let Some(case) = switch.cases.iter().duplicates_by(|case| case.0).next() {
             return Err(ParseError::new(case.3.0, "a second label with this value", "remove one"));
         }
         let alive = self.cx.alive;
