@@ -36,18 +36,6 @@ pub fn encode(text: &str) -> Vec<u8> {
     bytes
 }
 
-/// The offset in a decoded text of the first character at or after byte `offset` of the file.
-pub fn text_offset(text: &str, offset: usize) -> usize {
-    let mut encoded = 0;
-    for (at, c) in text.char_indices() {
-        if encoded >= offset {
-            return at;
-        }
-        encoded += escaped_byte(c).map_or(c.len_utf8(), |_| 1);
-    }
-    text.len()
-}
-
 /// The byte that an escape character represents.
 pub fn escaped_byte(c: char) -> Option<u8> {
     u8::try_from(u32::from(c).checked_sub(ESCAPES)?).ok().filter(|byte| !byte.is_ascii())
@@ -71,6 +59,5 @@ mod tests {
         let text = decode(b"\xb0\n\xb0\xc3\xa9x");
         let at = text.find('x').unwrap();
         assert_eq!(LineTable::new(&text, false).place(at as u32), (None, 2, 4));
-        assert_eq!(text_offset(&text, 5), at);
     }
 }

@@ -55,8 +55,6 @@ impl BlockOptions {
         BlockOptions { at_loops: true, at_targets: true, unrolled: false, ..Self::NEVER };
     /// abs^LBE or blk^lf: loop heads, calls and returns.
     pub const LBE: BlockOptions = BlockOptions { at_functions: true, ..Self::LOOPS };
-    /// abs^SBE: every edge.
-    pub const SBE: BlockOptions = BlockOptions { threshold: 1, ..Self::LBE };
 }
 
 /// Why a block ended; also counted in the statistics.

@@ -12,16 +12,6 @@ use z3_sys::*;
 
 use crate::watchdog::Watchdog;
 
-/// Limits the memory of all Z3 contexts of the process together. A check that exceeds the limit
-/// returns unknown, and its solver is rebuilt before the next use.
-///
-/// The QF_BV solver of Z3 5.3 leaks most of its memory in that case (138 of 150 MB, against 4 MB
-/// for the general solver), so all later calls may fail too.
-pub fn set_memory_limit(bytes: u64) {
-    let megabytes = (bytes >> 20).clamp(1, u64::from(u32::MAX));
-    z3::set_global_param("memory_max_size", &megabytes.to_string());
-}
-
 /// The solver's name and version, such as `Z3 5.3.2`.
 pub fn version() -> String {
     let parts: Vec<&str> =

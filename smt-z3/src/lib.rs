@@ -70,5 +70,5 @@ mod translate;
 mod watchdog;
 
 pub use config::{Z3Config, Z3Logic};
-pub use context::{set_memory_limit, version};
+pub use context::version;
 pub use solver::Z3Solver;

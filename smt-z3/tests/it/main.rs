@@ -3,7 +3,7 @@
 
 use smt::solver::{CheckResult, Limits, Solver};
 use smt::{BvBin, BvCmp, Sort, TermId, Terms};
-use smt_z3::{Z3Config, Z3Logic, Z3Solver, set_memory_limit};
+use smt_z3::{Z3Config, Z3Logic, Z3Solver};
 
 /// A conjunction that needs much memory as a circuit: products of 128 bits.
 fn large(terms: &mut Terms) -> TermId {
@@ -21,7 +21,7 @@ fn large(terms: &mut Terms) -> TermId {
 
 #[test]
 fn running_out_of_memory_yields_unknown() {
-    set_memory_limit(150 << 20);
+    z3::set_global_param("memory_max_size", "150");
     // The solver for QF_BV leaks its memory and therefore comes last.
     for logic in [None, Some(Z3Logic::QfBv)] {
         let mut terms = Terms::new();
