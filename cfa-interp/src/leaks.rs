@@ -23,8 +23,6 @@ enum Role {
     StackObject(FuncId),
     /// The vector `argv`.
     Arguments,
-    /// A part of the result of the entry function.
-    Result,
 }
 
 impl RootTable {
@@ -32,15 +30,8 @@ impl RootTable {
         if program.heap_counter.is_none() {
             return Self::default();
         }
-        let result = format!("{}::__ret", program.func(program.main).name);
-        let variables = program.vars.iter().enumerate().filter_map(|(index, var)| {
-            let role = match var.temporary {
-                false => Role::Variable(var.scope),
-                true if !var.ghost && var.name.starts_with(&result) => Role::Result,
-                true => return None,
-            };
-            Some((role, VarId::new(index)))
-        });
+        let named = program.vars.iter().enumerate().filter(|(_, var)| !var.temporary);
+        let variables = named.map(|(index, var)| (Role::Variable(var.scope), VarId::new(index)));
         let stack = program.edges.iter().filter_map(|edge| match edge.op {
             Op::Alloc { kind: AllocKind::Heap, .. } => None,
             Op::Alloc { var, kind: AllocKind::Arguments, .. } => Some((Role::Arguments, var)),
@@ -81,7 +72,6 @@ impl Interpreter {
                 Role::Variable(Scope::Local(func)) | Role::StackObject(func) => {
                     active.contains(&func)
                 }
-                Role::Result => roots == Roots::StaticAndResult,
             };
             match role {
                 _ if !is_root => {}

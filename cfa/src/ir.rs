@@ -128,9 +128,7 @@ pub enum Roots {
     None,
     /// Objects with static storage duration.
     Static,
-    /// Those, and the result of the entry function, which has returned.
-    StaticAndResult,
-    /// Objects with static storage duration, and the locals of all active functions.
+    /// Those, and the locals of all active functions.
     StaticAndStack,
 }
 

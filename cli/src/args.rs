@@ -249,7 +249,8 @@ pub(crate) struct InputArgs {
     #[arg(long, value_name = "FILE", help_heading = "What to check")]
     pub(crate) spec: Option<PathBuf>,
     /// What to check, separated by commas: assertions, memory, overflow, division, shift (these five
-    /// by default), leaks, uninitialized, unsigned-overflow, conversion; also `default` and `all`.
+    /// by default), leaks, uninitialized, unsigned-overflow, conversion, pointer-arithmetic, alignment;
+    /// also `default` and `all`.
     #[arg(long, value_name = "LIST", value_delimiter = ',', conflicts_with = "spec")]
     #[arg(value_parser = categories, help_heading = "What to check")]
     pub(crate) checks: Vec<BTreeSet<Category>>,

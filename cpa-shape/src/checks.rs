@@ -53,7 +53,7 @@ pub(crate) fn is_allocated(program: &Program, id: ObjectId, object: &Object) -> 
 pub(crate) fn is_leak_free(program: &Program, mut graph: Graph, roots: Roots) -> bool {
     let is_root = |scope| match roots {
         Roots::None => false,
-        Roots::Static | Roots::StaticAndResult => scope == Scope::Global,
+        Roots::Static => scope == Scope::Global,
         Roots::StaticAndStack => true,
     };
     graph.vars.retain(|&var, _| !program.var(var).temporary && is_root(program.var(var).scope));

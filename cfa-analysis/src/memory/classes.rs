@@ -18,6 +18,8 @@ pub(super) struct Value {
     /// The class of the addresses from which it may be computed as a number, such as a tag or a
     /// difference. It may point anywhere into that class if it is dereferenced after all.
     pub(super) derived: Option<usize>,
+    /// The bits that may be set when it is sign-extended.
+    pub(super) bits: u64,
     /// Whether it may be an input.
     pub(super) input: bool,
     /// Whether it may be a non-zero integer that is no address.
@@ -32,17 +34,18 @@ pub(super) struct Value {
 
 impl Value {
     pub(super) fn number(at: Congruence) -> Self {
-        Value { at: Some(bounded(at)), number: at != Congruence::constant(0), ..Value::default() }
+        let bits = if at.modulus() == 0 { at.residue() as u64 } else { u64::MAX };
+        Value { at: Some(bounded(at)), bits, number: bits != 0, ..Value::default() }
     }
 
     pub(super) fn pointer(class: usize, offset: i64) -> Self {
         let at = Some(bounded(Congruence::constant(offset.into())));
-        Value { class: Some(class), at, ..Value::default() }
+        Value { class: Some(class), at, bits: u64::MAX, ..Value::default() }
     }
 
     /// The same value with an unknown offset.
     pub(super) fn somewhere(self) -> Self {
-        Value { at: self.at.map(|_| Congruence::TOP), ..self }
+        Value { at: self.at.map(|_| Congruence::TOP), bits: u64::MAX, ..self }
     }
 }
 
@@ -133,6 +136,7 @@ impl Classes {
             class: self.unify(a.class, b.class),
             at,
             derived: self.unify(a.derived, b.derived),
+            bits: a.bits | b.bits,
             input,
             number: a.number || b.number,
             exposed: a.exposed || b.exposed,

@@ -505,7 +505,7 @@ impl DependenceFinder<'_, '_, '_> {
             (true, true) => return self.two_addresses(id, op, left, right),
         };
         let ty = self.input.module.exprs.ty(id);
-        let aligned = self.aligned_bits(address);
+        let (aligned, tag) = (self.aligned_bits(address), self.found.value(other).bits.into());
         let constant = self
             .input
             .module
@@ -520,14 +520,14 @@ impl DependenceFinder<'_, '_, '_> {
             {
                 None
             }
-            (BinOp::BitAnd | BinOp::BitOr | BinOp::BitXor, Some(mask)) if mask & !aligned == 0 => {
-                self.below_alignment(id, address, mask, op != BinOp::BitAnd)
+            (BinOp::BitAnd | BinOp::BitOr | BinOp::BitXor, _) if tag & !aligned == 0 => {
+                self.below_alignment(id, address, tag, op != BinOp::BitAnd)
             }
             (BinOp::BitAnd, Some(mask)) if !mask & !aligned == 0 => {
                 self.below_alignment(id, address, !mask, true)
             }
             (BinOp::BitAnd, _) if self.checks_alignment => self.observe_bits(address),
-            (BinOp::BitAnd, Some(mask @ -16..0)) => self.observe(
+            (BinOp::BitAnd, Some(mask @ -4096..0)) => self.observe(
                 address,
                 id,
                 Observation::RoundedDown { mask: !mask, unknown: !mask & !aligned },

@@ -267,15 +267,18 @@ impl<'p> PointsTo<'p> {
             self.assign(var, content);
         } else {
             // An integer may be uninitialised, and a fragment of an address has no exact offset.
-            self.assign(var, Value { at: Some(Congruence::TOP), exposed: false, ..content });
+            self.assign(
+                var,
+                Value { at: Some(Congruence::TOP), bits: u64::MAX, exposed: false, ..content },
+            );
         }
     }
 
     /// An input that is compared with an address may equal that address.
     fn compare(&mut self, cond: ExprId) {
         let exprs = &self.input.module.exprs;
+        self.value(cond);
         let ExprKind::Cmp(CmpOp::Eq | CmpOp::Ne, left, right) = exprs.get(cond).kind else {
-            self.value(cond);
             return;
         };
         for (one, other) in [(left, right), (right, left)] {
@@ -326,7 +329,7 @@ impl<'p> PointsTo<'p> {
                 let value = self.value(arg);
                 match (op, value.class) {
                     (UnOp::Neg, None) => {
-                        Value { at: value.at.map(|at| wrap(-at, expr.ty)), ..value }
+                        Value { at: value.at.map(|at| wrap(-at, expr.ty)), ..value.somewhere() }
                     }
                     _ => value.somewhere(),
                 }
@@ -347,23 +350,35 @@ impl<'p> PointsTo<'p> {
                     Some(_) => value,
                     None => {
                         let at = value.at.map(|at| wrap(at.wrap(exprs.ty(arg)), expr.ty));
-                        Value { at, ..value }
+                        let fits = i128::from(value.bits) < 1 << (expr.ty.bits - 1);
+                        Value { at, bits: if fits { value.bits } else { u64::MAX }, ..value }
                     }
                 }
             }
-            ExprKind::Cmp(..)
-            | ExprKind::Not(_)
-            | ExprKind::And(..)
-            | ExprKind::Or(..)
-            | ExprKind::FloatCmp(..) => any,
+            ExprKind::Cmp(_, left, right) => {
+                // Comparisons with varying numbers can reveal an address.
+                let (a, b) = (self.value(left), self.value(right));
+                for (address, number) in [(a, b), (b, a)] {
+                    if number.number && number.at.is_some_and(|at| at.modulus() != 0) {
+                        self.inspect(address);
+                    }
+                }
+                Value { bits: 1, ..any }
+            }
+            ExprKind::Not(_) | ExprKind::And(..) | ExprKind::Or(..) | ExprKind::FloatCmp(..) => {
+                exprs.operands(id).for_each(|operand| _ = self.value(operand));
+                Value { bits: 1, ..any }
+            }
             ExprKind::Float(_, _, left, right) => {
                 let (a, b) = (self.value(left), self.value(right));
-                Value { at: any.at, number: true, ..self.classes.join(a, b) }
+                Value { at: any.at, bits: any.bits, number: true, ..self.classes.join(a, b) }
             }
             ExprKind::FloatFn(_, _, arg)
             | ExprKind::FloatFromInt(_, arg)
             | ExprKind::FloatToInt(_, arg)
-            | ExprKind::FloatToFloat(_, arg) => Value { at: any.at, ..self.value(arg) },
+            | ExprKind::FloatToFloat(_, arg) => {
+                Value { at: any.at, bits: any.bits, ..self.value(arg) }
+            }
         }
     }
 
@@ -394,7 +409,7 @@ impl<'p> PointsTo<'p> {
                 let scale = Congruence::constant(scale.into());
                 let at = base.at.zip(steps).map(|(at, steps)| at + steps * scale);
                 let at = at.map(|at| if at.modulus() == 0 { wrap(at, ty) } else { bounded(at) });
-                Value { at, ..base }
+                Value { at, bits: u64::MAX, ..base }
             }
         }
     }
@@ -425,12 +440,20 @@ impl<'p> PointsTo<'p> {
             if result.class.is_none() || may_be_difference {
                 return Value::default();
             }
-            return Value { at: None, ..result };
+            return Value { at: None, bits: u64::MAX, ..result };
         };
         if !matches!(op, BinOp::Add | BinOp::Sub) {
             self.inspect(result);
         }
         let is_address = result.class.is_some();
+        result.bits = match op {
+            BinOp::BitAnd => a.bits & b.bits,
+            BinOp::BitOr | BinOp::BitXor => a.bits | b.bits,
+            BinOp::Rem if !ty.signed && matches!(constant, Some(1..MARGIN)) => {
+                (constant.unwrap_or(1) as u64).next_power_of_two() - 1
+            }
+            _ => u64::MAX,
+        };
         let at = match op {
             BinOp::Add if !both => x + y,
             BinOp::Sub if b.class.is_none() => x + -y,
@@ -462,7 +485,7 @@ impl<'p> PointsTo<'p> {
     /// A number that is computed from `value` and is no address.
     fn derived_number(&mut self, value: Value) -> Value {
         let derived = self.classes.unify(value.derived, value.class);
-        Value { derived, input: value.input, ..Value::number(Congruence::TOP) }
+        Value { derived, bits: value.bits, input: value.input, ..Value::number(Congruence::TOP) }
     }
 }
 
@@ -473,7 +496,7 @@ fn wrap(at: Congruence, ty: IntTy) -> Congruence {
 
 /// Any bits, which are no address.
 fn indeterminate() -> Value {
-    Value { at: Some(Congruence::TOP), ..Value::default() }
+    Value { at: Some(Congruence::TOP), bits: u64::MAX, ..Value::default() }
 }
 
 /// One class for each declared object. A global object that is not initialised before the entry

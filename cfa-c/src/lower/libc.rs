@@ -317,11 +317,23 @@ impl<'a> Lower<'a> {
                 );
             }
             self.run_exit_handlers("exit", range);
+        } else if self.checks.has_leaks() {
+            self.hand_over_result(range);
         }
-        // The result of another entry function belongs to its caller.
-        let roots =
-            if &*self.cx.name == "main" { cfa::Roots::Static } else { cfa::Roots::StaticAndResult };
-        self.check_exit(roots, range);
+        self.check_exit(cfa::Roots::Static, range);
         self.edge(self.cur, exit, Op::Skip, range);
+    }
+
+    /// Keeps the result of the entry function in globals: its objects belong to the caller.
+    fn hand_over_result(&mut self, range: Range) {
+        let parts = self.signatures[self.cx.func.index()].ret_parts.clone().unwrap_or_default();
+        for part in self.cx.ret_var.into_iter().chain(parts.iter().map(|slot| slot.var)) {
+            let ty = self.vars[part.index()].ty;
+            let var = self.new_var("(result)", ty, VarScope::Global, false);
+            let ops = vec![Op::Assign { var, value: self.exprs.constant(ty, 0) }];
+            self.inits.push(Init { ops, rank: Rank::Explicit, span: self.span(range) });
+            let value = self.exprs.var(part, ty);
+            self.emit(Op::Assign { var, value }, range);
+        }
     }
 }

@@ -115,13 +115,12 @@ impl Instrumenter<'_> {
     /// functions are cleared on entry, since values from earlier calls are no roots.
     fn root_variables(&mut self, active: &BTreeSet<FuncId>) -> Vec<Root> {
         let (word, mut roots) = (self.module.machine.size_type(), Vec::new());
-        let result = self.module.funcs[self.module.main.index()].ret;
         for var in (0..self.module.vars.len()).map(VarId::new) {
             let cfa::Var { scope, temporary, ty, .. } = self.module.vars[var.index()];
-            if !self.may_hold_heap_object(var) || temporary && Some(var) != result {
+            if temporary || !self.may_hold_heap_object(var) {
                 continue;
             }
-            if let (Scope::Local(func), false) = (scope, temporary) {
+            if let Scope::Local(func) = scope {
                 let function = &self.module.funcs[func.index()];
                 if !active.contains(&func) {
                     continue;
@@ -139,17 +138,13 @@ impl Instrumenter<'_> {
         if roots.len() > MAX_COUNTED || !self.has(Fault::MemoryLeak) {
             return Vec::new();
         }
-        let calls_active = |func| {
-            let edges = self.edges.iter().filter(|&&at| self.module.func_of(at) == func);
-            edges.into_iter().any(
-                |&at| matches!(self.op(at), Op::Call { callee, .. } if active.contains(&callee)),
-            )
-        };
-        let mirrored = Vec::from_iter(roots.iter().map(|root| {
-            let cfa::Var { scope, temporary, .. } = self.module.vars[root.var.index()];
-            !temporary && matches!(scope, Scope::Local(func) if calls_active(func))
-        }));
-        for (root, _) in roots.iter_mut().zip(mirrored).filter(|(_, is_mirrored)| *is_mirrored) {
+        let calls_active = |&&at: &&usize| matches!(self.op(at), Op::Call { callee, .. } if active.contains(&callee));
+        let callers = self.edges.iter().filter(calls_active).map(|&at| self.module.func_of(at));
+        let callers = FxHashSet::from_iter(callers.map(Scope::Local));
+        for root in &mut roots {
+            if !callers.contains(&self.module.vars[root.var.index()].scope) {
+                continue;
+            }
             let var = self.module.ghost("__held", word, Scope::Global);
             self.prologue.push(Op::Assign { var, value: self.module.word(0) });
             root.mirror = Some(var);
@@ -191,10 +186,8 @@ impl Instrumenter<'_> {
         let (func, word) = (self.module.func_of(site.edge), self.module.machine.size_type());
         let (mut bases, mut count) = (Vec::new(), None);
         for &Root { var, mirror } in roots {
-            let cfa::Var { scope, temporary, .. } = self.module.vars[var.index()];
+            let scope = self.module.vars[var.index()].scope;
             let base = match (site.roots, mirror) {
-                (Roots::StaticAndResult, _) if temporary => self.heap_object_of(var),
-                _ if temporary => continue,
                 _ if scope == Scope::Global => self.heap_object_of(var),
                 (Roots::StaticAndStack, _) if scope == Scope::Local(func) => {
                     self.heap_object_of(var)
