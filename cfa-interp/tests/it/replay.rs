@@ -186,3 +186,40 @@ fn signed_overflow_wraps_around_on_paths_of_any_length() {
     assert_eq!(replayed(&counting(0xffff_ffff - 9000, "unsigned")), Ok(()));
     assert_eq!(replayed(&counting(0x7fff - 9000, "short")), Ok(()), "a conversion is no overflow");
 }
+
+#[test]
+fn a_store_that_a_pass_has_lost_is_noticed() {
+    let mut program =
+        program("int a[2]; int main(void) { a[1] = 1; if (!a[1]) reach_error(); return 0; }");
+    let store = program.edges.iter_mut().find(|edge| matches!(edge.op, Op::Store { .. }));
+    store.unwrap().op = Op::Skip;
+    let (cex, target) = (walk(&program, &[false], &[]), error(&program));
+    let result = replay(&program, &cex, target);
+    assert!(matches!(result, Err(ReplayError::Objects { .. })), "{result:?}");
+    program.origin = None;
+    assert_eq!(replay(&program, &cex, target), Ok(()));
+}
+
+#[test]
+fn a_guard_that_a_pass_has_got_wrong_is_noticed() {
+    let text = "int __VERIFIER_nondet_int(void); char a[2];
+        int main(void) { char *p = a; return p[__VERIFIER_nondet_int()]; }";
+    let faults = [cfa::Fault::OutOfBoundsRead].into();
+    let source = Source { name: "test.c".into(), text: text.into() };
+    let mut program = cfa_c::load(&[source], &Options { faults, ..Options::default() }).unwrap();
+    let target = program.guards.iter().find_map(|guard| guard.target).unwrap();
+    let run = |program: &Program, index| {
+        let input = program.edge_ids().find(|&id| matches!(program.edge(id).op, Op::Havoc { .. }));
+        let (cx, inputs) = (cpa_core::Cx::unlimited(), [(input.unwrap(), index)]);
+        let memory = Default::default();
+        let cex = cfa_interp::counterexample(&cx, program, target, &inputs, memory, 1 << 20, 100);
+        replay(program, &cex.unwrap().expect("the guard fails"), target)
+    };
+    assert_eq!(run(&program, 2), Ok(()));
+    // With the branches exchanged, the guard fails for a valid index.
+    let branch = program.edge(program.node(target).entering[0]).src;
+    let [yes, no] = [0, 1].map(|at| program.node(branch).leaving[at].index());
+    (program.edges[yes].dst, program.edges[no].dst) =
+        (program.edges[no].dst, program.edges[yes].dst);
+    assert!(matches!(run(&program, 1), Err(ReplayError::Objects { .. })));
+}
