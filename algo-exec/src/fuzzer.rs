@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Coverage-guided fuzzing in the style of AFL (Zalewski, 2014).
 //!
-//! A first run without inputs decides deterministic programs. Other programs are run repeatedly
-//! with generated inputs. Test vectors that cover a new branch join the corpus and are mutated.
+//! A first run without inputs decides deterministic programs; it is repeated for each way in which
+//! allocations can fail. Other programs are run repeatedly with generated inputs.
+//! Test vectors that cover a new branch join the corpus and are mutated.
 //! Fuzzing can only refute.
 
+mod allocations;
 mod dictionary;
 mod mutation;
 mod restarts;
@@ -14,11 +16,12 @@ use std::rc::Rc;
 use std::sync::Arc;
 
 use cfa::{EdgeId, NodeId, Program};
-use cfa_interp::{End, Interpreter, NoInputs, Storage};
+use cfa_interp::{End, Interpreter, Storage};
 use cpa_core::{Convergence, Cx, Engine, Facts, Outcome, Progress, Statistics, Stop, Verdict};
 use rand::prelude::*;
 use rand_pcg::Pcg64Mcg;
 
+use self::allocations::Allocations;
 use self::dictionary::Dictionary;
 use self::mutation::InputGenerator;
 use self::restarts::RestartSchedule;
@@ -99,6 +102,13 @@ struct Campaign {
     running: Option<Run>,
 }
 
+/// The runs that differ only in the allocations that fail.
+struct Enumeration {
+    machine: Interpreter,
+    sampler: ProgressSampler,
+    allocations: Allocations,
+}
+
 /// One fuzzing run.
 struct Run {
     inputs: InputGenerator,
@@ -113,8 +123,8 @@ struct Run {
 pub struct Fuzzer {
     problem: Problem,
     options: FuzzerOptions,
-    /// The run without inputs, until fuzzing starts.
-    deterministic: Option<(Interpreter, ProgressSampler)>,
+    /// The runs without inputs, until fuzzing starts.
+    deterministic: Option<Enumeration>,
     campaign: Option<Campaign>,
     counters: FuzzerCounters,
     verdict: Option<Verdict>,
@@ -169,8 +179,9 @@ impl Fuzzer {
                 End::Returned | End::Halted(_) | End::Diverges => return Ok(Verdict::True),
                 End::Target(node) => {
                     // An execution beyond the target needs another interpreter.
-                    self.deterministic = None;
-                    return self.problem.confirm(cx, node, &[], BTreeMap::new(), u64::MAX);
+                    let taken = self.deterministic.take().map(|runs| runs.allocations.taken());
+                    let values = taken.unwrap_or_default();
+                    return self.problem.confirm(cx, node, &values, BTreeMap::new(), u64::MAX);
                 }
                 End::NeedsInput(_) | End::NeedsValue(..) if self.options.random => {
                     self.deterministic = None;
@@ -196,25 +207,37 @@ impl Fuzzer {
         }
     }
 
-    /// Runs until the program ends or needs an input.
+    /// Runs until the program has ended for all failures of allocations, or a run cannot go on.
     fn run_without_inputs(&mut self, cx: &mut Cx) -> Result<End, Stop> {
-        let (machine, sampler) = match &mut self.deterministic {
-            Some(run) => run,
-            none => {
-                none.insert((self.problem.interpreter(Storage::Poison, false)?, Default::default()))
-            }
+        let Enumeration { machine, sampler, allocations } = match &mut self.deterministic {
+            Some(runs) => runs,
+            none => none.insert(Enumeration {
+                machine: self.problem.interpreter(Storage::Poison, false)?,
+                sampler: ProgressSampler::default(),
+                allocations: Allocations::new(Arc::clone(&self.problem.program)),
+            }),
         };
         loop {
             cx.check()?;
             // Check for a recurring state at exponentially growing intervals.
             let slices = sampler.next_slice();
             let end = if slices.is_power_of_two() {
-                machine.run_watching(&mut NoInputs, SLICE)
+                machine.run_watching(allocations, SLICE)
             } else {
-                machine.run(&mut NoInputs, SLICE)
+                machine.run(allocations, SLICE)
             };
-            if let Some(end) = end {
-                return Ok(end);
+            match end {
+                Some(End::Returned | End::Halted(_) | End::Diverges) if allocations.backtrack() => {
+                    machine.reset()
+                }
+                // The fuzzer may still find errors on the other runs.
+                Some(
+                    End::Undefined(edge, _) | End::Unsupported(edge) | End::Exhausted(edge, _),
+                ) if self.options.random && !allocations.taken().is_empty() => {
+                    return Ok(End::NeedsInput(edge));
+                }
+                Some(end) => return Ok(end),
+                None => {}
             }
             let convergence =
                 if slices < LONG_RUN { Convergence::Converging } else { Convergence::Unknown };

@@ -70,6 +70,8 @@ pub struct Annotations {
     pub prechecked: FxHashSet<FuncId>,
     /// The vector `argv`, if its elements below `argc` are known to be non-null.
     pub arguments: Option<ArgumentVector>,
+    /// The scalar objects whose addresses the environment can certainly obtain.
+    pub public: Vec<ObjectId>,
     /// Whether pointers from the environment can point only to objects whose address is in memory.
     pub isolated: bool,
     /// Whether all variables that a pointer from the environment may point to are objects.
@@ -192,7 +194,7 @@ fn flatten(
     placement::over_approximate(&mut module, &partition.placement, &reachable);
     let mut dead_stores = regions::assign(&mut module, &partition);
     for access in &partition.unknown {
-        regions::guard_unknown_access(&mut module, access);
+        regions::guard_unknown_access(&mut module, access, &annotations.public);
     }
     let sequencing = &annotations.sequencing;
     let assumed =

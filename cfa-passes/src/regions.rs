@@ -2,7 +2,10 @@
 //! Assigns the regions of the points-to analysis to the memory operations.
 
 use cfa::objects::CopyShape;
-use cfa::{BinOp, CmpOp, ExprId, HavocOrigin, IntTy, Module, ObjectOp, Op, RegionId, Scope, VarId};
+use cfa::{
+    BinOp, CmpOp, ExprId, HavocOrigin, IntTy, Module, ObjectId, ObjectOp, Op, RegionId, Scope,
+    VarId,
+};
 use cfa_analysis::memory::{Partition, UnknownAccess};
 
 use crate::builder::Builder;
@@ -49,16 +52,28 @@ pub(crate) fn assign(module: &mut Module, partition: &Partition) -> Vec<(usize, 
 }
 
 /// Inserts an assumption on an unmodelled value before an access, unless the address lies in a known
-/// object. It can always be satisfied, so proofs cover every target, whereas a counterexample cannot
-/// guess the address of an object.
-pub(crate) fn guard_unknown_access(module: &mut Module, access: &UnknownAccess) {
+/// object or accesses a `public` one as a whole. It can always be satisfied, so proofs cover every
+/// target, whereas a counterexample cannot guess the address of any other object.
+pub(crate) fn guard_unknown_access(
+    module: &mut Module,
+    access: &UnknownAccess,
+    public: &[ObjectId],
+) {
     let cfa::Edge { src, span, ref op, .. } = module.graph.edges[access.edge];
     let Some(&address) = op.operands().first() else { return };
+    let bits = match *op {
+        Op::Load { var, .. } => module.vars[var.index()].ty.bits,
+        Op::Store { value, .. } => module.exprs.ty(value).bits,
+        _ => 0,
+    };
+    let mut known = access.known.clone();
+    let objects = public.iter().map(|object| &module.objects[object.index()]);
+    known.extend(objects.filter(|it| it.size * 8 == bits.into()).map(|it| (it.addr, it.addr)));
     let (func, byte) = (module.graph.func(src), IntTy { bits: 8, signed: false });
     let var = module.temporary("foreign", byte, Scope::Local(func));
     let value = module.read(var);
     let mut cond = module.exprs.equals(value, 0);
-    for &(low, high) in access.known.iter().take(MAX_INTERVALS) {
+    for &(low, high) in known.iter().take(MAX_INTERVALS) {
         let is_elsewhere = module.exprs.outside(address, low.into(), high.into());
         let is_known = module.exprs.not(is_elsewhere);
         cond = module.exprs.or(is_known, cond);

@@ -18,7 +18,7 @@ use cfa::{Options, Source};
 use indexmap::IndexMap;
 use rustc_hash::{FxBuildHasher, FxHashMap, FxHashSet};
 
-use c_syntax::ast::{Ast, Expr, Range};
+use c_syntax::ast::{Ast, Expr, Item, Range, Stmt, Unary};
 use c_syntax::error::LoadError;
 
 use unit::{Entry, Unit};
@@ -42,6 +42,8 @@ pub struct Symbol<'a> {
     pub noreturn: bool,
     /// Whether some unit declares it weak.
     pub weak: bool,
+    /// Whether a function with external linkage returns its address.
+    pub is_returned: bool,
 }
 
 /// A definition of an object or function.
@@ -148,8 +150,39 @@ impl<'a> Symbols<'a> {
         all.aliases =
             all.symbols.keys().filter_map(|key| Some((*key, all.target(*key)?))).collect();
         all.units = units;
+        for (file, ast) in asts.iter().enumerate() {
+            for name in all.returned_addresses(file, ast) {
+                let key = all.key(file, name);
+                all.symbols.entry(key).and_modify(|symbol| symbol.is_returned = true);
+            }
+        }
         all.entry = all.find_entry(entry)?;
         Ok(all)
+    }
+
+    /// The identifiers `x` of a unit for which a function with external linkage has `return &x`.
+    fn returned_addresses(&self, file: usize, ast: &Ast<'a>) -> Vec<&'a str> {
+        let mut names = Vec::new();
+        for (stmt, (at, _)) in &ast.stmts {
+            if let Stmt::Return(Some(value)) = *stmt
+                && let Expr::Unary(Unary::AddrOf, operand) = *ast.expr(value)
+                && let Expr::Ident(name) = *ast.expr(operand)
+            {
+                let publishes = |item: &Item<'a>| {
+                    let Item::Function { declarator, range, .. } = item else { return false };
+                    let is_hidden = |(stmt, (start, _)): &(Stmt<'a>, Range)| {
+                        let Stmt::Decl(decl) = stmt else { return false };
+                        let mut declared = decl.items.iter().filter_map(|item| item.0.name());
+                        (range.0..*at).contains(start) && declared.any(|own| own.0 == name)
+                    };
+                    (range.0..range.1).contains(at)
+                        && declarator.name().is_some_and(|own| self.key(file, own.0).unit.is_none())
+                        && !ast.stmts.iter().any(is_hidden)
+                };
+                names.extend(ast.items.iter().any(publishes).then_some(name));
+            }
+        }
+        names
     }
 
     fn add(
@@ -173,7 +206,13 @@ impl<'a> Symbols<'a> {
         };
         self.keys.insert((file, name), key);
         let is_function = entry.is_function;
-        let symbol = Symbol { is_function, definition: None, noreturn: false, weak: false };
+        let symbol = Symbol {
+            is_function,
+            definition: None,
+            noreturn: false,
+            weak: false,
+            is_returned: false,
+        };
         let symbol = self.symbols.entry(key).or_insert(symbol);
         symbol.noreturn |= entry.noreturn;
         symbol.weak |= entry.weak;

@@ -221,7 +221,20 @@ impl<'a> Lower<'a> {
             && key.unit.is_none()
             && !self.calls_foreign_pointers();
         let taken = escapes || self.preanalysis.is_symbol_taken(key);
-        self.static_binding(key.name, key.name, ty, taken, more)
+        let is_scalar = ty.storage(self.machine).is_some();
+        let binding = self.static_binding(key.name, key.name, ty, taken, more);
+        let is_public =
+            key.unit.is_none() || self.symbols.get(key).is_some_and(|it| it.is_returned);
+        if let Binding::Place(Place::Memory(address), _) = binding
+            && is_public
+            && is_scalar
+            && !self.calls_foreign_pointers()
+        {
+            self.annotations
+                .public
+                .extend(self.exprs.as_address(address).map(|(object, _)| object));
+        }
+        binding
     }
 
     /// Whether allocated storage can hold a definition of the given size and alignment.
