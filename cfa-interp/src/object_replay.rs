@@ -93,7 +93,12 @@ pub(crate) fn confirm(
         if failing == Some(at) && is_delegated && machine.unused == 0 {
             return Ok(());
         }
-        let goes_on = matches!(op.as_object(), Some(ObjectOp::Check(Check::Guard { fault, .. })) if !fault.is_fatal());
+        // Only the program's run decides whether a pointer outside of its object ends an execution.
+        let goes_on = match op.as_object() {
+            Some(ObjectOp::Check(Check::Guard { fault, .. })) => !fault.is_fatal(),
+            Some(ObjectOp::Check(Check::InBounds(_) | Check::NoWrap(_))) => true,
+            _ => false,
+        };
         node = match machine.execute(at) {
             Ok(next) => next,
             Err(Stop::TooLong) => return Ok(()),

@@ -10,8 +10,9 @@ use cfa_analysis::memory::{Partition, UnknownAccess};
 
 use crate::builder::Builder;
 
-/// Bounds the size of the guard of an access. Omitting intervals only rejects more counterexamples.
+/// Bound the size of the guard of an access. Omitting objects only rejects more counterexamples.
 const MAX_INTERVALS: usize = 32;
+const MAX_PUBLIC: usize = 4;
 
 /// Sets the regions of operations and objects. Removes dead stores, and returns them with their edges.
 pub(crate) fn assign(module: &mut Module, partition: &Partition) -> Vec<(usize, Op)> {
@@ -52,7 +53,7 @@ pub(crate) fn assign(module: &mut Module, partition: &Partition) -> Vec<(usize, 
 }
 
 /// Inserts an assumption on an unmodelled value before an access, unless the address lies in a known
-/// object or accesses a `public` one as a whole. It can always be satisfied, so proofs cover every
+/// object or accesses a `public` one as a whole. Every valid access can satisfy it, so proofs cover every
 /// target, whereas a counterexample cannot guess the address of any other object.
 pub(crate) fn guard_unknown_access(
     module: &mut Module,
@@ -66,14 +67,27 @@ pub(crate) fn guard_unknown_access(
         Op::Store { value, .. } => module.exprs.ty(value).bits,
         _ => 0,
     };
-    let mut known = access.known.clone();
-    let objects = public.iter().map(|object| &module.objects[object.index()]);
-    known.extend(objects.filter(|it| it.size * 8 == bits.into()).map(|it| (it.addr, it.addr)));
     let (func, byte) = (module.graph.func(src), IntTy { bits: 8, signed: false });
-    let var = module.temporary("foreign", byte, Scope::Local(func));
+    let var = module.ghost("foreign", byte, Scope::Local(func));
     let value = module.read(var);
+    let mut known = Vec::from_iter(access.known.iter().copied().take(MAX_INTERVALS));
     let mut cond = module.exprs.equals(value, 0);
-    for &(low, high) in known.iter().take(MAX_INTERVALS) {
+    let objects = public.iter().map(|object| &module.objects[object.index()]);
+    let whole = objects.filter(|object| object.size * 8 == bits.into()).take(MAX_PUBLIC);
+    let starts = Vec::from_iter(whole.map(|object| object.addr));
+    let mut code = Builder::new(module, src, span);
+    for start in starts {
+        known.push((start, start));
+        // Any other access of this size that overlaps the object is out of bounds.
+        let (start, reach, exprs) =
+            (i128::from(start), i128::from(bits / 8 - 1), &mut code.module.exprs);
+        let is_whole = exprs.equals(address, start);
+        let is_apart = exprs.outside(address, start - reach, start + reach);
+        let (is_valid, dead_end) = (exprs.or(is_whole, is_apart), code.fresh());
+        code.branch(is_valid, dead_end);
+    }
+    let src = code.current;
+    for (low, high) in known {
         let is_elsewhere = module.exprs.outside(address, low.into(), high.into());
         let is_known = module.exprs.not(is_elsewhere);
         cond = module.exprs.or(is_known, cond);

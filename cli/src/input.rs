@@ -81,7 +81,6 @@ impl Input {
                 (None, false) => Allocation::MayFail,
             },
             line_markers: false,
-            loop_sites: config.needs_loop_sites(),
             ..Options::default()
         };
         let mut sources = Vec::new();

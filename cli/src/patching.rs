@@ -15,7 +15,7 @@ use cfa::{Category, Program};
 use clap::Parser;
 use cli_docs::SelfDescription;
 use cpa_core::{CancelToken, Check, Engine, Verdict};
-use loopabs::{Augmented, Emitter, Loops, Purpose, Report, Strategy, same_tokens, unified_diff};
+use loopabs::{Emitter, Loops, Purpose, Report, Strategy, same_tokens, unified_diff};
 use report::verdict::VerdictLine;
 use verifier::engines::{InductionProof, LoopAbstraction};
 use verifier::resources::{context, stack_size};
@@ -321,9 +321,8 @@ impl<'a> Job<'a> {
 
     /// The strategies and summaries of an abstraction that can be proved.
     fn proving(&self) -> Result<Option<(Vec<Strategy>, Loops)>, Failure> {
-        let program = Augmented::fixed(&self.program, &self.loops, |_| Strategy::Base).program;
-        let targets = program.targets(&self.input.property);
-        let task = Task::new(program, targets, self.config.clone());
+        let targets = self.program.targets(&self.input.property);
+        let task = Task::new(self.program.clone(), targets, self.config.clone());
         let mut analysis = LoopAbstraction::new(&task, Purpose::Emission)?;
         analysis.run(&mut context(&self.config, CancelToken::new()));
         Ok(analysis.proof().map(|chosen| (chosen.to_vec(), analysis.loops().clone())))

@@ -68,7 +68,9 @@ impl Session {
         self.monitor.lock().status = "reading the program".into();
         let needs_all = args.dump.is_some() || args.validate_witness.is_some();
         let loader = if needs_all { cfa_c::load } else { cfa_c::load_reachable };
-        let program = &input.load(&input.options, loader)?;
+        let options =
+            cfa::Options { loop_sites: config.needs_loop_sites(), ..input.options.clone() };
+        let program = &input.load(&options, loader)?;
         Ok(Reply::Text(match (args.dump, &args.validate_witness) {
             (Some(Dump::Cfa), _) if !config.summarize => dump::write(program, args.format),
             (Some(Dump::Cfa), _) if args.format == DumpFormat::Text => {

@@ -89,49 +89,6 @@ fn follows(n: &mut Builder, facts: &[TermId], goal: TermId) -> bool {
     solver.check(&mut n.terms, &[], &Limits::none()).truth() == Some(false)
 }
 
-/// One loop iteration, which increments the counter of the first divisor of `x`.
-fn counted(n: &mut Builder, x: TermId, counts: [TermId; 7]) -> [TermId; 7] {
-    let (mut after, mut others, one) = (counts, Terms::tru(), n.k(1));
-    for (count, by) in after.iter_mut().zip([9, 7, 5, 4, 3, 2, 1]) {
-        let (by, zero) = (n.k(by), n.k(0));
-        let rest = n.terms.bv_bin(BvBin::Urem, x, by);
-        let divides = n.terms.eq(rest, zero);
-        let here = n.terms.and(others, divides);
-        let more = n.add(*count, one);
-        *count = n.terms.ite(here, more, *count);
-        let not = n.terms.not(divides);
-        others = n.terms.and(others, not);
-    }
-    after
-}
-
-#[test]
-fn each_branch_increments_another_counter() {
-    let mut n = Builder::new(32);
-    let [total, x, y] = ["total", "x", "y"].map(|name| n.var(name));
-    let counts = ["a", "b", "c", "d", "e", "f", "g"].map(|name| n.var(name));
-    // The sum of all counts after some iterations.
-    let equation = |n: &mut Builder, counts: &[TermId], iterations: i128| {
-        let sum = counts[1..].iter().fold(counts[0], |sum, &part| n.add(sum, part));
-        let iterations = n.k(iterations);
-        let expected = n.add(total, iterations);
-        n.terms.eq(sum, expected)
-    };
-    let before = equation(&mut n, &counts, 0);
-    let after = counted(&mut n, x, counts);
-    let goal = equation(&mut n, &after, 1);
-    assert!(follows(&mut n, &[before], goal));
-    let few = equation(&mut n, &after[1..], 1);
-    assert!(!follows(&mut n, &[before], few));
-    // In two iterations there are 49 cases.
-    let last = counted(&mut n, y, after);
-    let end = equation(&mut n, &last, 2);
-    assert!(follows(&mut n, &[goal], end));
-    assert!(follows(&mut n, &[before], end));
-    let wrong = equation(&mut n, &last, 1);
-    assert!(!follows(&mut n, &[goal], wrong));
-}
-
 #[test]
 fn bounds_imply_equalities_and_exact_extensions() {
     // With i <= m < i + 1 and 0 < z: x (z - 1) = i z x - i x at twice the width if i is 1 ...

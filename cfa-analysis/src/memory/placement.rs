@@ -330,10 +330,14 @@ impl DependenceFinder<'_, '_, '_> {
                 self.binary(id, BinOp::Sub, left, right)
             }
             ExprKind::Pointer(PointerExpr::Offset { base, index, .. }) => {
-                if self.is_address(base) {
-                    self.observe(index, index, BITS)
-                } else {
+                if !self.is_address(base) || !self.is_address(index) {
                     None
+                } else if self.found.value(index).number {
+                    // The index is a number that shares storage with addresses.
+                    self.assume(Assumption::Representation);
+                    None
+                } else {
+                    self.observe(index, index, BITS)
                 }
             }
             ExprKind::Cmp(CmpOp::Lt | CmpOp::Le, left, right) => {

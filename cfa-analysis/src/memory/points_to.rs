@@ -468,7 +468,7 @@ impl<'p> PointsTo<'p> {
             BinOp::Shl if !is_address && matches!(constant, Some(0..32)) => {
                 x * Congruence::constant(1 << constant.unwrap_or(0))
             }
-            BinOp::BitAnd if is_address && matches!(constant, Some(0..MARGIN)) => {
+            BinOp::BitAnd | BinOp::Rem if is_address && matches!(constant, Some(0..MARGIN)) => {
                 return self.derived_number(result);
             }
             // A mask aligns the offset only as far as the object itself is aligned.

@@ -57,7 +57,7 @@ fn calls() {
               n28 -> n29: main::y = main::y + 1
               n29: call f
               n29 -> n30: call f(1, 2)
-              n30 -> n31: unsupported: call of 'f' with too few arguments
+              n30 -> n31: unsupported: call of 'f' that disagrees with the type of its definition
               n31: call w
               n31 -> n32: main::__ret = call w(1)
         "#]],

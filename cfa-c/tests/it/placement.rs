@@ -48,11 +48,7 @@ fn check_models(statements: &[&str], ilp32: &[&str], lp64: &[&str]) {
 
 #[test]
 fn order_of_different_objects() {
-    check(&["x = (U)p < 1000000"], &[BITS]);
-    check(
-        &["x = p < (int *)n"],
-        &[BITS, "which object a pointer from outside the program points to"],
-    );
+    check(&["x = (U)p < 1000000", "x = p < (int *)n"], &[BITS]);
     check(
         &[
             "x = a < b",
@@ -76,17 +72,7 @@ fn distances_of_different_objects() {
 #[test]
 fn bits_of_addresses() {
     // Under LP64 the assignment to `int` also truncates.
-    check_models(
-        &[
-            "x = (U)p / 16 % 64",
-            "x = (U)r >> 4",
-            "x = (U)p % 7",
-            "x = (U)p * 31",
-            "x = (U)p & 0xff0",
-        ],
-        &[BITS],
-        &[BITS, PLACEMENT],
-    );
+    check_models(&["x = (U)r >> 4", "x = (U)p * 31"], &[BITS], &[BITS, PLACEMENT]);
     check(&["x = ((U)(c + n) & 3) != 0", "d = (U)p"], &[BITS]);
 }
 
@@ -212,16 +198,16 @@ fn exact_only_in_the_reference_placement() {
 
 #[test]
 fn truncation() {
-    // Sound but imprecise: alignment bits still count as an address when they are truncated.
-    check_models(
+    // A remainder or a few low bits are no address, so they may be truncated.
+    check(
         &[
             "x = (U)p & 3",
             "x = (U)r % 8",
             "s = (int *)((U)p | 1); x = (U)s & 1; s = (int *)((U)s & ~1ul); x = *s",
         ],
         &[],
-        &[PLACEMENT],
     );
+    check(&["x = (U)p & 0xff0", "x = (U)p / 16 % 64", "x = (U)p % 7"], &[BITS]);
     check(&["if ((char)(U)p) x = 1"], &[BITS]);
     check_models(&["x = (int)(U)p; x = n < 3"], &[], &[PLACEMENT]);
     check(&["x = (char)(U)p == 0"], &[BITS, PLACEMENT]);

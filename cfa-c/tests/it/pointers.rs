@@ -176,7 +176,7 @@ fn addresses() {
               n0 -> n1: f::__ret = f::v ? f::p : 0
             g(g::t): n2 .. n3
               n2 -> n3: g::__ret = g::t != 0
-            main(): n9 .. n43
+            main(): n9 .. n42
               n4 -> n5: memset(536870944, 0, 8)
               n5 -> n6: *(int *)536870912 = 0
               n6 -> n7: s = 536870976
@@ -215,12 +215,11 @@ fn addresses() {
               n34 -> n35: unsupported: the member 'm'
               n35 -> n36: unsupported: member
               n36 -> n37: *(int *)536870912 = main::__tmp7
-              n37 -> n38: main::__tmp8 = 536870912
-              n38 -> n39: *(int *)536870912 = (int)main::__tmp8
-              n39 -> n40: main::__tmp9 = *(int *)536870912
-              n40 -> n41: *(int *)536870912 = (main::__tmp9 ? main::w : 536870944) == main::q
-              n41 -> n42: main::w = main::w + 4
-              n42 -> n43: main::__ret = *(int *)536870912
+              n37 -> n38: *(int *)536870912 = 536870912
+              n38 -> n39: main::__tmp8 = *(int *)536870912
+              n39 -> n40: *(int *)536870912 = (main::__tmp8 ? main::w : 536870944) == main::q
+              n40 -> n41: main::w = main::w + 4
+              n41 -> n42: main::__ret = *(int *)536870912
         "#]],
     );
 }
@@ -305,33 +304,51 @@ fn pointers_from_outside() {
         "int g, *p = &g, *get(void); int main(void) { int *q = get(); *q = 1; return g; }",
         expect![[r#"
             entry n0
-            main(): n2 .. n7
+            main(): n2 .. n13
               n0 -> n1: *(int *)536870912 = 0
               n1 -> n2: *(unsigned *)536870944 = 536870912
               n2: call get
               n2 -> n3: main::q = get()
-              n3 -> n4: main::__foreign = ? (which object a pointer from outside the program points to)
-              n4 -> n5: [main::__foreign == 0]
-              n4 -> n8: [main::__foreign != 0]
-              n5 -> n6: *(int *)main::q = 1
-              n6 -> n7: main::__ret = *(int *)536870912
+              n3 -> n6: [main::q == 536870912]
+              n3 -> n4: [main::q != 536870912]
+              n4 -> n6: [main::q < 536870909]
+              n4 -> n5: [main::q >= 536870909]
+              n5 -> n6: [main::q > 536870915]
+              n5 -> n16: [main::q <= 536870915]
+              n6 -> n9: [main::q == 536870944]
+              n6 -> n7: [main::q != 536870944]
+              n7 -> n9: [main::q < 536870941]
+              n7 -> n8: [main::q >= 536870941]
+              n8 -> n9: [main::q > 536870947]
+              n8 -> n15: [main::q <= 536870947]
+              n9 -> n10: main::__foreign = ? (which object a pointer from outside the program points to)
+              n10 -> n11: [(!(main::q < 536870944 || 536870944 < main::q) || (!(main::q < 536870912 || 536870912 < main::q) || main::__foreign == 0)) != 0]
+              n10 -> n14: [(!(main::q < 536870944 || 536870944 < main::q) || (!(main::q < 536870912 || 536870912 < main::q) || main::__foreign == 0)) == 0]
+              n11 -> n12: *(int *)main::q = 1
+              n12 -> n13: main::__ret = *(int *)536870912
         "#]],
     );
     check(
         "int g, *get(void); int main(void) { int *q = get(); if (q == &g) *q = 1; return g; }",
         expect![[r#"
             entry n0
-            main(): n1 .. n8
+            main(): n1 .. n12
               n0 -> n1: *(int *)536870912 = 0
               n1: call get
               n1 -> n2: main::q = get()
               n2 -> n3: [main::q == 536870912]
-              n2 -> n7: [main::q != 536870912]
-              n3 -> n4: main::__foreign = ? (which object a pointer from outside the program points to)
-              n4 -> n5: [(536870912 <= main::q && main::q <= 536870916 || main::__foreign == 0) != 0]
-              n4 -> n6: [(536870912 <= main::q && main::q <= 536870916 || main::__foreign == 0) == 0]
-              n5 -> n7: *(int *)main::q = 1
-              n7 -> n8: main::__ret = *(int *)536870912
+              n2 -> n11: [main::q != 536870912]
+              n3 -> n6: [main::q == 536870912]
+              n3 -> n4: [main::q != 536870912]
+              n4 -> n6: [main::q < 536870909]
+              n4 -> n5: [main::q >= 536870909]
+              n5 -> n6: [main::q > 536870915]
+              n5 -> n10: [main::q <= 536870915]
+              n6 -> n7: main::__foreign = ? (which object a pointer from outside the program points to)
+              n7 -> n8: [(!(main::q < 536870912 || 536870912 < main::q) || (!(main::q < 536870912 || 536870916 < main::q) || main::__foreign == 0)) != 0]
+              n7 -> n9: [(!(main::q < 536870912 || 536870912 < main::q) || (!(main::q < 536870912 || 536870916 < main::q) || main::__foreign == 0)) == 0]
+              n8 -> n11: *(int *)main::q = 1
+              n11 -> n12: main::__ret = *(int *)536870912
         "#]],
     );
 }

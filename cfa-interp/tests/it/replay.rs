@@ -204,7 +204,7 @@ fn a_store_that_a_pass_has_lost_is_noticed() {
 fn a_guard_that_a_pass_has_got_wrong_is_noticed() {
     let text = "int __VERIFIER_nondet_int(void); char a[2];
         int main(void) { char *p = a; return p[__VERIFIER_nondet_int()]; }";
-    let faults = [cfa::Fault::OutOfBoundsRead].into();
+    let faults = cfa::Category::Memory.faults().collect();
     let source = Source { name: "test.c".into(), text: text.into() };
     let mut program = cfa_c::load(&[source], &Options { faults, ..Options::default() }).unwrap();
     let target = program.guards.iter().find_map(|guard| guard.target).unwrap();

@@ -14,7 +14,7 @@ void mix(unsigned x) { checksum = checksum * 31u + x; }
 struct point { short x; int y; char tag; };
 struct node { struct node *next; struct point p; long value; };
 union bits { float f; unsigned u; unsigned char b[4]; double d; struct { short lo, hi; } s; };
-struct flags { unsigned a : 3; int b : 5; unsigned c : 17; unsigned long d : 40; };
+struct flags { unsigned a : 3; int b : 5; unsigned c : 17; unsigned long long d : 40; };
 struct nest { int n; struct { int a[3]; struct point q; } in; struct nest *self; };
 
 int table[10] = { 1, 2, [5] = 7, 8 };

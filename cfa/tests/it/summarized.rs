@@ -118,11 +118,8 @@ fn only_abstraction_locations_and_joins_remain() {
             }
             let reached = summarized.nodes();
             // Library models may be linked but never called.
-            let called = |func| {
-                let calls = |op: &Op| matches!(op, Op::Call { callee, .. } if *callee == func);
-                let is_own = program.is_users(program.func(func).span);
-                is_own || program.edges.iter().any(|edge| calls(&edge.op))
-            };
+            let reachable = cfa_analysis::CallGraph::new(&program).reachable([program.main]);
+            let called = |func| reachable.contains(&func);
             let heads = program.loops.loops.iter().filter(|l| l.reducible).map(|l| l.head);
             let heads = heads.filter(|head| called(program.node(*head).func));
             lost += heads.filter(|head| !reached.contains(head)).count();

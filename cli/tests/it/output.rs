@@ -122,10 +122,13 @@ fn an_interrupt_shuts_down_cleanly() {
         .current_dir(&folder);
     let mut child = command.stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap();
     // Handshake: the pipe opens when the schedule is read, after the signal handlers are set.
-    std::fs::File::create(folder.join("s.toml"))
-        .unwrap()
-        .write_all(b"[[stage]]\nname = 'a'\npreset = 'execution'")
-        .unwrap();
+    let mut pipe = std::fs::File::create(folder.join("s.toml")).unwrap();
+    // Later reads find a regular file.
+    let schedule = "[[stage]]\nname = 'a'\npreset = 'execution'";
+    std::fs::write(folder.join("regular.toml"), schedule).unwrap();
+    std::fs::rename(folder.join("regular.toml"), folder.join("s.toml")).unwrap();
+    pipe.write_all(schedule.as_bytes()).unwrap();
+    drop(pipe);
     // The shell builtin, since a `kill` executable may be missing.
     let interrupt = format!("kill -INT {}", child.id());
     assert!(Command::new("sh").args(["-c", &interrupt]).status().unwrap().success());

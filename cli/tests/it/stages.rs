@@ -33,14 +33,13 @@ fn run(name: &str, stages: &[(&str, &str, &str)], text: &str, limits: &[&str]) -
 
 #[test]
 fn a_stage_continues_where_it_was_suspended() {
-    let greatest = "extern void reach_error(void); extern int __VERIFIER_nondet_int(void); int a[300][200];\n\
-        int main(void) {\n  int i, j, max;\n\
+    let copied = "extern void reach_error(void); extern int __VERIFIER_nondet_int(void); int a[300][200], b[300][200];\n\
+        int main(void) {\n  int i, j;\n\
           for (i = 0; i < 300; i++) for (j = 0; j < 200; j++) a[i][j] = __VERIFIER_nondet_int();\n\
-          max = a[0][0];\n\
-          for (i = 0; i < 300; i++) for (j = 0; j < 200; j++) if (a[i][j] > max) max = a[i][j];\n\
-          for (i = 0; i < 300; i++) for (j = 0; j < 200; j++) if (a[i][j] > max) reach_error();\n}\n";
+          for (i = 0; i < 300; i++) for (j = 0; j < 200; j++) b[i][j] = a[i][j];\n\
+          for (i = 0; i < 300; i++) for (j = 0; j < 200; j++) if (a[i][j] != b[i][j]) reach_error();\n}\n";
     let stages = [("summaries", "summaries", "1us"), ("paths", "symexec", "1us")];
-    let (printed, log) = run("waiting", &stages, greatest, &["--timelimit", "60s"]);
+    let (printed, log) = run("waiting", &stages, copied, &["--timelimit", "60s"]);
     assert!(printed.contains("Verification result: TRUE"), "{printed}");
     assert!(printed.contains("Number of attempts to summarise loops: 1\n"), "{printed}");
     assert!(log.contains("Starting stage summaries, time slice 2"), "{log}");

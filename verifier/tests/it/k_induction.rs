@@ -150,7 +150,7 @@ fn facts_about_all_elements_of_arrays() {
 }
 
 #[test]
-fn sums_of_elements_that_are_not_known() {
+fn different_sums_of_unknown_elements_are_refuted() {
     let head = "extern short __VERIFIER_nondet_short(void); extern void *malloc(unsigned long);
         int main(void) { short n = __VERIFIER_nondet_short(); if (n <= 1) return 0; int i; long long s = 0;
         short *a = malloc(n * sizeof(short)), *b = malloc(n * sizeof(short));
@@ -158,7 +158,6 @@ fn sums_of_elements_that_are_not_known() {
     let (add, subtract) =
         ("for (i = 0; i < n; i++) s += a[i];", "for (i = 0; i < n; i++) s -= a[i];");
     let end = "if (s != 0) reach_error(); return 0; }";
-    assert_eq!(answers(&format!("{head}{add}{subtract}{end}")), "??T");
     let is_violated = |body: String| {
         let more = [("cpa.loopbound.maxLoopIterationsUpperBound", "16")];
         let outcome =

@@ -1,5 +1,6 @@
-// expect: FALSE
+// expect: UNKNOWN
 // run: --64 --preset value-la
+// output: the attribute 'cleanup'
 extern void reach_error(void);
 int n;
 static void bye(int *p) { n++; }

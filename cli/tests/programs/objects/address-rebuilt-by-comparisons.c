@@ -1,6 +1,6 @@
 // expect: UNKNOWN
 // run: --32 --checks assertions --preset bmc-sat
-// output: bits of an address
+// output: cannot be executed
 #include <assert.h>
 int x;
 int main(void) {

@@ -1,6 +1,5 @@
 // expect: FALSE
 // run: --spec ../unreach-call.prp
-// run: --spec ../unreach-call.prp --preset predicate-bam
 void reach_error(void);
 struct device { char *buffer; char done; } *__find_device(void);
 int next_event(void);

@@ -1,6 +1,6 @@
-// expect: UNKNOWN
+// expect: FALSE
 // run: --bmc-incremental
-// output: pointer from outside the program
+// output: cursor = &x
 #include <assert.h>
 int x;
 extern int *cursor;
