@@ -76,13 +76,20 @@ pub(crate) fn guard_unknown_access(
     let whole = objects.filter(|object| object.size * 8 == bits.into()).take(MAX_PUBLIC);
     let starts = Vec::from_iter(whole.map(|object| object.addr));
     let mut code = Builder::new(module, src, span);
+    // Reports leave out the steps on ghost variables.
+    let mut accessed = address;
+    if !starts.is_empty() {
+        let var = code.module.ghost("accessed", code.module.exprs.ty(address), Scope::Local(func));
+        code.emit(Op::Assign { var, value: address });
+        accessed = code.module.read(var);
+    }
     for start in starts {
         known.push((start, start));
         // Any other access of this size that overlaps the object is out of bounds.
         let (start, reach, exprs) =
             (i128::from(start), i128::from(bits / 8 - 1), &mut code.module.exprs);
-        let is_whole = exprs.equals(address, start);
-        let is_apart = exprs.outside(address, start - reach, start + reach);
+        let is_whole = exprs.equals(accessed, start);
+        let is_apart = exprs.outside(accessed, start - reach, start + reach);
         let (is_valid, dead_end) = (exprs.or(is_whole, is_apart), code.fresh());
         code.branch(is_valid, dead_end);
     }

@@ -304,51 +304,53 @@ fn pointers_from_outside() {
         "int g, *p = &g, *get(void); int main(void) { int *q = get(); *q = 1; return g; }",
         expect![[r#"
             entry n0
-            main(): n2 .. n13
+            main(): n2 .. n14
               n0 -> n1: *(int *)536870912 = 0
               n1 -> n2: *(unsigned *)536870944 = 536870912
               n2: call get
               n2 -> n3: main::q = get()
-              n3 -> n6: [main::q == 536870912]
-              n3 -> n4: [main::q != 536870912]
-              n4 -> n6: [main::q < 536870909]
-              n4 -> n5: [main::q >= 536870909]
-              n5 -> n6: [main::q > 536870915]
-              n5 -> n16: [main::q <= 536870915]
-              n6 -> n9: [main::q == 536870944]
-              n6 -> n7: [main::q != 536870944]
-              n7 -> n9: [main::q < 536870941]
-              n7 -> n8: [main::q >= 536870941]
-              n8 -> n9: [main::q > 536870947]
-              n8 -> n15: [main::q <= 536870947]
-              n9 -> n10: main::__foreign = ? (which object a pointer from outside the program points to)
-              n10 -> n11: [(!(main::q < 536870944 || 536870944 < main::q) || (!(main::q < 536870912 || 536870912 < main::q) || main::__foreign == 0)) != 0]
-              n10 -> n14: [(!(main::q < 536870944 || 536870944 < main::q) || (!(main::q < 536870912 || 536870912 < main::q) || main::__foreign == 0)) == 0]
-              n11 -> n12: *(int *)main::q = 1
-              n12 -> n13: main::__ret = *(int *)536870912
+              n3 -> n4: main::__accessed = main::q
+              n4 -> n7: [main::__accessed == 536870912]
+              n4 -> n5: [main::__accessed != 536870912]
+              n5 -> n7: [main::__accessed < 536870909]
+              n5 -> n6: [main::__accessed >= 536870909]
+              n6 -> n7: [main::__accessed > 536870915]
+              n6 -> n17: [main::__accessed <= 536870915]
+              n7 -> n10: [main::__accessed == 536870944]
+              n7 -> n8: [main::__accessed != 536870944]
+              n8 -> n10: [main::__accessed < 536870941]
+              n8 -> n9: [main::__accessed >= 536870941]
+              n9 -> n10: [main::__accessed > 536870947]
+              n9 -> n16: [main::__accessed <= 536870947]
+              n10 -> n11: main::__foreign = ? (which object a pointer from outside the program points to)
+              n11 -> n12: [(!(main::q < 536870944 || 536870944 < main::q) || (!(main::q < 536870912 || 536870912 < main::q) || main::__foreign == 0)) != 0]
+              n11 -> n15: [(!(main::q < 536870944 || 536870944 < main::q) || (!(main::q < 536870912 || 536870912 < main::q) || main::__foreign == 0)) == 0]
+              n12 -> n13: *(int *)main::q = 1
+              n13 -> n14: main::__ret = *(int *)536870912
         "#]],
     );
     check(
         "int g, *get(void); int main(void) { int *q = get(); if (q == &g) *q = 1; return g; }",
         expect![[r#"
             entry n0
-            main(): n1 .. n12
+            main(): n1 .. n13
               n0 -> n1: *(int *)536870912 = 0
               n1: call get
               n1 -> n2: main::q = get()
               n2 -> n3: [main::q == 536870912]
-              n2 -> n11: [main::q != 536870912]
-              n3 -> n6: [main::q == 536870912]
-              n3 -> n4: [main::q != 536870912]
-              n4 -> n6: [main::q < 536870909]
-              n4 -> n5: [main::q >= 536870909]
-              n5 -> n6: [main::q > 536870915]
-              n5 -> n10: [main::q <= 536870915]
-              n6 -> n7: main::__foreign = ? (which object a pointer from outside the program points to)
-              n7 -> n8: [(!(main::q < 536870912 || 536870912 < main::q) || (!(main::q < 536870912 || 536870916 < main::q) || main::__foreign == 0)) != 0]
-              n7 -> n9: [(!(main::q < 536870912 || 536870912 < main::q) || (!(main::q < 536870912 || 536870916 < main::q) || main::__foreign == 0)) == 0]
-              n8 -> n11: *(int *)main::q = 1
-              n11 -> n12: main::__ret = *(int *)536870912
+              n2 -> n12: [main::q != 536870912]
+              n3 -> n4: main::__accessed = main::q
+              n4 -> n7: [main::__accessed == 536870912]
+              n4 -> n5: [main::__accessed != 536870912]
+              n5 -> n7: [main::__accessed < 536870909]
+              n5 -> n6: [main::__accessed >= 536870909]
+              n6 -> n7: [main::__accessed > 536870915]
+              n6 -> n11: [main::__accessed <= 536870915]
+              n7 -> n8: main::__foreign = ? (which object a pointer from outside the program points to)
+              n8 -> n9: [(!(main::q < 536870912 || 536870912 < main::q) || (!(main::q < 536870912 || 536870916 < main::q) || main::__foreign == 0)) != 0]
+              n8 -> n10: [(!(main::q < 536870912 || 536870912 < main::q) || (!(main::q < 536870912 || 536870916 < main::q) || main::__foreign == 0)) == 0]
+              n9 -> n12: *(int *)main::q = 1
+              n12 -> n13: main::__ret = *(int *)536870912
         "#]],
     );
 }

@@ -1,6 +1,5 @@
-// expect: UNKNOWN
+// expect: FALSE
 // run: --bmc-incremental
-// output: pointer from outside the program
 #include <assert.h>
 int x;
 extern int *cursor;
