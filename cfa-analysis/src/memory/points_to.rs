@@ -434,10 +434,13 @@ impl<'p> PointsTo<'p> {
             (None, Some(_)) => b.number,
             _ => result.number,
         };
+        // The low bits of an address are no address, whether or not its offset is known yet.
+        let is_residue =
+            matches!(op, BinOp::BitAnd | BinOp::Rem) && matches!(constant, Some(0..MARGIN));
         let (Some(x), Some(y)) = (a.at, b.at) else {
             // An operand without a value yet may turn a subtraction into a difference of addresses.
             let may_be_difference = op == BinOp::Sub && (both || self.phase < Phase::Settled);
-            if result.class.is_none() || may_be_difference {
+            if result.class.is_none() || may_be_difference || is_residue {
                 return Value::default();
             }
             return Value { at: None, bits: u64::MAX, ..result };
@@ -468,9 +471,7 @@ impl<'p> PointsTo<'p> {
             BinOp::Shl if !is_address && matches!(constant, Some(0..32)) => {
                 x * Congruence::constant(1 << constant.unwrap_or(0))
             }
-            BinOp::BitAnd | BinOp::Rem if is_address && matches!(constant, Some(0..MARGIN)) => {
-                return self.derived_number(result);
-            }
+            _ if is_address && is_residue => return self.derived_number(result),
             // A mask aligns the offset only as far as the object itself is aligned.
             BinOp::BitAnd if constant.is_some_and(|mask| mask != 0) => {
                 let align = result.class.map_or(16, |class| self.classes.get(class).align.min(16));
