@@ -61,6 +61,6 @@ pub use config::Config;
 pub use error::Error;
 pub use observer::{Observer, QueryLog};
 pub use portfolio::Preemption;
-pub use results::{SearchReport, StageReport, Verification};
+pub use results::{Alarm, AlarmCause, SearchReport, StageReport, Verification};
 pub use run::{Until, Verifier};
 pub use task::Task;

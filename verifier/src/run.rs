@@ -122,6 +122,7 @@ impl Verifier {
         Ok(Verification {
             checks: outcomes,
             unreachable,
+            alarms: Default::default(),
             outcome,
             searches,
             cpu_time: cx.elapsed(),
