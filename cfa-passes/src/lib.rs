@@ -22,7 +22,7 @@
 //! | `regions` | assigns regions and removes dead stores |
 //! | `orders` | encodes unspecified evaluation orders |
 //! | `nans` | makes the observed bits of NaNs nondeterministic |
-//! | `checks` | adds shadow state, and expands checks into branches |
+//! | `checks` | adds shadow state, and expands checks into branches. Abstract interpretation starts from the module before it |
 //! | `addresses` | places objects, and turns pointers into integers |
 
 mod addresses;
@@ -95,6 +95,8 @@ pub struct Flattened {
     pub sites: Sites,
     /// The module on which counterexamples are replayed, if it has memory.
     pub origin: Option<Module>,
+    /// The module before the pass `checks`, with its copies and fills as single operations.
+    pub uninstrumented: Module,
     /// The memory regions.
     pub regions: Vec<Region>,
     /// The guards, each with the index of the edge that it checks.
@@ -206,6 +208,11 @@ fn flatten(
         regions::assume_arguments_exist(&mut module, vector);
     }
     nans::havoc_observed_nans(&mut module, &partition.regions);
+    let mut uninstrumented = module.clone();
+    for (at, original) in block_ops {
+        let edge = &mut uninstrumented.graph.edges[at];
+        *edge = cfa::Edge { src: edge.src, ..original };
+    }
     let faults = &options.faults;
     let mut instrumentation = checks::instrument(
         &mut module,
@@ -238,6 +245,7 @@ fn flatten(
         module,
         sites,
         origin,
+        uninstrumented,
         regions: partition.regions,
         guards,
         heap_counter: instrumentation.heap_counter,

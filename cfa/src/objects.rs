@@ -13,7 +13,7 @@ use std::sync::Arc;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::builder::RawGraph;
-use crate::checks::{Fault, Operands};
+use crate::checks::{Fault, Guard, Operands};
 use crate::exprs::Exprs;
 use crate::ids::{EdgeId, ExprId, FuncId, NodeId, ObjectId, RegionId, VarId};
 use crate::ir::{Function, IntTy, Object, Op, Roots, Scope, Span, Var};
@@ -368,6 +368,18 @@ pub struct Origin {
     pub nodes: Vec<Option<NodeId>>,
     /// The edge of the module whose check fails at each guard's target.
     pub guards: FxHashMap<NodeId, usize>,
+}
+
+/// The module from which the passes have produced a program, for proofs about it.
+#[derive(Debug)]
+pub struct Uninstrumented {
+    /// The module with all evaluation orders and with the values that C leaves unspecified, but
+    /// without shadow state. Its copies and fills are single operations.
+    pub module: Module,
+    /// The location in the program of each reachable node of the module.
+    pub nodes: Vec<Option<NodeId>>,
+    /// The guards of the program, each with the edge of the module that it checks.
+    pub guards: Vec<(Guard, usize)>,
 }
 
 /// The case of an expression or operation of the object-level IR in a [`Program`](crate::Program).

@@ -11,7 +11,7 @@ use crate::location::{LineTable, Location};
 use crate::loops::Loops;
 use crate::machine_model::MachineModel;
 use crate::names::{Declaration, LoopStatement};
-use crate::objects::Origin;
+use crate::objects::{Origin, Uninstrumented};
 use crate::sites::LoopSites;
 
 /// A source file.
@@ -168,6 +168,8 @@ pub struct Program {
     /// The module that the passes started from; `None` if the program has no memory, or has been
     /// transformed since.
     pub origin: Option<Arc<Origin>>,
+    /// The module that got the guards; `None` if the program has been transformed since.
+    pub uninstrumented: Option<Arc<Uninstrumented>>,
 }
 
 /// The assumed upper bound of `argc`.

@@ -36,7 +36,7 @@ impl<T: Copy> Rewriter<T> {
         pinned.extend(program.guards.iter().filter_map(|guard| guard.target));
         let copies = vec![Vec::new(); program.nodes.len()];
         Self {
-            program: Program { origin: None, ..program.clone() },
+            program: Program { origin: None, uninstrumented: None, ..program.clone() },
             graph: RawGraph::default(),
             tags: Vec::new(),
             copies,

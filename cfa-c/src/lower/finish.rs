@@ -6,7 +6,7 @@ use std::sync::Arc;
 use cfa::builder::Finished;
 use cfa::location::LineTable;
 use cfa::names::LoopStatement;
-use cfa::objects::Origin;
+use cfa::objects::{Origin, Uninstrumented};
 use cfa::{FuncId, Guard, Loops, Module, NodeId, Options, Program, Span, UndefinedFunctions};
 use cfa_passes::{Annotations, Flattened, NeedsExternalsInMemory, Sites};
 
@@ -80,8 +80,15 @@ impl Lower<'_> {
             ..guard
         };
         let statement = |it: LoopStatement| Some(LoopStatement { head: map(it.head)?, ..it });
+        let guards = flat.guards.iter().map(|(guard, at)| (located(guard.clone()), *at));
+        let uninstrumented = Uninstrumented {
+            nodes: finished.map[..flat.uninstrumented.graph.len()].to_vec(),
+            guards: guards.collect(),
+            module: flat.uninstrumented,
+        };
         let mut program = Program {
-            guards: flat.guards.iter().map(|(guard, _)| located(guard.clone())).collect(),
+            guards: uninstrumented.guards.iter().map(|(guard, _)| guard.clone()).collect(),
+            uninstrumented: Some(uninstrumented.into()),
             origin: flat.origin.map(|module| origin(module, &finished, &flat.guards).into()),
             heap_counter: flat.heap_counter,
             machine: self.machine,
