@@ -132,7 +132,7 @@ faults! {
     OutOfBoundsRead: Memory, "out-of-bounds-read", 125, "out-of-bounds read";
     OutOfBoundsWrite: Memory, "out-of-bounds-write", 787, "out-of-bounds write";
     OutOfBoundsPointer: Memory, "out-of-bounds-pointer", 823, "out-of-bounds pointer arithmetic";
-    UnrelatedPointers: Memory, "unrelated-pointers", 469, "order or difference of pointers into different objects";
+    UnrelatedPointers: Memory, "unrelated-pointers", 469, "order or difference of pointers that do not point into one object";
     PointerWraparound: Memory, "pointer-wraparound", 823, "comparison of a pointer that may have wrapped around";
     WriteToConstant: Memory, "write-to-constant", 758, "write to read-only memory";
     InvalidFree: Memory, "invalid-free", 763, "invalid free";

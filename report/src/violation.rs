@@ -112,6 +112,11 @@ impl Explainer<'_> {
                 self.declared(named.filter(|found| after.is_empty() || !found.pointer));
                 "this value has not been initialized".into()
             }
+            (Fault::UnrelatedPointers, Operands::Binary(_, a, b)) => {
+                let [a, b] = [self.value(a)?, self.value(b)?]
+                    .map(|address| self.tracer.objects.pointer(program, address as u64));
+                format!("the pointers are {a} and {b}")
+            }
             (fault, Operands::Binary(operator, a, b)) => {
                 arithmetic(fault, self.value(a)?, operator, self.value(b)?, program.exprs.ty(a))
             }

@@ -16,11 +16,18 @@ impl cadical::Callbacks for Terminator {
 }
 
 /// An incremental SAT solver with a variable allocator.
-#[derive(Default)]
 pub struct Sat {
     solver: cadical::Solver<Terminator>,
     variables: Literal,
     steps: u64,
+}
+
+impl Default for Sat {
+    fn default() -> Self {
+        // Inprocessing does not pay off for many incremental queries over simplified circuits.
+        let solver = cadical::Solver::with_config("plain").expect("the configuration exists");
+        Self { solver, variables: 0, steps: 0 }
+    }
 }
 
 impl Sat {

@@ -99,52 +99,36 @@ float strtof(const char *text, char **end) { return strtod(text, end); }
 
 double atof(const char *text) { return strtod(text, 0); }
 
-// Registers a handler, or runs the handlers in reverse order of registration.
-static void __at_exit(int run, void (*handler)(void)) {
-  static void (*handlers[32])(void);
-  static int count;
+// Registers a handler of `exit` or `quick_exit`, or runs those in reverse order of registration.
+static void __at_exit(int quick, int run, void (*handler)(void)) {
+  static void (*handlers[2][32])(void);
+  static int counts[2];
   if (run) {
-    while (count > 0) {
-      count--;
-      handlers[count]();
+    while (counts[quick] > 0) {
+      counts[quick]--;
+      handlers[quick][counts[quick]]();
     }
-  } else if (count == 32) {
+  } else if (counts[quick] == 32) {
     __unsupported("more than 32 exit handlers");
   } else {
-    handlers[count] = handler;
-    count++;
+    handlers[quick][counts[quick]] = handler;
+    counts[quick]++;
   }
 }
 
 int atexit(void (*handler)(void)) {
-  __at_exit(0, handler);
+  __at_exit(0, 0, handler);
   return 0;
 }
 
-void __run_exit_handlers(void) { __at_exit(1, 0); }
-
-static void __at_quick_exit(int run, void (*handler)(void)) {
-  static void (*handlers[32])(void);
-  static int count;
-  if (run) {
-    while (count > 0) {
-      count--;
-      handlers[count]();
-    }
-  } else if (count == 32) {
-    __unsupported("more than 32 exit handlers");
-  } else {
-    handlers[count] = handler;
-    count++;
-  }
-}
+void __run_exit_handlers(void) { __at_exit(0, 1, 0); }
 
 int at_quick_exit(void (*handler)(void)) {
-  __at_quick_exit(0, handler);
+  __at_exit(1, 0, handler);
   return 0;
 }
 
-void __run_quick_exit_handlers(void) { __at_quick_exit(1, 0); }
+void __run_quick_exit_handlers(void) { __at_exit(1, 1, 0); }
 
 // Insertion sort. The order of elements that compare equal is unspecified; it cannot be observed
 // if they are bytewise equal. Another algorithm may compare any two elements, so the checks in the

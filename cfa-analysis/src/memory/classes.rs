@@ -250,6 +250,32 @@ impl Classes {
         self.propagate();
     }
 
+    /// Joins each field that overlaps `size` bytes at `from` into the corresponding field at `to`.
+    pub(super) fn copy(&mut self, to: Value, from: Value, size: Option<i128>) {
+        let (Some((target, to)), Some((source, from))) =
+            (to.class.zip(to.at), from.class.zip(from.at))
+        else {
+            return;
+        };
+        // Repeated shifts must not create fields without end.
+        let may_shift = to != from && (size.is_none() || self.find(target) == self.find(source));
+        let Class { stride, fields, .. } = self.get(source).clone();
+        for field in fields.into_values().filter(|field| field.content != Value::default()) {
+            let mut distance = Congruence::new(stride.into(), field.start.into()) + -from;
+            let mut length = i128::from(field.end - field.start);
+            if distance.modulus() == 0 {
+                let start = distance.residue().max(0);
+                length = (distance.residue() + length).min(size.unwrap_or(i128::MAX)) - start;
+                distance = Congruence::constant(start);
+            }
+            if length > 0 {
+                let at = if may_shift { Congruence::TOP } else { bounded(to + distance) };
+                let start = self.ensure_field(target, at, length.try_into().unwrap_or(u32::MAX));
+                self.store(target, start, field.content);
+            }
+        }
+    }
+
     /// Propagates the deferred values into their fields.
     pub(super) fn propagate(&mut self) {
         while let Some((class, offset, value)) = self.deferred.pop() {

@@ -111,6 +111,7 @@ pub(super) fn dependences(
         input,
         members: members(input, found),
         found,
+        by_copy: None,
         bases,
         span: Span { file: 0, start: 0, end: 0 },
         checks_alignment: false,
@@ -177,6 +178,8 @@ struct DependenceFinder<'s, 'i, 'p> {
     input: &'s Input<'i>,
     found: &'s mut PointsTo<'p>,
     members: FxHashMap<usize, Members>,
+    /// The result of [`PointsTo::by_copy`], once it is needed.
+    by_copy: Option<Option<PointsTo<'s>>>,
     bases: &'s Bases,
     /// The location of the current edge.
     span: Span,
@@ -264,11 +267,27 @@ impl DependenceFinder<'_, '_, '_> {
             return None;
         }
         // Without a conversion in the source, an address gets here only by type punning.
-        if value.number && (!value.exposed || self.is_narrow(address)) {
+        let is_punned = value.number && (!value.exposed || self.is_narrow(address));
+        if is_punned && !self.is_copied_address(address) {
             self.assume(Assumption::Representation);
             return None;
         }
-        Some(Dependence { address, part, observation, mixed: value.number, relative: false })
+        let mixed = value.number && !is_punned;
+        Some(Dependence { address, part, observation, mixed, relative: false })
+    }
+
+    /// Whether an integer consists of bytes of an address, which only the bytewise copies of the
+    /// C library have mixed with numbers.
+    fn is_copied_address(&mut self, id: ExprId) -> bool {
+        !self.found.is_pointer(id)
+            && self
+                .by_copy
+                .get_or_insert_with(|| PointsTo::by_copy(self.input))
+                .as_mut()
+                .is_some_and(|found| {
+                    let value = found.value(id);
+                    value.class.is_some() && !value.number
+                })
     }
 
     /// The dependence of the expression `id` on one of its two operands.

@@ -9,7 +9,7 @@
 
 use cfa::objects::CopyShape;
 use cfa::{
-    AllocKind, BinOp, CmpOp, ExprId, ExprKind, HavocOrigin, IntTy, MARGIN, ObjectOp, Op,
+    AllocKind, BinOp, CmpOp, ExprId, ExprKind, FuncId, HavocOrigin, IntTy, MARGIN, ObjectOp, Op,
     PointerExpr, Scope, UnOp, VarId,
 };
 use numeric::Congruence;
@@ -33,6 +33,8 @@ enum Phase {
 
 pub(super) struct PointsTo<'p> {
     input: &'p Input<'p>,
+    /// The library functions that copy bytes, if each of their calls is analysed on its own.
+    copiers: Vec<FuncId>,
     pub(super) classes: Classes,
     values: Vec<Value>,
     /// The variables that are read with pointer type.
@@ -47,6 +49,23 @@ pub(super) struct PointsTo<'p> {
 
 impl<'p> PointsTo<'p> {
     pub(super) fn new(input: &'p Input<'p>) -> Self {
+        Self::with_copiers(input, Vec::new())
+    }
+
+    /// An analysis in which each call of `memcpy` or `memmove` copies field by field. It tells the
+    /// bytes of addresses from the integers that are copied with them, but yields no regions, since
+    /// the accesses of those functions are left out. `None` if the program has neither function.
+    pub(super) fn by_copy(input: &'p Input<'p>) -> Option<Self> {
+        let module = input.module;
+        let is_copier = |func: &FuncId| {
+            let func = &module.funcs[func.index()];
+            func.span.file as usize >= module.library && matches!(&*func.name, "memcpy" | "memmove")
+        };
+        let copiers = Vec::from_iter((0..module.funcs.len()).map(FuncId::new).filter(is_copier));
+        (!copiers.is_empty()).then(|| Self::with_copiers(input, copiers))
+    }
+
+    fn with_copiers(input: &'p Input<'p>, copiers: Vec<FuncId>) -> Self {
         let module = input.module;
         let (mut classes, mut sites) = (declared_classes(input), FxHashMap::default());
         for &(at, edge) in &input.edges {
@@ -67,6 +86,7 @@ impl<'p> PointsTo<'p> {
         };
         let mut analysis = PointsTo {
             input,
+            copiers,
             classes: Classes::new(classes),
             values: vec![Value::default(); module.vars.len()],
             pointer_vars: module.pointers.iter().filter_map(variable).collect(),
@@ -213,6 +233,13 @@ impl<'p> PointsTo<'p> {
                 self.assign(var, indeterminate());
             }
             Op::Havoc { var, .. } => self.assign(var, self.input_for(var)),
+            Op::Call { callee, ref args, result }
+                if self.copiers.contains(&callee) && args.len() == 3 =>
+            {
+                let (to, from) = (self.target(args[0]), self.target(args[1]));
+                self.classes.copy(to, from, module.exprs.as_const(args[2]));
+                result.into_iter().for_each(|result| self.assign(result, to));
+            }
             Op::Call { callee, ref args, result } => {
                 let callee = &module.funcs[callee.index()];
                 for (param, arg) in callee.params.iter().zip(args) {
@@ -228,8 +255,8 @@ impl<'p> PointsTo<'p> {
                 let mut value = self.value(stored);
                 if let Some((class, start)) = self.access(addr, module.exprs.ty(stored).bits / 8) {
                     // A counter that starts at 0 may share its field with another object's pointer.
-                    value.number |=
-                        self.classes.get(class).unified && self.is_integer(stored, value);
+                    let may_share = self.classes.get(class).unified || !self.copiers.is_empty();
+                    value.number |= may_share && self.is_integer(stored, value);
                     self.classes.store(class, start, value);
                 }
             }
@@ -258,8 +285,9 @@ impl<'p> PointsTo<'p> {
             return self.assign(var, indeterminate());
         };
         // A field into which several members have collapsed holds the integers that are read from it,
-        // also if they were never initialised.
-        if self.classes.get(class).stride != 0 && !self.pointer_vars.contains(&var) {
+        // also if they were never initialised. A buffer that is read bytewise has no members.
+        let has_members = self.copiers.is_empty() || bits > 8;
+        if self.classes.get(class).stride != 0 && has_members && !self.pointer_vars.contains(&var) {
             self.classes.store(class, start, Value { number: true, ..Value::default() });
         }
         let content = self.classes.load(class, start);

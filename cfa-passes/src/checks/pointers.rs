@@ -46,18 +46,20 @@ impl Instrumenter<'_> {
     }
 
     pub(super) fn guard_relation(&mut self, at: usize, pointers: [ExprId; 2]) {
+        // An order is the sign of a difference.
+        let operands = Operands::Binary("-", pointers[0], pointers[1]);
         if self.partition.same_object.contains(&at) {
             // They can still differ in that one is null.
             let [left, right] = pointers.map(|pointer| self.has_object(pointer));
             let cond = self.module.exprs.cmp(CmpOp::Ne, left, right);
-            return self.guard_if_possible(at, Fault::UnrelatedPointers, cond, Operands::None);
+            return self.guard_if_possible(at, Fault::UnrelatedPointers, cond, operands);
         }
         let [left, right] = pointers.map(|pointer| self.lacks_object(pointer, Tag::Unknown));
         let unknown = self.module.exprs.or(left, right);
         self.guard_if_possible(at, Fault::UnknownPointer, unknown, Operands::None);
         let (known, unrelated) = (self.module.exprs.not(unknown), self.are_unrelated(pointers));
         let cond = self.module.exprs.and(known, unrelated);
-        self.guard_if_possible(at, Fault::UnrelatedPointers, cond, Operands::None);
+        self.guard_if_possible(at, Fault::UnrelatedPointers, cond, operands);
     }
 
     /// An object may lie within [`MARGIN`] of either end of a 32-bit address space.

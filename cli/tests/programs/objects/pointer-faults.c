@@ -1,6 +1,6 @@
 // expect: FALSE
 // run: --64 --checks all
-// output: order or difference of pointers into different objects
+// output: order or difference of pointers that do not point into one object
 // output: comparison of a pointer that may have wrapped around
 // output: pointer arithmetic that leaves its object
 // output: access through a misaligned pointer
