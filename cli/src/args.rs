@@ -107,10 +107,10 @@ pub(crate) struct Args {
     /// Sets one option, after preset and file; may be repeated.
     #[arg(long = "option", value_name = "KEY=VALUE", help_heading = "Analysis and limits")]
     pub(crate) options: Vec<String>,
-    /// CPU time limit, such as 900s.
+    /// CPU time limit, such as 900s. It includes reading the program and writing the results.
     #[arg(long, value_name = "TIME", help_heading = "Analysis and limits")]
     pub(crate) timelimit: Option<String>,
-    /// Memory limit, such as 4GB.
+    /// Memory limit, such as 4GB; 0 for none. By default 80 % of the available memory.
     #[arg(long, value_name = "SIZE", help_heading = "Analysis and limits")]
     pub(crate) memlimit: Option<String>,
     /// The number of portfolio stages that run in parallel; one per core by default.
@@ -161,7 +161,7 @@ pub(crate) struct Args {
     /// Validate the witness of the verdict; report UNKNOWN unless it is accepted.
     #[arg(long, help_heading = "Evidence")]
     pub(crate) self_check: bool,
-    /// On UNKNOWN, explain why each stage stopped and what to try.
+    /// If checks stay open, explain why each stage stopped and where the time went.
     #[arg(long, help_heading = "Diagnosis")]
     pub(crate) explain_unknown: bool,
     /// Write a self-contained HTML report with the error trace, invariants, graphs and statistics.
@@ -182,6 +182,9 @@ pub(crate) struct Args {
     /// Print all checks and steps, and progress even if standard error is not a terminal.
     #[arg(long, short, conflicts_with = "quiet", help_heading = "Output")]
     pub(crate) verbose: bool,
+    /// Print all open checks, and the counts of all files and functions, instead of the first few.
+    #[arg(long, conflicts_with_all = ["json", "sarif", "quiet"], help_heading = "Output")]
+    pub(crate) list_open: bool,
     /// Print all options with documentation and defaults.
     #[arg(long, help_heading = "Information")]
     pub(crate) print_options: bool,

@@ -2,19 +2,20 @@
 //! The process of `cpa-verify`: arguments, the watchdog, and exit codes.
 //!
 //! The session runs on its own thread with a large stack. The main thread watches limits and
-//! signals, so the process ends on time with a verdict line even if a solver call does not return.
+//! signals, so the process ends on time with its results even if a solver call does not return.
 
 use std::io::{self, IsTerminal, Write};
+use std::panic::AssertUnwindSafe;
 use std::process::ExitCode;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::mpsc::{self, RecvTimeoutError};
+use std::sync::mpsc::{self, Sender};
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 use std::{panic, thread};
 
 use clap::Parser;
 use clap::error::ErrorKind;
-use report::checks::Status;
+use cpa_core::Stop;
 use report::summary::Summary;
 use report::text::Style;
 use report::verdict::VerdictLine;
@@ -24,14 +25,17 @@ use verifier::resources::{memory_used, stack_size};
 use verifier::{Config, Error};
 
 use crate::args::{Args, expand_preset};
-use crate::output::print;
+use crate::limits::Deadline;
+use crate::output::{print, print_json};
 use crate::session::{Reply, Session};
 use crate::{Failure, VERSION, input, limits};
 
-/// How long a cancelled analysis may take to return before the process exits without it.
+/// How long a cancelled analysis may take to return before the results are written without it.
 const GRACE: Duration = Duration::from_secs(2);
-/// The same once it has returned and its results are being written.
+/// How long writing the files may then take before the result is printed without them.
 const WRITING_GRACE: Duration = Duration::from_secs(15);
+/// How often the watchdog looks at limits and signals.
+const TICK: Duration = Duration::from_millis(20);
 
 /// Runs `cpa-verify`; the first argument is the program name. Once the arguments are accepted, it
 /// ends the process instead of returning.
@@ -89,6 +93,7 @@ fn presets(verbose: bool) -> String {
 
 fn configuration(args: &Args) -> Result<Config, Failure> {
     let mut config = Config::preset(&args.preset)?;
+    config.memory = config.memory.or_else(limits::default_memory_limit);
     if let Some(path) = &args.config {
         config.apply_toml(&input::read(path)?).map_err(|error| error.within(path.display()))?;
     }
@@ -111,37 +116,7 @@ fn supervise(session: &Arc<Session>) -> Result<i32, Failure> {
     let slot = Arc::clone(&panic_message);
     panic::set_hook(Box::new(move |info| drop(slot.set(info.to_string().replace('\n', " ")))));
 
-    let ((sender, receiver), worker) = (mpsc::channel(), Arc::clone(session));
-    let thread = thread::Builder::new().name("analysis".into()).stack_size(stack_size(1));
-    thread.spawn(move || drop(sender.send(worker.run()))).map_err(Error::Thread)?;
-
-    let mut heartbeat = Heartbeat::new(args);
-    let mut cancelled: Option<(Instant, String)> = None;
-    let reply = loop {
-        match receiver.recv_timeout(Duration::from_millis(50)) {
-            Ok(reply) => break reply,
-            Err(RecvTimeoutError::Disconnected) => break Err(Error::Panic.into()),
-            Err(RecvTimeoutError::Timeout) => {}
-        }
-        heartbeat.beat(session);
-        let reason = match signal() {
-            SIGINT => Some("interrupted".into()),
-            SIGTERM => Some("terminated by a signal".into()),
-            _ => limits::exceeded(&session.config, session.start).map(|stop| stop.to_string()),
-        };
-        cancelled = cancelled.or(reason.map(|reason| (Instant::now(), reason)));
-        if let Some((since, reason)) = &cancelled {
-            session.cancel.cancel();
-            let is_writing =
-                session.monitor.lock().ledger.as_ref().is_some_and(|ledger| ledger.is_closed);
-            if since.elapsed() > if is_writing { WRITING_GRACE } else { GRACE } {
-                break Ok(Reply::Result(session.abandon(reason).into()));
-            }
-        }
-    };
-    heartbeat.clear();
-
-    let mut summary = match reply {
+    let mut summary = match watch(session, signal) {
         Ok(Reply::Result(summary)) => summary,
         Ok(Reply::Text(text)) => return print(text.trim_end()).map(|()| 0),
         Err(Failure::Verifier(Error::Panic)) => {
@@ -152,18 +127,14 @@ fn supervise(session: &Arc<Session>) -> Result<i32, Failure> {
         }
         Err(failure) => return Err(failure),
     };
-    if let Some((_, reason)) = cancelled {
-        // The verifier knows only that it was cancelled.
-        let cancelled = cpa_core::Stop::Cancelled.to_string();
-        for check in &mut summary.checks {
-            if let Status::Unknown(own) = &mut check.status {
-                *own = own.replace(&cancelled, &reason);
-            }
-        }
-        summary.reason = match summary.reason.take() {
-            _ if summary.verdict != VerdictLine::Unknown => None,
-            Some(own) if signal() == 0 => Some(own.replace(&cancelled, &reason)),
-            _ => Some(reason),
+    if summary.verdict == VerdictLine::Unknown {
+        // Stages know only that they were cancelled.
+        let cancelled = Stop::Cancelled.to_string();
+        summary.reason = match (signal(), session.limit_reached.get()) {
+            (SIGINT, _) => Some("interrupted".into()),
+            (SIGTERM, _) => Some("terminated by a signal".into()),
+            (_, Some(limit)) => summary.reason.map(|it| it.replace(&cancelled, &limit.to_string())),
+            (_, None) => summary.reason,
         };
     }
     print_summary(args, &summary)?;
@@ -175,15 +146,66 @@ fn supervise(session: &Arc<Session>) -> Result<i32, Failure> {
     })
 }
 
+/// Runs a session, cancels it at a limit or a signal, and takes over if it does not return.
+fn watch(session: &Arc<Session>, signal: impl Fn() -> i32) -> Result<Reply, Failure> {
+    let (sender, receiver) = mpsc::channel();
+    spawn("analysis", session, &sender, Session::run)?;
+    let mut heartbeat = Heartbeat::new(&session.args);
+    let mut cancelled = None;
+    loop {
+        if let Ok(reply) = receiver.recv_timeout(TICK) {
+            return reply;
+        }
+        heartbeat.beat(session);
+        let output = session.output_time();
+        let limit = session.limits.reached(Deadline::Analysis(output));
+        if cancelled.is_none() && (limit.is_some() || signal() != 0) {
+            limit.map(|limit| session.limit_reached.set(limit));
+            session.cancel.cancel();
+            cancelled = Some(Instant::now());
+        }
+        let Some(waited) = cancelled.map(|since| since.elapsed()) else { continue };
+        if waited < GRACE && session.limits.reached(Deadline::Output(output)).is_none() {
+            continue;
+        }
+        if let Some(ledger) = session.close_ledger(None) {
+            spawn("results", session, &sender, move |it| it.conclude(&ledger, None).map(Some))?;
+        } else if session.monitor.ledger().is_none() || waited > GRACE + WRITING_GRACE {
+            return Ok(Reply::Result(session.abandon().into()));
+        }
+    }
+}
+
+/// Runs `work` on a thread with a large stack, and sends its reply if it has one.
+fn spawn(
+    name: &str,
+    session: &Arc<Session>,
+    replies: &Sender<Result<Reply, Failure>>,
+    work: impl FnOnce(&Session) -> Result<Option<Reply>, Failure> + Send + 'static,
+) -> Result<(), Error> {
+    let (session, replies) = (Arc::clone(session), replies.clone());
+    let run = move || {
+        let result = panic::catch_unwind(AssertUnwindSafe(|| work(&session)));
+        if let Some(reply) = result.unwrap_or(Err(Error::Panic.into())).transpose() {
+            // The watchdog may have replied already.
+            let _ = replies.send(reply);
+        }
+    };
+    let thread = thread::Builder::new().name(name.into()).stack_size(stack_size(1));
+    thread.spawn(run).map(drop).map_err(Error::Thread)
+}
+
 fn print_summary(args: &Args, summary: &Summary) -> Result<(), Failure> {
     let variable = |name| std::env::var_os(name).unwrap_or_default();
     let colour =
         io::stdout().is_terminal() && variable("NO_COLOR").is_empty() && variable("TERM") != "dumb";
-    print(&match (args.json, args.sarif) {
-        (true, _) => format!("{:#}", summary.json()),
-        (_, true) => format!("{:#}", summary.sarif()),
-        _ => summary.lines(Style { quiet: args.quiet, verbose: args.verbose, colour }).join("\n"),
-    })
+    let style =
+        Style { quiet: args.quiet, verbose: args.verbose, list_open: args.list_open, colour };
+    match (args.json, args.sarif) {
+        (true, _) => print_json(&summary.json()),
+        (_, true) => print_json(&summary.sarif()),
+        _ => print(&summary.lines(style).join("\n")),
+    }
 }
 
 /// The status line: twice a second on a terminal, otherwise every 60 s (10 s with `--verbose`).
@@ -211,7 +233,7 @@ impl Heartbeat {
             return;
         }
         self.last = Instant::now();
-        let (text, start) = (session.monitor.status_line(), session.start);
+        let (text, start) = (session.monitor.status_line(), session.limits.start);
         let memory = memory_used().unwrap_or(0) / 1_000_000;
         let line = format!("[{:>5.0} s, {memory} MB] {text}", start.elapsed().as_secs_f64());
         if self.terminal {
@@ -226,8 +248,10 @@ impl Heartbeat {
             eprintln!("{line}");
         }
     }
+}
 
-    fn clear(&mut self) {
+impl Drop for Heartbeat {
+    fn drop(&mut self) {
         if self.shown {
             eprint!("\r\x1b[K");
         }

@@ -6,14 +6,12 @@ use cpa_core::{Reason, Stop, Verdict};
 use crate::progress::loop_location;
 use crate::results::Results;
 
-/// Why each stage failed, followed by advice.
+/// Why each stage of the last search failed, followed by advice.
 pub(crate) fn explain(results: &Results<'_>, reason: &Reason) -> Vec<String> {
     let (Results { program, search, observed, .. }, mut lines) = (results, Vec::new());
-    for verifier::StageReport { name, outcome, cpu_time, .. } in &search.stages {
+    for verifier::StageReport { name, outcome, .. } in &search.stages {
         lines.push(match outcome.as_ref().map(|outcome| outcome.verdict()) {
-            Some(Verdict::Unknown(why)) => {
-                format!("Stage {name}: {why}, after {cpu_time:.1?} of CPU time")
-            }
+            Some(Verdict::Unknown(why)) => format!("Stage {name}: {why}"),
             _ => format!("Stage {name}: did not return before the run ended"),
         });
         let active =
@@ -37,7 +35,7 @@ fn advice(reason: &Reason) -> &'static [&'static str] {
         Reason::Stopped(Stop::Timeout) => &[
             "a longer --timelimit, or more --cores",
             "a single analysis, see --print-presets; --explain-schedule shows which ones ran",
-            "smaller bounds for the loops named above, or asserting their invariants",
+            "smaller bounds for the loops (--unwind), or asserting their invariants",
         ],
         Reason::Stopped(Stop::MemoryOut) => &[
             "a larger --memlimit",

@@ -5,41 +5,95 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use cfa::Program;
-use cpa_core::{Check, CheckId, Counterexample, Outcome, Reason, Stop, Verdict};
-use report::checks::{CheckResult, Status};
-use report::source::SourceMap;
+use cpa_core::{Check, CheckId, CheckKind, Counterexample, Outcome, Reason, Stop, Verdict};
+use itertools::Itertools;
+use report::checks::{CheckResult, Doubt, Status};
+use report::source::{Excerpt, SourceMap};
 use report::summary::Summary;
 use report::violation::Violation;
+use verifier::Alarm;
 
+use crate::causes::cause;
 use crate::input::Input;
+
+/// Where a check is in the user's text.
+struct Site {
+    source: Excerpt,
+    function: Option<cfa::FunctionKey>,
+}
 
 #[derive(Clone)]
 pub(crate) struct Ledger {
     pub(crate) program: Arc<Program>,
-    pub(crate) checks: Vec<Check>,
-    pub(crate) outcomes: BTreeMap<CheckId, Outcome>,
+    pub(crate) checks: Arc<[Check]>,
+    /// One for each check. They are found before the analysis, to keep the time after it short.
+    sites: Arc<[Site]>,
+    /// One for each check; a cancellation until it gets another.
+    outcomes: BTreeMap<CheckId, Arc<Outcome>>,
     pub(crate) unreachable: BTreeSet<CheckId>,
-    /// Whether the run has ended. Later outcomes are those of witness validation.
+    pub(crate) alarms: BTreeMap<CheckId, Alarm>,
+    /// The number of violated checks.
+    pub(crate) violations: usize,
+    /// Whether the analysis has ended or was abandoned. Later outcomes are not recorded.
     pub(crate) is_closed: bool,
 }
 
 impl Ledger {
-    pub(crate) fn new(program: &Arc<Program>, checks: &[Check]) -> Self {
+    pub(crate) fn new(program: &Arc<Program>, checks: Vec<Check>) -> Self {
+        let sources = SourceMap::new(program);
+        let site = |check: &Check| Site {
+            source: sources.excerpt(check.span),
+            function: sources.function_at(check.span).map(|func| program.function_key(func)),
+        };
+        let cancelled = Arc::new(Outcome::unknown(Reason::Stopped(Stop::Cancelled)));
         Self {
             program: program.clone(),
-            checks: checks.to_vec(),
-            outcomes: BTreeMap::new(),
+            sites: checks.iter().map(site).collect(),
+            outcomes: checks.iter().map(|check| (check.id, cancelled.clone())).collect(),
+            checks: checks.into(),
             unreachable: BTreeSet::new(),
+            alarms: BTreeMap::new(),
+            violations: 0,
             is_closed: false,
         }
     }
 
-    fn verdict(&self, id: CheckId) -> Option<&Verdict> {
-        self.outcomes.get(&id).map(Outcome::verdict)
+    /// Records the outcomes of checks. Consecutive checks with equal outcomes share one copy.
+    pub(crate) fn record<'a>(&mut self, outcomes: impl Iterator<Item = (CheckId, &'a Outcome)>) {
+        let is_violation = |outcome: &Outcome| matches!(outcome.verdict(), Verdict::False(_));
+        for (outcome, checks) in &outcomes.chunk_by(|&(_, outcome)| outcome) {
+            let shared = Arc::new(outcome.clone());
+            for (id, _) in checks {
+                let old = self.outcomes.insert(id, shared.clone());
+                self.violations += usize::from(is_violation(outcome));
+                self.violations -= usize::from(old.is_some_and(|old| is_violation(&old)));
+            }
+        }
+    }
+
+    /// Names the limit for which the run was cancelled, which the verifier does not know.
+    pub(crate) fn explain_cancellation(&mut self, limit: &Stop) {
+        let stopped = Arc::new(Outcome::unknown(Reason::Stopped(limit.clone())));
+        for outcome in self.outcomes.values_mut().filter(|outcome| is_cancelled(outcome)) {
+            *outcome = match outcome.assumptions() {
+                [] => stopped.clone(),
+                assumed => Arc::new(Outcome::clone(&stopped).assuming(assumed.to_vec())),
+            };
+        }
+    }
+
+    /// The outcome of the whole program; `None` if it has no checks.
+    pub(crate) fn outcome(&self) -> Option<Outcome> {
+        let outcomes = self.outcomes.values().map(|outcome| &**outcome);
+        (!self.checks.is_empty()).then(|| Outcome::conjunction(outcomes))
+    }
+
+    fn verdict(&self, id: CheckId) -> &Verdict {
+        self.outcomes[&id].verdict()
     }
 
     pub(crate) fn counterexample(&self, id: CheckId) -> Option<&Counterexample> {
-        match self.verdict(id)? {
+        match self.verdict(id) {
             Verdict::False(run) => Some(run),
             _ => None,
         }
@@ -48,10 +102,9 @@ impl Ledger {
     /// The counts for the status line.
     pub(crate) fn progress(&self) -> String {
         let checks = self.checks.iter().filter(|check| check.kind.limitation().is_none());
-        let verdicts = checks.clone().filter_map(|check| self.verdict(check.id));
-        let decided = verdicts.clone().filter(|verdict| !matches!(verdict, Verdict::Unknown(_)));
-        let violated = verdicts.filter(|verdict| matches!(verdict, Verdict::False(_))).count();
-        format!("{}/{} checks decided, {violated} violated", decided.count(), checks.count())
+        let is_decided = |check: &&Check| !matches!(self.verdict(check.id), Verdict::Unknown(_));
+        let decided = checks.clone().filter(is_decided).count();
+        format!("{decided}/{} checks decided, {} violated", checks.count(), self.violations)
     }
 
     /// The status of each check; violations have details only if `explain` is set. The verdict is
@@ -59,32 +112,50 @@ impl Ledger {
     pub(crate) fn summary(&self, input: &Input, explain: bool) -> Summary {
         let (program, mut summary) = (&*self.program, input.summary());
         let sources = SourceMap::new(program);
-        let results = self.checks.iter().map(|check| CheckResult {
+        let results = self.checks.iter().zip(&*self.sites).map(|(check, site)| CheckResult {
             id: check.id,
             kind: check.kind.clone(),
-            source: sources.excerpt(check.span),
-            function: program.function_at(check.span).map(|func| program.function_key(func)),
+            source: site.source.clone(),
+            function: site.function.clone(),
             status: match self.verdict(check.id) {
-                Some(Verdict::True) if self.unreachable.contains(&check.id) => Status::Unreachable,
-                Some(Verdict::True) => Status::Proved,
-                Some(Verdict::False(run)) if explain => {
+                Verdict::True if self.unreachable.contains(&check.id) => Status::Unreachable,
+                Verdict::True => Status::Proved,
+                Verdict::False(run) if explain => {
                     Status::Violated(Violation::new(&sources, check, run).into())
                 }
-                Some(Verdict::False(_)) => Status::Violated(Box::default()),
-                Some(Verdict::Unknown(reason @ Reason::Bounded(_))) => {
-                    Status::Bounded(reason.to_string())
+                Verdict::False(_) => Status::Violated(Box::default()),
+                Verdict::Unknown(why @ Reason::Bounded(_)) => {
+                    Status::Bounded(self.doubt(check, why))
                 }
-                Some(Verdict::Unknown(reason)) => Status::Unknown(reason.to_string()),
-                None => Status::Unknown(Stop::Cancelled.to_string()),
+                Verdict::Unknown(why) => Status::Unknown(self.doubt(check, why)),
             },
         });
         summary.set_checks(results.collect());
-        let assumptions =
-            BTreeSet::from_iter(self.outcomes.values().flat_map(Outcome::assumptions));
-        summary.assumptions = assumptions.into_iter().cloned().collect();
+        let distinct = self.outcomes.values().unique_by(|outcome| Arc::as_ptr(outcome));
+        let assumptions = distinct.flat_map(|outcome| outcome.assumptions()).unique();
+        summary.assumptions = assumptions.sorted().cloned().collect();
         if let Some(run) = self.checks.iter().find_map(|check| self.counterexample(check.id)) {
             summary.verdict = input.violated(program, run.end(program));
         }
         summary
     }
+
+    fn doubt(&self, check: &Check, reason: &Reason) -> Doubt {
+        let alarm = self.alarms.get(&check.id);
+        let known = match (&check.kind, reason) {
+            (CheckKind::Unsupported(_), Reason::Unsupported { .. }) => None,
+            (CheckKind::Unsupported(construct), _) => Some(construct.to_string()),
+            _ => alarm.map(|alarm| alarm.known.clone()).filter(|known| !known.is_empty()),
+        };
+        Doubt {
+            cause: cause(&check.kind, reason, alarm.map(|alarm| alarm.cause)),
+            reason: reason.to_string(),
+            known,
+        }
+    }
+}
+
+/// Whether a run was cancelled before it had another outcome.
+pub(crate) fn is_cancelled(outcome: &Outcome) -> bool {
+    matches!(outcome.verdict(), Verdict::Unknown(Reason::Stopped(Stop::Cancelled)))
 }

@@ -12,11 +12,13 @@
 //! | `session` | one invocation, from the input to the summary |
 //! | `monitor`, `progress`, `queries` | the observer: status line, graphs, SMT logs |
 //! | `ledger` | the outcomes of the checks so far |
+//! | `causes`, `timeline` | why checks are open and what to do next; where the time went |
 //! | `results`, `output`, `dump`, `explain` | printed results and output files |
 //! | `confirm`, `validate` | native execution of counterexamples; witness validation |
 //! | [`patching`] | `cpa-loopabs` |
 
 mod args;
+mod causes;
 mod compiler;
 mod confirm;
 mod crash;
@@ -33,6 +35,7 @@ mod progress;
 mod queries;
 mod results;
 mod session;
+mod timeline;
 mod validate;
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");

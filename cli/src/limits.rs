@@ -1,38 +1,170 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The limits of the whole process, which also cover parsing and output.
+//! The limits of the whole process, which also cover preprocessing, parsing and output.
+//!
+//! The analysis is stopped before a time limit, by the time that its threads take to stop and the
+//! output takes to be written. If it has not returned when only the latter is left, it is abandoned.
 //!
 //! A limit on virtual memory (`ulimit -v`) counts untouched reservations: thread stacks, allocator
 //! arenas and BDD tables. These get half of it; the other half bounds the resident memory.
 
+mod memory;
+
 use std::time::{Duration, Instant};
 
-use bytesize::MIB;
+use bytesize::{ByteSize, MIB};
 use cpa_core::Stop;
 use rustix::time::{ClockId, clock_gettime};
 use verifier::Config;
 use verifier::resources::{address_space_limit, memory_used};
 
-/// The CPU time of the process.
+pub(crate) use self::memory::default_memory_limit;
+use crate::args::Args;
+use crate::ledger::Ledger;
+
+/// The analysis gets this fraction of a time limit to stop, within the bounds below.
+const STOPPING_DIVISOR: u32 = 40;
+const MIN_STOPPING: Duration = Duration::from_millis(40);
+const MAX_STOPPING: Duration = Duration::from_secs(2);
+/// The percentage of the memory limit above which an analysis is not waited for.
+const MEMORY_OVERRUN: u64 = 110;
+
+/// Estimates of the CPU time for output. They allow for an abandoned analysis that runs beside it.
+mod cost {
+    use std::time::Duration;
+
+    /// For noticing a limit.
+    pub(super) const FIXED: Duration = Duration::from_millis(40);
+    /// For each resident MiB, which the system frees at the exit.
+    pub(super) const EXIT: Duration = Duration::from_micros(300);
+    /// For each check in text or JSON, in HTML, and in SARIF.
+    pub(super) const CHECK: Duration = Duration::from_micros(8);
+    pub(super) const CHECK_IN_HTML: Duration = Duration::from_micros(8);
+    pub(super) const CHECK_IN_SARIF: Duration = Duration::from_micros(25);
+    /// For each edge of the CFA in the directory of `--output-path`.
+    pub(super) const EDGE: Duration = Duration::from_micros(6);
+    /// For the graphs of the HTML report.
+    pub(super) const GRAPHS: Duration = Duration::from_millis(150);
+    /// For explaining a violation, and for compiling and running it.
+    pub(super) const VIOLATION: Duration = Duration::from_millis(5);
+    pub(super) const CONFIRMATION: Duration = Duration::from_secs(1);
+}
+
+/// The CPU time of the process and of its children that have ended, such as the preprocessor.
+#[allow(unsafe_code)]
 pub(crate) fn cpu_time() -> Duration {
-    clock_gettime(ClockId::ProcessCPUTime).try_into().unwrap_or_default()
+    // SAFETY: a zeroed `rusage` is valid, and the call writes only to it.
+    let children = unsafe {
+        let mut usage: libc::rusage = std::mem::zeroed();
+        libc::getrusage(libc::RUSAGE_CHILDREN, &mut usage);
+        usage
+    };
+    let duration = |time: libc::timeval| {
+        Duration::from_secs(time.tv_sec as u64) + Duration::from_micros(time.tv_usec as u64)
+    };
+    let own: Duration = clock_gettime(ClockId::ProcessCPUTime).try_into().unwrap_or_default();
+    own + duration(children.ru_utime) + duration(children.ru_stime)
 }
 
-/// `config` with its limits reduced to what is left of them in a process that began at `start`.
-pub(crate) fn remaining(config: &Config, start: Instant) -> Config {
-    let resident = address_space_limit().map(|bytes| bytesize::ByteSize(bytes / 2));
-    Config {
-        time_cpu: config.time_cpu.map(|limit| limit.saturating_sub(cpu_time())),
-        time_wall: config.time_wall.map(|limit| limit.saturating_sub(start.elapsed())),
-        memory: config.memory.into_iter().chain(resident).min(),
-        ..config.clone()
+/// The resident memory in bytes; 0 if it is not known.
+fn resident() -> u64 {
+    memory_used().unwrap_or(0)
+}
+
+/// The time to keep for writing the results in `ledger` as `args` request.
+pub(crate) fn output_time(args: &Args, ledger: &Ledger) -> Duration {
+    let only_if = |is_wanted: bool, time: Duration| time * u32::from(is_wanted);
+    let (has_report, has_directory) = (args.report.is_some(), args.output_path.is_some());
+    let per_check = cost::CHECK
+        + only_if(has_directory, cost::CHECK)
+        + only_if(has_report, cost::CHECK_IN_HTML)
+        + only_if(args.sarif, cost::CHECK_IN_SARIF);
+    let per_violation = cost::VIOLATION + only_if(args.confirm, cost::CONFIRMATION);
+    per_check * ledger.checks.len() as u32
+        + per_violation * ledger.violations as u32
+        + only_if(has_directory, cost::EDGE) * ledger.program.edges.len() as u32
+        + only_if(has_report, cost::GRAPHS)
+}
+
+/// The time to keep when the graphs of the HTML report are drawn, which are left out if it is short.
+pub(crate) fn time_after_graphs(args: &Args, ledger: &Ledger) -> Duration {
+    output_time(&Args { report: None, confirm: false, ..args.clone() }, ledger)
+}
+
+/// A point in the approach to the limits.
+#[derive(Clone, Copy)]
+pub(crate) enum Deadline {
+    /// The analysis is to stop, given the time for the output.
+    Analysis(Duration),
+    /// The output, which takes the given time, has to begin.
+    Output(Duration),
+}
+
+/// The limits of the process.
+pub(crate) struct Limits {
+    cpu: Option<Duration>,
+    wall: Option<Duration>,
+    memory: Option<ByteSize>,
+    pub(crate) start: Instant,
+    /// The CPU time at `start`. A process inherits that of the program that has executed it.
+    pub(crate) inherited: Duration,
+}
+
+impl Limits {
+    /// The limits of `config`, counted from now.
+    pub(crate) fn new(config: &Config) -> Self {
+        let resident = address_space_limit().map(|bytes| ByteSize(bytes / 2));
+        Self {
+            cpu: config.time_cpu,
+            wall: config.time_wall,
+            memory: config.memory.into_iter().chain(resident).min(),
+            start: Instant::now(),
+            inherited: cpu_time(),
+        }
     }
-}
 
-/// The limit that the process has exceeded, if any.
-pub(crate) fn exceeded(config: &Config, start: Instant) -> Option<Stop> {
-    let Config { time_cpu, time_wall, memory, .. } = remaining(config, start);
-    let memory_out = memory.filter(|limit| memory_used() > Some(limit.0)).map(|_| Stop::MemoryOut);
-    memory_out.or([time_cpu, time_wall].contains(&Some(Duration::ZERO)).then_some(Stop::Timeout))
+    /// The CPU time since the start.
+    pub(crate) fn cpu_time(&self) -> Duration {
+        cpu_time().saturating_sub(self.inherited)
+    }
+
+    /// The CPU time and the wall time until a deadline. At most half of a limit is kept back.
+    fn time_left(&self, deadline: Deadline, resident: u64) -> [Option<Duration>; 2] {
+        let exit = cost::FIXED + cost::EXIT * (resident / MIB) as u32;
+        let left = |limit: Duration, used: Duration| {
+            let kept = match deadline {
+                Deadline::Analysis(output) => {
+                    output + (limit / STOPPING_DIVISOR).clamp(MIN_STOPPING, MAX_STOPPING)
+                }
+                Deadline::Output(output) => output,
+            };
+            limit.saturating_sub(used + (kept + exit).min(limit / 2))
+        };
+        [
+            self.cpu.map(|limit| left(limit, self.cpu_time())),
+            self.wall.map(|limit| left(limit, self.start.elapsed())),
+        ]
+    }
+
+    /// `config` with the limits that are left for an analysis whose output takes the given time.
+    pub(crate) fn remaining(&self, config: &Config, output: Duration) -> Config {
+        let [time_cpu, time_wall] = self.time_left(Deadline::Analysis(output), resident());
+        Config { time_cpu, time_wall, memory: self.memory, ..config.clone() }
+    }
+
+    /// Whether a time limit is still further away than the given time.
+    pub(crate) fn has_time(&self, time: Duration) -> bool {
+        !self.time_left(Deadline::Output(time), resident()).contains(&Some(Duration::ZERO))
+    }
+
+    /// The limit whose deadline has passed, if any.
+    pub(crate) fn reached(&self, deadline: Deadline) -> Option<Stop> {
+        let percent = if let Deadline::Output(_) = deadline { MEMORY_OVERRUN } else { 100 };
+        let resident = resident();
+        if self.memory.is_some_and(|limit| resident > limit.0 / 100 * percent) {
+            return Some(Stop::MemoryOut);
+        }
+        self.time_left(deadline, resident).contains(&Some(Duration::ZERO)).then_some(Stop::Timeout)
+    }
 }
 
 /// Bounds the reservations of libraries. Must be called before the process starts a thread.

@@ -1,18 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The observer of a run: keeps the status line and the requested views of each stage.
+//! The observer of a run: keeps the ledger, the timeline, the status line and the views of stages.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::time::Duration;
 
 use cfa::{NodeId, Program};
-use cpa_core::{Arg, ArgId, Check, Engine, Outcome, Progress};
+use cpa_core::{Arg, ArgId, Check, CheckId, Engine, Outcome, Progress};
 use report::graph::Graph;
-use verifier::{Observer, QueryLog};
+use verifier::{Activity, Alarm, Observer, QueryLog};
 
 use crate::args::{Args, Dump, DumpFormat};
 use crate::ledger::Ledger;
 use crate::progress::StageProgress;
+use crate::timeline::{Phase, Timeline};
 use crate::{output, queries};
 
 /// The maximum number of ARG nodes in a drawing.
@@ -21,14 +23,17 @@ const MAX_DRAWN: usize = 1500;
 pub(crate) struct Monitor {
     pub(crate) args: Args,
     pub(crate) query_directory: Option<PathBuf>,
+    /// A stage may be suspended while it holds this lock. No stage takes the others.
     pub(crate) observed: Mutex<Observed>,
+    /// `None` until the program is loaded.
+    pub(crate) ledger: Mutex<Option<Ledger>>,
+    pub(crate) timeline: Mutex<Timeline>,
 }
 
 /// The latest observations, by stage name.
 #[derive(Default)]
 pub(crate) struct Observed {
     pub(crate) status: String,
-    pub(crate) ledger: Option<Ledger>,
     pub(crate) progress: BTreeMap<String, StageProgress>,
     pub(crate) views: BTreeMap<String, Views>,
 }
@@ -45,20 +50,54 @@ pub(crate) struct Views {
 
 impl Monitor {
     pub(crate) fn status_line(&self) -> String {
-        let Observed { status, ledger, .. } = &*self.lock();
-        ledger.as_ref().map_or(status.clone(), |ledger| format!("{}; {status}", ledger.progress()))
+        let status = self.lock().status.clone();
+        let counts = self.ledger().as_ref().map(Ledger::progress);
+        counts.map_or(status.clone(), |counts| format!("{counts}; {status}"))
     }
 
     pub(crate) fn lock(&self) -> MutexGuard<'_, Observed> {
         self.observed.lock().unwrap_or_else(PoisonError::into_inner)
     }
+
+    pub(crate) fn ledger(&self) -> MutexGuard<'_, Option<Ledger>> {
+        self.ledger.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    pub(crate) fn timeline(&self) -> MutexGuard<'_, Timeline> {
+        self.timeline.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    /// Updates the ledger, unless it is closed.
+    fn record(&self, update: impl FnOnce(&mut Ledger)) {
+        self.ledger().as_mut().filter(|ledger| !ledger.is_closed).map(update);
+    }
+
+    /// Updates the timeline, unless the analysis has ended or was abandoned.
+    fn account(&self, update: impl FnOnce(&mut Timeline)) {
+        let mut timeline = self.timeline();
+        if let Phase::Verifier(_) = timeline.phase() {
+            update(&mut timeline);
+        }
+    }
 }
 
 impl Observer for Monitor {
     fn decided(&self, checks: &[&Check], outcome: &Outcome) {
-        if let Some(ledger) = self.lock().ledger.as_mut().filter(|ledger| !ledger.is_closed) {
-            ledger.outcomes.extend(checks.iter().map(|check| (check.id, outcome.clone())));
-        }
+        self.record(|ledger| ledger.record(checks.iter().map(|check| (check.id, outcome))));
+    }
+
+    fn interpreted(&self, unreachable: &BTreeSet<CheckId>, alarms: &BTreeMap<CheckId, Alarm>) {
+        self.record(|ledger| {
+            (ledger.unreachable, ledger.alarms) = (unreachable.clone(), alarms.clone())
+        });
+    }
+
+    fn begins(&self, activity: Activity) {
+        self.account(|timeline| timeline.begin(Phase::Verifier(activity)));
+    }
+
+    fn charged(&self, stage: &str, time: Duration) {
+        self.account(|timeline| timeline.charge_stage(stage, time));
     }
 
     fn progress(&self, stage: &str, program: &Program, progress: &Progress) {

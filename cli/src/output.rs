@@ -2,13 +2,14 @@
 //! Standard output, dumps of analysis results, and the directory of `--output-path`.
 
 use std::fs;
-use std::io::Write;
+use std::io::{self, BufWriter, Write};
 use std::path::Path;
 
 use cfa::NodeId;
 use cpa_core::Arg;
 use report::summary::Summary;
 use report::text::Style;
+use serde::Serialize;
 use serde_json::{Value, json};
 use verifier::Config;
 
@@ -19,6 +20,8 @@ use crate::{Failure, dump};
 
 /// Larger ARGs are not written.
 const MAX_STATES: usize = 100_000;
+/// The bytes of JSON that are written at once.
+const JSON_BUFFER: usize = 1 << 16;
 
 /// Fills in the paths of witness, harness and report from `--output-path`.
 pub(crate) fn with_default_paths(args: &Args) -> Args {
@@ -67,9 +70,22 @@ fn graph_as_json(graph: &Arg) -> Value {
 
 /// Prints a line; a closed pipe or a full disk is an error.
 pub(crate) fn print(line: &str) -> Result<(), Failure> {
-    let mut out = std::io::stdout().lock();
+    let mut out = io::stdout().lock();
     let written = writeln!(out, "{line}").and_then(|()| out.flush());
     Ok(written.map_err(|error| format!("cannot write to standard output: {error}"))?)
+}
+
+/// Prints a JSON document, with the errors of [`print`].
+pub(crate) fn print_json(document: &impl Serialize) -> Result<(), Failure> {
+    let written = write_json(io::stdout().lock(), document);
+    Ok(written.map_err(|error| format!("cannot write to standard output: {error}"))?)
+}
+
+fn write_json(out: impl Write, document: &impl Serialize) -> io::Result<()> {
+    let mut out = BufWriter::with_capacity(JSON_BUFFER, out);
+    serde_json::to_writer_pretty(&mut out, document)?;
+    writeln!(out)?;
+    out.flush()
 }
 
 pub(crate) fn write(path: &Path, contents: &(impl AsRef<[u8]> + ?Sized)) -> Result<(), Failure> {
@@ -120,9 +136,10 @@ impl Results<'_> {
         summary: &Summary,
         config: &Config,
     ) -> Result<(), Failure> {
-        let brief = Summary { dump: Vec::new(), statistics: Vec::new(), ..summary.clone() };
+        let brief =
+            || Summary { dump: vec![], statistics: vec![], times: vec![], ..summary.clone() };
         let style = Style { verbose: true, ..Style::default() };
-        let trace = summary.violation().map(|_| brief.lines(style).join("\n") + "\n");
+        let trace = summary.violation().map(|_| brief().lines(style).join("\n") + "\n");
         let statistics = summary.statistics.iter().map(|(key, value)| format!("{key}: {value}\n"));
         let options = config.values().into_iter().map(|(key, text)| format!("{key} = {text:?}\n"));
         let Views { dot, predicates, .. } = self.views();
@@ -135,10 +152,11 @@ impl Results<'_> {
             ("Statistics.txt", Some(statistics.collect())),
             ("usedConfiguration.toml", Some(options.collect())),
             ("CPALog.txt", Some(self.log().join("\n") + "\n")),
-            ("result.json", Some(format!("{:#}\n", summary.json()))),
         ] {
             text.map_or(Ok(()), |text| write(&directory.join(name), &text))?;
         }
-        Ok(())
+        let path = directory.join("result.json");
+        let written = fs::File::create(&path).and_then(|file| write_json(file, &summary.json()));
+        Ok(written.map_err(|error| format!("cannot write {}: {error}", path.display()))?)
     }
 }

@@ -4,12 +4,12 @@
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::Path;
-use std::time::SystemTime;
+use std::time::{Duration, SystemTime};
 
 use cfa::assertions::{self, AssertionFunction};
 use cfa::{Program, Property};
 use cfa_analysis::CallGraph;
-use cpa_core::{Counterexample, Verdict};
+use cpa_core::{Counterexample, Stop, Verdict};
 use report::checks::Status;
 use report::html::{self, Extras};
 use report::summary::Summary;
@@ -23,6 +23,7 @@ use crate::confirm::{build_notes, confirm};
 use crate::explain::explain;
 use crate::input::Input;
 use crate::ledger::Ledger;
+use crate::limits::Limits;
 use crate::monitor::Observed;
 use crate::output::write;
 use crate::validate::{self, Validator, Validity};
@@ -37,10 +38,11 @@ pub(crate) struct Results<'a> {
     pub search: &'a SearchReport,
     pub observed: &'a Observed,
     pub args: &'a Args,
+    pub limits: &'a Limits,
 }
 
 impl Results<'_> {
-    /// Builds the summary and writes the requested witness and harness.
+    /// Builds the summary and writes the requested witness.
     pub(crate) fn summary(&self) -> Result<Summary, Failure> {
         let outcome = &self.search.outcome;
         let mut summary =
@@ -58,10 +60,7 @@ impl Results<'_> {
 
                 self.proof(&mut summary)?;
             }
-            Verdict::False(run) => {
-                self.violation_witness(run, &mut summary)?;
-                self.execute(&mut summary)?;
-            }
+            Verdict::False(run) => self.violation_witness(run, &mut summary)?,
             Verdict::Unknown(reason) => {
                 summary.reason = Some(reason.to_string());
                 if self.args.explain_unknown || self.args.report.is_some() {
@@ -124,7 +123,7 @@ impl Results<'_> {
     }
 
     /// Writes and runs the harness of each violation, as requested.
-    fn execute(&self, summary: &mut Summary) -> Result<(), Failure> {
+    pub(crate) fn execute(&self, summary: &mut Summary) -> Result<(), Failure> {
         let Self { program, property, args, .. } = self;
         if args.harness.is_none() && !args.confirm {
             return Ok(());
@@ -142,7 +141,10 @@ impl Results<'_> {
                 None => {}
             }
             violation.confirmation =
-                args.confirm.then(|| confirm(program, self.input, run, &harness));
+                args.confirm.then(|| match self.limits.has_time(Duration::ZERO) {
+                    true => confirm(program, self.input, run, &harness),
+                    false => Err(Stop::Timeout.to_string()),
+                });
         }
         Ok(())
     }
@@ -171,7 +173,9 @@ impl Results<'_> {
     ) -> Result<(), Failure> {
         let extras =
             Extras { options: config.values(), explored: self.views().picture, log: self.log() };
-        write(path, &html::report(self.program, summary, &extras))
+        let may_draw =
+            || self.limits.has_time(crate::limits::time_after_graphs(self.args, self.ledger));
+        write(path, &html::report(self.program, summary, &extras, may_draw))
     }
 
     /// Downgrades the verdict to UNKNOWN unless its witness is accepted.

@@ -2,22 +2,24 @@
 //! One invocation of `cpa-verify`, from the input to what is printed.
 
 use std::path::Path;
-use std::sync::Arc;
-use std::time::{Duration, Instant};
+use std::sync::{Arc, Mutex, OnceLock};
+use std::time::Duration;
 
 use cfa::{Program, Property, SummarizedCfa};
 use cfa_analysis::Blocks;
-use cpa_core::{CancelToken, Check, Metric, Statistics};
+use cpa_core::{CancelToken, Check, Metric, Outcome, Reason, Statistics, Stop};
 use report::summary::Summary;
 use report::verdict::VerdictLine;
 use verifier::resources::memory_used;
-use verifier::{Config, Preemption, SearchReport, Until, Verifier};
+use verifier::{Activity, Config, Preemption, SearchReport, Until, Verification, Verifier};
 
 use crate::args::{Args, Dump, DumpFormat};
 use crate::input::{self, Input};
-use crate::ledger::Ledger;
+use crate::ledger::{Ledger, is_cancelled};
+use crate::limits::Limits;
 use crate::monitor::{Monitor, Observed};
 use crate::results::Results;
+use crate::timeline::{Phase, Timeline};
 use crate::validate::{self, Validator, Validity};
 use crate::{Failure, dump, limits, output};
 
@@ -37,20 +39,23 @@ pub(crate) struct Session {
     pub(crate) args: Args,
     pub(crate) input: Input,
     pub(crate) config: Config,
-    pub(crate) start: Instant,
+    pub(crate) limits: Limits,
     pub(crate) cancel: CancelToken,
+    /// The limit for which the run was cancelled, if it was not by a signal.
+    pub(crate) limit_reached: OnceLock<Stop>,
     pub(crate) monitor: Arc<Monitor>,
 }
 
 impl Session {
     pub(crate) fn new(args: &Args, config: Config) -> Result<Self, Failure> {
+        let limits = Limits::new(&config);
         let mut query_directory =
             config.query_folder.as_ref().filter(|path| !path.is_empty()).map(Into::into);
         if args.dump == Some(Dump::Queries) {
             let missing = "--dump queries requires --output-path".to_owned();
             query_directory = Some(args.output_path.clone().ok_or(missing)?);
         }
-        let (mut args, observed) = (output::with_default_paths(args), Default::default());
+        let mut args = output::with_default_paths(args);
         let witness =
             input::task::expand(&mut args.programs, &mut args.input).map_err(Failure::Input)?;
         args.validate_witness = args.validate_witness.or(witness);
@@ -59,19 +64,27 @@ impl Session {
         let input = Input::read(&args.programs, &args.input, &config, has_witness)
             .map_err(Failure::Input)?;
         args.programs = input.units.iter().map(|unit| unit.path.clone()).collect();
-        let monitor = Arc::new(Monitor { args: args.clone(), query_directory, observed });
-        Ok(Self { args, input, config, start: Instant::now(), cancel: CancelToken::new(), monitor })
+        let monitor = Arc::new(Monitor {
+            args: args.clone(),
+            query_directory,
+            observed: Mutex::default(),
+            ledger: Mutex::default(),
+            timeline: Mutex::new(Timeline::new(limits.inherited)),
+        });
+        let (cancel, limit_reached) = Default::default();
+        Ok(Self { args, input, config, limits, cancel, limit_reached, monitor })
     }
 
-    pub(crate) fn run(&self) -> Result<Reply, Failure> {
+    /// Does what the arguments request. Returns `None` if the analysis was abandoned meanwhile.
+    pub(crate) fn run(&self) -> Result<Option<Reply>, Failure> {
         let Self { args, input, config, .. } = self;
-        self.monitor.lock().status = "reading the program".into();
+        self.begin_phase(Phase::Loading, "reading the program");
         let needs_all = args.dump.is_some() || args.validate_witness.is_some();
         let loader = if needs_all { cfa_c::load } else { cfa_c::load_reachable };
         let options =
             cfa::Options { loop_sites: config.needs_loop_sites(), ..input.options.clone() };
         let program = &input.load(&options, loader)?;
-        Ok(Reply::Text(match (args.dump, &args.validate_witness) {
+        Ok(Some(Reply::Text(match (args.dump, &args.validate_witness) {
             (Some(Dump::Cfa), _) if !config.summarize => dump::write(program, args.format),
             (Some(Dump::Cfa), _) if args.format == DumpFormat::Text => {
                 SummarizedCfa::new(program, &program.targets(&input.property)).dump(program)
@@ -82,16 +95,16 @@ impl Session {
                 self.verifier().explain(program, &Check::all(program, &input.property))?.join("\n")
             }
             (_, Some(witness)) => {
-                return Ok(Reply::Result(self.validate(program, witness)?.into()));
+                return Ok(Some(Reply::Result(self.validate(program, witness)?.into())));
             }
-            (_, None) => return Ok(Reply::Result(self.verify(program)?.into())),
-        }))
+            (_, None) => return self.verify(program),
+        })))
     }
 
     /// A verifier for a single verdict, limited to the resources that the process has left.
     pub(crate) fn verifier(&self) -> Verifier {
         Verifier {
-            config: limits::remaining(&self.config, self.start),
+            config: self.limits.remaining(&self.config, self.output_time()),
             until: Until::FirstViolation,
             invariants: false,
             shutdown_grace: Some(Duration::ZERO),
@@ -111,31 +124,74 @@ impl Session {
         Ok(verifier.verify(program, &checks, &self.cancel)?.into_decisive())
     }
 
-    /// What is decided so far, for a session that does not return.
-    pub(crate) fn abandon(&self, reason: &str) -> Summary {
-        let ledger = self.monitor.lock().ledger.clone();
-        let mut summary = match ledger {
+    /// The time to keep for writing what is known now.
+    pub(crate) fn output_time(&self) -> Duration {
+        let time = |ledger| limits::output_time(&self.args, ledger);
+        self.monitor.ledger().as_ref().map_or(Duration::ZERO, time)
+    }
+
+    /// Ends the recording of results, and returns them. Only the first caller gets them, and has to
+    /// pass them to [`Session::conclude`]: the thread of the analysis, or the watchdog.
+    pub(crate) fn close_ledger(&self, verification: Option<&mut Verification>) -> Option<Ledger> {
+        let mut ledger = self.monitor.ledger();
+        let ledger = ledger.as_mut().filter(|ledger| !ledger.is_closed)?;
+        if let Some(Verification { checks, unreachable, alarms, .. }) = verification {
+            ledger.record(checks.iter().map(|(&id, outcome)| (id, outcome)));
+            ledger.unreachable = std::mem::take(unreachable);
+            ledger.alarms = std::mem::take(alarms);
+        }
+        self.limit_reached.get().inspect(|limit| ledger.explain_cancellation(limit));
+        ledger.is_closed = true;
+        Some(ledger.clone())
+    }
+
+    /// What is decided so far, for a session that cannot write its results.
+    pub(crate) fn abandon(&self) -> Summary {
+        let ledger = self.monitor.ledger().clone();
+        let mut summary = match &ledger {
             Some(ledger) => ledger.summary(&self.input, !self.args.quiet),
             None => self.input.summary(),
         };
         if self.args.self_check || summary.verdict == VerdictLine::Unknown {
-            (summary.verdict, summary.reason) = (VerdictLine::Unknown, Some(reason.into()));
+            (summary.verdict, summary.reason) =
+                (VerdictLine::Unknown, Some(self.stop().to_string()));
         }
-        summary.notes.push("the run did not end in time; requested files may be missing".into());
+        summary.notes.push(match ledger {
+            Some(_) => "the run did not end in time; requested files may be missing".into(),
+            None => "the run ended before any check was listed; no file is written".into(),
+        });
+        if self.args.explain_unknown {
+            summary.times = self.times();
+        }
         summary
     }
 
-    /// Resets the monitor and returns what it has observed.
-    fn begin_phase(&self, status: &str, ledger: &Ledger) -> Observed {
-        let next =
-            Observed { status: status.into(), ledger: Some(ledger.clone()), ..Observed::default() };
+    /// Why the run was cancelled.
+    fn stop(&self) -> Stop {
+        self.limit_reached.get().cloned().unwrap_or(Stop::Cancelled)
+    }
+
+    /// Sets the status line and returns what the monitor has observed of the stages.
+    fn begin_phase(&self, phase: Phase, status: &str) -> Observed {
+        self.monitor.timeline().begin(phase);
+        let next = Observed { status: status.into(), ..Observed::default() };
         std::mem::replace(&mut *self.monitor.lock(), next)
     }
 
-    fn verify(&self, program: &Arc<Program>) -> Result<Summary, Failure> {
-        let Self { args, config, input, .. } = self;
-        let setup = self.start.elapsed();
+    /// The time of each phase up to now.
+    fn times(&self) -> Vec<(String, Duration)> {
+        let mut timeline = self.monitor.timeline();
+        timeline.begin(Phase::Output);
+        timeline.rows()
+    }
+
+    fn verify(&self, program: &Arc<Program>) -> Result<Option<Reply>, Failure> {
+        let Self { args, input, .. } = self;
         args.output_path.as_deref().map_or(Ok(()), output::create_directory)?;
+        let ledger = Ledger::new(program, Check::all(program, &input.property));
+        let checks = ledger.checks.clone();
+        self.begin_phase(Phase::Verifier(Activity::AbstractInterpretation), "analysing");
+        *self.monitor.ledger() = Some(ledger);
         let mut verifier = self.verifier();
         let exports = args.witness.is_some() || args.report.is_some() || args.json;
         verifier.invariants = exports || args.self_check || args.dump == Some(Dump::Invariants);
@@ -145,20 +201,38 @@ impl Session {
         if args.input.spec.is_none() && !args.stop_on_fail {
             verifier.until = Until::AllDecided;
         }
-        let (property, checks) = (&input.property, Check::all(program, &input.property));
-        let mut ledger = Ledger::new(program, &checks);
-        self.begin_phase("analysing", &ledger);
         let mut verification = verifier.verify(program, &checks, &self.cancel)?;
-        ledger.outcomes = std::mem::take(&mut verification.checks);
-        ledger.unreachable = std::mem::take(&mut verification.unreachable);
-        ledger.is_closed = true;
-        let observed = &self.begin_phase("writing the results", &ledger);
+        let Some(ledger) = self.close_ledger(Some(&mut verification)) else { return Ok(None) };
         let log = verification.searches.iter().flat_map(|search| search.log.clone()).collect();
-        let search = &SearchReport { log, ..verification.into_decisive() };
+        self.conclude(&ledger, Some(SearchReport { log, ..verification.into_decisive() })).map(Some)
+    }
 
-        let results = Results { program, property, input, ledger: &ledger, search, observed, args };
+    /// Writes the requested files and returns the result. There is no `search` if the analysis was
+    /// abandoned.
+    pub(crate) fn conclude(
+        &self,
+        ledger: &Ledger,
+        search: Option<SearchReport>,
+    ) -> Result<Reply, Failure> {
+        let Self { args, config, input, limits, .. } = self;
+        let (program, property) = (&ledger.program, &input.property);
+        let observed = &self.begin_phase(Phase::Output, "writing the results");
+        let stopped = || Outcome::unknown(Reason::Stopped(self.stop()));
+        let search = &match search {
+            Some(search) if is_cancelled(&search.outcome) => {
+                SearchReport { outcome: stopped(), ..search }
+            }
+            Some(search) => search,
+            None => SearchReport::new(Default::default(), ledger.outcome().unwrap_or_else(stopped)),
+        };
+        let results = Results { program, property, input, ledger, search, observed, args, limits };
         let mut summary = results.summary()?;
+        if args.confirm {
+            self.begin_phase(Phase::Confirmation, "confirming the violations");
+        }
+        results.execute(&mut summary)?;
         if summary.verdict == VerdictLine::True && args.input.spec.is_none() {
+            self.begin_phase(Phase::Validation, "checking for vacuity");
             let mut verifier = self.verifier();
             verifier.config.time_cpu = Some(
                 verifier.config.time_cpu.map_or(VACUITY_TIME, |left| VACUITY_TIME.min(left / 2)),
@@ -171,9 +245,12 @@ impl Session {
             }
         }
         if args.self_check {
+            self.begin_phase(Phase::Validation, "validating the witness");
             results.self_check(&Validator { session: self, program }, &mut summary)?;
         }
-        let statistics = self.statistics(program, search, setup);
+        self.begin_phase(Phase::Output, "writing the results");
+        summary.times = self.times();
+        let statistics = self.statistics(program, search);
         summary.statistics = statistics.iter().map(|(k, v)| (k.into(), v.to_string())).collect();
         if config.is_portfolio() {
             summary.found_by = search.found_by.clone();
@@ -187,7 +264,11 @@ impl Session {
             summary.notes.push(format!("more details are in the directory {directory:?}"));
         }
         summary.statistics.retain(|_| args.stats);
-        Ok(summary)
+        let is_open =
+            summary.reason.is_some() || summary.checks.iter().any(|it| it.doubt().is_some());
+        summary.times = if args.explain_unknown && is_open { self.times() } else { Vec::new() };
+        summary.advice.retain(|_| args.explain_unknown);
+        Ok(Reply::Result(summary.into()))
     }
 
     fn validate(&self, program: &Arc<Program>, path: &Path) -> Result<Summary, Failure> {
@@ -222,7 +303,8 @@ impl Session {
         Ok(Summary { verdict, ..summary })
     }
 
-    fn statistics(&self, program: &Program, search: &SearchReport, setup: Duration) -> Statistics {
+    fn statistics(&self, program: &Program, search: &SearchReport) -> Statistics {
+        let setup = self.monitor.timeline().setup_time();
         let mut all = Statistics::default()
             .with("Number of program locations", program.nodes.len())
             .with("Number of CFA edges", program.edges.len())
@@ -234,8 +316,8 @@ impl Session {
             }
             all = all.and(stage.statistics.clone());
         }
-        all.with("Total time for cpa-verify", self.start.elapsed())
-            .with("Total CPU time for cpa-verify", limits::cpu_time())
+        all.with("Total time for cpa-verify", self.limits.start.elapsed())
+            .with("Total CPU time for cpa-verify", self.limits.cpu_time())
             .with("Memory of the process", Metric::Bytes(memory_used().unwrap_or(0)))
     }
 }
@@ -243,26 +325,40 @@ impl Session {
 #[cfg(test)]
 mod tests {
     use clap::Parser;
-    use cpa_core::Outcome;
-    use verifier::Observer;
+    use verifier::{Alarm, AlarmCause, Observer};
 
     use super::*;
 
     #[test]
-    fn an_abandoned_session_reports_what_is_decided() {
-        let file = tempfile::NamedTempFile::new().unwrap();
+    fn an_abandoned_analysis_keeps_its_results_and_gets_its_report() {
+        let folder = tempfile::tempdir().unwrap();
+        let [file, report] = ["a.c", "r.html"].map(|name| folder.path().join(name));
         std::fs::write(&file, "int main(int n) { return 1 / n + 1; }").unwrap();
-        let args = Args::parse_from([Path::new("cpa-verify"), file.path()]);
+        let args =
+            Args::parse_from([Path::new("cpa-verify"), &file, Path::new("--report"), &report]);
         let session = Session::new(&args, Config::preset("default").unwrap()).unwrap();
         let program = session.input.load(&session.input.options, cfa_c::load).unwrap();
         let checks = Check::all(&program, &session.input.property);
-        session.begin_phase("busy", &Ledger::new(&program, &checks));
-        let proof = Outcome::proof();
-        session.monitor.decided(&[&checks[1]], &proof);
-
+        session.begin_phase(Phase::Loading, "busy");
+        *session.monitor.ledger() = Some(Ledger::new(&program, checks.clone()));
+        session.monitor.decided(&[&checks[1]], &Outcome::proof());
+        let alarm = Alarm { cause: AlarmCause::Range, known: "divisor in [0, 9]".into() };
+        session.monitor.interpreted(&Default::default(), &[(checks[0].id, alarm)].into());
         assert_eq!(session.monitor.status_line(), "1/2 checks decided, 0 violated; busy");
-        let result = session.abandon("interrupted").json();
-        assert_eq!([&result["verdict"], &result["reason"]], ["unknown", "interrupted"]);
-        assert_eq!([0, 1].map(|at| &result["checks"][at]["status"]), ["unknown", "proved"]);
+
+        session.limit_reached.set(Stop::Timeout).unwrap();
+        let ledger = session.close_ledger(None).unwrap();
+        assert!(session.close_ledger(None).is_none());
+        let Ok(Reply::Result(summary)) = session.conclude(&ledger, None) else { panic!() };
+        for summary in [*summary, session.abandon()] {
+            let result = serde_json::to_value(summary.json()).unwrap();
+            assert_eq!(result["reason"], "the time limit was reached");
+            let [open, proved] = [0, 1].map(|at| &result["checks"][at]);
+            assert_eq!([&open["status"], &proved["status"]], ["unknown", "proved"]);
+            assert_eq!([&open["cause"], &open["known"]], ["range", "divisor in [0, 9]"]);
+            let text = summary.lines(Default::default()).join("\n");
+            assert!(text.contains("`1 / n`: divisor in [0, 9]; the time limit"), "{text}");
+        }
+        assert!(std::fs::read_to_string(report).unwrap().contains("divisor in [0, 9]"));
     }
 }

@@ -84,7 +84,7 @@ fn main() {
         let verdict = VerdictLine::False { property: None };
         let summary = Summary { verdict, checks, ..Summary::default() };
         group.bench_function(id("page"), |bench| {
-            bench.iter(|| black_box(report(&program, &summary, &Extras::default())));
+            bench.iter(|| black_box(report(&program, &summary, &Extras::default(), || true)));
         });
     }
     for (name, count) in [("graph in layers", 10), ("graph in layers", 60), ("graph in rows", 600)]

@@ -10,6 +10,30 @@ use crate::violation::Violation;
 /// CWE-617, reachable assertion.
 const ASSERTION_CWE: u32 = 617;
 
+/// A class of open checks that call for the same next step. Causes are ordered by their rank.
+#[derive(PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub struct Cause {
+    /// A line whose checks have several causes is listed under the one of least rank.
+    pub rank: u8,
+    /// A stable identifier, such as `range`.
+    pub name: &'static str,
+    /// A clause that describes it.
+    pub title: &'static str,
+    /// What the user can do.
+    pub next_step: &'static str,
+}
+
+/// Why a check is open.
+#[derive(Clone, Debug)]
+pub struct Doubt {
+    /// The group in which it is listed.
+    pub cause: &'static Cause,
+    /// Why the search has not decided it.
+    pub reason: String,
+    /// What holds at the check, such as the range of an offset and the size of its object.
+    pub known: Option<String>,
+}
+
 /// What is known about a check.
 #[derive(Clone, Debug)]
 pub enum Status {
@@ -19,10 +43,10 @@ pub enum Status {
     Violated(Box<Violation>),
     /// No execution gets to it.
     Unreachable,
-    /// No execution within the unwinding bounds violates it; the text names a loop.
-    Bounded(String),
-    /// It is undecided for this reason.
-    Unknown(String),
+    /// No execution within the unwinding bounds violates it; the reason names a loop.
+    Bounded(Doubt),
+    /// It is undecided.
+    Unknown(Doubt),
 }
 
 impl Status {
@@ -65,11 +89,15 @@ impl CheckResult {
     }
 
     /// Why the check is bounded or unknown, if it is.
-    pub(crate) fn reason(&self) -> Option<&str> {
+    pub fn doubt(&self) -> Option<&Doubt> {
         match &self.status {
-            Status::Bounded(reason) | Status::Unknown(reason) => Some(reason),
+            Status::Bounded(doubt) | Status::Unknown(doubt) => Some(doubt),
             _ => None,
         }
+    }
+
+    pub(crate) fn function_name(&self) -> Option<&str> {
+        self.function.as_ref().map(|function| &*function.name)
     }
 
     pub(crate) fn fault(&self) -> Option<Fault> {
@@ -112,8 +140,11 @@ impl CheckResult {
             Status::Proved => format!("no {what}"),
             Status::Violated(violation) => format!("{what}: {}", violation.detail),
             Status::Unreachable => format!("no {what}: the operation is unreachable"),
-            Status::Bounded(reason) => format!("no {what} within the bounds: {reason}"),
-            Status::Unknown(reason) => format!("{what} is not excluded: {reason}"),
+            Status::Bounded(doubt) => format!("no {what} within the bounds: {}", doubt.reason),
+            Status::Unknown(Doubt { reason, known: Some(known), .. }) => {
+                format!("{what} is not excluded: {known}; {reason}")
+            }
+            Status::Unknown(doubt) => format!("{what} is not excluded: {}", doubt.reason),
         }
     }
 }

@@ -1,16 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
-//! A self-contained HTML report: source with checks, error trace and invariants, diagnostics, CFAs,
-//! ARG, statistics, log and options.
+//! A self-contained HTML report: files and their source with checks, error trace and invariants; open
+//! lines by cause; diagnostics, CFAs, ARG, statistics, log and options.
+//!
+//! The source and the lists are made by scripts when they come into view, so the page opens quickly
+//! however many checks there are.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashMap};
 use std::fmt::Write;
 
 use cfa::{FuncId, NodeId, Program};
+use indexmap::IndexSet;
 use itertools::Itertools;
 use quick_xml::escape::escape;
+use serde::Serialize;
 use serde_json::{Value, json};
 
+use crate::checks::CheckResult;
 use crate::graph::{Graph, draw};
+use crate::review::Review;
 use crate::source::SourceMap;
 use crate::summary::Summary;
 use crate::text::Style;
@@ -22,6 +29,17 @@ const MAX_TEXT: usize = 160;
 /// The arrowhead marker. It has size zero because browsers ignore markers in hidden elements.
 const ARROW: &str = "<svg width=\"0\" height=\"0\" style=\"position:absolute\"><defs><marker id=\"arrow\" viewBox=\"0 0 8 8\" \
     refX=\"7\" refY=\"4\" markerWidth=\"7\" markerHeight=\"7\" orient=\"auto\"><path d=\"M0 0L8 4L0 8z\"/></marker></defs></svg>";
+/// The panes of the tab "Source", which the scripts fill.
+const SOURCE_PANES: &str = "<aside><div id=\"files\"></div><div id=\"steps\"></div></aside>\
+    <div id=\"viewer\"><div id=\"source\"></div><div id=\"selection\"></div></div>";
+/// The scripts, each of which uses those before it.
+const SCRIPTS: &str = concat!(
+    include_str!("html/page.js"),
+    include_str!("html/source.js"),
+    include_str!("html/review.js"),
+    include_str!("html/trace.js"),
+    include_str!("html/graphs.js"),
+);
 /// The limit on trace steps shown.
 const MAX_STEPS: usize = 5000;
 
@@ -36,8 +54,15 @@ pub struct Extras {
     pub log: Vec<String>,
 }
 
-/// Renders the HTML document.
-pub fn report(program: &Program, summary: &Summary, extras: &Extras) -> String {
+/// Renders the HTML document. `may_draw` is asked before each graph, whose layout takes time; the
+/// page names the graphs that are left out.
+pub fn report(
+    program: &Program,
+    summary: &Summary,
+    extras: &Extras,
+    may_draw: impl Fn() -> bool,
+) -> String {
+    let data = data(program, summary).replace('<', "\\u003c");
     let title = format!(
         "cpa-verify: {}",
         summary.verdict.to_string().trim_start_matches("Verification result: ")
@@ -45,28 +70,33 @@ pub fn report(program: &Program, summary: &Summary, extras: &Extras) -> String {
     let mut page = format!(
         "<!DOCTYPE html>\n<html lang=\"en\"><head><meta charset=\"utf-8\"><title>{}</title>\n<style>{}</style></head><body>\n",
         escape(&title),
-        include_str!("report.css")
+        include_str!("html/report.css")
     );
     let _ = write!(
         page,
-        "{ARROW}<header><h1>{}</h1><nav id=\"tabs\"></nav></header>\n<main>\n",
+        "{ARROW}<header><h1>{}</h1><nav id=\"tabs\"></nav><div id=\"filters\"></div></header>\n<main>\n",
         escape(&title)
     );
-    section(&mut page, "Source", "<div id=\"steps\"></div><div id=\"source\"></div>");
+    section(&mut page, "Source", SOURCE_PANES);
+    if summary.checks.iter().any(|check| check.doubt().is_some()) {
+        section(&mut page, "Open lines", "<div id=\"causes\"></div>");
+    }
     section(&mut page, "Checks", &checks(summary));
-    section(&mut page, "Control flow", &automata(program, summary));
+    section(&mut page, "Control flow", &automata(program, summary, &may_draw));
     if let Some(graph) = &extras.explored {
-        section(&mut page, "Explored states", &drawing(graph));
+        section(
+            &mut page,
+            "Explored states",
+            &if may_draw() { drawing(graph) } else { "<p>Not drawn, for lack of time.</p>".into() },
+        );
     }
     section(&mut page, "Result", &result(summary));
     section(&mut page, "Statistics", &table(&summary.statistics));
     section(&mut page, "Log", &format!("<pre>{}</pre>", escape(extras.log.join("\n"))));
     section(&mut page, "Options", &table(&extras.options));
-    let data = data(program, summary).to_string().replace('<', "\\u003c");
     let _ = write!(
         page,
-        "</main>\n<script type=\"application/json\" id=\"data\">{data}</script>\n<script>{}</script>\n</body></html>\n",
-        include_str!("report.js")
+        "</main>\n<script type=\"application/json\" id=\"data\">{data}</script>\n<script>{SCRIPTS}</script>\n</body></html>\n"
     );
     page
 }
@@ -95,11 +125,11 @@ fn list(title: &str, lines: &[String]) -> String {
     format!("<h2>{title}</h2><ul>{items}</ul>")
 }
 
-/// The counts and diagnostics, and a table that `report.js` fills.
+/// The counts and diagnostics.
 fn checks(summary: &Summary) -> String {
     let mut lines = [summary.scope(), vec![String::new()], summary.table()].concat();
     lines.extend(summary.checks.iter().flat_map(|check| check.diagnostic(Style::default())));
-    format!("<pre>{}</pre><table id=\"checks\"></table>", escape(lines.join("\n")))
+    format!("<pre>{}</pre>", escape(lines.join("\n")))
 }
 
 fn result(summary: &Summary) -> String {
@@ -108,6 +138,9 @@ fn result(summary: &Summary) -> String {
         let _ = write!(out, "<p>Reason: {}</p>", escape(reason));
     }
     out += &list("What to try", &summary.advice);
+    if !summary.times.is_empty() {
+        let _ = write!(out, "<pre>{}</pre>", escape(summary.time_table().join("\n")));
+    }
     if let Some(stage) = &summary.found_by {
         let _ = write!(out, "<p>Found by: {}</p>", escape(stage));
     }
@@ -135,7 +168,7 @@ fn drawing(graph: &Graph) -> String {
 }
 
 /// Draws the CFAs, starting with the functions on the error trace.
-fn automata(program: &Program, summary: &Summary) -> String {
+fn automata(program: &Program, summary: &Summary, may_draw: impl Fn() -> bool) -> String {
     let steps = summary.violation().into_iter().flat_map(|violation| &violation.steps);
     let passed: BTreeSet<&str> = steps.map(|step| step.function.as_str()).collect();
     let mut functions: Vec<FuncId> = (0..program.funcs.len())
@@ -146,11 +179,11 @@ fn automata(program: &Program, summary: &Summary) -> String {
         .sort_by_key(|&func| (!passed.contains(&*program.func(func).name), func != program.main));
     let (mut out, mut drawn) = (String::new(), 0);
     let mut omitted = Vec::new();
+    let mut locations = program.node_ids().into_group_map_by(|&node| program.node(node).func);
     for func in functions {
-        let nodes: Vec<NodeId> =
-            program.node_ids().filter(|&node| program.node(node).func == func).collect();
+        let nodes = locations.remove(&func).unwrap_or_default();
         let name = program.func(func).name.to_string();
-        if drawn + nodes.len() > MAX_NODES {
+        if drawn + nodes.len() > MAX_NODES || !may_draw() {
             omitted.push(format!("{name}: {} locations", nodes.len()));
             continue;
         }
@@ -159,12 +192,13 @@ fn automata(program: &Program, summary: &Summary) -> String {
         let graph = automaton(program, &nodes);
         let _ = write!(
             out,
-            "<details{open}><summary>{}</summary>{}</details>",
+            "<details{open} data-file=\"{}\"><summary>{}</summary>{}</details>",
+            escape(program.location(program.func(func).span).file),
             escape(&name),
             drawing(&graph)
         );
     }
-    out + &list("Too large to be drawn", &omitted)
+    out + &list("Not drawn, for their size or for lack of time", &omitted)
 }
 
 /// The locations of a function, which are in reverse post-order, with the operations that leave
@@ -194,26 +228,60 @@ fn automaton(program: &Program, nodes: &[NodeId]) -> Graph {
     graph
 }
 
-/// The data for `report.js`.
-fn data(program: &Program, summary: &Summary) -> Value {
-    let sources = SourceMap::new(program);
-    let given = program.sources[..program.user_sources].iter().map(|source| &source.name);
-    let names = given.chain(summary.checks.iter().map(|check| &check.source.location.file));
-    let files = Value::from_iter(
-        names.unique().map(|name| json!({"name": name, "text": sources.lines(name).join("\n")})),
-    );
-    let checks = Value::from_iter(summary.checks.iter().map(|check| {
-        let source = &check.source;
-        json!({
-            "file": source.location.file,
-            "line": source.location.line,
-            "start": source.range.start,
-            "end": source.range.end,
-            "kind": check.rule(),
-            "status": check.status.name(),
-            "message": check.message(),
-        })
-    }));
+/// The data for the scripts.
+#[derive(Serialize)]
+struct Data<'a> {
+    files: Vec<File<'a>>,
+    /// The strings to which the rows of checks refer.
+    texts: Vec<String>,
+    causes: Vec<Value>,
+    steps: Vec<Value>,
+    invariants: Vec<Value>,
+}
+
+#[derive(Serialize)]
+struct File<'a> {
+    name: &'a str,
+    text: String,
+    /// A row for each check: its line, its first byte and its end in that line, and the indices in
+    /// [`Data::texts`] of status, kind, function, cause and message.
+    checks: Vec<[usize; 8]>,
+}
+
+/// The JSON text of [`Data`].
+fn data(program: &Program, summary: &Summary) -> String {
+    let (sources, review) = (SourceMap::new(program), Review::new(&summary.checks));
+    let mut texts = IndexSet::new();
+    let mut row = |check: &CheckResult| {
+        let mut index = |text: &str| match texts.get_index_of(text) {
+            Some(known) => known,
+            None => texts.insert_full(text.to_owned()).0,
+        };
+        [
+            check.source.location.line as usize,
+            check.source.range.start,
+            check.source.range.end,
+            index(check.status.name()),
+            index(check.rule()),
+            index(check.function_name().unwrap_or("(file scope)")),
+            index(check.doubt().map_or("", |doubt| doubt.cause.name)),
+            index(&check.message()),
+        ]
+    };
+    let mut rows: HashMap<&str, _> =
+        summary.checks.iter().map(|it| (&*it.source.location.file, row(it))).into_group_map();
+    let given = program.sources[..program.user_sources].iter().map(|source| &*source.name);
+    let file = |name| File {
+        name,
+        text: sources.lines(name).join("\n"),
+        checks: rows.remove(name).unwrap_or_default(),
+    };
+    let files = review.files.iter().map(|it| it.file).chain(given).unique().map(file).collect();
+    let causes = summary.checks.iter().filter_map(|check| Some(check.doubt()?.cause));
+    let causes = BTreeSet::from_iter(causes)
+        .into_iter()
+        .map(|it| json!({"name": it.name, "title": it.title, "next_step": it.next_step}))
+        .collect();
     let steps: Vec<Value> = summary
         .violation()
         .into_iter()
@@ -236,5 +304,6 @@ fn data(program: &Program, summary: &Summary) -> Value {
         .iter()
         .map(|(at, text)| json!({"file": at.file, "line": at.line, "text": text}))
         .collect();
-    json!({"files": files, "checks": checks, "steps": steps, "invariants": invariants})
+    let data = Data { files, texts: Vec::from_iter(texts), causes, steps, invariants };
+    serde_json::to_string(&data).expect("all keys are strings")
 }

@@ -2,9 +2,11 @@
 //! The result of a run as JSON.
 
 use cfa::Location;
+use serde::{Serialize, Serializer};
 use serde_json::{Map, Value, json};
 
-use crate::checks::CheckResult;
+use crate::checks::{CheckResult, Doubt};
+use crate::review::{CauseGroup, Review};
 use crate::summary::Summary;
 use crate::verdict::VerdictLine;
 use crate::violation::Violation;
@@ -12,9 +14,89 @@ use crate::violation::Violation;
 /// The limit on the steps of one trace in JSON and SARIF.
 pub(crate) const MAX_STEPS: usize = 10_000;
 
+/// An array whose elements are made while it is written, since all at once may not fit in memory.
+pub(crate) struct Lazy<F>(pub(crate) F);
+
+impl<I: Iterator<Item: Serialize>, F: Fn() -> I> Serialize for Lazy<F> {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        serializer.collect_seq(self.0())
+    }
+}
+
+#[derive(Serialize)]
+struct Document<'a, C> {
+    #[serde(flatten)]
+    head: Value,
+    causes: Vec<CauseEntry<'a>>,
+    checks: C,
+}
+
+/// A cause with its open lines.
+#[derive(Serialize)]
+pub(crate) struct CauseEntry<'a> {
+    cause: &'a str,
+    title: &'a str,
+    next_step: &'a str,
+    lines: Vec<LineEntry<'a>>,
+}
+
+#[derive(Serialize)]
+struct LineEntry<'a> {
+    file: &'a str,
+    line: u32,
+    checks: Vec<String>,
+}
+
+impl<'a> CauseEntry<'a> {
+    pub(crate) fn new(CauseGroup { cause, lines }: &CauseGroup<'a>) -> Self {
+        let line = |checks: &Vec<&'a CheckResult>| LineEntry {
+            file: &checks[0].source.location.file,
+            line: checks[0].source.location.line,
+            checks: checks.iter().map(|check| check.id.to_string()).collect(),
+        };
+        let lines = lines.iter().map(line).collect();
+        Self { cause: cause.name, title: cause.title, next_step: cause.next_step, lines }
+    }
+}
+
+/// An element of `checks`.
+#[derive(Serialize)]
+struct CheckEntry<'a> {
+    id: String,
+    kind: &'a str,
+    category: &'a str,
+    cwe: Option<u32>,
+    status: &'a str,
+    file: &'a str,
+    line: u32,
+    column: u32,
+    function: Option<&'a str>,
+    message: String,
+    #[serde(flatten)]
+    doubt: Option<DoubtEntry<'a>>,
+    #[serde(flatten)]
+    violation: Option<Value>,
+}
+
+/// The members that only open checks have.
+#[derive(Serialize)]
+struct DoubtEntry<'a> {
+    reason: &'a str,
+    cause: &'a str,
+    known: Option<&'a str>,
+}
+
+impl<'a> DoubtEntry<'a> {
+    fn of(check: &'a CheckResult) -> Option<Self> {
+        let Doubt { cause, reason, known } = check.doubt()?;
+        Some(Self { reason, cause: cause.name, known: known.as_deref() })
+    }
+}
+
 impl Summary {
     /// One JSON object.
-    pub fn json(&self) -> Value {
+    pub fn json(&self) -> impl Serialize {
+        let review = Review::new(&self.checks);
         let verdict = match &self.verdict {
             VerdictLine::True => "true",
             VerdictLine::False { .. } => "false",
@@ -24,7 +106,9 @@ impl Summary {
             self.statistics.iter().map(|(label, value)| json!({"label": label, "value": value}));
         let invariants =
             self.invariants.iter().map(|(at, text)| json!({"location": place(at), "value": text}));
-        json!({
+        let times = (self.times.iter())
+            .map(|(name, time)| json!({"name": name, "cpu_seconds": time.as_secs_f64()}));
+        let head = json!({
             "tool": "cpa-verify",
             "version": self.version,
             "verdict": verdict,
@@ -38,11 +122,15 @@ impl Summary {
             "found_by": self.found_by,
             "notes": self.notes,
             "assumptions": self.assumptions,
-            "checks": Value::from_iter(self.checks.iter().map(check)),
             "counterexample": self.violation().map(counterexample),
             "invariants": Value::from_iter(invariants),
             "statistics": Value::from_iter(statistics),
-        })
+            "times": Value::from_iter(times),
+            "lines": review.total(),
+            "files": review.files,
+        });
+        let causes = review.groups.iter().map(CauseEntry::new).collect();
+        Document { head, causes, checks: Lazy(|| self.checks.iter().map(check)) }
     }
 }
 
@@ -50,31 +138,32 @@ fn place(at: &Location) -> Value {
     json!({"file": at.file, "line": at.line, "column": at.column})
 }
 
-fn check(check: &CheckResult) -> Value {
+fn check(check: &CheckResult) -> CheckEntry<'_> {
     let at = &check.source.location;
-    let mut result = json!({
-        "id": check.id.to_string(),
-        "kind": check.rule(),
-        "category": check.category(),
-        "cwe": check.cwe(),
-        "status": check.status.name(),
-        "file": at.file,
-        "line": at.line,
-        "column": at.column,
-        "message": check.message(),
+    let violation = check.violation().map(|violation| {
+        let related = (violation.related.iter())
+            .map(|(at, role)| json!({"location": place(&at.location), "message": role}));
+        let mut members = json!({
+            "related": Value::from_iter(related),
+            "counterexample": counterexample(violation),
+        });
+        add_confirmation(&mut members, violation);
+        members
     });
-    if let Some(reason) = check.reason() {
-        result["reason"] = reason.into();
+    CheckEntry {
+        id: check.id.to_string(),
+        kind: check.rule(),
+        category: check.category(),
+        cwe: check.cwe(),
+        status: check.status.name(),
+        file: &at.file,
+        line: at.line,
+        column: at.column,
+        function: check.function_name(),
+        message: check.message(),
+        doubt: DoubtEntry::of(check),
+        violation,
     }
-    if let Some(violation) = check.violation() {
-        let related = violation.related.iter();
-        result["related"] = related
-            .map(|(at, role)| json!({"location": place(&at.location), "message": role}))
-            .collect();
-        result["counterexample"] = counterexample(violation);
-        add_confirmation(&mut result, violation);
-    }
-    result
 }
 
 /// Adds the result of native execution to an object.

@@ -5,12 +5,13 @@
 //! use report::{summary::Summary, verdict::VerdictLine};
 //!
 //! let summary = Summary::unknown("1.0", "unreach-call", "time limit");
-//! assert_eq!(summary.json()["verdict"], "unknown");
+//! assert_eq!(serde_json::to_value(summary.json()).unwrap()["verdict"], "unknown");
 //! let last_line = summary.lines(Default::default()).pop().unwrap();
 //! assert_eq!(VerdictLine::parse(&last_line), Some(VerdictLine::Unknown));
 //! ```
 //!
 //! - [`summary`], [`checks`], [`verdict`]: the result of a run and of each check.
+//! - `review`: the same by file, function and cause.
 //! - [`text`], `json`, `sarif`: its renderings.
 //! - [`violation`], `objects`, `final_state`: the explanation of a counterexample.
 //! - [`source`]: from preprocessed text back to the user's lines.
@@ -37,6 +38,7 @@ pub mod lint;
 mod objects;
 pub mod observer;
 pub mod path;
+mod review;
 pub mod sanitizers;
 mod sarif;
 pub mod source;

@@ -6,10 +6,12 @@ use std::collections::HashMap;
 use cfa::Location;
 use itertools::Itertools;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
+use serde::Serialize;
 use serde_json::{Value, json};
 
 use crate::checks::{CheckResult, Status};
-use crate::json::{MAX_STEPS, add_confirmation};
+use crate::json::{CauseEntry, Lazy, MAX_STEPS, add_confirmation};
+use crate::review::Review;
 use crate::source::Excerpt;
 use crate::summary::Summary;
 
@@ -17,42 +19,63 @@ use crate::summary::Summary;
 const ESCAPED: &AsciiSet =
     &NON_ALPHANUMERIC.remove(b'/').remove(b'-').remove(b'.').remove(b'_').remove(b'~');
 
+#[derive(Serialize)]
+struct Log<R> {
+    #[serde(rename = "$schema")]
+    schema: &'static str,
+    version: &'static str,
+    runs: [Run<R>; 1],
+}
+
+#[derive(Serialize)]
+struct Run<R> {
+    #[serde(flatten)]
+    head: Value,
+    results: R,
+}
+
 impl Summary {
     /// A SARIF log with one result for each check.
-    pub fn sarif(&self) -> Value {
+    pub fn sarif(&self) -> impl Serialize {
+        let review = Review::new(&self.checks);
         let rules = self.checks.iter().unique_by(|check| check.rule()).map(rule);
         let notifications = self.warnings.iter().chain(&self.reason);
         let notifications =
             notifications.map(|text| json!({"level": "warning", "message": {"text": text}}));
-        let mut counts = HashMap::new();
-        let results = self.checks.iter().map(|check| {
-            let count = counts.entry((&check.function, check.rule())).or_insert(0);
-            *count += 1;
-            result(check, *count)
+        let results = Lazy(|| {
+            let mut counts = HashMap::new();
+            self.checks.iter().map(move |check| {
+                let count = counts.entry((&check.function, check.rule())).or_insert(0);
+                *count += 1;
+                result(check, *count)
+            })
         });
-        json!({
-            "$schema": "https://json.schemastore.org/sarif-2.1.0.json",
-            "version": "2.1.0",
-            "runs": [{
-                "tool": {"driver": {
-                    "name": "cpa-verify",
-                    "version": self.version,
-                    "rules": Value::from_iter(rules),
-                }},
-                "invocations": [{
-                    "executionSuccessful": self.reason.is_none() || !self.checks.is_empty(),
-                    "toolExecutionNotifications": Value::from_iter(notifications),
-                }],
-                "results": Value::from_iter(results),
-                "properties": {
-                    "verdict": self.verdict.to_string(),
-                    "checked": self.checked,
-                    "dataModel": self.data_model.map(|model| model.to_string()),
-                    "assumptions": self.assumptions,
-                    "notes": self.notes,
-                },
+        let head = json!({
+            "tool": {"driver": {
+                "name": "cpa-verify",
+                "version": self.version,
+                "rules": Value::from_iter(rules),
+            }},
+            "invocations": [{
+                "executionSuccessful": self.reason.is_none() || !self.checks.is_empty(),
+                "toolExecutionNotifications": Value::from_iter(notifications),
             }],
-        })
+            "properties": {
+                "verdict": self.verdict.to_string(),
+                "checked": self.checked,
+                "dataModel": self.data_model.map(|model| model.to_string()),
+                "assumptions": self.assumptions,
+                "notes": self.notes,
+                "lines": review.total(),
+                "files": review.files,
+                "causes": Vec::from_iter(review.groups.iter().map(CauseEntry::new)),
+            },
+        });
+        Log {
+            schema: "https://json.schemastore.org/sarif-2.1.0.json",
+            version: "2.1.0",
+            runs: [Run { head, results }],
+        }
     }
 }
 
@@ -91,6 +114,10 @@ fn result(check: &CheckResult, ordinal: usize) -> Value {
             json!({"check/v1": format!("{key}/{}/{ordinal}", check.rule())});
         result["locations"][0]["logicalLocations"] =
             json!([{"kind": "function", "name": name, "fullyQualifiedName": key}]);
+    }
+    if let Some(doubt) = check.doubt() {
+        result["properties"]["cause"] = doubt.cause.name.into();
+        result["properties"]["known"] = doubt.known.as_deref().into();
     }
     if let Some(violation) = check.violation() {
         let related = violation.related.iter().enumerate().map(|(id, (at, role))| {

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The result of a run.
 
+use std::time::Duration;
+
 use cfa::location::Location;
 use cfa::{Fault, MachineModel};
 
@@ -25,6 +27,8 @@ pub struct Summary {
     pub reason: Option<String>,
     /// Suggestions for obtaining a verdict.
     pub advice: Vec<String>,
+    /// The CPU time of each phase and stage, if requested. Together they are that of the process.
+    pub times: Vec<(String, Duration)>,
     /// The portfolio stage that found the verdict.
     pub found_by: Option<String>,
     /// Notes on how the configuration was applied.

@@ -1,17 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The result of a run as text: diagnostics, a table of the checks, and the verdict.
+//! The result of a run as text: diagnostics, open lines, tables of counts, and the verdict.
+
+mod review;
 
 use std::collections::BTreeMap;
+use std::time::Duration;
 
 use annotate_snippets::{AnnotationKind, Group, Level, Renderer, Snippet};
 use itertools::Itertools;
 
 use crate::checks::{CheckResult, Status};
+use crate::review::Review;
 use crate::source::Excerpt;
 use crate::summary::Summary;
 use crate::violation::Violation;
 
-/// The limit on inputs, steps and unknown checks in a list, unless the output is verbose.
+/// The limit on inputs, steps, open lines and files in a short list.
 const MAX_LINES: usize = 12;
 
 /// How a result is printed.
@@ -21,6 +25,8 @@ pub struct Style {
     pub quiet: bool,
     /// All checks, inputs and steps.
     pub verbose: bool,
+    /// All open checks, files and functions.
+    pub list_open: bool,
     /// With ANSI colours.
     pub colour: bool,
 }
@@ -28,6 +34,10 @@ pub struct Style {
 impl Style {
     fn limit(self) -> usize {
         if self.verbose { usize::MAX } else { MAX_LINES }
+    }
+
+    fn lists_open(self) -> bool {
+        self.verbose || self.list_open
     }
 }
 
@@ -38,7 +48,10 @@ impl Summary {
         lines.extend(self.statistics.iter().map(|(label, value)| format!("{label}: {value}")));
         lines.extend(self.checks.iter().flat_map(|check| check.diagnostic(style)));
         if !style.quiet {
-            lines.extend(self.listing(style));
+            let review = Review::new(&self.checks);
+            lines.extend(self.decided(style));
+            lines.extend(review.open_lines(style));
+            lines.extend(review.table(style));
             lines.extend(self.table());
             lines.extend(self.scope());
             lines.extend(self.notes.iter().map(|note| format!("Note: {note}")));
@@ -48,6 +61,7 @@ impl Summary {
         lines.extend(self.warnings.iter().map(|warning| format!("Warning: {warning}")));
         lines.extend(self.reason.iter().map(|reason| format!("Reason: {reason}")));
         lines.extend(self.advice.iter().map(|advice| format!("  {advice}")));
+        lines.extend(self.time_table());
         lines.push(self.verdict.to_string());
         lines
     }
@@ -59,30 +73,25 @@ impl Summary {
         vec![format!("Checked: {}", self.checked.join(", ")), format!("Data model: {model}{wraps}")]
     }
 
-    /// The unknown checks, or all checks.
-    fn listing(&self, style: Style) -> Vec<String> {
-        let mut listed = self
-            .checks
-            .iter()
-            .filter(|check| style.verbose || matches!(check.status, Status::Unknown(_)));
-        let line = |check: &CheckResult| {
-            let CheckResult { source, status, .. } = check;
-            let place = format!("{}: ", source.location);
-            let reason = check.reason().map(|why| format!(": {}", why.trim_start_matches(&place)));
-            format!(
-                "{place}{} [{}] `{}`{}",
-                status.name(),
-                check.rule(),
-                source.text(),
-                reason.unwrap_or_default()
-            )
-        };
-        let mut lines = Vec::from_iter(listed.by_ref().take(style.limit()).map(line));
-        if let more @ 1.. = listed.count() {
-            lines.push(format!("... and {more} more (all with --verbose)"));
-        }
+    /// The decided checks, if the output is verbose.
+    fn decided(&self, style: Style) -> Vec<String> {
+        let listed = self.checks.iter().filter(|check| style.verbose && check.doubt().is_none());
+        let mut lines = Vec::from_iter(listed.map(|check| check.entry(None)));
         lines.extend((!lines.is_empty()).then(String::new));
         lines
+    }
+
+    /// Where the time went, if that was requested.
+    pub(crate) fn time_table(&self) -> Vec<String> {
+        let Some(width) = self.times.iter().map(|(name, _)| name.len()).max() else {
+            return Vec::new();
+        };
+        let total: Duration = self.times.iter().map(|(_, time)| *time).sum();
+        let rows = self.times.iter().map(|(name, time)| {
+            let (seconds, percent) = (time.as_secs_f64(), 100.0 * time.div_duration_f64(total));
+            format!("  {name:width$}  {seconds:7.2} s  {percent:3.0} %")
+        });
+        [format!("CPU time: {:.2} s", total.as_secs_f64())].into_iter().chain(rows).collect()
     }
 
     /// The number of checks by category and status.

@@ -59,7 +59,7 @@ mod vacuity;
 
 pub use config::Config;
 pub use error::Error;
-pub use observer::{Observer, QueryLog};
+pub use observer::{Activity, Observer, QueryLog};
 pub use portfolio::Preemption;
 pub use results::{Alarm, AlarmCause, SearchReport, StageReport, Verification};
 pub use run::{Until, Verifier};

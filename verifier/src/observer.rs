@@ -1,11 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Callbacks for watching a run.
 
+use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
+
 use cfa::Program;
-use cpa_core::{Check, Engine, Outcome, Progress};
+use cpa_core::{Check, CheckId, Engine, Outcome, Progress};
+
+use crate::Alarm;
 
 /// Creates the sink for the SMT-LIB script of a solver, given the role of that solver.
 pub type QueryLog = std::rc::Rc<dyn Fn(&str) -> Box<dyn FnMut(&str)>>;
+
+/// What a run spends its time on. It begins with abstract interpretation.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Activity {
+    /// Abstract interpretation of all checks at once.
+    AbstractInterpretation,
+    /// Reducing the program to what a group of checks depends on.
+    Slicing,
+    /// Running the stages of a portfolio.
+    Search,
+}
 
 /// Watches a run. Most methods are called on the threads of stages, possibly concurrently, and count
 /// towards their time; a thread may be suspended within them. The program passed to them may be a
@@ -13,6 +29,19 @@ pub type QueryLog = std::rc::Rc<dyn Fn(&str) -> Box<dyn FnMut(&str)>>;
 pub trait Observer: Send + Sync {
     /// Checks have an outcome, which is final unless it is unknown. Called on the caller's thread.
     fn decided(&self, _checks: &[&Check], _outcome: &Outcome) {}
+
+    /// Abstract interpretation has these values for [`Verification::unreachable`] and
+    /// [`Verification::alarms`] so far. Called on the caller's thread.
+    ///
+    /// [`Verification::unreachable`]: crate::Verification::unreachable
+    /// [`Verification::alarms`]: crate::Verification::alarms
+    fn interpreted(&self, _unreachable: &BTreeSet<CheckId>, _alarms: &BTreeMap<CheckId, Alarm>) {}
+
+    /// The run turns to another activity. Called on the caller's thread.
+    fn begins(&self, _activity: Activity) {}
+
+    /// A stage has used this much more CPU time. Called on the caller's thread.
+    fn charged(&self, _stage: &str, _time: Duration) {}
 
     /// A stage reports progress.
     fn progress(&self, _stage: &str, _program: &Program, _progress: &Progress) {}

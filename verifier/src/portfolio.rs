@@ -213,6 +213,9 @@ impl<'a, 'd> Portfolio<'a, 'd> {
                 let time = runner.signals.cpu_time().map_or(by_wall, |time| account.lost + time);
                 is_blocked |= is_running && time == account.time;
                 account.observe(runner.signals.convergence());
+                self.verifier
+                    .observer
+                    .charged(&runner.stage.name, time.saturating_sub(account.time));
                 account.charge(time);
                 runner.report.cpu_time = time;
             }
@@ -414,6 +417,8 @@ impl<'a, 'd> Portfolio<'a, 'd> {
         }
         report.cpu_time += self.accounts[index].lost;
         let (outcome, cpu) = (outcome.clone(), report.cpu_time.as_secs_f64());
+        let uncharged = report.cpu_time.saturating_sub(self.accounts[index].time);
+        self.verifier.observer.charged(&name, uncharged);
         self.accounts[index].charge(report.cpu_time);
         runner.report = report;
         self.log(format!("Stage {name}: {}, after {cpu:.3} s of CPU time", outcome.verdict()));

@@ -106,7 +106,8 @@ pub struct StageReport {
 }
 
 impl SearchReport {
-    pub(crate) fn new(targets: BTreeSet<NodeId>, outcome: Outcome) -> Self {
+    /// The report of a search in which no stage has run.
+    pub fn new(targets: BTreeSet<NodeId>, outcome: Outcome) -> Self {
         Self {
             targets,
             reached: BTreeMap::new(),

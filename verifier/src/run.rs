@@ -94,6 +94,7 @@ impl Verifier {
             unreachable.extend(proved.iter().filter(is_dead).map(|check| check.id));
             let proof = under_assumptions(program, Outcome::proof());
             run.decisions.proved(&proved, &proof);
+            self.observer.interpreted(&unreachable, &Default::default());
             let mut report = SearchReport::new(targets(&proved), proof);
             report.found_by = Some(discharge::NAME.into());
             let event =

@@ -20,7 +20,7 @@ use crate::portfolio::{Ending, Portfolio, Problem};
 use crate::resources::Meter;
 use crate::run::targets;
 use crate::schedule::Schedule;
-use crate::{Error, SearchReport, Until, Verifier};
+use crate::{Activity, Error, SearchReport, Until, Verifier};
 
 /// The least and the greatest time for the first search of one of several groups.
 const MIN_SHARE: Duration = Duration::from_millis(250);
@@ -75,12 +75,15 @@ impl Run<'_> {
         let mut open = Group::split(checks, |check| check.kind.category() == Some(Category::Leaks));
         while let Some(Group { mut checks, spent }) = open.pop_front() {
             let size = checks.len();
-            let shares = open.len() as u32 + 1 + u32::from(decides_all && size > 1);
+            // No time is kept for a group that has already failed with as much as it would get.
+            let fair = cx.remaining().unwrap_or(Duration::MAX) / (open.len() as u32 + 1);
+            let waiting = open.iter().filter(|group| group.spent < fair).count();
+            let shares = waiting as u32 + 1 + u32::from(decides_all && size > 1);
             let mut time = cx.remaining().map_or(Duration::MAX, |t| (t / shares).max(MIN_SHARE));
             if shares > 1 {
                 time = time.min(FIRST_SHARE.max(spent.saturating_mul(4)));
             }
-            if time <= spent {
+            if time <= spent && !open.is_empty() {
                 continue;
             }
             let outcome = match cx.check() {
@@ -134,6 +137,7 @@ impl Run<'_> {
         let slices_help = self.schedule.stages.iter().any(|stage| !stage.config.loop_abstraction);
         let mut may_slice = slices_help;
         loop {
+            self.verifier.observer.begins(Activity::Slicing);
             let slice =
                 if may_slice { self.verifier.slice(program, &targets(checks)) } else { None };
             match self.attempt(cx, program, slice.as_ref(), checks)? {
@@ -161,6 +165,7 @@ impl Run<'_> {
         let analysed = slice.map_or(program, |slice| &slice.program);
         let problem = Problem::new(cx, program, analysed, checks, self.verifier.until);
         let stages = self.schedule.applicable(&features(analysed));
+        self.verifier.observer.begins(Activity::Search);
         let mut portfolio =
             Portfolio::new(self.verifier, &self.meter, &mut self.decisions, problem, stages);
         if let Some(Slice { branches, steps, .. }) = slice {

@@ -76,7 +76,59 @@ fn a_check_that_holds_only_up_to_the_bound_is_bounded_in_every_format() {
     assert!(printed.contains("unreachable  bounded  unknown"), "{printed}");
     assert!(printed.contains("bounded [out-of-bounds-write] `a[i]`"), "{printed}");
     let page = std::fs::read_to_string(folder.path().join("r.html")).unwrap();
-    assert!(page.contains(r#""status":"bounded""#));
+    assert!(page.contains(r#""bounded""#));
+}
+
+/// Forty checked lines in two functions, of which the fifteen in `far` follow a bounded loop.
+fn many_lines() -> String {
+    let (near, far) = ("  a[n & 7] = 1;\n".repeat(24), "  a[n & 3] = a[n & 1];\n".repeat(15));
+    format!(
+        "int input(void); int a[8];\nvoid near(int n) {{\n{near}}}\nvoid far(int n) {{\n{far}}}\n\
+         int main(void) {{\n  near(input());\n  while (input()) {{}}\n  far(input());\n}}"
+    )
+}
+
+#[test]
+fn open_lines_are_grouped_and_counted_in_every_format() {
+    let run = |arguments: &[&str]| {
+        verify_text(&many_lines(), &[&["--unwind", "2"], arguments].concat()).0
+    };
+    let short = run(&[]);
+    for part in [
+        "16 open lines: a loop may exceed its unwinding bound\n",
+        "(and 1 more check)\n  ... and 4 more lines (all with --list-open)\n",
+        "\n  Next: raise the bound with --unwind",
+        "\n  far                      15       0         0      15\n",
+        "\n  (1 other function)       24      24         0       0\n",
+    ] {
+        assert!(short.contains(part), "{part}\n{short}");
+    }
+    let complete = run(&["--list-open"]);
+    assert_eq!(complete.matches(": bounded [").count(), 30, "{complete}");
+    assert!(complete.contains("\n  near ") && !complete.contains(": proved ["), "{complete}");
+
+    let result = run(&["--json", "--explain-unknown"]).parse::<Value>().unwrap();
+    assert_eq!(result["lines"], json!({"checked": 40, "proved": 24, "violated": 0, "open": 16}));
+    assert_eq!(
+        column(&result["files"][0]["functions"], "function"),
+        json!(["far", "main", "near"])
+    );
+    assert_eq!(column(&result["causes"], "cause"), json!(["unwinding"]));
+    assert_eq!(result["causes"][0]["lines"][0]["line"], 29);
+    let phases = column(&result["times"], "name").to_string();
+    for phase in
+        ["preprocessing", "loading", "abstract interpretation", "slicing", "stage ", "output"]
+    {
+        assert!(phases.contains(phase), "{phases}");
+    }
+    let sarif = &run(&["--sarif"]).parse::<Value>().unwrap()["runs"][0];
+    for member in ["lines", "files", "causes"] {
+        assert_eq!(sarif["properties"][member], result[member]);
+    }
+    assert_eq!(
+        column(&column(&sarif["results"], "properties"), "cause"),
+        column(&result["checks"], "cause")
+    );
 }
 
 #[test]

@@ -15,10 +15,14 @@ fn folder(name: &str) -> PathBuf {
 }
 
 fn report(name: &str, text: &str) -> String {
+    report_with(name, text, &["--checks", "assertions"])
+}
+
+fn report_with(name: &str, text: &str, arguments: &[&str]) -> String {
     let folder = folder(name);
     std::fs::write(folder.join("p.c"), text).unwrap();
     let mut command = Command::new(env!("CARGO_BIN_EXE_cpa-verify"));
-    command.args(["--checks", "assertions"]);
+    command.args(arguments);
     command
         .args(["--report", "r.html", "--timelimit", "20s", "--cores", "1", "p.c"])
         .current_dir(&folder);
@@ -90,6 +94,44 @@ fn reports_are_used_in_a_browser() {
     let value: serde_json::Value = serde_json::from_str(&seen.value).unwrap();
     assert_eq!(value["invariants"], 1, "{value}");
     assert!(value["tabs"].as_array().unwrap().contains(&"Explored states".into()), "{value}");
+}
+
+/// Filters, goes to a line far down, and follows an open line to the source.
+const REVIEW: &str = "(() => {
+  const all = (query) => [...document.querySelectorAll(query)];
+  const texts = (query) => all(query).map((node) => node.textContent);
+  const seen = { functions: texts('.function .name'), found: texts('.line.found .no'), drawn: all('.line').length };
+  seen.comment = texts('.comment').includes('int remark;');
+  all('#filters input[name=proved]')[0].click();
+  seen.filtered = texts('.function .name');
+  seen.groups = texts('.cause b');
+  all('.open-line')[1].click();
+  seen.followed = texts('.line.found .no');
+  return seen;
+})()";
+
+#[test]
+fn open_lines_are_found_among_many_checks() {
+    let text = format!(
+        "int input(void); int a[8];\nvoid near(int n) {{\n{}}}\n/*\n\n\nint remark;\n*/\n\
+         int main(void) {{\nint n = input(); near(n);\nwhile (input()) {{}}\na[n & 3] = 2;\n}}",
+        "a[n & 7] = 1;\n".repeat(994)
+    );
+    let page = report_with("review", &text, &["--unwind", "2"]);
+    let Some(seen) = browser::open(&folder("browser-4"), &page, REVIEW) else { return };
+    assert_eq!(seen.errors, "");
+    let mut value: serde_json::Value = serde_json::from_str(&seen.value).unwrap();
+    assert!(value["drawn"].take().as_u64().unwrap() < 500);
+    let expected = serde_json::json!({
+        "functions": ["main", "near"],
+        "found": ["1005"],
+        "drawn": null,
+        "comment": true,
+        "filtered": ["main"],
+        "groups": ["2 open lines: a loop may exceed its unwinding bound"],
+        "followed": ["1006"],
+    });
+    assert_eq!(value, expected);
 }
 
 #[test]

@@ -58,7 +58,8 @@ options! {
     "limits.time.cpu" time_cpu: Option<Duration> = "0";
     /// Limit on the wall time of the run; 0 means no limit.
     "limits.time.wall" time_wall: Option<Duration> = "0";
-    /// Limit on the resident memory of the process; 0 means no limit.
+    /// Limit on the resident memory of the process; 0 means no limit. Unless it is set,
+    /// `cpa-verify` takes 80 % of the memory that the machine and its control group have left.
     "limits.memory" memory: Option<ByteSize> = "0";
     /// The portfolio schedule: `default`, or a `.toml` file in the format of
     /// `verifier/schedules/default.toml`. With `none`, the other options describe one analysis.

@@ -1,0 +1,150 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The causes under which open checks are grouped, each with the next step for the user.
+
+use cfa::{Construct, Fault};
+use cpa_core::{CheckKind, Reason, Stop};
+use report::checks::Cause;
+use verifier::AlarmCause;
+
+macro_rules! causes {
+    ($($constant:ident: $name:literal, $title:literal, $next_step:literal;)*) => {
+        #[allow(non_camel_case_types, clippy::upper_case_acronyms)]
+        enum Rank { $($constant),* }
+
+        $(static $constant: Cause = Cause {
+            rank: Rank::$constant as u8,
+            name: $name,
+            title: $title,
+            next_step: $next_step,
+        };)*
+
+        #[cfg(test)]
+        static ALL: &[&Cause] = &[$(&$constant),*];
+    };
+}
+
+// A cause that tends to entail others comes before them.
+causes! {
+    UNDEFINED_FUNCTION: "undefined-function", "a called function has no definition or model",
+        "add the file that defines it, or write a stub and use it with --replace-function OLD=NEW.";
+    UNSUPPORTED: "unsupported", "an operation cannot be checked",
+        "review it by hand, or replace its function by a stub with --replace-function OLD=NEW.";
+    INVALID_CALLEE: "invalid-callee", "a function pointer may be invalid",
+        "check that the pointer is always set to a function of its type, and that the file which \
+         defines that function is given.";
+    UNWINDING: "unwinding", "a loop may exceed its unwinding bound",
+        "raise the bound with --unwind or --unwindset, or omit both.";
+    UNKNOWN_OBJECT: "unknown-object", "the object of a pointer is not known",
+        "find where the pointer comes from. Define the function that returns it, or let the \
+         harness allocate its object with cpa_nondet_buffer (see --print-header).";
+    SEVERAL_OBJECTS: "several-objects", "a pointer may refer to several objects",
+        "verify the function for one caller at a time, each with a harness named by --function.";
+    LIFETIME: "lifetime", "an object may be freed or out of scope",
+        "review the paths that release the object; setting the pointer to NULL there often \
+         settles it. --no-malloc-may-fail leaves out the clean-up after failed allocations.";
+    NULL: "null", "a pointer may be null or uninitialised",
+        "test the pointer, or initialise it in the harness. If allocations cannot fail, pass \
+         --no-malloc-may-fail.";
+    RANGE: "range", "an index, offset or operand is not bounded tightly enough",
+        "compare the range with what the code relies on. Test the bound in the code, or state it \
+         with cpa_assume (see --print-header) if the callers guarantee it. --unwind N searches \
+         the short executions for a counterexample.";
+    REACHABLE: "reachable", "an assertion or error call is not excluded",
+        "verify its function alone with --function NAME, or state the precondition that it \
+         relies on with cpa_assume (see --print-header).";
+    UNCONFIRMED: "unconfirmed", "a counterexample was found but not reproduced",
+        "look for reads of uninitialised memory with --checks uninitialized, and give it a value.";
+    IMPRECISE: "imprecise", "the analysis ended without a result",
+        "use the default portfolio if you chose a --preset; --explain-unknown tells why each \
+         stage ended.";
+    INTERNAL: "internal-error", "the analysis failed",
+        "report this bug in cpa-verify, with the output of --explain-unknown.";
+    MEMORY_LIMIT: "memory-limit", "the memory limit was reached",
+        "raise --memlimit, lower --cores, or verify a part with --function NAME.";
+    TIME_LIMIT: "time-limit", "the time limit was reached",
+        "raise --timelimit, verify a part with --function NAME, or bound the loops with \
+         --unwind N. --explain-unknown shows where the time went.";
+    INTERRUPTED: "interrupted", "the run was interrupted",
+        "let it run longer; with --timelimit it ends by itself.";
+    SKIPPED: "skipped", "the run stopped at the violation of another check",
+        "fix that violation, or go on after it: omit --stop-on-fail, and use --checks instead of \
+         --spec.";
+}
+
+/// Why a check is open. An obstacle that more time would not remove comes first, then the alarm of
+/// abstract interpretation, and then the reason why the search ended.
+pub(crate) fn cause(
+    kind: &CheckKind,
+    reason: &Reason,
+    alarm: Option<AlarmCause>,
+) -> &'static Cause {
+    let alarm = alarm.and_then(of_alarm);
+    match (kind, reason) {
+        (CheckKind::Unsupported(construct), _) => of_construct(construct),
+        (CheckKind::Fault(Fault::UnknownPointer), Reason::Unsupported { .. }) => &UNKNOWN_OBJECT,
+        (CheckKind::Fault(Fault::UncheckedCall), _) => &UNSUPPORTED,
+        (CheckKind::Fault(Fault::UnwindingBound), _) => &UNWINDING,
+        (_, Reason::Bounded(_) | Reason::BoundExceeded(_)) => &UNWINDING,
+        (_, Reason::Skipped) => &SKIPPED,
+        (_, Reason::Unsupported { construct, .. }) => alarm.unwrap_or(of_construct(construct)),
+        (_, Reason::Unconfirmed(_) | Reason::NotPrecise(_)) => alarm.unwrap_or(&UNCONFIRMED),
+        (_, Reason::Imprecise(_) | Reason::NotSound(_)) => alarm.unwrap_or(&IMPRECISE),
+        (_, Reason::Stopped(stop)) => alarm.unwrap_or(of_stop(stop)),
+    }
+}
+
+fn of_alarm(alarm: AlarmCause) -> Option<&'static Cause> {
+    match alarm {
+        AlarmCause::Range => Some(&RANGE),
+        AlarmCause::Null => Some(&NULL),
+        AlarmCause::Lifetime => Some(&LIFETIME),
+        AlarmCause::SeveralObjects => Some(&SEVERAL_OBJECTS),
+        AlarmCause::UnknownObject => Some(&UNKNOWN_OBJECT),
+        AlarmCause::Reachable => Some(&REACHABLE),
+        AlarmCause::NotAnalysed => None,
+    }
+}
+
+fn of_construct(construct: &Construct) -> &'static Cause {
+    match construct {
+        Construct::UndefinedCall(_) | Construct::Callback { .. } | Construct::UnmodelledCall(_) => {
+            &UNDEFINED_FUNCTION
+        }
+        Construct::InvalidCallee => &INVALID_CALLEE,
+        Construct::Other(_) => &UNSUPPORTED,
+    }
+}
+
+fn of_stop(stop: &Stop) -> &'static Cause {
+    match stop {
+        Stop::Timeout => &TIME_LIMIT,
+        Stop::MemoryOut => &MEMORY_LIMIT,
+        Stop::Cancelled => &INTERRUPTED,
+        Stop::GaveUp(_) => &IMPRECISE,
+        Stop::Internal(_) => &INTERNAL,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::CommandFactory;
+
+    use super::*;
+    use crate::args::Args;
+
+    #[test]
+    fn each_cause_is_documented_and_its_next_step_exists() {
+        let command = Args::command();
+        for Cause { name, next_step, .. } in ALL {
+            assert!(include_str!("../../docs/output.md").contains(&format!("`{name}`")), "{name}");
+            for word in next_step.split([' ', ',', '.', ';', ')']) {
+                if let Some(option) = word.strip_prefix("--") {
+                    let mut options = command.get_arguments();
+                    assert!(options.any(|it| it.get_long() == Some(option)), "{word}");
+                } else if word.starts_with("cpa_") {
+                    assert!(crate::compiler::HEADER.contains(&format!("{word}(")), "{word}");
+                }
+            }
+        }
+    }
+}

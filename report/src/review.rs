@@ -1,0 +1,140 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The result by source line, which is what a user reviews: counts for each file and function, and
+//! the open lines grouped by cause.
+
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
+use std::iter::Sum;
+
+use itertools::Itertools;
+use serde::Serialize;
+
+use crate::checks::{Cause, CheckResult};
+
+/// Numbers of source lines. A line may be both violated and open.
+#[derive(Clone, Copy, PartialEq, Eq, Default, Debug, Serialize)]
+pub(crate) struct LineCounts {
+    /// The lines with a check.
+    pub(crate) checked: usize,
+    /// Those whose checks are all proved or unreachable.
+    pub(crate) proved: usize,
+    /// Those with a violated check.
+    pub(crate) violated: usize,
+    /// Those with an unknown or bounded check.
+    pub(crate) open: usize,
+}
+
+impl LineCounts {
+    /// Counts checks of one file that are sorted by line.
+    fn of(checks: &[&CheckResult]) -> Self {
+        let count = |line: &[&CheckResult]| {
+            let violated = line.iter().any(|check| check.violation().is_some());
+            let open = line.iter().any(|check| check.doubt().is_some());
+            let proved = !violated && !open;
+            Self { checked: 1, proved: proved.into(), violated: violated.into(), open: open.into() }
+        };
+        checks.chunk_by(|a, b| is_same_line(a, b)).map(count).sum()
+    }
+
+    /// The key that sorts what needs most attention first.
+    fn urgency(self) -> Reverse<(usize, usize)> {
+        Reverse((self.violated, self.open))
+    }
+}
+
+impl Sum for LineCounts {
+    fn sum<I: Iterator<Item = Self>>(counts: I) -> Self {
+        counts.fold(Self::default(), |a, b| Self {
+            checked: a.checked + b.checked,
+            proved: a.proved + b.proved,
+            violated: a.violated + b.violated,
+            open: a.open + b.open,
+        })
+    }
+}
+
+/// The counts of a file.
+#[derive(Debug, Serialize)]
+pub(crate) struct FileSummary<'a> {
+    pub(crate) file: &'a str,
+    pub(crate) lines: LineCounts,
+    /// The most urgent first.
+    pub(crate) functions: Vec<FunctionSummary<'a>>,
+}
+
+/// The counts of a function.
+#[derive(Debug, Serialize)]
+pub(crate) struct FunctionSummary<'a> {
+    /// `None` for the checks outside of functions.
+    pub(crate) function: Option<&'a str>,
+    /// The line of its first check.
+    pub(crate) line: u32,
+    pub(crate) lines: LineCounts,
+}
+
+/// The open lines that have one cause.
+#[derive(Debug)]
+pub(crate) struct CauseGroup<'a> {
+    pub(crate) cause: &'static Cause,
+    /// The open checks of each line, by the rank of their causes. The first one has `cause`.
+    pub(crate) lines: Vec<Vec<&'a CheckResult>>,
+}
+
+/// The checks of a run by source line.
+#[derive(Debug)]
+pub(crate) struct Review<'a> {
+    /// The most urgent first.
+    pub(crate) files: Vec<FileSummary<'a>>,
+    /// By the rank of their causes. Each open line is in one group.
+    pub(crate) groups: Vec<CauseGroup<'a>>,
+}
+
+impl<'a> Review<'a> {
+    pub(crate) fn new(checks: &'a [CheckResult]) -> Self {
+        let mut sorted = Vec::from_iter(checks);
+        sorted.sort_by_key(|check| &check.source.location);
+        let by_file = sorted.chunk_by(|a, b| a.source.location.file == b.source.location.file);
+        let files =
+            by_file.map(FileSummary::of).sorted_by_key(|file| file.lines.urgency()).collect();
+
+        let cause = |check: &CheckResult| check.doubt().map(|doubt| doubt.cause);
+        let mut groups: BTreeMap<&Cause, Vec<_>> = BTreeMap::new();
+        sorted.retain(|check| cause(check).is_some());
+        for line in sorted.chunk_by_mut(|a, b| is_same_line(a, b)) {
+            line.sort_by_key(|check| cause(check));
+            let first = cause(line[0]).expect("only open checks are left");
+            groups.entry(first).or_default().push(line.to_vec());
+        }
+        let groups = groups.into_iter().map(|(cause, lines)| CauseGroup { cause, lines }).collect();
+        Self { files, groups }
+    }
+
+    /// The counts of the whole program.
+    pub(crate) fn total(&self) -> LineCounts {
+        self.files.iter().map(|file| file.lines).sum()
+    }
+}
+
+impl<'a> FileSummary<'a> {
+    /// Summarises the checks of one file, which are sorted by line; there is at least one.
+    fn of(checks: &[&'a CheckResult]) -> Self {
+        let by_function = checks.iter().copied().into_group_map_by(|&check| check.function_name());
+        let functions = by_function.into_iter().map(|(function, checks)| FunctionSummary {
+            function,
+            line: checks[0].source.location.line,
+            lines: LineCounts::of(&checks),
+        });
+        Self {
+            file: &checks[0].source.location.file,
+            lines: LineCounts::of(checks),
+            functions: functions
+                .sorted_by_key(|it| (it.lines.urgency(), it.line, it.function))
+                .collect(),
+        }
+    }
+}
+
+fn is_same_line(one: &CheckResult, other: &CheckResult) -> bool {
+    let (one, other) = (&one.source.location, &other.source.location);
+    one.line == other.line && one.file == other.file
+}

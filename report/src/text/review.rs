@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The open lines by cause, and the table of files and functions, as text.
+
+use itertools::Itertools;
+
+use super::{MAX_LINES, Style};
+use crate::checks::CheckResult;
+use crate::review::{CauseGroup, LineCounts, Review};
+
+/// The least number of lines that are shown of each cause.
+const MIN_LINES: usize = 3;
+/// A program with fewer checked lines gets its table of files on request only.
+const LARGE_PROGRAM: usize = 30;
+/// The limit on the functions of one file.
+const MAX_FUNCTIONS: usize = 3;
+/// The width to which advice is wrapped.
+const WIDTH: usize = 100;
+
+impl Review<'_> {
+    /// A paragraph for each cause.
+    pub(super) fn open_lines(&self, style: Style) -> Vec<String> {
+        let share = (MAX_LINES / self.groups.len().max(1)).max(MIN_LINES);
+        self.groups.iter().flat_map(|group| group.paragraph(share, style)).collect()
+    }
+
+    /// The number of lines by file and function. A short table has only the most urgent ones.
+    pub(super) fn table(&self, style: Style) -> Vec<String> {
+        let (total, is_complete) = (self.total(), style.lists_open());
+        let needs_review = |counts: LineCounts| counts.proved < counts.checked;
+        if total.checked == 0 || (total.checked < LARGE_PROGRAM && !style.list_open) {
+            return Vec::new();
+        }
+        let limit = |most| if is_complete { usize::MAX } else { most };
+        let directory = common_directory(self.files.iter().map(|file| file.file));
+        let mut rows = Vec::new();
+        for file in self.files.iter().take(limit(MAX_LINES)) {
+            rows.push((file.file.strip_prefix(directory).unwrap_or(file.file).into(), file.lines));
+            let listed = file.functions.iter().filter(|it| is_complete || needs_review(it.lines));
+            let shown = Vec::from_iter(listed.take(limit(MAX_FUNCTIONS)));
+            let name = |function: Option<&str>| format!("  {}", function.unwrap_or("(file scope)"));
+            rows.extend(shown.iter().map(|it| (name(it.function), it.lines)));
+            let rest = &file.functions[shown.len()..];
+            if !shown.is_empty() && !rest.is_empty() {
+                let name = format!("  ({})", count(rest.len(), "other function"));
+                rows.push((name, rest.iter().map(|it| it.lines).sum()));
+            }
+        }
+        if let Some(rest @ [_, ..]) = self.files.get(limit(MAX_LINES)..) {
+            let name = format!("({})", count(rest.len(), "other file"));
+            rows.push((name, rest.iter().map(|it| it.lines).sum()));
+        }
+        rows.extend((self.files.len() > 1).then(|| ("total".into(), total)));
+        let title = match directory {
+            "" => "Lines".into(),
+            _ => format!("Lines in {directory}"),
+        };
+        let width = rows.iter().map(|(name, _)| name.len()).fold(title.len(), usize::max);
+        let mut lines = vec![format!("{title:width$}  checked  proved  violated    open")];
+        lines.extend(rows.iter().map(|(name, LineCounts { checked, proved, violated, open })| {
+            format!("{name:width$}  {checked:7}  {proved:6}  {violated:8}  {open:6}")
+        }));
+        lines.push(String::new());
+        lines
+    }
+}
+
+impl CauseGroup<'_> {
+    /// The cause, its lines and the next step. A short paragraph has one check of each of the first
+    /// `share` lines.
+    fn paragraph(&self, share: usize, style: Style) -> Vec<String> {
+        let mut lines =
+            vec![format!("{}: {}", count(self.lines.len(), "open line"), self.cause.title)];
+        let common = self.common_reason();
+        let entry = |check: &CheckResult| format!("  {}", check.entry(common));
+        if style.lists_open() {
+            lines.extend(self.lines.iter().flatten().map(|check| entry(check)));
+        } else {
+            lines.extend(self.lines.iter().take(share).map(|checks| match checks.len() - 1 {
+                0 => entry(checks[0]),
+                more => format!("{} (and {})", entry(checks[0]), count(more, "more check")),
+            }));
+            if let more @ 1.. = self.lines.len().saturating_sub(share) {
+                lines
+                    .push(format!("  ... and {} (all with --list-open)", count(more, "more line")));
+            }
+        }
+        let reason = common.filter(|&reason| reason != self.cause.title);
+        lines.extend(reason.map(|reason| format!("  Undecided: {reason}")));
+        lines.extend(wrap(&format!("Next: {}", self.cause.next_step)));
+        lines.push(String::new());
+        lines
+    }
+
+    /// The reason that is stated once for the group: the most frequent one, if lines share it.
+    fn common_reason(&self) -> Option<&str> {
+        let reasons = self.lines.iter().filter_map(|checks| checks[0].doubt());
+        let counts = reasons.map(|doubt| &*doubt.reason).counts();
+        let (reason, lines) = counts.into_iter().max_by_key(|&(reason, lines)| (lines, reason))?;
+        (lines > 1 || reason == self.cause.title).then_some(reason)
+    }
+}
+
+impl CheckResult {
+    /// Its entry in a list. The reason is left out if it is the `common` one of that list.
+    pub(super) fn entry(&self, common: Option<&str>) -> String {
+        let place = format!("{}: ", self.source.location);
+        let details = self.doubt().into_iter().flat_map(|doubt| {
+            let reason = Some(&*doubt.reason).filter(|&reason| Some(reason) != common);
+            doubt.known.as_deref().into_iter().chain(reason.map(|it| it.trim_start_matches(&place)))
+        });
+        let details = details.format("; ").to_string();
+        let separator = if details.is_empty() { "" } else { ": " };
+        let (status, rule, text) = (self.status.name(), self.rule(), self.source.text());
+        format!("{place}{status} [{rule}] `{text}`{separator}{details}")
+    }
+}
+
+fn count(number: usize, noun: &str) -> String {
+    format!("{number} {noun}{}", if number == 1 { "" } else { "s" })
+}
+
+/// An indented paragraph with a hanging indent.
+fn wrap(text: &str) -> Vec<String> {
+    let mut lines = vec![" ".to_owned()];
+    for word in text.split(' ') {
+        match lines.last_mut().filter(|line| line.len() + word.len() < WIDTH) {
+            Some(line) => *line += &format!(" {word}"),
+            None => lines.push(format!("    {word}")),
+        }
+    }
+    lines
+}
+
+/// The longest directory that contains all files, with its final slash; empty if that is the root.
+fn common_directory<'a>(files: impl Iterator<Item = &'a str>) -> &'a str {
+    let parent = |path: &'a str| &path[..path.rfind('/').map_or(0, |at| at + 1)];
+    let common = files.map(parent).reduce(|mut common, other| {
+        while !other.starts_with(common) {
+            common = parent(&common[..common.len() - 1]);
+        }
+        common
+    });
+    common.filter(|&directory| directory != "/").unwrap_or("")
+}
