@@ -93,6 +93,20 @@ pub(crate) struct Args {
 
     #[command(flatten)]
     pub(crate) input: InputArgs,
+    /// The greatest length of the input of a fuzz target, and of the arrays and strings that are
+    /// built for --function. By default any length that can be allocated.
+    #[arg(long, value_name = "N", help_heading = "What to check")]
+    pub(crate) max_len: Option<u32>,
+    /// The longest chain of structures that is built for --function. By default 3, or less if that
+    /// needs more than 32 objects.
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..=64))]
+    #[arg(help_heading = "What to check")]
+    pub(crate) max_depth: Option<u32>,
+    /// Write the proof harness that builds the arguments of the entry function, for editing, and
+    /// exit.
+    #[arg(long, value_name = "FILE.c", conflicts_with_all = ["json", "sarif"])]
+    #[arg(help_heading = "What to check")]
+    pub(crate) write_harness: Option<PathBuf>,
     /// A named configuration; also written --NAME.
     #[arg(
         long,
@@ -145,6 +159,10 @@ pub(crate) struct Args {
     /// violations are named FILE.2.c, FILE.3.c and so on.
     #[arg(long, value_name = "FILE.c", help_heading = "Evidence")]
     pub(crate) harness: Option<PathBuf>,
+    /// Write the bytes on which a fuzz target fails, as libFuzzer does. Those of further violations
+    /// are named FILE.2, FILE.3 and so on.
+    #[arg(long, value_name = "FILE", help_heading = "Evidence")]
+    pub(crate) crash_file: Option<PathBuf>,
     /// Confirm each violation by compiling the program with its harness and running it; run-time
     /// errors under ASan and UBSan.
     #[arg(long, help_heading = "Evidence")]
@@ -301,7 +319,8 @@ pub(crate) struct InputArgs {
     /// Use the LP64 data model.
     #[arg(long = "64", help_heading = "Compiling")]
     pub(crate) lp64: bool,
-    /// The entry function; main by default.
+    /// The entry function; by default main, or else LLVMFuzzerTestOneInput. cpa-verify builds its
+    /// arguments from the signature, and takes its leading assertions as preconditions.
     #[arg(
         long = "function",
         alias = "entry-function",

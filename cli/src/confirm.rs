@@ -74,7 +74,12 @@ pub(crate) fn build_notes(program: &Program, input: &Input) -> String {
         if !flags.is_empty() {
             notes += &format!("// Compile {:?} with {:?}.\n", read.name, flags.join(" "));
         }
-        if read.text != loaded.text {
+        let generated = loaded.text.rsplit_once(crate::entry::MARKER);
+        if generated.is_some() {
+            notes +=
+                &format!("// In place of {:?}, compile the file of --write-harness.\n", read.name);
+        }
+        if read.text != generated.map_or(&*loaded.text, |(own, _)| own) {
             notes += &format!("// Functions of {:?} were substituted; use --confirm.\n", read.name);
         }
     }

@@ -21,7 +21,7 @@ use report::summary::Summary;
 use report::verdict::VerdictLine;
 use verifier::Config;
 
-pub(crate) use self::units::Unit;
+pub(crate) use self::units::{REPLACES, Unit};
 use crate::args::{InputArgs, Undefined};
 use crate::{Failure, VERSION};
 
@@ -123,10 +123,27 @@ impl Input {
 
     /// Applies the substitutions, then parses, links and lowers the program.
     pub(crate) fn load(&self, options: &Options, loader: Loader) -> Result<Arc<Program>, Failure> {
+        let (sources, options) = self.substitute(options)?;
+        self.link(&sources, &options, loader, Vec::new())
+    }
+
+    /// The sources after the substitutions, and the options with the new name of the entry function.
+    pub(crate) fn substitute(&self, options: &Options) -> Result<(Vec<Source>, Options), Failure> {
         let mut sources = self.sources.clone();
         let entry = self.substitutions.apply(&mut sources, options, c_libc::names::is_function)?;
-        let mut program = loader(&sources, &Options { entry, ..options.clone() })?;
-        program.assumptions.extend(self.remarks.assumptions.iter().cloned());
+        Ok((sources, Options { entry, ..options.clone() }))
+    }
+
+    /// Parses, links and lowers edited sources, which rely on further assumptions.
+    pub(crate) fn link(
+        &self,
+        sources: &[Source],
+        options: &Options,
+        loader: Loader,
+        assumptions: Vec<String>,
+    ) -> Result<Arc<Program>, Failure> {
+        let mut program = loader(sources, options)?;
+        program.assumptions.extend(self.remarks.assumptions.iter().cloned().chain(assumptions));
         Ok(Arc::new(program))
     }
 
@@ -160,7 +177,7 @@ impl Input {
 }
 
 /// [`cfa_c::load`] or [`cfa_c::load_reachable`].
-type Loader = fn(&[Source], &Options) -> Result<Program, LoadError>;
+pub(crate) type Loader = fn(&[Source], &Options) -> Result<Program, LoadError>;
 
 pub(crate) fn load(sources: &[Source], options: &Options) -> Result<Arc<Program>, Failure> {
     Ok(Arc::new(cfa_c::load_reachable(sources, options)?))

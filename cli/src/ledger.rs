@@ -132,7 +132,8 @@ impl Ledger {
         });
         summary.set_checks(results.collect());
         let distinct = self.outcomes.values().unique_by(|outcome| Arc::as_ptr(outcome));
-        let assumptions = distinct.flat_map(|outcome| outcome.assumptions()).unique();
+        let assumptions = distinct.flat_map(|outcome| outcome.assumptions());
+        let assumptions = assumptions.chain(&program.assumptions).unique();
         summary.assumptions = assumptions.sorted().cloned().collect();
         if let Some(run) = self.checks.iter().find_map(|check| self.counterexample(check.id)) {
             summary.verdict = input.violated(program, run.end(program));

@@ -9,6 +9,7 @@
 //! |---|---|
 //! | [`driver`], `args`, `limits`, `crash` | the process of `cpa-verify` and its watchdog |
 //! | `input`, `compiler` | sources, build flags, task definitions and the property |
+//! | `entry` | generated harnesses and the inputs of fuzz targets |
 //! | `session` | one invocation, from the input to the summary |
 //! | `monitor`, `progress`, `queries` | the observer: status line, graphs, SMT logs |
 //! | `ledger` | the outcomes of the checks so far |
@@ -24,6 +25,7 @@ mod confirm;
 mod crash;
 pub mod driver;
 mod dump;
+mod entry;
 mod explain;
 mod input;
 mod ledger;

@@ -20,6 +20,7 @@ use verifier::{Config, SearchReport};
 
 use crate::args::{Args, WitnessFormat};
 use crate::confirm::{build_notes, confirm};
+use crate::entry::{Caller, FuzzInput};
 use crate::explain::explain;
 use crate::input::Input;
 use crate::ledger::Ledger;
@@ -39,6 +40,7 @@ pub(crate) struct Results<'a> {
     pub observed: &'a Observed,
     pub args: &'a Args,
     pub limits: &'a Limits,
+    pub caller: Caller,
 }
 
 impl Results<'_> {
@@ -60,9 +62,27 @@ impl Results<'_> {
 
                 self.proof(&mut summary)?;
             }
-            Verdict::False(run) => self.violation_witness(run, &mut summary)?,
+            Verdict::False(run) => {
+                self.violation_witness(run, &mut summary)?;
+                match self.caller {
+                    Caller::Startup => {}
+                    Caller::Harness => summary.notes.push(
+                        "the inputs are a guess; if no caller passes them, edit the harness that \
+                         --write-harness FILE.c writes"
+                            .into(),
+                    ),
+                    Caller::Fuzzer => self.crash_files(&mut summary)?,
+                }
+            }
             Verdict::Unknown(reason) => {
                 summary.reason = Some(reason.to_string());
+                if self.caller != Caller::Startup && self.args.max_len.is_none() {
+                    summary.notes.push(
+                        "fewer inputs may be easier to verify: limit their lengths with --max-len N, \
+                         or edit the harness that --write-harness FILE.c writes"
+                            .into(),
+                    );
+                }
                 if self.args.explain_unknown || self.args.report.is_some() {
                     summary.advice = explain(self, reason);
                 }
@@ -145,6 +165,33 @@ impl Results<'_> {
                     true => confirm(program, self.input, run, &harness),
                     false => Err(Stop::Timeout.to_string()),
                 });
+        }
+        Ok(())
+    }
+
+    /// Writes the input of each violation of a fuzz target, or says how to get it.
+    fn crash_files(&self, summary: &mut Summary) -> Result<(), Failure> {
+        let in_directory = || Some(self.args.output_path.as_ref()?.join("Counterexample.input"));
+        let Some(first) = self.args.crash_file.clone().or_else(in_directory) else {
+            summary.notes.push("--crash-file FILE writes the input for the fuzz target".into());
+            return Ok(());
+        };
+        let violations = summary.checks.iter().filter(|check| check.violation().is_some());
+        let runs =
+            violations.filter_map(|check| Some((check, self.ledger.counterexample(check.id)?)));
+        for (number, (check, run)) in (1..).zip(runs) {
+            let path = if number == 1 {
+                first.clone()
+            } else {
+                first.with_added_extension(number.to_string())
+            };
+            let FuzzInput { bytes, caveat } = FuzzInput::of(self.program, run);
+            write(&path, &bytes)?;
+            let caveat = caveat.map(|caveat| format!("; {caveat}")).unwrap_or_default();
+            let (path, place) = (path.display(), &check.source.location);
+            summary
+                .notes
+                .push(format!("{path} holds the input for the violation at {place}{caveat}"));
         }
         Ok(())
     }

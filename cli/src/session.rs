@@ -14,6 +14,7 @@ use verifier::resources::memory_used;
 use verifier::{Activity, Config, Preemption, SearchReport, Until, Verification, Verifier};
 
 use crate::args::{Args, Dump, DumpFormat};
+use crate::entry::{Caller, Entry};
 use crate::input::{self, Input};
 use crate::ledger::{Ledger, is_cancelled};
 use crate::limits::Limits;
@@ -44,6 +45,8 @@ pub(crate) struct Session {
     /// The limit for which the run was cancelled, if it was not by a signal.
     pub(crate) limit_reached: OnceLock<Stop>,
     pub(crate) monitor: Arc<Monitor>,
+    /// Known once the sources are parsed.
+    caller: OnceLock<Caller>,
 }
 
 impl Session {
@@ -72,7 +75,16 @@ impl Session {
             timeline: Mutex::new(Timeline::new(limits.inherited)),
         });
         let (cancel, limit_reached) = Default::default();
-        Ok(Self { args, input, config, limits, cancel, limit_reached, monitor })
+        Ok(Self {
+            args,
+            input,
+            config,
+            limits,
+            cancel,
+            limit_reached,
+            monitor,
+            caller: OnceLock::new(),
+        })
     }
 
     /// Does what the arguments request. Returns `None` if the analysis was abandoned meanwhile.
@@ -83,7 +95,12 @@ impl Session {
         let loader = if needs_all { cfa_c::load } else { cfa_c::load_reachable };
         let options =
             cfa::Options { loop_sites: config.needs_loop_sites(), ..input.options.clone() };
-        let program = &input.load(&options, loader)?;
+        let entry = Entry::new(input, &options, args)?;
+        if let Some(path) = &args.write_harness {
+            return Ok(Some(Reply::Text(entry.write(path)?)));
+        }
+        self.caller.get_or_init(|| entry.caller());
+        let program = &entry.load(loader)?;
         Ok(Some(Reply::Text(match (args.dump, &args.validate_witness) {
             (Some(Dump::Cfa), _) if !config.summarize => dump::write(program, args.format),
             (Some(Dump::Cfa), _) if args.format == DumpFormat::Text => {
@@ -225,7 +242,9 @@ impl Session {
             Some(search) => search,
             None => SearchReport::new(Default::default(), ledger.outcome().unwrap_or_else(stopped)),
         };
-        let results = Results { program, property, input, ledger, search, observed, args, limits };
+        let caller = self.caller.get().copied().unwrap_or(Caller::Startup);
+        let results =
+            Results { program, property, input, ledger, search, observed, args, limits, caller };
         let mut summary = results.summary()?;
         if args.confirm {
             self.begin_phase(Phase::Confirmation, "confirming the violations");
@@ -296,6 +315,7 @@ impl Session {
         let mut summary =
             Summary { reason: Some(format!("the witness is {text}")), ..self.input.summary() };
         summary.warnings.extend(witness.warnings);
+        summary.assumptions.clone_from(&program.assumptions);
         if verdict == VerdictLine::True {
             summary.assumptions.extend(program.allocation_assumptions());
         }

@@ -10,6 +10,9 @@ use crate::inputs::{self, Input, Origin};
 use crate::objects::short;
 use crate::source::{Excerpt, SourceMap, is_word};
 
+/// The most bytes of an array that are shown.
+const MAX_BYTES: usize = 1024;
+
 /// Formats a value; floats appear in decimal and hexadecimal notation.
 fn shown(var: &Var, value: i128) -> String {
     match var.float {
@@ -27,10 +30,14 @@ pub fn inputs(sources: &SourceMap<'_>, counterexample: &Counterexample) -> Vec<S
     let is_unused = |input: &Input| {
         input.origin == Origin::Uninitialised && input.step.is_some_and(|step| dead.contains(&step))
     };
-    inputs::inputs(program, counterexample)
-        .iter()
-        .filter(|input| !is_unused(input))
-        .filter_map(|input| line(sources, input))
+    let mut all = inputs::inputs(program, counterexample);
+    all.retain(|input| !is_unused(input));
+    let is_same_array = |first: &Input, next: &Input| {
+        let var = program.var(first.var);
+        first.edge == next.edge && var.ty.bits == 8 && !var.truth && is_element(sources, first)
+    };
+    all.chunk_by(is_same_array)
+        .filter_map(|inputs| line(sources, inputs))
         .chain(bytes.map(|(addr, byte)| format!("memory at {addr:#x}: {byte} (uninitialised)")))
         .collect()
 }
@@ -61,13 +68,27 @@ fn dead_definitions(program: &Program, run: &Counterexample) -> BTreeSet<usize> 
     dead
 }
 
-/// Formats one input; `None` for temporaries and default library choices.
-fn line(sources: &SourceMap<'_>, input: &Input) -> Option<String> {
-    let program = sources.program;
+/// Whether an input is the result of a call that is assigned to an element of an array.
+fn is_element(sources: &SourceMap<'_>, input: &Input) -> bool {
+    let call = || sources.excerpt(sources.program.edge(input.edge).span);
+    input.called(sources.program).is_some() && receiver(&call()).is_some_and(|it| it.ends_with(']'))
+}
+
+/// Formats one input, or the bytes of an array; `None` for temporaries and default library choices.
+fn line(sources: &SourceMap<'_>, inputs: &[Input]) -> Option<String> {
+    let (program, input) = (sources.program, &inputs[0]);
     let var = program.var(input.var);
     let source = sources.excerpt(program.edge(input.edge).span);
     let place = &source.location;
-    let value = shown(var, input.value);
+    let value = match inputs.len() {
+        1 => shown(var, input.value),
+        calls => {
+            let bytes =
+                Vec::from_iter(inputs.iter().take(MAX_BYTES).map(|input| input.value as u8));
+            let more = if calls > MAX_BYTES { "..." } else { "" };
+            format!("\"{}\"{more} in {calls} calls", bytes.escape_ascii())
+        }
+    };
     match &input.origin {
         Origin::Function(function) | Origin::Output(function)
             if input.called(program).is_none() =>

@@ -7,7 +7,7 @@
 use std::collections::BTreeSet;
 use std::fmt::Write;
 
-use cfa::{Choice, Program, plain_name};
+use cfa::{Choice, Fault, Program, plain_name};
 
 use crate::inputs::{Input, Origin, called};
 
@@ -37,11 +37,23 @@ void *__wrap_fopen(const char *path, const char *mode) {
 }
 "#;
 
+/// AddressSanitizer gives an empty object one accessible byte.
+const POISON_IF_EMPTY: &str = r#"void __asan_poison_memory_region(const volatile void *, size_t);
+static void *__cpa_exact(void *object, size_t size) {
+  if (object && !size) __asan_poison_memory_region(object, 1);
+  return object;
+}
+"#;
+
 const ENOENT: i32 = 2;
 const ENOMEM: i32 = 12;
 
 /// The wrappers in C, and the names of the wrapped functions.
-pub(crate) fn wrappers(program: &Program, inputs: &[Input]) -> (String, Vec<&'static str>) {
+pub(crate) fn wrappers(
+    program: &Program,
+    inputs: &[Input],
+    fault: Option<Fault>,
+) -> (String, Vec<&'static str>) {
     let (mut text, mut wrapped) = (String::new(), Vec::new());
     let called: BTreeSet<&str> = called(program).into_iter().map(plain_name).collect();
     let is_imported = |name: &str| {
@@ -50,18 +62,24 @@ pub(crate) fn wrappers(program: &Program, inputs: &[Input]) -> (String, Vec<&'st
         called.contains(name) && !own.any(|func| *func.name == *name)
     };
     let failed = failures(inputs, Choice::AllocationFailure);
-    if !failed.is_empty() {
+    let is_overflow = matches!(fault, Some(Fault::OutOfBoundsRead | Fault::OutOfBoundsWrite));
+    if !failed.is_empty() || (is_overflow && is_imported("malloc")) {
         text += "typedef __SIZE_TYPE__ size_t;\n";
         text += &schedule("__cpa_allocation_fails", &failed, ENOMEM);
+        text.extend(is_overflow.then_some(POISON_IF_EMPTY));
         for (name, params, args, allocates) in
             ALLOCATORS.into_iter().filter(|(name, ..)| is_imported(name))
         {
             let (result, failure) =
                 if name == "posix_memalign" { ("int ", ENOMEM) } else { ("void *", 0) };
+            let call = match name {
+                "malloc" if is_overflow => "__cpa_exact(__real_malloc(n), n)".into(),
+                _ => format!("__real_{name}({args})"),
+            };
             let _ = writeln!(
                 text,
                 "{result}__real_{name}({params});\n{result}__wrap_{name}({params}) {{\n  \
-                 return {allocates} && __cpa_allocation_fails() ? {failure} : __real_{name}({args});\n}}"
+                 return {allocates} && __cpa_allocation_fails() ? {failure} : {call};\n}}"
             );
             wrapped.push(name);
         }

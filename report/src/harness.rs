@@ -57,10 +57,11 @@ pub fn harness(program: &Program, property: &Property, counterexample: &Countere
     caveats
         .extend(writers.iter().map(|name| format!("the outputs of '{name}' are not reproduced")));
     caveats.extend(fault_injection::caveats(&inputs));
-    let (wrappers, wrapped) = fault_injection::wrappers(program, &inputs);
+    let fault = failed_guard(program, counterexample).map(|guard| guard.fault);
+    let (wrappers, wrapped) = fault_injection::wrappers(program, &inputs, fault);
     let linker_flag =
         wrapped.iter().fold("-Wl,-z,muldefs".to_owned(), |flag, name| flag + ",--wrap=" + name);
-    let fault = failed_guard(program, counterexample).map(|guard| guard.fault);
+
     if fault == Some(Fault::UnfreedMemory) {
         caveats.push("LeakSanitizer does not report objects that are still reachable".into());
     }

@@ -58,6 +58,7 @@ fn phrases(fault: Fault) -> &'static [&'static str] {
             "pointer index expression",
             "negative-size-param",
             "unknown-crash",
+            "use-after-poison",
             "SEGV",
         ],
         Fault::UnrelatedPointers => &["invalid-pointer-pair"],

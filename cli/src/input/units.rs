@@ -2,7 +2,7 @@
 //! The translation units of a program, each with its compiler options.
 
 use std::collections::BTreeSet;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::thread;
 
 use cfa::MachineModel;
@@ -10,6 +10,9 @@ use cfa::MachineModel;
 use super::{Remarks, database, read};
 use crate::args::{CompilerFlag, InputArgs, Preprocess};
 use crate::compiler::{Compiler, check_target};
+
+/// The comment after `#include "FILE"` by which a harness takes the place of that file.
+pub(crate) const REPLACES: &str = "/* cpa-verify: replaces this file */";
 
 /// A source file and how it is compiled.
 #[derive(Clone)]
@@ -29,6 +32,7 @@ pub(super) fn select(
         Some(path) => database::units(path, paths, &args.ignore_flag, remarks)?,
         None => paths.iter().map(plain).collect(),
     };
+    replace_included(&mut units);
     for Unit { compiler, .. } in &mut units {
         compiler.executable = args.cc.clone().or(compiler.executable.take());
         compiler.standard = args.std.clone().or(compiler.standard.take());
@@ -67,6 +71,30 @@ pub(super) fn select(
     let executables = units.iter().filter_map(|unit| unit.compiler.executable.as_deref());
     BTreeSet::from_iter(executables).into_iter().try_for_each(check_target)?;
     Ok(units)
+}
+
+/// Gives each harness that includes a unit with [`REPLACES`] the position and the options of that
+/// unit.
+fn replace_included(units: &mut Vec<Unit>) {
+    let included = |path: &Path| {
+        let text = read(path).ok()?;
+        let line = text.split_once(REPLACES)?.0.lines().next_back()?;
+        path.with_file_name(line.split('"').nth(1)?).canonicalize().ok()
+    };
+    if units.len() == 1 {
+        return;
+    }
+    for harness in Vec::from_iter(units.iter().map(|unit| unit.path.clone())) {
+        let Some(file) = included(&harness) else { continue };
+        let is_replaced = |unit: &Unit| {
+            unit.path != harness && unit.path.canonicalize().is_ok_and(|path| path == file)
+        };
+        if units.iter().any(is_replaced) {
+            units.retain(|unit| unit.path != harness);
+            let replaced = units.iter_mut().filter(|unit| is_replaced(unit));
+            replaced.for_each(|unit| unit.path = harness.clone());
+        }
+    }
 }
 
 /// The text of a unit as the front end reads it.

@@ -37,6 +37,14 @@ fn the_guide_for_cmake() {
 }
 
 #[test]
+fn the_guide_without_a_harness() {
+    let guide = include_str!("../../../docs/guide-no-harness.md");
+    let target = include_str!("../../../examples/cmake/proofs/fuzz.c");
+    assert!(guide.contains(target.split_once('\n').unwrap().1));
+    check(guide);
+}
+
+#[test]
 fn the_guide_for_cbmc() {
     check(include_str!("../../../docs/coming-from-cbmc.md"));
 }

@@ -3,7 +3,9 @@
 #include <assert.h>
 static int counter;
 int *counter_address(void) { return &counter; }
-void update(int *p) {
+int *__VERIFIER_nondet_pointer(void);
+void update(void) {
+  int *p = __VERIFIER_nondet_pointer();
   counter = 0;
   *p = 1;
   assert(counter == 0);

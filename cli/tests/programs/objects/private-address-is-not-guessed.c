@@ -4,7 +4,9 @@
 #include <assert.h>
 static int counter;
 static void clear(int *p) { *p = 0; }
-void update(int *p) {
+int *__VERIFIER_nondet_pointer(void);
+void update(void) {
+  int *p = __VERIFIER_nondet_pointer();
   clear(&counter);
   *p = 1;
   assert(counter == 0);

@@ -2,7 +2,9 @@
 // run: --bmc-incremental --entry-function entry
 // output: pointer from outside the program
 #include <assert.h>
-void entry(int n, int *a, int *b) {
+int *__VERIFIER_nondet_pointer(void);
+void entry(void) {
+  int *a = __VERIFIER_nondet_pointer(), *b = __VERIFIER_nondet_pointer();
   *a = 1;
   *b = 2;
   assert(*a == 1);

@@ -1,0 +1,319 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Writes the statements that build inputs, and with each the assumption that it stands for.
+//!
+//! Nothing is factored into functions: every object has an allocation site of its own, so that
+//! analyses tell the objects apart without a calling context.
+
+mod arrays;
+mod pointers;
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use cfa::IntTy;
+use itertools::Itertools;
+
+use crate::code::Code;
+use crate::names::Name;
+use crate::place::Place;
+use crate::roles::{self, Role, Slot, Usage};
+use crate::types::{Kind, Record, Type};
+use crate::unit::{Member, Unit, is_member};
+use crate::{Bounds, Unsupported};
+
+/// The variable that holds a length, and how assumptions refer to it.
+#[derive(Clone)]
+struct Length {
+    variable: String,
+    ty: IntTy,
+    subject: String,
+}
+
+/// What the places of one list have in common.
+#[derive(Default)]
+struct Siblings {
+    lengths: BTreeMap<usize, Length>,
+    /// For each array, the expression for its end and how assumptions refer to the array.
+    ends: BTreeMap<usize, (String, String)>,
+}
+
+pub(crate) struct Builder<'u, 'a> {
+    unit: &'u Unit<'a>,
+    pub(crate) code: Code<'u, 'a>,
+    bounds: Bounds,
+    max_depth: u32,
+    /// The members that have a subscript or are advanced somewhere in the unit.
+    indexed: BTreeSet<&'a str>,
+    /// The structures that are being filled, outermost first.
+    records: Vec<u32>,
+    /// The number of pointers to structures on the way from the parameter.
+    depth: u32,
+    /// The stub of each function pointer, by subject.
+    stubs: BTreeMap<String, String>,
+    pub(crate) assumptions: Vec<String>,
+    /// The number of allocation sites.
+    pub(crate) objects: usize,
+    /// Whether some length is an input.
+    pub(crate) has_lengths: bool,
+}
+
+impl<'u, 'a> Builder<'u, 'a> {
+    pub(crate) fn new(
+        unit: &'u Unit<'a>,
+        code: Code<'u, 'a>,
+        bounds: Bounds,
+        max_depth: u32,
+    ) -> Self {
+        let tokens = &unit.tokens;
+        let members = (0..tokens.len()).filter(|at| is_member(tokens, *at));
+        let indexed = members.filter(|at| Usage::at(tokens, *at) == Usage::Indexed);
+        Self {
+            unit,
+            code,
+            bounds,
+            max_depth,
+            indexed: indexed.map(|at| tokens[at].text).collect(),
+            records: Vec::new(),
+            depth: 0,
+            stubs: BTreeMap::new(),
+            assumptions: Vec::new(),
+            objects: 0,
+            has_lengths: false,
+        }
+    }
+
+    fn state(&mut self, place: &Place<'_>, predicate: &str) {
+        let sentence = format!("input: {} {predicate}", place.subject);
+        if !self.assumptions.contains(&sentence) {
+            self.assumptions.push(sentence);
+        }
+    }
+
+    /// Fills parameters or members: first the lengths, then in order.
+    pub(crate) fn fill_all(
+        &mut self,
+        places: &[Place<'a>],
+        roles: &[Role],
+    ) -> Result<(), Unsupported> {
+        let mut siblings = Siblings::default();
+        for at in roles.iter().positions(|role| matches!(role, Role::Length | Role::Dimension)) {
+            siblings.lengths.insert(at, self.length(&places[at])?);
+            if roles[at] == Role::Dimension {
+                self.code.assume(format!("{} > 0", places[at].text));
+                self.state(&places[at], "is a length other than 0");
+            }
+        }
+        for (at, (place, role)) in places.iter().zip(roles).enumerate() {
+            if place.is_new {
+                self.code.paragraph();
+            }
+            self.fill_as(place, role, at, &mut siblings)?;
+        }
+        Ok(())
+    }
+
+    /// Fills a place to which no other one belongs.
+    fn fill(&mut self, place: &Place<'a>) -> Result<(), Unsupported> {
+        let slot = Slot { name: Name::new(""), ty: place.ty.clone(), usage: Usage::Unknown };
+        self.fill_as(place, &slot.role(), 0, &mut Siblings::default())
+    }
+
+    fn fill_as(
+        &mut self,
+        place: &Place<'a>,
+        role: &Role,
+        at: usize,
+        siblings: &mut Siblings,
+    ) -> Result<(), Unsupported> {
+        let Some(target) = place.ty.target().filter(|_| *role != Role::Length) else {
+            return match role {
+                Role::Length | Role::Dimension => Ok(()),
+                Role::AtMost(length) => self.position(place, &siblings.lengths[length]),
+                _ => self.value(place),
+            };
+        };
+        let is_structure = matches!(target.kind, Kind::Record(_));
+        let is_too_deep = is_structure && self.depth >= self.max_depth;
+        match (role, &target.kind) {
+            (Role::Callback, Kind::Function(function)) => self.callback(place, function),
+            (Role::Stream, _) => self.stream(place),
+            (Role::End(array), _) => {
+                let Some((end, subject)) = siblings.ends.get(array).cloned() else {
+                    return self.beyond_depth(place);
+                };
+                self.state(place, &format!("points to the end of the array of {subject}"));
+                self.store(place, &end)
+            }
+            (Role::Object, Kind::Record(record)) if !place.is_new && self.is_recursive(*record) => {
+                self.link(place, target)
+            }
+            (Role::Object | Role::Array(_), _) if is_too_deep => self.beyond_depth(place),
+            (Role::Object, _) => {
+                self.state(
+                    place,
+                    &format!("points to one '{}'", spell(&target.writable(), "", place)?),
+                );
+                self.object(place, target)
+            }
+            (Role::Array(array), _) => {
+                self.depth += u32::from(is_structure);
+                let end = self.array(place, target, array, siblings)?;
+                self.depth -= u32::from(is_structure);
+                siblings.ends.insert(at, (end, place.subject.clone()));
+                Ok(())
+            }
+            (Role::Cursor(array), Kind::Pointer(element)) => {
+                let cell = self.allocate(place, target, None)?;
+                let inner = cell.target(&target.writable());
+                let end = self.array(&inner, element, array, siblings)?;
+                siblings.ends.insert(at, (end, inner.subject));
+                self.publish(place, &cell)
+            }
+            _ => self.opaque(place, ""),
+        }
+    }
+
+    pub(crate) fn store(&mut self, place: &Place<'a>, value: &str) -> Result<(), Unsupported> {
+        let lvalue = if place.is_new {
+            spell(&place.ty, &place.text, place)?
+        } else if !place.is_constant {
+            place.text.clone()
+        } else if place.width.is_none() {
+            format!("*({})&{}", spell(&place.ty.writable(), "*", place)?, place.text)
+        } else {
+            return Err(Unsupported(format!("{} is a constant bit-field", place.subject)));
+        };
+        self.code.line(format!("{lvalue} = {value};"));
+        Ok(())
+    }
+
+    /// Any value of a type that is no pointer.
+    fn value(&mut self, place: &Place<'a>) -> Result<(), Unsupported> {
+        let value = match place.ty.kind {
+            Kind::Bool => self.code.nondet("bool", "_Bool"),
+            Kind::Float => self.code.nondet("float", "float"),
+            Kind::Double => self.code.nondet("double", "double"),
+            Kind::Integer(integer) => match (integer.ty, &place.width) {
+                // The shift keeps the sign, and leaves a value that fits.
+                (ty, Some(width)) => {
+                    format!("{} >> ({} - ({width}))", self.code.nondet_integer(ty), ty.bits)
+                }
+                (IntTy { bits: 8, .. }, _) if integer.is_character => {
+                    self.code.nondet("char", "char")
+                }
+                (IntTy { signed: false, .. }, _) if integer.is_size => {
+                    self.code.nondet("size_t", "size_t")
+                }
+                (ty, _) => self.code.nondet_integer(ty),
+            },
+            Kind::Enum(items) => {
+                let is_dense = items.iter().all(|(_, value)| value.is_none());
+                let name = self.code.fresh(&format!("{}_value", place.stem));
+                let (suffix, ty) =
+                    if is_dense { ("uint", "unsigned int") } else { ("longlong", "long long") };
+                let value = self.code.nondet(suffix, ty);
+                self.code.line(format!("{ty} {name} = {value};"));
+                self.code.assume(match items.last().filter(|_| is_dense) {
+                    Some((last, _)) => format!("{name} <= {last}"),
+                    None => items.iter().map(|(item, _)| format!("{name} == {item}")).join(" || "),
+                });
+                self.state(place, "is one of its enumerators");
+                name
+            }
+            _ => return self.aggregate(place),
+        };
+        self.store(place, &value)
+    }
+
+    fn aggregate(&mut self, place: &Place<'a>) -> Result<(), Unsupported> {
+        if let Kind::VaList = place.ty.kind
+            && place.is_new
+        {
+            return Err(Unsupported(format!("{} is a 'va_list'", place.subject)));
+        }
+        if place.is_new {
+            self.code.line(format!("{};", spell(&place.ty, &place.text, place)?));
+        }
+        match &place.ty.kind {
+            Kind::Record(record) if !record.is_union => self.structure(place, *record, &[]),
+            Kind::Array(_, None) => Ok(()),
+            Kind::Array(element, Some(_)) => {
+                let count = format!("sizeof {0} / sizeof {0}[0]", place.operand());
+                self.elements(place, element, &count)
+            }
+            _ => {
+                self.bytes(place);
+                Ok(())
+            }
+        }
+    }
+
+    /// Gives any values to the bytes of a union or of a type without an input function.
+    fn bytes(&mut self, place: &Place<'a>) {
+        if self.unit.has_pointer(&place.ty) {
+            self.state(place, "consists of any bytes, so no pointer in it points to an object");
+        }
+        let (text, value) = (&place.text, self.code.nondet("uchar", "unsigned char"));
+        let index = self.code.open_loop(&format!("sizeof {text}"));
+        self.code.line(format!("((unsigned char *)&{text})[{index}] = {value};"));
+        self.code.close_loop();
+    }
+
+    fn elements(
+        &mut self,
+        array: &Place<'a>,
+        ty: &Type<'a>,
+        count: &str,
+    ) -> Result<(), Unsupported> {
+        let index = self.code.open_loop(count);
+        self.fill(&array.element(&index, ty))?;
+        self.code.close_loop();
+        Ok(())
+    }
+
+    /// Fills the members, except for those at the positions `skipped`.
+    fn structure(
+        &mut self,
+        place: &Place<'a>,
+        record: Record<'a>,
+        skipped: &[usize],
+    ) -> Result<(), Unsupported> {
+        if self.records.iter().filter(|at| **at == record.at).count() > self.max_depth as usize {
+            return Err(Unsupported(format!("the type of {} contains itself", place.subject)));
+        }
+        self.records.push(record.at);
+        let (mut places, mut slots) = (Vec::new(), Vec::new());
+        for (at, Member { name, ty, width }) in self.unit.members(record).into_iter().enumerate() {
+            match (name, &ty.kind) {
+                _ if skipped.contains(&at) => {}
+                (None, Kind::Record(inner)) => self.structure(place, *inner, &[])?,
+                (None, _) => {}
+                // An anonymous union has no address, so its members stand in for it.
+                (Some(name), _) if record.is_union && width.is_none() => {
+                    self.bytes(&place.member(name, &ty, None));
+                }
+                (Some(name), _) => {
+                    let usage =
+                        if self.indexed.contains(name) { Usage::Indexed } else { Usage::Unknown };
+                    places.push(place.member(name, &ty, width));
+                    slots.push(Slot { name: Name::new(name), ty, usage });
+                }
+            }
+        }
+        self.fill_all(&places, &roles::of_members(&slots))?;
+        self.records.pop();
+        Ok(())
+    }
+}
+
+/// The type as which the harness writes the target of a pointer.
+fn storage<'a>(target: &Type<'a>) -> Type<'a> {
+    if let Kind::Void = target.kind { Type::byte() } else { target.writable() }
+}
+
+fn spell(ty: &Type<'_>, declarator: &str, place: &Place<'_>) -> Result<String, Unsupported> {
+    ty.declare(declarator).ok_or_else(|| unnamed(place))
+}
+
+fn unnamed(place: &Place<'_>) -> Unsupported {
+    Unsupported(format!("the type of {} cannot be named", place.subject))
+}

@@ -1,0 +1,239 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Arrays on the heap, and their lengths.
+//!
+//! An array is allocated with exactly its size and then filled by a loop. The bytes of a string are
+//! arbitrary too, so it may end before its object does; no fault is lost, since it may also fill
+//! it.
+
+use itertools::Itertools;
+
+use super::{Builder, Length, Siblings, spell, storage};
+use crate::Unsupported;
+use crate::names::Name;
+use crate::place::Place;
+use crate::roles::{Array, Extent};
+use crate::types::{Kind, Record, Type};
+use crate::unit::Member;
+
+/// The number of elements of an array whose size nothing tells.
+const UNKNOWN_LENGTH: u32 = 256;
+/// A size in bytes that no object reaches.
+const TOO_LARGE: &str = "(size_t)-1 / 2";
+
+/// The number of elements of an array, without its terminator.
+struct Count {
+    /// An operand in C.
+    code: String,
+    /// How assumptions refer to it.
+    words: String,
+}
+
+/// A flexible array member, with the member that is its length.
+struct Flexible<'a> {
+    name: &'a str,
+    element: Type<'a>,
+    /// 1 if the member is declared with one element, as before C99; otherwise 0.
+    declared: u32,
+    length: Option<usize>,
+}
+
+impl<'a> Builder<'_, 'a> {
+    /// Declares a variable with any value that a length may have.
+    fn new_length(&mut self, variable: &Place<'a>) -> Result<Length, Unsupported> {
+        self.has_lengths = true;
+        self.value(variable)?;
+        let (name, ty) = (&variable.text, variable.ty.integer().expect("lengths are integers").ty);
+        let least = ty.signed.then(|| format!("{name} >= 0"));
+        let most = self.bounds.max_length.map(|most| format!("{name} <= {most}"));
+        let limits = least.into_iter().chain(most).join(" && ");
+        if !limits.is_empty() {
+            self.code.assume(limits);
+        }
+        Ok(Length { variable: name.clone(), ty, subject: variable.subject.clone() })
+    }
+
+    /// A length that no parameter or member holds.
+    fn any_length(&mut self, array: &Place<'a>) -> Result<Length, Unsupported> {
+        let name = self.code.fresh(&format!("{}_length", array.stem));
+        self.new_length(&Place::variable(
+            &name,
+            &Type::size(self.unit.size_type()),
+            "any number of".into(),
+        ))
+    }
+
+    /// Fills a place that holds a length or points to one.
+    pub(super) fn length(&mut self, place: &Place<'a>) -> Result<Length, Unsupported> {
+        if let Some(target) = place.ty.target() {
+            let cell = self.allocate(place, target, None)?;
+            let length = self.length(&cell.target(&target.writable()))?;
+            self.publish(place, &cell)?;
+            return Ok(Length { subject: format!("'*{}", &place.subject[1..]), ..length });
+        }
+        if place.is_new {
+            return self.new_length(place);
+        }
+        let name = self.code.fresh(&place.stem);
+        let subject = place.subject.split(" of ").next().unwrap_or_default().to_owned();
+        let variable =
+            Place { width: place.width.clone(), ..Place::variable(&name, &place.ty, subject) };
+        let length = self.new_length(&variable)?;
+        self.store(place, &name)?;
+        Ok(length)
+    }
+
+    pub(super) fn position(
+        &mut self,
+        place: &Place<'a>,
+        length: &Length,
+    ) -> Result<(), Unsupported> {
+        self.value(place)?;
+        let is_signed = place.ty.integer().is_some_and(|integer| integer.ty.signed);
+        let least = if is_signed { format!("{} >= 0 && ", place.text) } else { String::new() };
+        self.code.assume(format!("{least}{} <= {}", place.text, length.variable));
+        self.state(place, &format!("is between 0 and {}", length.subject));
+        Ok(())
+    }
+
+    /// Allocates and fills a structure, with room for its flexible array member.
+    pub(super) fn allocate_structure(
+        &mut self,
+        pointer: &Place<'a>,
+        ty: &Type<'a>,
+        record: Record<'a>,
+    ) -> Result<Place<'a>, Unsupported> {
+        let members = self.unit.members(record);
+        let Some(Flexible { name, element, declared, length: at }) = flexible(&members) else {
+            let variable = self.allocate(pointer, ty, None)?;
+            self.structure(&variable.target(ty), record, &[])?;
+            return Ok(variable);
+        };
+        let counter = at.and_then(|at| Some((members[at].name?, &members[at].ty)));
+        let length = match counter {
+            Some((name, ty)) => {
+                let variable = self.code.fresh(&format!("{}_{name}", pointer.stem));
+                self.new_length(&Place::variable(&variable, ty, format!("'{name}'")))?
+            }
+            None => self.any_length(pointer)?,
+        };
+        let (count, each) = (&length.variable, spell(&element.writable(), "", pointer)?);
+        self.code.assume(format!("{count} < {TOO_LARGE} / sizeof({each})"));
+        let size = format!("sizeof({}) + {count} * sizeof({each})", spell(ty, "", pointer)?);
+        let variable = self.allocate(pointer, ty, Some(size))?;
+        let object = variable.target(ty);
+        self.structure(
+            &object,
+            record,
+            &Vec::from_iter(at.into_iter().chain([members.len() - 1])),
+        )?;
+        if let Some((name, ty)) = counter {
+            self.store(&object.member(name, ty, None), count)?;
+        }
+        let array = object.member(name, &members[members.len() - 1].ty, None);
+        let more = if declared > 0 { format!(" + {declared}") } else { String::new() };
+        self.elements(&array, &element, &format!("(size_t){count}{more}"))?;
+        let number = length.subject + &more;
+        self.state(&array, &format!("has {number} elements if the structure is a separate object"));
+        Ok(variable)
+    }
+
+    /// Lets a pointer point to a new array. Returns the expression for its end.
+    pub(super) fn array(
+        &mut self,
+        pointer: &Place<'a>,
+        element: &Type<'a>,
+        array: &Array,
+        siblings: &Siblings,
+    ) -> Result<String, Unsupported> {
+        let element = &storage(element);
+        let Count { code: count, words } = self.count(pointer, element, array, siblings)?;
+        let unit = if element.is_byte() { "bytes" } else { "elements" };
+        let terminator = if array.is_terminated { " and a terminating 0" } else { "" };
+        let predicate = match array.extent {
+            Extent::Any if array.is_terminated => "a string".into(),
+            Extent::Unknown(_) => format!("{words} {unit}{terminator} (nothing tells the size)"),
+            _ => format!("{words} {unit}{terminator}"),
+        };
+        self.state(pointer, &format!("points to {predicate}"));
+
+        let each = spell(element, "", pointer)?;
+        let size = match (array.is_terminated, element.is_byte()) {
+            (false, true) => count.clone(),
+            (true, true) => format!("{count} + 1"),
+            (false, false) => format!("{count} * sizeof({each})"),
+            (true, false) => format!("({count} + 1) * sizeof({each})"),
+        };
+        let variable = self.allocate(pointer, element, Some(size))?;
+        self.elements(&variable, element, &count)?;
+        if array.is_terminated {
+            self.code.line(format!("{}[{count}] = 0;", variable.text));
+        }
+        self.publish(pointer, &variable)?;
+        Ok(format!("{} + {count}", variable.text))
+    }
+
+    /// The number of elements, as a `size_t` that is so small that the size does not wrap around.
+    fn count(
+        &mut self,
+        pointer: &Place<'a>,
+        element: &Type<'a>,
+        array: &Array,
+        siblings: &Siblings,
+    ) -> Result<Count, Unsupported> {
+        let limit = match element.is_byte() {
+            true => TOO_LARGE.into(),
+            false => format!("{TOO_LARGE} / sizeof({})", spell(element, "", pointer)?),
+        };
+        let length = match &array.extent {
+            Extent::Any => self.any_length(pointer)?,
+            Extent::Length(at) | Extent::Unknown(Some(at)) => siblings.lengths[at].clone(),
+            Extent::Unknown(None) => {
+                let code = UNKNOWN_LENGTH.to_string();
+                return Ok(Count { words: code.clone(), code });
+            }
+            Extent::Declared(text) if text.parse::<u32>().is_ok() => {
+                return Ok(Count { code: text.clone(), words: text.clone() });
+            }
+            Extent::Declared(text) => {
+                let code = format!("(size_t)({text})");
+                self.code.assume(format!("{code} < {limit}"));
+                return Ok(Count { code, words: format!("'{text}'") });
+            }
+        };
+        let (Length { variable, ty, subject }, word) = (length, self.unit.size_type());
+        let is_unknown = matches!(array.extent, Extent::Unknown(_));
+        let is_size =
+            element.is_byte() && !array.is_terminated && !is_unknown && ty.bits <= word.bits;
+        let is_small = word.bits == 64 && self.bounds.max_length.is_some();
+        if !is_size && !is_small {
+            self.code.assume(format!("{variable} < {limit}"));
+        }
+        let code = if ty == word { variable } else { format!("(size_t){variable}") };
+        if !is_unknown {
+            return Ok(Count { code, words: subject });
+        }
+        let [code, words] = [code, subject].map(|text| format!("{text} + {UNKNOWN_LENGTH}"));
+        Ok(Count { code: format!("({code})"), words })
+    }
+}
+
+/// The last member, if it is an array without a length, or of length 0, or of length 1 after a
+/// length.
+fn flexible<'a>(members: &[Member<'a>]) -> Option<Flexible<'a>> {
+    let (last, others) = members.split_last()?;
+    let Kind::Array(element, declared) = &last.ty.kind else { return None };
+    let is_length = |member: &Member<'_>| {
+        member.ty.integer().is_some()
+            && member.width.is_none()
+            && member.name.is_some_and(|name| Name::new(name).is_length())
+    };
+    let is_capacity =
+        |at: &usize| others[*at].name.is_some_and(|name| Name::new(name).is_capacity());
+    let length = others.iter().positions(is_length).max_by_key(is_capacity);
+    let declared = match declared.as_deref() {
+        None | Some("0") => 0,
+        Some("1") if length.is_some() => 1,
+        Some(_) => return None,
+    };
+    Some(Flexible { name: last.name?, element: Type::clone(element), declared, length })
+}

@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Pointers to single objects, to functions, and to what is unknown.
+
+use super::{Builder, spell, storage, unnamed};
+use crate::Unsupported;
+use crate::place::Place;
+use crate::types::{Function, Kind, Record, Type};
+use crate::unit::Member;
+
+/// The most allocation sites of a harness.
+const MAX_OBJECTS: usize = 4096;
+
+impl<'a> Builder<'_, 'a> {
+    /// Allocates one element, or a number of bytes, for a pointer. Returns the variable that points
+    /// to the object, which [`Builder::publish`] stores.
+    pub(super) fn allocate(
+        &mut self,
+        pointer: &Place<'a>,
+        element: &Type<'a>,
+        size: Option<String>,
+    ) -> Result<Place<'a>, Unsupported> {
+        if self.objects == MAX_OBJECTS {
+            let depth = self.max_depth;
+            return Err(Unsupported(format!(
+                "a depth of {depth} needs more than {MAX_OBJECTS} objects"
+            )));
+        }
+        let name =
+            if pointer.is_new { pointer.text.clone() } else { self.code.fresh(&pointer.stem) };
+        let variable = Place::variable(&name, &storage(element).pointer(), pointer.subject.clone());
+        let size = size.unwrap_or_else(|| format!("sizeof *{name}"));
+        self.code.import("malloc", "void *malloc(size_t)");
+        self.store(&variable, &format!("malloc({size})"))?;
+        self.code.assume(format!("{name} != 0"));
+        self.keep(&variable)?;
+        self.objects += 1;
+        Ok(variable)
+    }
+
+    pub(super) fn publish(
+        &mut self,
+        pointer: &Place<'a>,
+        variable: &Place<'a>,
+    ) -> Result<(), Unsupported> {
+        if pointer.is_new { Ok(()) } else { self.store(pointer, &variable.text) }
+    }
+
+    /// Copies a variable to static storage if what it points to would otherwise count as leaked.
+    pub(crate) fn keep(&mut self, variable: &Place<'a>) -> Result<(), Unsupported> {
+        if self.bounds.keeps_objects {
+            let name = self.code.fresh(&format!("kept_{}", variable.text));
+            self.code.line(format!("static {};", spell(&variable.ty, &name, variable)?));
+            self.code.line(format!("{name} = {};", variable.text));
+        }
+        Ok(())
+    }
+
+    /// Lets a pointer point to one new object.
+    pub(super) fn object(&mut self, pointer: &Place<'a>, ty: &Type<'a>) -> Result<(), Unsupported> {
+        let ty = &ty.writable();
+        let is_structure = matches!(ty.kind, Kind::Record(_));
+        self.depth += u32::from(is_structure);
+        let variable = match ty.kind {
+            Kind::Record(record) if !record.is_union => {
+                self.allocate_structure(pointer, ty, record)?
+            }
+            _ => {
+                let variable = self.allocate(pointer, ty, None)?;
+                self.fill(&variable.target(ty))?;
+                variable
+            }
+        };
+        self.depth -= u32::from(is_structure);
+        self.publish(pointer, &variable)
+    }
+
+    /// Whether a structure can lead to another one of its type, as in a list.
+    pub(super) fn is_recursive(&self, record: Record<'a>) -> bool {
+        let links_back = |member: &Member<'a>| {
+            let target = member.ty.target().map(|target| &target.kind);
+            matches!(target, Some(Kind::Record(other)) if other.at == record.at)
+        };
+        self.records.contains(&record.at) || self.unit.members(record).iter().any(links_back)
+    }
+
+    /// A pointer to a node of a recursive data structure.
+    pub(super) fn link(&mut self, place: &Place<'a>, ty: &Type<'a>) -> Result<(), Unsupported> {
+        let (name, most) = (spell(&ty.writable(), "", place)?, self.max_depth);
+        self.state(
+            place,
+            &format!("is null or points to one '{name}', in a chain of at most {most} structures"),
+        );
+        self.store(place, "0")?;
+        if self.depth < self.max_depth {
+            let choice = self.code.nondet("bool", "_Bool");
+            self.code.open(&format!("if ({choice})"));
+            self.object(place, ty)?;
+            self.code.close();
+        }
+        Ok(())
+    }
+
+    /// A pointer from outside the program: a proof covers any target, and no counterexample may
+    /// access it. `when` restricts the assumption.
+    pub(super) fn opaque(&mut self, place: &Place<'a>, when: &str) -> Result<(), Unsupported> {
+        self.state(place, &format!("{when}is not null; accesses through it are not decided"));
+        let value = self.code.nondet("pointer", "void *");
+        self.store(place, &value)?;
+        self.code.assume(format!("{} != 0", place.text));
+        Ok(())
+    }
+
+    pub(super) fn beyond_depth(&mut self, place: &Place<'a>) -> Result<(), Unsupported> {
+        self.opaque(place, &format!("at the end of a chain of {} structures ", self.max_depth))
+    }
+
+    pub(super) fn stream(&mut self, place: &Place<'a>) -> Result<(), Unsupported> {
+        self.state(place, "is an open file");
+        self.code.import("fopen", "FILE *fopen(const char *, const char *)");
+        self.store(place, r#"fopen("input", "r+")"#)?;
+        self.code.assume(format!("{} != 0", place.text));
+        Ok(())
+    }
+
+    /// Lets a function pointer point to a stub.
+    pub(super) fn callback(
+        &mut self,
+        place: &Place<'a>,
+        function: &Function<'a>,
+    ) -> Result<(), Unsupported> {
+        if let Some(name) = self.stubs.get(&place.subject).cloned() {
+            return self.store(place, &name);
+        }
+        let name = self.code.fresh(&format!("{}_stub", place.stem));
+        self.stubs.insert(place.subject.clone(), name.clone());
+        let head = function.declare(&name, |at| format!("argument_{}", at + 1));
+        let head = head.ok_or_else(|| unnamed(place))?;
+        self.code.begin();
+        let result = match function.result.kind {
+            Kind::Void => "",
+            Kind::Pointer(_) => {
+                let value = self.code.nondet("pointer", "void *");
+                self.code.line(format!("return {value};"));
+                " and returns any pointer; accesses through that are not decided"
+            }
+            _ => {
+                let variable = self.code.fresh("result");
+                let subject = format!("the result of {}", place.subject);
+                self.value(&Place::variable(&variable, &function.result, subject))?;
+                self.code.line(format!("return {variable};"));
+                " and returns any value"
+            }
+        };
+        self.code.define(&format!("static {head}"));
+        self.state(place, &format!("points to a function that changes nothing{result}"));
+        self.store(place, &name)
+    }
+}

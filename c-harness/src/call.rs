@@ -1,0 +1,249 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The harness function: it builds the arguments, assumes the preconditions and makes the call.
+
+use std::iter::successors;
+
+use c_syntax::ast::{Item, Param, StmtRef};
+use c_syntax::tokens::tokenize;
+use itertools::Itertools;
+
+use crate::builder::Builder;
+use crate::code::Code;
+use crate::names::Name;
+use crate::place::Place;
+use crate::preconditions::{self, Precondition};
+use crate::roles::{self, Array, Extent, Role, Slot, Usage};
+use crate::types::{Kind, Type};
+use crate::unit::{Renaming, Unit};
+use crate::{Bounds, FUZZ_INITIALISER, Harness, Unsupported};
+
+/// The default of [`Bounds::max_depth`].
+const DEFAULT_DEPTH: u32 = 3;
+/// The most allocation sites for which the default depth is not reduced.
+const DEFAULT_OBJECTS: usize = 32;
+
+/// The names of the C library that a harness may use.
+const LIBRARY: [&str; 4] = ["malloc", "free", "fopen", "size_t"];
+
+struct Parameter<'a> {
+    name: &'a str,
+    /// The type before the adjustment of arrays and functions.
+    declared: Type<'a>,
+}
+
+/// The function that a harness calls.
+pub(crate) struct Callee<'u, 'a> {
+    unit: &'u Unit<'a>,
+    name: &'a str,
+    /// The offset of its name.
+    pub(crate) offset: u32,
+    params: Vec<Parameter<'a>>,
+    /// The variable of the harness for each parameter.
+    variables: Renaming<'a>,
+    result: Type<'a>,
+    is_variadic: bool,
+    body: StmtRef,
+}
+
+impl<'u, 'a> Callee<'u, 'a> {
+    /// `None` unless the item is a valid definition of a function.
+    pub(crate) fn new(unit: &'u Unit<'a>, item: &'a Item<'a>) -> Option<Self> {
+        let Item::Function { spec, declarator, body, .. } = item else { return None };
+        let (name, (offset, _)) = declarator.name()?;
+        let Kind::Function(function) = unit.resolve(spec, declarator, &Renaming::new()).kind else {
+            return None;
+        };
+        let declarations = declarator.params()?.iter().take(function.params.len());
+        let name_of = |param: &Param<'a>| param.declarator.name().map(|(name, _)| name);
+        let own = declarations.clone().filter_map(name_of);
+        let mut code = Code::new(unit, own.clone().map(String::from).collect());
+        let hides =
+            |own: &str| own == name || LIBRARY.contains(&own) || unit.typedefs.contains_key(own);
+        let variable = |own| (own, if hides(own) { code.fresh(own) } else { own.into() });
+        let variables = own.map(variable).collect();
+        let params = declarations.map(|param| Parameter {
+            name: name_of(param).unwrap_or_default(),
+            declared: unit.resolve(&param.spec, &param.declarator, &variables),
+        });
+        let params = params.collect();
+        let (result, is_variadic) = (function.result.clone(), function.is_variadic);
+        Some(Self { unit, name, offset, params, variables, result, is_variadic, body: *body })
+    }
+
+    pub(crate) fn has_parameters(&self) -> bool {
+        !self.params.is_empty()
+    }
+
+    /// Starts a harness. Returns its builder and a variable for each parameter.
+    fn begin(&self, bounds: Bounds, depth: u32) -> (Builder<'u, 'a>, Vec<Place<'a>>) {
+        let mut code = Code::new(self.unit, self.variables.values().cloned().collect());
+        code.begin();
+        let place = |(at, param): (usize, &Parameter<'a>)| {
+            let (variable, name) = match self.variables.get(param.name) {
+                Some(variable) => (variable.clone(), param.name.to_owned()),
+                None => (code.fresh("unnamed"), format!("parameter {}", at + 1)),
+            };
+            Place::variable(&variable, &param.declared.adjusted(), format!("'{name}'"))
+        };
+        let places = self.params.iter().enumerate().map(place).collect();
+        (Builder::new(self.unit, code, bounds, depth), places)
+    }
+
+    fn call(&self, places: &[Place<'_>]) -> String {
+        format!("{}({})", self.name, places.iter().map(|place| &place.text).join(", "))
+    }
+
+    fn finish(mut builder: Builder<'_, '_>, unit: usize, is_needed: bool) -> Harness {
+        let entry = builder.code.fresh("cpa_harness");
+        builder.code.define(&format!("void {entry}(void)"));
+        let (text, assumptions) = (builder.code.finish(), builder.assumptions);
+        Harness { unit, text, entry, assumptions, is_needed }
+    }
+
+    /// Calls a fuzz target as libFuzzer does: on a heap object of exactly the size of the input.
+    pub(crate) fn fuzz_harness(
+        &self,
+        unit: usize,
+        bounds: Bounds,
+        has_initialiser: bool,
+    ) -> Result<Harness, Unsupported> {
+        let (mut builder, places) = self.begin(Bounds { keeps_objects: false, ..bounds }, 1);
+        if !matches!(&places[..], [data, size]
+            if data.ty.target().is_some_and(Type::is_byte) && size.ty.integer().is_some())
+        {
+            return Err(Unsupported("its parameters are not 'const uint8_t *, size_t'".into()));
+        }
+        let code = &mut builder.code;
+        if has_initialiser {
+            code.import(FUZZ_INITIALISER, &format!("int {FUZZ_INITIALISER}(int *, char ***)"));
+            let [name, arguments, argc, argv] =
+                ["program_name", "arguments", "argc", "argv"].map(|name| code.fresh(name));
+            code.line(format!(r#"static char {name}[] = "fuzzer";"#));
+            code.line(format!("static char *{arguments}[] = {{{name}, 0}};"));
+            code.line(format!("static int {argc} = 1;"));
+            code.line(format!("static char **{argv} = {arguments};"));
+            code.line(format!("{FUZZ_INITIALISER}(&{argc}, &{argv});"));
+            code.paragraph();
+        }
+        let data = Array { extent: Extent::Length(1), is_terminated: false };
+        builder.fill_all(&places, &[Role::Array(data), Role::Length])?;
+        builder.code.line(format!("{};", self.call(&places)));
+        builder.code.import("free", "void free(void *)");
+        builder.code.line(format!("free({});", places[0].text));
+        let size = match bounds.max_length {
+            Some(most) => format!("0 to {most} bytes"),
+            None => "any size that can be allocated".into(),
+        };
+        let first = match has_initialiser {
+            true => format!(", after '{FUZZ_INITIALISER}' without command-line arguments"),
+            false => String::new(),
+        };
+        builder.assumptions = vec![format!(
+            "'{}' is called once{first}, on a heap object of {size}, with any contents",
+            self.name
+        )];
+        Ok(Self::finish(builder, unit, true))
+    }
+
+    /// Calls any other function.
+    pub(crate) fn harness(&self, unit: usize, bounds: Bounds) -> Result<Harness, Unsupported> {
+        let has_pointers =
+            self.params.iter().any(|it| self.unit.has_pointer(&it.declared.adjusted()));
+        // A function from numbers to nothing is taken for a proof harness, whose assertions are
+        // goals.
+        let preconditions = match (has_pointers, &self.result.kind) {
+            (false, Kind::Void) => Vec::new(),
+            _ => {
+                let names = Vec::from_iter(self.variables.keys().copied());
+                preconditions::find(self.unit, self.body, &names)
+            }
+        };
+        let roles = self.roles();
+        let build = |depth| self.build(bounds, depth, &roles, &preconditions);
+        let mut builder = build(bounds.max_depth.unwrap_or(1))?;
+        for depth in (2..=DEFAULT_DEPTH).filter(|_| bounds.max_depth.is_none()) {
+            match build(depth) {
+                Ok(deeper) if deeper.objects <= DEFAULT_OBJECTS => builder = deeper,
+                _ => break,
+            }
+        }
+        Ok(Self::finish(builder, unit, has_pointers || !preconditions.is_empty()))
+    }
+
+    fn roles(&self) -> Vec<Role> {
+        let body = self.unit.within(self.unit.ast.stmt_range(self.body));
+        let slots = Vec::from_iter(self.params.iter().map(|param| {
+            let ty = param.declared.adjusted();
+            let usage = match param.declared.kind {
+                Kind::Array(..) => Usage::Indexed,
+                _ => Usage::of_parameter(body, param.name, &ty),
+            };
+            Slot { name: Name::new(param.name), ty, usage }
+        }));
+        roles::of_parameters(&slots, self.params.iter().map(|it| self.declared_role(it)).collect())
+    }
+
+    /// The role that follows from array declarators, as in `(int n, int m, int table[n][m])`.
+    fn declared_role(&self, param: &Parameter<'a>) -> Option<Role> {
+        if let Kind::Array(_, Some(length)) = &param.declared.kind {
+            let extent = Extent::Declared(length.clone());
+            return Some(Role::Array(Array { extent, is_terminated: false }));
+        }
+        let variable =
+            self.variables.get(param.name).filter(|_| param.declared.integer().is_some())?;
+        let depends = |ty: &Type<'_>| match &ty.kind {
+            Kind::Array(_, Some(length)) => tokenize(length).iter().any(|it| it.text == variable),
+            _ => false,
+        };
+        let declared = self.params.iter().map(|other| &other.declared);
+        let mut types = declared.flat_map(|ty| successors(Some(ty), |ty| ty.inner()));
+        types.any(depends).then_some(Role::Dimension)
+    }
+
+    fn build(
+        &self,
+        bounds: Bounds,
+        depth: u32,
+        roles: &[Role],
+        preconditions: &[Precondition],
+    ) -> Result<Builder<'u, 'a>, Unsupported> {
+        let (mut builder, places) = self.begin(bounds, depth);
+        builder.fill_all(&places, roles)?;
+        builder.code.paragraph();
+        for precondition in preconditions {
+            builder.code.assume(precondition.code(self.unit, &self.variables));
+            let text = precondition.text(self.unit, &Renaming::new());
+            builder
+                .assumptions
+                .push(format!("precondition: '{text}', which '{}' asserts", self.name));
+        }
+        if bounds.keeps_objects && self.unit.has_pointer(&self.result) {
+            let name = builder.code.fresh("result");
+            let result = Place::variable(&name, &self.result, "the result".into());
+            builder.store(&result, &self.call(&places))?;
+            builder.keep(&result)?;
+        } else {
+            builder.code.line(format!("{};", self.call(&places)));
+        }
+
+        let mut clauses =
+            vec![format!("inputs: '{}' is called once, in the initial state", self.name)];
+        if self.is_variadic {
+            clauses.push("there are no variable arguments".into());
+        }
+        if builder.objects > 0 {
+            clauses.push("objects are separate and on the heap".into());
+        }
+        if builder.objects > 0 && bounds.keeps_objects {
+            clauses.push("these objects do not leak".into());
+        }
+        if builder.has_lengths {
+            let most =
+                bounds.max_length.map_or("what can be allocated".into(), |most| most.to_string());
+            clauses.push(format!("lengths range from 0 to {most}"));
+        }
+        clauses.push("all other values are arbitrary".into());
+        builder.assumptions.push(clauses.join("; "));
+        Ok(builder)
+    }
+}

@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: Apache-2.0
+//! What the name of a parameter or member suggests, where its type permits several roles.
+
+const LENGTHS: &[&str] = &[
+    "argc",
+    "avail",
+    "bytes",
+    "cb",
+    "cnt",
+    "count",
+    "left",
+    "len",
+    "length",
+    "max",
+    "n",
+    "nbytes",
+    "nmemb",
+    "num",
+    "number",
+    "remaining",
+    "size",
+    "sz",
+];
+const CAPACITIES: &[&str] = &["alloc", "allocated", "cap", "capacity"];
+const POSITIONS: &[&str] =
+    &["i", "idx", "index", "off", "offset", "pos", "position", "start", "used"];
+const ENDS: &[&str] = &["end", "limit", "stop"];
+const HANDLES: &[&str] = &[
+    "arg", "closure", "context", "cookie", "ctx", "handle", "opaque", "priv", "private", "self",
+    "state", "stream", "ud", "user", "userdata",
+];
+const TEXTS: &[&str] = &["filename", "fmt", "format", "mode", "name", "path"];
+/// The words that are often appended without a separator, as in `buflen`.
+const SUFFIXES: [&str; 5] = ["length", "len", "size", "count", "end"];
+
+/// An identifier as words in lower case: `dstLen2` is `dst`, `len`, `2`.
+pub(crate) struct Name(Vec<String>);
+
+impl Name {
+    pub(crate) fn new(identifier: &str) -> Self {
+        let continues = |a: &u8, b: &u8| {
+            !(a.is_ascii_lowercase() && b.is_ascii_uppercase())
+                && a.is_ascii_digit() == b.is_ascii_digit()
+        };
+        let mut words = Vec::new();
+        for word in identifier.split('_').flat_map(|part| part.as_bytes().chunk_by(continues)) {
+            let word = String::from_utf8_lossy(word).to_lowercase();
+            let suffix = SUFFIXES.iter().find(|suffix| word.ends_with(**suffix));
+            let (head, tail) = word.split_at(word.len() - suffix.map_or(0, |suffix| suffix.len()));
+            words
+                .extend([head, tail].into_iter().filter(|part| !part.is_empty()).map(String::from));
+        }
+        Self(words)
+    }
+
+    fn has(&self, list: &[&str]) -> bool {
+        self.0.iter().any(|word| list.contains(&word.as_str()))
+    }
+
+    pub(crate) fn is_length(&self) -> bool {
+        self.has(LENGTHS) || self.is_capacity()
+    }
+
+    pub(crate) fn is_capacity(&self) -> bool {
+        self.has(CAPACITIES)
+    }
+
+    pub(crate) fn is_position(&self) -> bool {
+        self.has(POSITIONS) && !self.is_length()
+    }
+
+    pub(crate) fn is_end(&self) -> bool {
+        self.has(ENDS)
+    }
+
+    /// Whether a `void *` of this name is passed on rather than accessed.
+    pub(crate) fn is_handle(&self) -> bool {
+        self.has(HANDLES)
+    }
+
+    /// Whether a `const char *` of this name is a string even if a length follows.
+    pub(crate) fn is_text(&self) -> bool {
+        self.has(TEXTS)
+    }
+
+    /// Whether this names a length of, or a position in, the array: `num_items` or `nitems` for
+    /// `items`, `len_a` for `array_a`.
+    pub(crate) fn refers_to(&self, array: &Name) -> bool {
+        let is_generic =
+            |word: &&str| [LENGTHS, CAPACITIES, POSITIONS].iter().any(|all| all.contains(word));
+        let stem: String =
+            self.0.iter().map(String::as_str).filter(|word| !is_generic(word)).collect();
+        let whole = array.0.concat();
+        let matches = |word: &String| word.trim_end_matches('s') == stem.trim_end_matches('s');
+        let is_quantity = self.is_length() || self.is_position();
+        stem.strip_prefix('n') == Some(&whole)
+            || (is_quantity && !stem.is_empty() && array.0.iter().chain([&whole]).any(matches))
+    }
+}

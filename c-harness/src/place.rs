@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The lvalues that a harness fills.
+
+use crate::types::{Kind, Record, Type};
+
+#[derive(Clone)]
+pub(crate) struct Place<'a> {
+    /// The lvalue in C.
+    pub(crate) text: String,
+    pub(crate) ty: Type<'a>,
+    /// How assumptions refer to it.
+    pub(crate) subject: String,
+    /// The stem of the names of auxiliary variables.
+    pub(crate) stem: String,
+    /// Whether it is a variable that is still to be declared.
+    pub(crate) is_new: bool,
+    /// Whether it is, or lies in, a `const` member.
+    pub(crate) is_constant: bool,
+    /// The width of a bit-field.
+    pub(crate) width: Option<String>,
+}
+
+impl<'a> Place<'a> {
+    /// A variable that is still to be declared.
+    pub(crate) fn variable(name: &str, ty: &Type<'a>, subject: String) -> Self {
+        Self {
+            text: name.into(),
+            ty: ty.writable(),
+            subject,
+            stem: name.into(),
+            is_new: true,
+            is_constant: false,
+            width: None,
+        }
+    }
+
+    fn part(&self, text: String, ty: &Type<'a>, subject: String) -> Self {
+        let is_constant = self.is_constant || ty.qualifiers.constant;
+        let stem = self.stem.clone();
+        Self { text, ty: ty.clone(), subject, stem, is_new: false, is_constant, width: None }
+    }
+
+    /// The text as an operand of a postfix operator.
+    pub(crate) fn operand(&self) -> String {
+        if self.text.starts_with('*') { format!("({})", self.text) } else { self.text.clone() }
+    }
+
+    /// What this pointer points to.
+    pub(crate) fn target(&self, ty: &Type<'a>) -> Self {
+        let mut place =
+            self.part(format!("*{}", self.text), ty, format!("the target of {}", self.subject));
+        place.stem += "_target";
+        place
+    }
+
+    /// An element of this array, or of the array that this pointer points to.
+    pub(crate) fn element(&self, index: &str, ty: &Type<'a>) -> Self {
+        let subject = format!("each element of {}", self.subject);
+        let mut place = self.part(format!("{}[{index}]", self.operand()), ty, subject);
+        place.stem += "_element";
+        place
+    }
+
+    /// A member. All objects of a named type are built alike, so they share their assumptions.
+    pub(crate) fn member(&self, name: &str, ty: &Type<'a>, width: Option<String>) -> Self {
+        let text = match self.text.strip_prefix('*') {
+            Some(pointer) => format!("{pointer}->{name}"),
+            None => format!("{}.{name}", self.text),
+        };
+        let tagged = match self.ty.kind {
+            Kind::Record(Record { tag: Some(tag), is_union: false, .. }) => {
+                Some(format!("struct {tag}"))
+            }
+            _ => None,
+        };
+        let subject = match tagged.as_ref().or(self.ty.name.as_ref()) {
+            Some(record) => format!("'{name}' of each '{record}'"),
+            None => format!("'{name}' of {}", self.subject),
+        };
+        let stem = format!("{}_{name}", self.stem.trim_end_matches("_target"));
+        Self { stem, width, ..self.part(text, ty, subject) }
+    }
+}

@@ -1,0 +1,214 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The assertions on parameters with which a function starts.
+//!
+//! The text is preprocessed, so an assertion is recognised by its shape: a condition that guards
+//! the call of a failure handler. The harness evaluates the condition a second time, so it must
+//! have no side effects, and nothing with side effects may precede it.
+
+use std::collections::BTreeSet;
+
+use c_syntax::ast::{Binary, Expr, ExprRef, Stmt, StmtRef, TypeSpec, Unary};
+use cfa::assertions::AssertionFunction;
+
+use crate::types::{Kind, Type};
+use crate::unit::{Renaming, Unit};
+
+/// An expression with the truth value that it must have.
+#[derive(Clone, Copy)]
+pub(crate) struct Precondition {
+    expr: ExprRef,
+    truth: bool,
+}
+
+impl Precondition {
+    pub(crate) fn text(self, unit: &Unit<'_>, renaming: &Renaming<'_>) -> String {
+        let text = unit.text(self.expr, renaming);
+        if self.truth { text } else { format!("!({text})") }
+    }
+
+    /// The condition as an expression of type `int`.
+    pub(crate) fn code(self, unit: &Unit<'_>, renaming: &Renaming<'_>) -> String {
+        let is_boolean = match unit.ast.expr(self.expr) {
+            Expr::Binary(Binary::And | Binary::Or, ..) | Expr::Unary(Unary::Not, _) => true,
+            Expr::Binary(operator, ..) => operator.is_comparison(),
+            _ => false,
+        };
+        let text = self.text(unit, renaming);
+        if is_boolean || !self.truth { text } else { format!("!!({text})") }
+    }
+}
+
+/// The preconditions of the function with this body. There are none unless the code after them uses
+/// a parameter: in a function that only asserts, the assertions are what is to be proved.
+pub(crate) fn find<'a>(unit: &Unit<'a>, body: StmtRef, params: &[&'a str]) -> Vec<Precondition> {
+    let Stmt::Block(stmts) = unit.ast.stmt(body) else { return Vec::new() };
+    let mut scan = Scan { unit, params, locals: BTreeSet::new(), found: Vec::new() };
+    let mut rest = unit.ast.stmt_range(body);
+    for stmt in stmts {
+        let known = scan.found.len();
+        if !scan.stmt(*stmt) {
+            scan.found.truncate(known);
+            break;
+        }
+        if scan.found.len() > known {
+            rest.0 = unit.ast.stmt_range(*stmt).1;
+        }
+    }
+    if unit.identifiers(rest).any(|name| params.contains(&name)) { scan.found } else { Vec::new() }
+}
+
+struct Scan<'s, 'a> {
+    unit: &'s Unit<'a>,
+    params: &'s [&'a str],
+    locals: BTreeSet<&'a str>,
+    found: Vec<Precondition>,
+}
+
+impl Scan<'_, '_> {
+    /// Collects the assertions of a statement. Returns whether it has no other effect.
+    fn stmt(&mut self, at: StmtRef) -> bool {
+        let ast = self.unit.ast;
+        match ast.stmt(at) {
+            Stmt::Empty => true,
+            Stmt::Expr(expr) => self.expr(*expr),
+            Stmt::Decl(decl) => {
+                if let TypeSpec::Enum { items: Some(items), .. } = decl.spec.unqualified() {
+                    self.locals.extend(items.iter().map(|(name, _)| name));
+                }
+                self.locals.extend(decl.items.iter().filter_map(|item| Some(item.0.name()?.0)));
+                decl.items.iter().filter_map(|item| item.1).all(|value| self.is_pure(value))
+            }
+            Stmt::Block(stmts) => stmts.iter().all(|stmt| self.stmt(*stmt)),
+            Stmt::DoWhile(body, cond) => {
+                matches!(ast.expr(*cond), Expr::Number("0") | Expr::Ident("false"))
+                    && self.stmt(*body)
+            }
+            Stmt::If(arms, otherwise) => match (&arms[..], otherwise) {
+                (&[(cond, then)], None) if self.stmt_fails(then) => self.require(cond, false),
+                (&[(cond, then)], Some(otherwise)) if self.stmt_fails(*otherwise) => {
+                    self.require(cond, true) && self.stmt(then)
+                }
+                _ => false,
+            },
+            _ => false,
+        }
+    }
+
+    /// The same for an expression whose value is discarded.
+    fn expr(&mut self, at: ExprRef) -> bool {
+        let ast = self.unit.ast;
+        match *ast.expr(at) {
+            Expr::Comma(ref parts) => parts.iter().all(|part| self.expr(*part)),
+            Expr::Block(ref stmts) => stmts.iter().all(|stmt| self.stmt(*stmt)),
+            Expr::Cast(_, operand) => self.expr(operand),
+            Expr::Cond(cond, Some(yes), no) if self.fails(no) => {
+                self.require(cond, true) && self.expr(yes)
+            }
+            Expr::Cond(cond, Some(yes), no) if self.fails(yes) => {
+                self.require(cond, false) && self.expr(no)
+            }
+            Expr::Binary(Binary::Or, cond, failure) if self.fails(failure) => {
+                self.require(cond, true)
+            }
+            Expr::Binary(Binary::And, cond, failure) if self.fails(failure) => {
+                self.require(cond, false)
+            }
+            // The other assertion functions of verifiers state goals.
+            Expr::Call(callee, ref args)
+                if matches!(ast.expr(callee), Expr::Ident("assert" | "__CPROVER_precondition")) =>
+            {
+                args.first().is_some_and(|cond| self.require(*cond, true))
+            }
+            _ => self.is_pure(at),
+        }
+    }
+
+    /// Records an assertion if it is about parameters. Returns whether it has no side effects.
+    fn require(&mut self, expr: ExprRef, truth: bool) -> bool {
+        if let Expr::Unary(Unary::Not, operand) = self.unit.ast.expr(expr) {
+            return self.require(*operand, !truth);
+        }
+        let names = || self.unit.identifiers(self.unit.ast.expr_range(expr));
+        let is_pure = self.is_pure(expr);
+        if is_pure
+            && names().any(|name| self.params.contains(&name))
+            && !names().any(|name| self.locals.contains(name))
+        {
+            self.found.push(Precondition { expr, truth });
+        }
+        is_pure
+    }
+
+    fn stmt_fails(&self, at: StmtRef) -> bool {
+        match self.unit.ast.stmt(at) {
+            Stmt::Expr(expr) => self.fails(*expr),
+            Stmt::Block(stmts) => self.block_fails(stmts),
+            _ => false,
+        }
+    }
+
+    /// Whether a block fails, perhaps after printing a message.
+    fn block_fails(&self, stmts: &[StmtRef]) -> bool {
+        let is_expr = |stmt: &&StmtRef| matches!(self.unit.ast.stmt(**stmt), Stmt::Expr(_));
+        stmts.iter().take_while(is_expr).any(|stmt| self.stmt_fails(*stmt))
+    }
+
+    /// Whether an expression reports a failed assertion.
+    fn fails(&self, at: ExprRef) -> bool {
+        let ast = self.unit.ast;
+        match ast.expr(at) {
+            Expr::Comma(parts) => parts.iter().any(|part| self.fails(*part)),
+            Expr::Cast(_, operand) => self.fails(*operand),
+            Expr::Block(stmts) => self.block_fails(stmts),
+            Expr::Call(callee, args) => {
+                let Expr::Ident(name) = *ast.expr(*callee) else { return false };
+                // A project's own handler does not return, and is told the file and the line.
+                let has_location = args.iter().any(|arg| matches!(ast.expr(*arg), Expr::Str(_)))
+                    && args.iter().any(|arg| matches!(ast.expr(*arg), Expr::Number(_)));
+                AssertionFunction::called(name, args.len())
+                    == Some(AssertionFunction::FailureHandler)
+                    || matches!(name, "abort" | "__builtin_trap" | "__builtin_unreachable")
+                    || (self.unit.noreturn.contains(name) && has_location)
+            }
+            _ => false,
+        }
+    }
+
+    /// Whether an expression has no side effects, as far as declarations tell.
+    fn is_pure(&self, at: ExprRef) -> bool {
+        let mut worklist = vec![at];
+        while let Some(at) = worklist.pop() {
+            match *self.unit.ast.expr(at) {
+                Expr::Number(_) | Expr::Char(_) | Expr::Str(_) | Expr::Ident(_) => {}
+                Expr::SizeofValue(_) | Expr::SizeofType(_) | Expr::Offsetof(..) => {}
+                Expr::AlignofValue(_) | Expr::AlignofType(_) => {}
+                Expr::Unary(_, operand) | Expr::Cast(_, operand) => worklist.push(operand),
+                Expr::Member { object, .. } => worklist.push(object),
+                Expr::Binary(_, left, right) | Expr::Index(left, right) => {
+                    worklist.extend([left, right])
+                }
+                Expr::Cond(cond, yes, no) => worklist.extend([cond, no].into_iter().chain(yes)),
+                Expr::Comma(ref parts) => worklist.extend(parts),
+                Expr::Init(ref items) => worklist.extend(items.iter().map(|item| item.value)),
+                Expr::Call(callee, ref args) if self.is_query(callee) => worklist.extend(args),
+                _ => return false,
+            }
+        }
+        true
+    }
+
+    /// Whether a function inspects objects: it takes pointers, and all of them point to `const`.
+    fn is_query(&self, callee: ExprRef) -> bool {
+        let Expr::Ident(name) = *self.unit.ast.expr(callee) else { return false };
+        let declared = self.unit.functions.get(name).filter(|_| !self.params.contains(&name));
+        let Some(Type { kind: Kind::Function(function), .. }) = declared else {
+            return name == "__builtin_expect";
+        };
+        let params = Vec::from_iter(function.params.iter().map(Type::adjusted));
+        let mut targets = params.iter().filter_map(Type::target).peekable();
+        targets.peek().is_some()
+            && targets.all(|target| target.qualifiers.constant)
+            && !function.is_variadic
+            && !matches!(function.result.kind, Kind::Void)
+    }
+}

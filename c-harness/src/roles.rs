@@ -1,0 +1,381 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Guesses what each pointer among parameters or members points to, and which integer is its
+//! length.
+//!
+//! Types and order decide. Where they permit several readings, the operators beside the identifier
+//! and then its name break the tie. Soundness does not depend on the guess, which is printed.
+
+use c_syntax::tokens::Token;
+use itertools::Itertools;
+
+use crate::names::Name;
+use crate::types::{Kind, Type};
+use crate::unit::is_member;
+
+/// What a parameter or member stands for. Numbers are positions in the same list.
+#[derive(Clone, PartialEq, Debug)]
+pub(crate) enum Role {
+    /// Any value of a type that is no pointer.
+    Value,
+    /// The length of an array, or a pointer to it.
+    Length,
+    /// A length in an array declarator, which must be positive (C17 6.7.6.2p5).
+    Dimension,
+    /// An integer between 0 and a length.
+    AtMost(usize),
+    /// A pointer to one object.
+    Object,
+    Array(Array),
+    /// A pointer to the pointer to an array.
+    Cursor(Array),
+    /// The end of the array to which another pointer leads.
+    End(usize),
+    Callback,
+    Stream,
+    /// A pointer to an object of which nothing is known.
+    Opaque,
+}
+
+#[derive(Clone, PartialEq, Debug)]
+pub(crate) struct Array {
+    pub(crate) extent: Extent,
+    /// Whether a further element with the value 0 follows.
+    pub(crate) is_terminated: bool,
+}
+
+/// The number of elements of an array.
+#[derive(Clone, PartialEq, Debug)]
+pub(crate) enum Extent {
+    Any,
+    Length(usize),
+    /// The expression in the declarator.
+    Declared(String),
+    /// Nothing tells it. It exceeds the length of another array, if there is one.
+    Unknown(Option<usize>),
+}
+
+/// How the code uses an identifier, in ascending order of significance.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Usage {
+    Unknown,
+    /// It is ordered or counted down, like the bound of a loop.
+    Compared,
+    Dereferenced,
+    /// It has a subscript or is advanced.
+    Indexed,
+}
+
+impl Usage {
+    /// The use that the neighbours of the token at a position make of it.
+    pub(crate) fn at(tokens: &[Token<'_>], at: usize) -> Self {
+        let before = tokens[..at].last().map_or("", |token| token.text);
+        match (before, tokens.get(at + 1).map_or("", |token| token.text)) {
+            (_, "->") => Self::Dereferenced,
+            (_, "[" | "++") | ("++", _) => Self::Indexed,
+            ("*", _) => Self::Dereferenced,
+            (_, "+" | "+=") => Self::Indexed,
+            _ => Self::Unknown,
+        }
+    }
+
+    /// The use of a parameter in the tokens of the body.
+    pub(crate) fn of_parameter(body: &[Token<'_>], name: &str, ty: &Type<'_>) -> Self {
+        let is_comparison =
+            |token: &Token<'_>| matches!(token.text, "<" | "<=" | ">" | ">=" | "--");
+        let usage = |at: usize| match ty.kind {
+            Kind::Integer(_) if body[at - 1..=at + 1].iter().any(is_comparison) => Self::Compared,
+            Kind::Integer(_) => Self::Unknown,
+            _ => Self::at(body, at),
+        };
+        let uses = body.iter().positions(|token| token.text == name);
+        uses.filter(|at| !is_member(body, *at)).map(usage).max().unwrap_or(Self::Unknown)
+    }
+}
+
+/// A parameter or a member.
+pub(crate) struct Slot<'a> {
+    pub(crate) name: Name,
+    pub(crate) ty: Type<'a>,
+    pub(crate) usage: Usage,
+}
+
+impl<'a> Slot<'a> {
+    /// The type of the elements, if it may point to an array.
+    fn element(&self) -> Option<&Type<'a>> {
+        self.ty.target().filter(|target| match target.kind {
+            Kind::Void => !self.name.is_handle(),
+            Kind::Incomplete | Kind::Stream | Kind::Function(_) | Kind::VaList => false,
+            _ => target.is_byte() || self.usage != Usage::Dereferenced,
+        })
+    }
+
+    /// Whether it is an array if a length is nearby.
+    fn is_buffer(&self) -> bool {
+        self.element().is_some_and(|element| match element.is_character() {
+            true => !(element.qualifiers.constant && self.name.is_text()),
+            false if element.is_byte() || self.usage == Usage::Indexed => true,
+            false => element.is_number() && !self.is_length_pointer(),
+        })
+    }
+
+    fn is_string(&self) -> bool {
+        self.ty.target().is_some_and(|target| target.is_character() && target.qualifiers.constant)
+    }
+
+    /// Whether it is an integer that is a length if an array is nearby.
+    fn is_length_value(&self) -> bool {
+        self.ty.integer().is_some_and(|integer| {
+            self.name.is_length() || (integer.is_size && !self.name.is_position())
+        })
+    }
+
+    fn is_length_pointer(&self) -> bool {
+        let integer = self.ty.target().and_then(Type::integer).filter(|it| it.ty.bits > 8);
+        self.usage != Usage::Indexed
+            && integer.is_some_and(|integer| {
+                self.name.is_length() || (integer.is_size && !self.name.is_position())
+            })
+    }
+
+    fn is_length(&self) -> bool {
+        self.is_length_value() || self.is_length_pointer()
+    }
+
+    /// Whether this integer, which only follows an array, is its length for want of a better one.
+    fn may_measure(&self, array: &Slot<'_>) -> bool {
+        let is_input = array.element().is_some_and(|element| element.qualifiers.constant);
+        self.ty.integer().is_some_and(|integer| integer.ty.bits > 8)
+            && !self.name.is_position()
+            && (self.usage == Usage::Compared || (is_input && !array.is_string()))
+    }
+
+    /// Its role if no other slot belongs to it.
+    pub(crate) fn role(&self) -> Role {
+        let Some(target) = self.ty.target() else { return Role::Value };
+        let array = |extent, is_terminated| Role::Array(Array { extent, is_terminated });
+        match target.kind {
+            Kind::Function(_) => Role::Callback,
+            Kind::Stream => Role::Stream,
+            Kind::Void | Kind::Incomplete | Kind::VaList | Kind::Array(_, None) => Role::Opaque,
+            _ if target.is_character() => array(Extent::Any, true),
+            _ if target.is_byte() => array(Extent::Unknown(None), true),
+            _ if self.usage == Usage::Indexed => array(Extent::Unknown(None), false),
+            _ => Role::Object,
+        }
+    }
+}
+
+/// The roles of parameters, given those that their declarators determine.
+pub(crate) fn of_parameters(slots: &[Slot<'_>], declared: Vec<Option<Role>>) -> Vec<Role> {
+    let mut pairing = Pairing { slots, roles: declared };
+    pairing.ranges_and_cursors();
+    pairing.parameters_by_name();
+    pairing.by_order(Slot::is_length);
+    pairing.by_distance();
+    let length = pairing.roles.iter().position(|role| *role == Some(Role::Length));
+    let mut roles = pairing.finish();
+    for (slot, role) in slots.iter().zip(&mut roles) {
+        let Role::Array(Array { extent, is_terminated }) = role else { continue };
+        // Beside other parameters, a writable `char *` may be an output and needs room.
+        let is_output = *is_terminated && !slot.is_string() && slots.len() > 1;
+        if *extent == Extent::Unknown(None) || (*extent == Extent::Any && is_output) {
+            *extent = Extent::Unknown(length);
+        }
+    }
+    roles
+}
+
+/// The roles of the members of a structure.
+pub(crate) fn of_members(slots: &[Slot<'_>]) -> Vec<Role> {
+    let mut pairing = Pairing { slots, roles: vec![None; slots.len()] };
+    pairing.ranges_and_cursors();
+    for array in pairing.open(|slot| slot.element().is_some()) {
+        let name = &slots[array].name;
+        let related = pairing.open(|slot| slot.ty.integer().is_some() && slot.name.refers_to(name));
+        pairing.measure_member(array, &related);
+    }
+    // A string is the structure's array only if there is no other.
+    let mut arrays = pairing.open(Slot::is_buffer);
+    if arrays.len() > 1 {
+        arrays.retain(|at| !slots[*at].is_string());
+    }
+    let is_quantity = |slot: &Slot<'_>| {
+        slot.ty.integer().is_some() && (slot.name.is_length() || slot.name.is_position())
+    };
+    let quantities = pairing.open(is_quantity);
+    if let [array] = arrays[..]
+        && quantities.iter().any(|at| at.abs_diff(array) == 1)
+    {
+        pairing.measure_member(array, &quantities);
+    }
+    pairing.by_order(Slot::is_length_value);
+    let mut roles = pairing.finish();
+    // Whether the length of a stored text includes a terminator varies.
+    for (slot, role) in slots.iter().zip(&mut roles) {
+        if let Role::Array(Array { extent: Extent::Length(_), is_terminated }) = role {
+            *is_terminated = slot.ty.target().is_some_and(Type::is_character);
+        }
+    }
+    roles
+}
+
+struct Pairing<'s, 'a> {
+    slots: &'s [Slot<'a>],
+    /// `None` while a slot is open.
+    roles: Vec<Option<Role>>,
+}
+
+impl<'a> Pairing<'_, 'a> {
+    fn finish(self) -> Vec<Role> {
+        let roles = self.roles.into_iter().zip(self.slots);
+        roles.map(|(role, slot)| role.unwrap_or_else(|| slot.role())).collect()
+    }
+
+    /// The positions of the open slots with a property.
+    fn open(&self, has_property: impl Fn(&Slot<'a>) -> bool) -> Vec<usize> {
+        let all = 0..self.slots.len();
+        all.filter(|at| self.roles[*at].is_none() && has_property(&self.slots[*at])).collect()
+    }
+
+    /// Gives an array its length. If that is in doubt, what may be a string is one as well.
+    fn pair(&mut self, array: usize, length: usize, is_certain: bool) {
+        let is_certain = is_certain && self.slots[length].ty.integer().is_some();
+        let is_terminated = self.slots[array].is_string() && !is_certain;
+        let extent = Extent::Length(length);
+        self.roles[array] = Some(Role::Array(Array { extent, is_terminated }));
+        self.roles[length] = Some(Role::Length);
+    }
+
+    /// Finds `(T *begin, T *end)`, `(T **next, T *end)` and `(char **next, size_t *length)`.
+    fn ranges_and_cursors(&mut self) {
+        for (first, second) in (0..self.slots.len()).tuple_windows() {
+            let (slot, next) = (&self.slots[first], &self.slots[second]);
+            let Some(target) = slot.ty.target() else { continue };
+            if self.roles[first].is_some() || self.roles[second].is_some() {
+                continue;
+            }
+            let inner =
+                target.target().filter(|inner| inner.is_byte() && slot.usage != Usage::Indexed);
+            let is_ended = |element: &Type<'_>| {
+                next.name.is_end() && next.ty.target().is_some_and(|end| is_alike(element, end))
+            };
+            let array = |extent| Array { extent, is_terminated: false };
+            let (role, next_role) = match inner {
+                Some(element) if is_ended(element) => {
+                    (Role::Cursor(array(Extent::Any)), Role::End(first))
+                }
+                Some(_) if next.is_length_pointer() => {
+                    (Role::Cursor(array(Extent::Length(second))), Role::Length)
+                }
+                _ if (target.is_number() || slot.is_buffer()) && is_ended(target) => {
+                    (Role::Array(array(Extent::Any)), Role::End(first))
+                }
+                _ => continue,
+            };
+            (self.roles[first], self.roles[second]) = (Some(role), Some(next_role));
+        }
+    }
+
+    /// Finds `(src, dst, src_size, dst_capacity)` in any order.
+    fn parameters_by_name(&mut self) {
+        let slots = self.slots;
+        for array in self.open(|slot| slot.element().is_some() && !slot.is_length_pointer()) {
+            let lengths = self.open(|slot| {
+                (slot.ty.integer().is_some() || slot.is_length_pointer())
+                    && !slot.name.is_position()
+                    && slot.name.refers_to(&slots[array].name)
+            });
+            if let Some(length) = self.largest(array, &lengths) {
+                self.pair(array, length, true);
+            }
+        }
+    }
+
+    /// The one among several lengths that is most likely the size of an array.
+    fn largest(&self, array: usize, lengths: &[usize]) -> Option<usize> {
+        let rank =
+            |at: &usize| (!self.slots[*at].name.is_capacity(), *at < array, at.abs_diff(array));
+        lengths.iter().copied().filter(|at| !self.slots[*at].name.is_position()).min_by_key(rank)
+    }
+
+    /// Makes one of the members the length of an array, and the others positions in it.
+    fn measure_member(&mut self, array: usize, quantities: &[usize]) {
+        let Some(length) = self.largest(array, quantities) else { return };
+        quantities.iter().for_each(|at| self.roles[*at] = Some(Role::AtMost(length)));
+        self.pair(array, length, true);
+    }
+
+    /// Pairs each run of arrays with the run of lengths that follows it, or, in a list that starts
+    /// with a length and ends with an array, precedes it.
+    fn by_order(&mut self, is_length: fn(&Slot<'a>) -> bool) {
+        let slots = self.slots;
+        let mut open = self.open(|_| true);
+        let relevant = self.open(|slot| slot.is_buffer() || is_length(slot));
+        if let [first, .., last] = relevant[..]
+            && is_length(&slots[first])
+            && slots[last].is_buffer()
+        {
+            open.reverse();
+        }
+        let mut rest = &open[..];
+        while !rest.is_empty() {
+            let (arrays, after) =
+                rest.split_at(rest.iter().take_while(|at| slots[**at].is_buffer()).count());
+            let (lengths, after) =
+                after.split_at(after.iter().take_while(|at| is_length(&slots[**at])).count());
+            match (arrays, lengths) {
+                ([], []) => rest = &rest[1..],
+                ([.., last], [length, ..]) => {
+                    let named = lengths.iter().take_while(|at| slots[**at].name.is_length());
+                    if named.count() >= arrays.len() {
+                        arrays
+                            .iter()
+                            .zip(lengths)
+                            .for_each(|(array, length)| self.pair(*array, *length, true));
+                    } else {
+                        self.share(arrays, *last, *length);
+                    }
+                    rest = after;
+                }
+                _ => rest = after,
+            }
+        }
+    }
+
+    /// Gives one length to the arrays that resemble the nearest one, as in `memcpy`.
+    fn share(&mut self, arrays: &[usize], nearest: usize, length: usize) {
+        let slots = self.slots;
+        let resembles = |at: &&usize| {
+            let elements = slots[**at].element().zip(slots[nearest].element());
+            elements.is_some_and(|(own, other)| match slots[**at].is_string() {
+                true => other.is_character(),
+                false => own.is_byte() == other.is_byte(),
+            })
+        };
+        let sharing = Vec::from_iter(arrays.iter().filter(resembles));
+        sharing.iter().for_each(|array| self.pair(**array, length, sharing.len() == 1));
+    }
+
+    /// Gives each remaining array the nearest remaining length, as in `memset`, or else the integer
+    /// that follows it.
+    fn by_distance(&mut self) {
+        let slots = self.slots;
+        let mut arrays = self.open(|slot| {
+            slot.is_buffer()
+                && (slot.usage == Usage::Indexed || slot.element().is_some_and(Type::is_byte))
+        });
+        arrays.sort_by_key(|at| slots[*at].is_string());
+        for array in arrays {
+            let next = self.open(|slot| slot.may_measure(&slots[array]));
+            let next = next.into_iter().find(|at| *at == array + 1);
+            if let Some(length) = self.largest(array, &self.open(Slot::is_length_value)).or(next) {
+                self.pair(array, length, false);
+            }
+        }
+    }
+}
+
+/// Whether two types are the same but for qualifiers.
+fn is_alike(one: &Type<'_>, other: &Type<'_>) -> bool {
+    one.writable().declare("") == other.writable().declare("")
+}

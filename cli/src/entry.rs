@@ -1,0 +1,178 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Entry functions that need a harness: fuzz targets, and functions with pointers or preconditions.
+
+use std::path::Path;
+use std::sync::Arc;
+
+use c_harness::{Bounds, FUZZ_TARGET, Harness};
+use cfa::{Category, Options, Program, Source};
+use cpa_core::Counterexample;
+use report::inputs::{Input as RunInput, Origin, inputs};
+
+use crate::args::Args;
+use crate::input::{Input, Loader, REPLACES};
+use crate::{Failure, output};
+
+/// The line marker that precedes a generated harness in the text of its unit.
+pub(crate) const MARKER: &str = "\n# 1 \"<harness>\"\n";
+
+/// How the entry function gets its arguments.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Caller {
+    /// The program starts with it.
+    Startup,
+    /// A harness builds them from its signature.
+    Harness,
+    /// A harness calls it as libFuzzer does.
+    Fuzzer,
+}
+
+/// The sources after substitutions, with the function at which verification starts.
+pub(crate) struct Entry<'a> {
+    input: &'a Input,
+    sources: Vec<Source>,
+    options: Options,
+    harness: Option<Harness>,
+}
+
+impl<'a> Entry<'a> {
+    /// Chooses the entry function, and generates a harness for it if it needs one.
+    pub(crate) fn new(input: &'a Input, options: &Options, args: &Args) -> Result<Self, Failure> {
+        let (sources, mut options) = input.substitute(options)?;
+        if args.input.entry_function.is_none()
+            && options.entry == "main"
+            && c_harness::defines(&sources, FUZZ_TARGET)
+            && !c_harness::defines(&sources, "main")
+        {
+            options.entry = FUZZ_TARGET.into();
+        }
+        let bounds = Bounds {
+            max_length: args.max_len,
+            max_depth: args.max_depth,
+            keeps_objects: options.faults.iter().any(|fault| fault.category() == Category::Leaks),
+        };
+        let harness = match options.entry.as_str() {
+            "main" => None,
+            _ => c_harness::generate(&sources, &options, bounds)
+                .map_err(|error| Failure::Input(error.to_string()))?,
+        };
+        let harness = harness.filter(|harness| harness.is_needed || args.write_harness.is_some());
+        let entry = Self { input, sources, options, harness };
+        entry.reject_unused_options(args)?;
+        Ok(entry)
+    }
+
+    fn reject_unused_options(&self, args: &Args) -> Result<(), Failure> {
+        let (name, caller) = (&self.options.entry, self.caller());
+        let unused = [
+            ("--max-len", args.max_len.is_some() && caller == Caller::Startup),
+            ("--max-depth", args.max_depth.is_some() && caller == Caller::Startup),
+            ("--write-harness", args.write_harness.is_some() && caller == Caller::Startup),
+            ("--crash-file", args.crash_file.is_some() && caller != Caller::Fuzzer),
+        ];
+        let Some((option, _)) = unused.iter().find(|(_, is_unused)| *is_unused) else {
+            return Ok(());
+        };
+        // A missing function or a syntax error is the better explanation.
+        cfa_c::load_reachable(&self.sources, &self.options)?;
+        Err(Failure::Usage(match *option {
+            "--crash-file" => format!("{option} needs the entry '{FUZZ_TARGET}', not '{name}'"),
+            _ => format!(
+                "{option} needs a generated harness, but '{name}' gets none; name a function that \
+                 takes pointers with --function"
+            ),
+        }))
+    }
+
+    pub(crate) fn caller(&self) -> Caller {
+        match self.harness {
+            None => Caller::Startup,
+            Some(_) if self.options.entry == FUZZ_TARGET => Caller::Fuzzer,
+            Some(_) => Caller::Harness,
+        }
+    }
+
+    /// Parses, links and lowers the program with the harness.
+    pub(crate) fn load(self, loader: Loader) -> Result<Arc<Program>, Failure> {
+        let Self { input, mut sources, mut options, harness } = self;
+        let mut assumptions = Vec::new();
+        if let Some(harness) = harness {
+            sources[harness.unit].text.extend([MARKER, &harness.text]);
+            (options.entry, options.line_markers) = (harness.entry, true);
+            assumptions = harness.assumptions;
+        }
+        input.link(&sources, &options, loader, assumptions)
+    }
+
+    /// Writes the harness as a file that includes its unit. Returns how to verify it.
+    pub(crate) fn write(&self, path: &Path) -> Result<String, Failure> {
+        let harness = self.harness.as_ref().expect("`new` rejects --write-harness without one");
+        let locate = |path: &Path| {
+            path.canonicalize().map_err(|error| format!("cannot find {}: {error}", path.display()))
+        };
+        let is_input =
+            |own| self.input.units.iter().any(|unit| locate(&unit.path).as_ref() == Ok(&own));
+        if locate(path).is_ok_and(is_input) {
+            return Err(format!(
+                "{} is a file of the program; choose another name",
+                path.display()
+            )
+            .into());
+        }
+        let directory = locate(&Path::new(".").join(path).with_file_name(""))?;
+        let unit = &self.input.units[harness.unit].path;
+        // A link to a source file finds the headers beside the link.
+        let folder = locate(&Path::new(".").join(unit).with_file_name(""))?;
+        let unit = folder.join(unit.file_name().unwrap_or_default());
+        let included = pathdiff::diff_paths(&unit, directory).unwrap_or(unit);
+
+        let Harness { text, entry, assumptions, .. } = harness;
+        let name = &self.options.entry;
+        let assumptions: String = assumptions
+            .iter()
+            .map(|text| format!("\n   - {}", text.replace("*/", "* /")))
+            .collect();
+        let file = format!(
+            "/* A harness for {name}, written by cpa-verify. Verify it together with the\n   \
+             files of the program and --function {entry}. As written, it assumes:\
+             {assumptions} */\n\n\
+             #include \"{}\" {REPLACES}\n#undef {name}\n\n{text}",
+            included.display()
+        );
+        output::write(path, &cfa::encoding::encode(&file))?;
+        let path = path.display();
+        Ok(format!("Wrote {path}. To verify it, add it to the files and pass --function {entry}."))
+    }
+}
+
+/// The bytes that a counterexample gives to a fuzz target.
+pub(crate) struct FuzzInput {
+    pub(crate) bytes: Vec<u8>,
+    /// Why the fuzz target may not fail on them, if there is a reason.
+    pub(crate) caveat: Option<String>,
+}
+
+impl FuzzInput {
+    /// Requires a program whose caller is [`Caller::Fuzzer`].
+    pub(crate) fn of(program: &Program, run: &Counterexample) -> Self {
+        let is_own =
+            |input: &RunInput| program.node(program.edge(input.edge).src).func == program.main;
+        let (own, others): (Vec<_>, Vec<_>) = inputs(program, run).into_iter().partition(is_own);
+        let is_byte =
+            |input: &&RunInput| input.called(program).is_some_and(|it| it.ends_with("char"));
+        let bytes = Vec::from_iter(own.iter().filter(is_byte).map(|input| input.value as u8));
+        let dependence = others.iter().find_map(|input| match &input.origin {
+            Origin::Library(choice) => (input.value != 0).then(|| choice.describe(input.value)),
+            Origin::Function(name) | Origin::Output(name) => {
+                Some(format!("'{name}' gives particular values"))
+            }
+            Origin::Uninitialised => None,
+        });
+        let empty =
+            || "AddressSanitizer misses accesses to the first byte of an empty input".into();
+        let caveat = dependence
+            .map(|event| format!("in the counterexample {event}, which the file cannot cause"))
+            .or_else(|| bytes.is_empty().then(empty));
+        Self { bytes, caveat }
+    }
+}

@@ -1,0 +1,4 @@
+// expect: FALSE
+// run: --confirm
+// output: Confirmed:
+int LLVMFuzzerTestOneInput(const unsigned char *data, unsigned long size) { return data[0]; }
