@@ -141,9 +141,8 @@ impl Sites {
         for (site, extent) in self.result.sites.iter_mut().zip(&self.extents) {
             site.graph = subgraph(extent);
         }
-        let stores = dead_stores
-            .into_iter()
-            .filter_map(|(edge, op)| Some((*graph.edge_map.get(&edge)?, op)));
+        let stores =
+            dead_stores.into_iter().filter_map(|(edge, op)| Some((graph.edge_map[edge]?, op)));
         let accesses =
             self.opaque_accesses.into_iter().filter_map(|(node, name)| Some((map(node)?, name)));
         LoopSites {

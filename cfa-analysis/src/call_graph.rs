@@ -62,9 +62,14 @@ impl CallGraph {
         found
     }
 
+    /// The number of the strongly connected component of a function.
+    pub fn component(&self, func: FuncId) -> u32 {
+        self.components[func.index()]
+    }
+
     /// Whether two functions are the same or call each other, also through other functions.
     pub fn same_component(&self, one: FuncId, other: FuncId) -> bool {
-        self.components[one.index()] == self.components[other.index()]
+        self.component(one) == self.component(other)
     }
 
     /// Whether a function is directly or mutually recursive.

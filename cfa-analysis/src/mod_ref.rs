@@ -59,6 +59,10 @@ impl Effects {
 
     /// Adds the effects of other operations.
     pub fn add(&mut self, other: &Self) {
+        if *self == Self::default() {
+            // Cloning a set is much faster than inserting its elements.
+            return self.clone_from(other);
+        }
         self.reads.extend(&other.reads);
         self.writes.extend(&other.writes);
         self.loads.extend(&other.loads);

@@ -2,8 +2,9 @@
 //! Rewriting of expressions into ones that read havocked variables. Proofs cover all their values;
 //! counterexamples may not depend on them.
 
-use cfa::{ExprId, FuncId, HavocOrigin, IntTy, Module, NodeId, Op, Scope, VarId};
-use rustc_hash::{FxHashMap, FxHashSet};
+use cfa::{ExprId, FuncId, HavocOrigin, IntTy, Module, Op, Scope, VarId};
+use fixedbitset::FixedBitSet;
+use rustc_hash::FxHashMap;
 
 /// The rewriting of the outgoing edges of one node.
 pub(crate) struct Rewrite<'m> {
@@ -35,10 +36,10 @@ pub(crate) fn rewrite_with_havocs(
     mut rewrite: impl FnMut(&mut Rewrite<'_>, &mut Op),
 ) {
     let leaving = module.graph.leaving();
-    let mut done: FxHashSet<NodeId> = FxHashSet::default();
+    let mut done = FixedBitSet::new();
     for &at in edges {
         let cfa::Edge { src, span, .. } = module.graph.edges[at];
-        if done.contains(&src) {
+        if done.contains(src.index()) {
             continue;
         }
         let func = module.graph.func(src);
@@ -56,6 +57,6 @@ pub(crate) fn rewrite_with_havocs(
         for &edge in leaving.of(src.index()) {
             module.graph.edges[edge as usize].src = end;
         }
-        done.extend([src, end]);
+        done.extend([src.index(), end.index()]);
     }
 }

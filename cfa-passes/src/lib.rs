@@ -182,10 +182,8 @@ fn flatten(
     let first_generated = module.graph.edges.len();
     let expansions = copies::expand_units(&mut module);
     let (reachable, has_memory) = (module.reachable_edges(), has_memory(&module));
-    let mut partition = memory::partition(&module, &annotations.environment(options));
-    if !partition.unknown.is_empty() && !annotations.externals_in_memory {
-        return Err(Restart::Externals);
-    }
+    let mut partition =
+        memory::partition(&module, &annotations.environment(options)).ok_or(Restart::Externals)?;
     stubs::define(&mut module, &annotations.stubs, &partition);
     let mut valid = FxHashSet::from_iter(first_generated..module.graph.edges.len());
     let mut origin = (has_memory || !module.objects.is_empty()).then(|| module.clone());
@@ -195,9 +193,7 @@ fn flatten(
 
     placement::over_approximate(&mut module, &partition.placement, &reachable);
     let mut dead_stores = regions::assign(&mut module, &partition);
-    for access in &partition.unknown {
-        regions::guard_unknown_access(&mut module, access, &annotations.public);
-    }
+    regions::guard_unknown_accesses(&mut module, &partition.unknown, &annotations.public);
     let sequencing = &annotations.sequencing;
     let assumed =
         orders::resolve(&mut module, sequencing, &mut sites, &partition, &expansions, options);
@@ -280,6 +276,7 @@ impl Annotations {
         Environment {
             escaping: arguments.map(escape).collect(),
             isolated: self.isolated,
+            externals_in_memory: self.externals_in_memory,
             scanned: leaks.iter().any(|fault| options.faults.contains(fault)),
         }
     }

@@ -8,7 +8,7 @@
 
 use cfa::ir::{BinOp, CmpOp, ExprKind, FloatTy, HavocOrigin, IntTy, Op, Region};
 use cfa::{ExprId, Module};
-use rustc_hash::FxHashSet;
+use fixedbitset::FixedBitSet;
 
 use crate::havoc::{Rewrite, rewrite_with_havocs};
 
@@ -16,6 +16,8 @@ use crate::havoc::{Rewrite, rewrite_with_havocs};
 struct Observed {
     vars: Vec<bool>,
     regions: Vec<bool>,
+    /// The expressions whose variables are marked, for each [`Use`].
+    visited: [FixedBitSet; 2],
 }
 
 impl Observed {
@@ -46,11 +48,14 @@ pub(crate) fn havoc_observed_nans(module: &mut Module, regions: &[Region]) {
         return;
     }
     let live = module.reachable_edges();
-    let mut observed =
-        Observed { vars: vec![false; module.vars.len()], regions: vec![false; regions.len()] };
+    let mut observed = Observed {
+        vars: vec![false; module.vars.len()],
+        regions: vec![false; regions.len()],
+        visited: [(); 2].map(|()| FixedBitSet::with_capacity(module.exprs.len())),
+    };
     loop {
         let before = observed.count();
-        for &at in &live {
+        for &at in live.iter().rev() {
             mark(module, &mut observed, &module.graph.edges[at].op);
         }
         if observed.count() == before {
@@ -101,10 +106,12 @@ fn mark(module: &Module, observed: &mut Observed, op: &Op) {
 }
 
 fn mark_vars(module: &Module, observed: &mut Observed, id: ExprId, used: Use) {
+    if observed.visited[used as usize].contains(id.index()) {
+        return;
+    }
     let mut todo = vec![(id, used)];
-    let mut done = FxHashSet::default();
     while let Some(next) = todo.pop() {
-        if !done.insert((next.0, next.1 == Use::Bits)) {
+        if observed.visited[next.1 as usize].put(next.0.index()) {
             continue;
         }
         match module.exprs.get(next.0).kind {

@@ -13,6 +13,8 @@ use crate::builder::Builder;
 /// Bound the size of the guard of an access. Omitting objects only rejects more counterexamples.
 const MAX_INTERVALS: usize = 32;
 const MAX_PUBLIC: usize = 4;
+/// With more accesses than this, the bounds shrink in proportion, down to two intervals.
+const FULL_GUARDS: usize = 2048;
 
 /// Sets the regions of operations and objects. Removes dead stores, and returns them with their edges.
 pub(crate) fn assign(module: &mut Module, partition: &Partition) -> Vec<(usize, Op)> {
@@ -52,14 +54,27 @@ pub(crate) fn assign(module: &mut Module, partition: &Partition) -> Vec<(usize, 
     dead
 }
 
+/// Guards the accesses through pointers from the environment.
+pub(crate) fn guard_unknown_accesses(
+    module: &mut Module,
+    accesses: &[UnknownAccess],
+    public: &[ObjectId],
+) {
+    for access in accesses {
+        guard_unknown_access(module, access, public, accesses.len());
+    }
+}
+
 /// Inserts an assumption on an unmodelled value before an access, unless the address lies in a known
 /// object or accesses a `public` one as a whole. Every valid access can satisfy it, so proofs cover every
 /// target, whereas a counterexample cannot guess the address of any other object.
-pub(crate) fn guard_unknown_access(
+fn guard_unknown_access(
     module: &mut Module,
     access: &UnknownAccess,
     public: &[ObjectId],
+    accesses: usize,
 ) {
+    let share = |most: usize| most * FULL_GUARDS / accesses.max(FULL_GUARDS);
     let cfa::Edge { src, span, ref op, .. } = module.graph.edges[access.edge];
     let Some(&address) = op.operands().first() else { return };
     let bits = match *op {
@@ -70,10 +85,10 @@ pub(crate) fn guard_unknown_access(
     let (func, byte) = (module.graph.func(src), IntTy { bits: 8, signed: false });
     let var = module.ghost("foreign", byte, Scope::Local(func));
     let value = module.read(var);
-    let mut known = Vec::from_iter(access.known.iter().copied().take(MAX_INTERVALS));
+    let mut known = Vec::from_iter(access.known.iter().copied().take(share(MAX_INTERVALS).max(2)));
     let mut cond = module.exprs.equals(value, 0);
     let objects = public.iter().map(|object| &module.objects[object.index()]);
-    let whole = objects.filter(|object| object.size * 8 == bits.into()).take(MAX_PUBLIC);
+    let whole = objects.filter(|object| object.size * 8 == bits.into()).take(share(MAX_PUBLIC));
     let starts = Vec::from_iter(whole.map(|object| object.addr));
     let mut code = Builder::new(module, src, span);
     // Reports leave out the steps on ghost variables.

@@ -6,7 +6,6 @@ use crate::ids::{EdgeId, ExprId, FuncId, NodeId};
 use crate::ir::{Edge, ExprKind, Function, Node, Op, Span};
 use crate::loops::reverse_postorder;
 use petgraph::unionfind::UnionFind;
-use rustc_hash::FxHashMap;
 
 /// A graph under construction.
 #[derive(Clone, Default, Debug)]
@@ -28,7 +27,7 @@ pub struct Finished {
     /// The new id of each reachable raw node.
     pub map: Vec<Option<NodeId>>,
     /// The new id of each surviving raw edge.
-    pub edge_map: FxHashMap<usize, EdgeId>,
+    pub edge_map: Vec<Option<EdgeId>>,
 }
 
 impl RawGraph {
@@ -151,6 +150,8 @@ impl RawGraph {
             self.contract(&mut classes, &reached, &leaving, &exits, &roots);
         }
 
+        drop(leaving);
+
         // Dense numbers: function by function, within a function in reverse post-order.
         let live: Vec<usize> = (0..self.edges.len())
             .filter(|at| {
@@ -186,7 +187,7 @@ impl RawGraph {
             body.exit = new_of_class[exit].expect("exits are kept");
         }
         let mut edges: Vec<Edge> = Vec::with_capacity(live.len());
-        let mut edge_map = FxHashMap::default();
+        let mut edge_map = vec![None; self.edges.len()];
         let mut class_of_new = vec![0usize; nodes.len()];
         for (class, new) in new_of_class.iter().enumerate() {
             if let Some(new) = new {
@@ -197,7 +198,7 @@ impl RawGraph {
             for at in out.of(*class) {
                 let at = *at as usize;
                 let id = EdgeId::new(edges.len());
-                edge_map.insert(at, id);
+                edge_map[at] = Some(id);
                 let (src, dst) = (
                     NodeId::new(node),
                     new_of_class[ends[at].1].expect("successors are reachable"),

@@ -190,7 +190,8 @@ impl Exprs {
         let mut seen = rustc_hash::FxHashSet::default();
         let mut todo = vec![id];
         while let Some(next) = todo.pop() {
-            if !seen.insert(next) {
+            // Visiting a shallow expression again is cheaper than remembering it.
+            if self.depth(next) > 4 && !seen.insert(next) {
                 continue;
             }
             if let ExprKind::Var(var) = self.get(next).kind {

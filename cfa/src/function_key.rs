@@ -5,7 +5,7 @@ use std::fmt;
 use std::sync::Arc;
 
 use crate::ids::FuncId;
-use crate::ir::{Function, Linkage, Span};
+use crate::ir::{Function, Linkage};
 use crate::program::Program;
 
 /// Identifies a function across versions of a program. Unlike a [`FuncId`], it is unchanged by
@@ -38,13 +38,5 @@ impl Program {
             Linkage::External => None,
         };
         FunctionKey { unit, name: name.clone() }
-    }
-
-    /// The function in whose definition a span starts.
-    pub fn function_at(&self, at: Span) -> Option<FuncId> {
-        let contains = |Function { span, body, .. }: &Function| {
-            body.is_some() && span.file == at.file && (span.start..span.end).contains(&at.start)
-        };
-        self.funcs.iter().position(contains).map(FuncId::new)
     }
 }

@@ -86,8 +86,9 @@ impl Loops {
         };
         let components = components(program.nodes.len(), successor);
         let mut loops: Vec<Loop> = Vec::new();
+        let mut claimed = vec![None; program.nodes.len()];
         for (head, back_edges) in back {
-            let (body, reducible) = body(program, head, &back_edges, &components);
+            let (body, reducible) = body(program, head, &back_edges, &components, &mut claimed);
             loops.push(Loop { head, body, back_edges, parent: None, depth: 0, reducible });
         }
         let heads = loops.iter().map(|l| l.head).collect();
@@ -112,20 +113,25 @@ impl Loops {
     }
 }
 
+/// The body of a loop, and whether it is reducible. `claimed` has the head of the latest loop in
+/// which each node was found.
 fn body(
     program: &Program,
     head: NodeId,
     back_edges: &[EdgeId],
     components: &[u32],
+    claimed: &mut [Option<NodeId>],
 ) -> (Vec<NodeId>, bool) {
     let component = components[head.index()];
-    let mut body: BTreeSet<NodeId> = BTreeSet::from([head]);
+    let mut body = vec![head];
+    claimed[head.index()] = Some(head);
     let mut todo: Vec<NodeId> = back_edges.iter().map(|edge| program.edge(*edge).src).collect();
     let mut reducible = true;
     while let Some(node) = todo.pop() {
-        if !body.insert(node) {
+        if claimed[node.index()].replace(head) == Some(head) {
             continue;
         }
+        body.push(node);
         for edge in &program.node(node).entering {
             let from = program.edge(*edge).src;
             if components[from.index()] == component {
@@ -139,7 +145,8 @@ fn body(
     // A node above the head within the body is reached without passing the head.
     let head_rpo = program.node(head).rpo;
     reducible &= body.iter().all(|node| program.node(*node).rpo >= head_rpo);
-    (body.into_iter().collect(), reducible)
+    body.sort_unstable();
+    (body, reducible)
 }
 
 /// The nodes that are reachable from `entry` in reverse post-order; `exit` is appended if it is not

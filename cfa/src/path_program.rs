@@ -31,12 +31,16 @@ impl Program {
                 nodes.push(Node { func, rpo, leaving: Vec::new(), entering: Vec::new() });
                 NodeId::new(nodes.len() - 1)
             });
-            self.redirect(id, end);
             let edge = &mut self.edges[id.index()];
+            edge.dst = end;
             // The two sides of a branch stay complementary.
             if !matches!(edge.op, Op::Assume { .. }) {
                 edge.op = Op::Skip;
             }
+            self.nodes[end.index()].entering.push(id);
+        }
+        for (at, node) in self.nodes.iter_mut().enumerate() {
+            node.entering.retain(|id| self.edges[id.index()].dst.index() == at);
         }
     }
 

@@ -141,7 +141,8 @@ impl<T: Copy> Rewriter<T> {
         program.loop_sites = LoopSites::default();
         program.options.loop_sites = false;
         debug_assert_eq!(crate::verify::verify(&program), Ok(()));
-        (program, finished.edge_map.iter().map(|(raw, id)| (*id, tags[*raw])).collect())
+        let tagged = finished.edge_map.iter().zip(tags).filter_map(|(&id, tag)| Some((id?, tag)));
+        (program, tagged.collect())
     }
 }
 

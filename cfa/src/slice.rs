@@ -27,13 +27,36 @@ pub struct Slice {
     /// The number of other removed operations.
     pub steps: usize,
     globals: FxHashSet<VarId>,
-    locals: FxHashSet<(NodeId, VarId)>,
+    locals: Occurrences,
 }
 
 impl Slice {
     /// Whether a variable is relevant at a node, so that the slice preserves its value there.
     pub fn agrees(&self, node: NodeId, var: VarId) -> bool {
-        self.globals.contains(&var) || self.locals.contains(&(node, var))
+        self.globals.contains(&var) || self.locals.contains(node, var)
+    }
+}
+
+/// A set of variables at locations. A variable is in it at long runs of locations, so each entry
+/// holds the bits of 64 consecutive ones.
+#[derive(Debug, Default)]
+struct Occurrences(FxHashMap<(VarId, usize), u64>);
+
+impl Occurrences {
+    fn contains(&self, node: NodeId, var: VarId) -> bool {
+        self.0.get(&(var, node.index() / 64)).is_some_and(|bits| bits & Self::bit(node) != 0)
+    }
+
+    /// Returns whether it is new.
+    fn insert(&mut self, node: NodeId, var: VarId) -> bool {
+        let bits = self.0.entry((var, node.index() / 64)).or_default();
+        let is_new = *bits & Self::bit(node) == 0;
+        *bits |= Self::bit(node);
+        is_new
+    }
+
+    fn bit(node: NodeId) -> u64 {
+        1 << (node.index() % 64)
     }
 }
 
@@ -71,7 +94,7 @@ impl Program {
                     let function = self.func(callee);
                     let entry = function.body.expect("it is called").entry;
                     let args = function.params.iter().zip(args).map(|(&param, arg)| {
-                        let has_influence = locals.contains(&(entry, param));
+                        let has_influence = locals.contains(entry, param);
                         if has_influence {
                             arg
                         } else {
@@ -168,7 +191,7 @@ struct Relevance<'a> {
     /// Relevant globals, flow-insensitively.
     globals: FxHashSet<VarId>,
     /// Relevant locals, per location.
-    locals: FxHashSet<(NodeId, VarId)>,
+    locals: Occurrences,
     regions: FxHashSet<RegionId>,
     funcs: FxHashSet<FuncId>,
     /// The definitions of each global.
@@ -215,7 +238,7 @@ impl<'a> Relevance<'a> {
             edges: vec![false; program.edges.len()],
             results: FxHashSet::default(),
             globals: FxHashSet::default(),
-            locals: FxHashSet::default(),
+            locals: Occurrences::default(),
             regions: FxHashSet::default(),
             funcs: FxHashSet::default(),
             writers,
@@ -317,7 +340,7 @@ impl<'a> Relevance<'a> {
 
     /// Marks the reaching definitions of a local.
     fn local(&mut self, node: NodeId, var: VarId) {
-        if !self.locals.insert((node, var)) {
+        if !self.locals.insert(node, var) {
             return;
         }
         let program = self.program;

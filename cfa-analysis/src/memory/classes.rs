@@ -92,6 +92,8 @@ pub(super) struct Class {
 pub(super) struct Classes {
     sets: UnionFind<usize>,
     classes: Vec<Class>,
+    /// The classes whose addresses the program inspects.
+    inspected: Vec<usize>,
     /// Pending flows into fields: class, offset and value.
     deferred: Vec<(usize, i64, Value)>,
     /// Whether anything has grown since this was reset.
@@ -101,7 +103,7 @@ pub(super) struct Classes {
 impl Classes {
     pub(super) fn new(classes: Vec<Class>) -> Self {
         let sets = UnionFind::new(classes.len());
-        Self { sets, classes, deferred: Vec::new(), changed: true }
+        Self { sets, classes, inspected: Vec::new(), deferred: Vec::new(), changed: true }
     }
 
     /// The representative of a class.
@@ -122,6 +124,22 @@ impl Classes {
     pub(super) fn set(&mut self, class: usize, flag: impl FnOnce(&mut Class) -> &mut bool) {
         let class = self.find(class);
         self.changed |= !std::mem::replace(flag(&mut self.classes[class]), true);
+    }
+
+    /// Records that the program inspects the bits of the addresses of a class.
+    pub(super) fn inspect(&mut self, class: usize) {
+        if !self.get(class).inspected {
+            self.set(class, |class| &mut class.inspected);
+            self.inspected.push(class);
+        }
+    }
+
+    /// Unifies a class with all whose addresses the program has inspected.
+    pub(super) fn unify_with_inspected(&mut self, class: Option<usize>) -> Option<usize> {
+        let inspected = std::mem::take(&mut self.inspected).into_iter();
+        let all = inspected.fold(None, |all, one| self.unify(all, Some(one)));
+        self.inspected.extend(all);
+        self.unify(class, all)
     }
 
     pub(super) fn join(&mut self, a: Value, b: Value) -> Value {
@@ -176,6 +194,12 @@ impl Classes {
         self.set_stride(class, u64::try_from(at.modulus()).expect("offsets are bounded"));
         let start = i64::try_from(at.residue()).expect("offsets are bounded");
         let (end, content) = (start + i64::from(bytes), Value::default());
+        if let Some((_, field)) = self.classes[class].fields.range(..=start).next_back()
+            && ((field.start, field.end) == (start, end) || !field.uniform && end <= field.end)
+            && self.deferred.is_empty()
+        {
+            return field.start;
+        }
         let start = self.insert(class, Field { start, end, uniform: true, loaded: false, content });
         self.propagate();
         start

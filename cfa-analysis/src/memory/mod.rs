@@ -29,6 +29,8 @@ pub struct Environment {
     pub escaping: Vec<Escape>,
     /// Whether pointers from the environment can point only to objects whose address is in memory.
     pub isolated: bool,
+    /// Whether all variables that such a pointer may point to are objects.
+    pub externals_in_memory: bool,
     /// Whether leak checks scan memory, so that no store is dead.
     pub scanned: bool,
 }

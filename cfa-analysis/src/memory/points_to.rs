@@ -149,11 +149,7 @@ impl<'p> PointsTo<'p> {
         let value = self.value(pointer);
         let mut others = value.derived;
         if value.forged {
-            for class in self.classes.roots() {
-                if self.classes.get(class).inspected {
-                    others = self.classes.unify(others, Some(class));
-                }
-            }
+            others = self.classes.unify_with_inspected(others);
         }
         let class = self.classes.unify(value.class, others);
         self.classes.propagate();
@@ -445,7 +441,7 @@ impl<'p> PointsTo<'p> {
     /// Records that the program looks at the bits of a value.
     fn inspect(&mut self, value: Value) {
         if let (Some(class), true) = (value.class, value.exposed) {
-            self.classes.set(class, |class| &mut class.inspected);
+            self.classes.inspect(class);
         }
     }
 

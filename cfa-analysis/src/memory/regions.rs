@@ -2,6 +2,7 @@
 //! Partitions memory into regions, one per field of each points-to class, and finds dead stores.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
 
 use cfa::ir::Offsets;
 use cfa::objects::{Check, CopyShape};
@@ -20,7 +21,7 @@ pub struct UnknownAccess {
     /// The index of its edge.
     pub edge: usize,
     /// The inclusive address intervals of the objects that the program itself lets it point into.
-    pub known: Vec<(u64, u64)>,
+    pub known: Rc<[(u64, u64)]>,
 }
 
 /// The regions of a module, and the other results of the first stage.
@@ -47,7 +48,9 @@ pub struct Partition {
 
 /// Partitions the memory of a module, such that no execution without undefined behaviour accesses a
 /// byte through two regions. Fills and copies of units must be expanded into loads and stores.
-pub fn partition(module: &Module, environment: &Environment) -> Partition {
+///
+/// `None` if a pointer from the environment is accessed without [`Environment::externals_in_memory`].
+pub fn partition(module: &Module, environment: &Environment) -> Option<Partition> {
     let edges = module.reachable_edges().into_iter().map(|at| (at, &module.graph.edges[at]));
     let input = &Input {
         module,
@@ -57,6 +60,10 @@ pub fn partition(module: &Module, environment: &Environment) -> Partition {
         pointer_bits: module.machine.long_bits(),
     };
     let found = &mut PointsTo::new(input);
+    let unknown = unknown_accesses(input, found);
+    if !unknown.is_empty() && !environment.externals_in_memory {
+        return None;
+    }
     let bases = Bases::new(input, found);
     let shared = Region {
         width: None,
@@ -71,7 +78,7 @@ pub fn partition(module: &Module, environment: &Environment) -> Partition {
         of_objects: vec![RegionId::SHARED; module.objects.len()],
         placement: placement::dependences(input, found, &bases),
         fresh: bases.fresh(input, found),
-        unknown: unknown_accesses(input, found),
+        unknown,
         ..Partition::default()
     };
     for &(at, edge) in &input.edges {
@@ -86,7 +93,7 @@ pub fn partition(module: &Module, environment: &Environment) -> Partition {
     } else {
         result.divide(input, found);
     }
-    result
+    Some(result)
 }
 
 /// The pointer through which an operation accesses memory.
@@ -105,12 +112,15 @@ fn unknown_accesses(input: &Input<'_>, found: &mut PointsTo<'_>) -> Vec<UnknownA
     if !found.wild {
         return unknown;
     }
+    let mut of_class: FxHashMap<Option<usize>, Rc<[_]>> = FxHashMap::default();
     for &(at, edge) in &input.edges {
         if let Op::Load { addr, .. } | Op::Store { addr, .. } | Op::Zero { addr, .. } = edge.op {
             let class = found.target(addr).class;
             if found.is_unknown(addr) || input.environment.isolated && class.is_none() {
-                let known = class.map(|class| intervals(input, found, class)).unwrap_or_default();
-                unknown.push(UnknownAccess { edge: at, known });
+                let known = of_class.entry(class).or_insert_with(|| {
+                    class.map(|class| intervals(input, found, class).into()).unwrap_or_default()
+                });
+                unknown.push(UnknownAccess { edge: at, known: known.clone() });
             }
         }
     }

@@ -154,10 +154,10 @@ impl Lower<'_> {
 
 /// Relates a module to the finished graph that the passes have made of it.
 fn origin(module: Module, finished: &Finished, guards: &[(Guard, usize)]) -> Origin {
-    let own_edges = finished.edge_map.iter().filter(|&(&at, _)| at < module.graph.edges.len());
+    let own_edges = finished.edge_map[..module.graph.edges.len()].iter().enumerate();
     let target = |guard: &Guard| finished.map[guard.target?.index()];
     Origin {
-        edges: own_edges.map(|(&at, &id)| (id, at)).collect(),
+        edges: own_edges.filter_map(|(at, &id)| Some((id?, at))).collect(),
         nodes: finished.map[..module.graph.len()].to_vec(),
         guards: guards.iter().filter_map(|(guard, at)| Some((target(guard)?, *at))).collect(),
         module,

@@ -10,16 +10,17 @@ use cfa::{
     RegionId, Scope, Var, VarId,
 };
 use cfa_analysis::memory::{Carrier, Offset, Pointer, Provenance, Source, Tag};
+use fixedbitset::FixedBitSet;
 use indexmap::IndexMap;
 use itertools::Itertools;
 use petgraph::unionfind::UnionFind;
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::Instrumenter;
 
 pub(super) const TAG: IntTy = IntTy { bits: 8, signed: false };
 
-/// A lookup among more declared objects is a binary search.
+/// With more declared objects, a lookup finds them in the tables, like dynamic ones.
 const LINEAR_SEARCH: usize = 16;
 
 /// A component of the metadata of a value.
@@ -38,6 +39,8 @@ pub(super) struct Shadows {
     regions: FxHashMap<(RegionId, Field), RegionId>,
     /// The tables indexed by base address, for each group of objects.
     pub(super) tables: IndexMap<(usize, Field), RegionId>,
+    /// The fields of declared objects that are in the tables.
+    entered: FxHashMap<Field, FixedBitSet>,
     /// Objects are in one group if a pointer may point to either.
     pub(super) groups: UnionFind<usize>,
     /// The edges that define each variable or region.
@@ -53,13 +56,17 @@ impl Shadows {
             vars: FxHashMap::default(),
             regions: FxHashMap::default(),
             tables: IndexMap::new(),
+            entered: FxHashMap::default(),
             groups: UnionFind::new(provenance.objects.len()),
             definitions: FxHashMap::default(),
             calls: FxHashMap::default(),
             pending: Vec::new(),
         };
+        let mut united = FxHashSet::default();
         let mut unite = |pointer: &Pointer| {
-            pointer.objects().tuple_windows().for_each(|(a, b)| _ = this.groups.union(a, b))
+            if united.insert(pointer.targets.clone()) {
+                pointer.objects().tuple_windows().for_each(|(a, b)| _ = this.groups.union(a, b))
+            }
         };
         provenance.vars.iter().for_each(&mut unite);
         for &at in edges {
@@ -372,10 +379,14 @@ impl Instrumenter<'_> {
         let is_unknown = field == Field::Tag && content.may_be(Tag::Unknown);
         let mut result =
             self.module.exprs.constant(ty, if is_unknown { Tag::Unknown as i128 } else { 0 });
-        let (fixed, dynamic): (Vec<_>, Vec<_>) = content
+        let (mut fixed, mut in_table): (Vec<_>, Vec<_>) = content
             .objects()
             .partition(|&object| self.provenance.objects[object].declared.is_some());
-        if let Some(&object) = dynamic.first() {
+        if fixed.len() > LINEAR_SEARCH {
+            self.enter(&fixed, field);
+            in_table.append(&mut fixed);
+        }
+        if let Some(&object) = in_table.first() {
             let table = self.table(object, field);
             let (load, entry) = self.load(at, table, base, ty);
             self.after(at, load);
@@ -394,19 +405,27 @@ impl Instrumenter<'_> {
         self.module.exprs.ite(non_null, result, null)
     }
 
+    /// Stores a field of declared objects in its table at the start of the program, once for each.
+    fn enter(&mut self, objects: &[usize], field: Field) {
+        let entered = self.shadows.entered.entry(field).or_default();
+        entered.grow(self.provenance.objects.len());
+        let (word, new) = (self.module.machine.size_type(), objects.iter().copied());
+        for object in Vec::from_iter(new.filter(|&object| !entered.put(object))) {
+            let [addr, value] = [Field::Base, field].map(|field| {
+                let ty = self.field_type(field, word);
+                self.field_of(object, field, ty).expect("the object is declared")
+            });
+            let region = self.table(object, field);
+            self.prologue.push(Op::Store { addr, value, region });
+        }
+    }
+
     /// The field of the declared object at `base`, or `default` if it is none of `objects`.
     fn search(&mut self, objects: &[usize], base: ExprId, field: Field, default: ExprId) -> ExprId {
         let (word, ty) = (self.module.machine.size_type(), self.module.exprs.ty(default));
         let get = |this: &mut Self, object, field, ty| {
             this.field_of(object, field, ty).expect("the object is declared")
         };
-        if objects.len() > LINEAR_SEARCH {
-            let (low, high) = objects.split_at(objects.len() / 2);
-            let pivot = get(self, high[0], Field::Base, word);
-            let is_low = self.module.exprs.cmp(CmpOp::Lt, base, pivot);
-            let [low, high] = [low, high].map(|half| self.search(half, base, field, default));
-            return self.module.exprs.ite(is_low, low, high);
-        }
         objects.iter().fold(default, |otherwise, &object| {
             let (address, value) =
                 (get(self, object, Field::Base, word), get(self, object, field, ty));

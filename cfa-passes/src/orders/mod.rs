@@ -24,6 +24,7 @@ use cfa_analysis::{Effects, ModRef};
 use indexmap::IndexMap;
 use rustc_hash::{FxHashMap, FxHashSet};
 
+use self::permutations::Neighbours;
 use crate::Sites;
 use crate::copies::Expansions;
 
@@ -94,8 +95,9 @@ struct Orders<'m> {
     /// The edges that were unreachable when the regions were computed.
     dead: Vec<bool>,
     mod_ref: ModRef,
-    /// The transitive effects of the functions that have been asked for.
-    summaries: FxHashMap<FuncId, Effects>,
+    /// The transitive effects that have been asked for, by component of the call graph.
+    summaries: FxHashMap<u32, Effects>,
+    neighbours: Neighbours,
 }
 
 /// What the pass assumes.
@@ -138,6 +140,7 @@ pub(crate) fn resolve(
         dead,
         mod_ref: ModRef::from_direct(direct),
         summaries: FxHashMap::default(),
+        neighbours: Neighbours::default(),
     };
     let exits_come_first = sequencing.pairs.iter().any(|pair| {
         !pair.right.edges.is_empty()
@@ -191,11 +194,8 @@ impl Orders<'_> {
         let matters = Vec::from_iter(group.iter().map(|pair| self.order_matters(pair)));
         let last = matters.iter().rposition(|&matters| matters)?;
         let span = group[matters.iter().position(|&matters| matters)?].span;
-        let (begin, graph) = (group[0].node, &mut self.module.graph);
-        let next = graph.node(graph.func(begin), false);
-        for edge in graph.edges.iter_mut().filter(|edge| edge.src == begin) {
-            edge.src = next;
-        }
+        let begin = group[0].node;
+        let next = self.neighbours.split(&mut self.module.graph, begin);
         if !options.loop_sites && self.explore_orders(&group[..=last], next).is_some() {
             return None;
         }
@@ -235,7 +235,10 @@ impl Orders<'_> {
             footprint.own.add(&effects);
         }
         for &callee in &footprint.own.callees {
-            let summary = self.summaries.entry(callee);
+            if footprint.called.callees.contains(&callee) {
+                continue;
+            }
+            let summary = self.summaries.entry(self.mod_ref.call_graph().component(callee));
             footprint.called.add(summary.or_insert_with(|| self.mod_ref.of_calls([callee])));
         }
         footprint

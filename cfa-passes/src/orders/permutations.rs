@@ -8,6 +8,7 @@
 
 use std::collections::BTreeSet;
 
+use cfa::builder::RawGraph;
 use cfa::{ExprKind, FuncId, HavocOrigin, IntTy, NodeId, ObjectOp, Op, Scope, Span, VarId};
 use cfa_analysis::Effects;
 use itertools::Itertools;
@@ -37,23 +38,48 @@ struct OperandGraph {
     late: Footprint,
 }
 
-/// Adjacency lists.
-struct Neighbours {
+/// Adjacency lists, which are extended as the graph grows.
+#[derive(Default)]
+pub(super) struct Neighbours {
     leaving: Vec<Vec<usize>>,
     entering: Vec<Vec<usize>>,
+    /// The number of edges that are listed.
+    edges: usize,
+}
+
+impl Neighbours {
+    /// Adds the nodes and edges that are new.
+    fn update(&mut self, graph: &RawGraph) {
+        self.leaving.resize(graph.len(), Vec::new());
+        self.entering.resize(graph.len(), Vec::new());
+        for (at, edge) in graph.edges.iter().enumerate().skip(self.edges) {
+            self.leaving[edge.src.index()].push(at);
+            self.entering[edge.dst.index()].push(at);
+        }
+        self.edges = graph.edges.len();
+    }
+
+    /// Moves the edges that leave a node to a new one, and returns that.
+    pub(super) fn split(&mut self, graph: &mut RawGraph, node: NodeId) -> NodeId {
+        let next = graph.node(graph.func(node), false);
+        self.update(graph);
+        self.leaving.swap(node.index(), next.index());
+        self.leaving[next.index()].iter().for_each(|&at| graph.edges[at].src = next);
+        next
+    }
 }
 
 impl Orders<'_> {
     /// Emits all permutations of an operand group. The outgoing edges of its start node must have
-    /// been moved to `first`. Returns `None`, and emits nothing, if they do not cover all orders or
+    /// been moved to `first` by [`Neighbours::split`].
+    /// Returns `None`, and emits nothing, if they do not cover all orders or
     /// are too many.
     pub(super) fn explore_orders(&mut self, group: &[&Unsequenced], first: NodeId) -> Option<()> {
         let begin = group.first()?.node;
         let func = self.module.graph.func(begin);
-        let neighbours = self.neighbours();
         let exit = self.module.funcs[func.index()].body.map(|body| body.exit);
         let moved = |node: NodeId| if node == begin { first } else { node };
-        let piece = |this: &Self, from, to| this.piece(&neighbours, moved(from), moved(to), exit);
+        let piece = |this: &Self, from, to| this.piece(moved(from), moved(to), exit);
         let mut glue: Vec<Subgraph> = Vec::new();
         let mut from = group[0].left.end;
         let mut atoms = vec![self.atom(piece(self, begin, from)?, &group[0].left)];
@@ -121,26 +147,9 @@ impl Orders<'_> {
         Some(())
     }
 
-    fn neighbours(&self) -> Neighbours {
-        let count = self.module.graph.len();
-        let mut found =
-            Neighbours { leaving: vec![Vec::new(); count], entering: vec![Vec::new(); count] };
-        for (at, edge) in self.module.graph.edges.iter().enumerate() {
-            found.leaving[edge.src.index()].push(at);
-            found.entering[edge.dst.index()].push(at);
-        }
-        found
-    }
-
     /// The subgraph from `entry` to `exit`, if it has no other entry and no other exit except
     /// program termination.
-    fn piece(
-        &self,
-        neighbours: &Neighbours,
-        entry: NodeId,
-        exit: NodeId,
-        end: Option<NodeId>,
-    ) -> Option<Subgraph> {
+    fn piece(&self, entry: NodeId, exit: NodeId, end: Option<NodeId>) -> Option<Subgraph> {
         let mut piece = Subgraph { entry, exit, edges: Vec::new(), nodes: FxHashSet::default() };
         if entry == exit {
             return Some(piece);
@@ -156,17 +165,16 @@ impl Orders<'_> {
                 return None;
             }
             if piece.nodes.insert(node) {
-                for &at in &neighbours.leaving[node.index()] {
+                for &at in &self.neighbours.leaving[node.index()] {
                     piece.edges.push(at);
                     todo.push(self.module.graph.edges[at].dst);
                 }
             }
         }
         let inside = |at: &usize| piece.nodes.contains(&self.module.graph.edges[*at].src);
-        let single = piece
-            .nodes
-            .iter()
-            .all(|node| *node == entry || neighbours.entering[node.index()].iter().all(inside));
+        let single = piece.nodes.iter().all(|node| {
+            *node == entry || self.neighbours.entering[node.index()].iter().all(inside)
+        });
         (reached && single).then_some(piece)
     }
 

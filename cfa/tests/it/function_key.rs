@@ -9,11 +9,9 @@ fn keys(units: &[(&str, &str)]) -> Vec<String> {
         units.iter().map(|&(name, text)| Source { name: name.into(), text: text.into() }),
     );
     let program = cfa_c::load(&sources, &Options::default()).unwrap();
-    let spans = program.edges.iter().map(|edge| edge.span);
-    let mut keys: Vec<String> = spans
-        .filter(|span| program.text(*span).contains("/ n"))
-        .map(|span| program.function_key(program.function_at(span).unwrap()).to_string())
-        .collect();
+    let edges = program.edges.iter().filter(|edge| program.text(edge.span).contains("/ n"));
+    let mut keys: Vec<String> =
+        edges.map(|edge| program.function_key(program.node(edge.src).func).to_string()).collect();
     keys.sort();
     keys.dedup();
     keys
