@@ -162,6 +162,7 @@ fn watch(session: &Arc<Session>, signal: impl Fn() -> i32) -> Result<Reply, Fail
         if cancelled.is_none() && (limit.is_some() || signal() != 0) {
             limit.map(|limit| session.limit_reached.set(limit));
             session.cancel.cancel();
+            limits::use_one_processor();
             cancelled = Some(Instant::now());
         }
         let Some(waited) = cancelled.map(|since| since.elapsed()) else { continue };

@@ -8,6 +8,13 @@
 //! arenas and BDD tables. These get half of it; the other half bounds the resident memory.
 
 mod memory;
+#[cfg(target_os = "linux")]
+mod threads;
+#[cfg(not(target_os = "linux"))]
+mod threads {
+    pub(crate) fn use_one_processor() {}
+    pub(crate) fn take_precedence() {}
+}
 
 use std::time::{Duration, Instant};
 
@@ -18,6 +25,7 @@ use verifier::Config;
 use verifier::resources::{address_space_limit, memory_used};
 
 pub(crate) use self::memory::default_memory_limit;
+pub(crate) use self::threads::{take_precedence, use_one_processor};
 use crate::args::Args;
 use crate::ledger::Ledger;
 
@@ -28,7 +36,7 @@ const MAX_STOPPING: Duration = Duration::from_secs(2);
 /// The percentage of the memory limit above which an analysis is not waited for.
 const MEMORY_OVERRUN: u64 = 110;
 
-/// Estimates of the CPU time for output. They allow for an abandoned analysis that runs beside it.
+/// Estimates of the CPU time for output. They leave room for a slower machine.
 mod cost {
     use std::time::Duration;
 
@@ -85,7 +93,7 @@ pub(crate) fn output_time(args: &Args, ledger: &Ledger) -> Duration {
         + only_if(has_report, cost::GRAPHS)
 }
 
-/// The time to keep when the graphs of the HTML report are drawn, which are left out if it is short.
+/// The time to keep when the graphs of the HTML report are drawn, whose layout adapts to what is left.
 pub(crate) fn time_after_graphs(args: &Args, ledger: &Ledger) -> Duration {
     output_time(&Args { report: None, confirm: false, ..args.clone() }, ledger)
 }

@@ -220,9 +220,9 @@ impl Results<'_> {
     ) -> Result<(), Failure> {
         let extras =
             Extras { options: config.values(), explored: self.views().picture, log: self.log() };
-        let may_draw =
-            || self.limits.has_time(crate::limits::time_after_graphs(self.args, self.ledger));
-        write(path, &html::report(self.program, summary, &extras, may_draw))
+        let kept = crate::limits::time_after_graphs(self.args, self.ledger);
+        let has_time = |layout| self.limits.has_time(kept + layout);
+        write(path, &html::report(self.program, summary, &extras, has_time))
     }
 
     /// Downgrades the verdict to UNKNOWN unless its witness is accepted.

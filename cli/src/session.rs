@@ -17,7 +17,7 @@ use crate::args::{Args, Dump, DumpFormat};
 use crate::entry::{Caller, Entry};
 use crate::input::{self, Input};
 use crate::ledger::{Ledger, is_cancelled};
-use crate::limits::Limits;
+use crate::limits::{Deadline, Limits};
 use crate::monitor::{Monitor, Observed};
 use crate::results::Results;
 use crate::timeline::{Phase, Timeline};
@@ -233,6 +233,11 @@ impl Session {
     ) -> Result<Reply, Failure> {
         let Self { args, config, input, limits, .. } = self;
         let (program, property) = (&ledger.program, &input.property);
+        if self.cancel.is_cancelled()
+            || limits.reached(Deadline::Analysis(self.output_time())).is_some()
+        {
+            limits::take_precedence();
+        }
         let observed = &self.begin_phase(Phase::Output, "writing the results");
         let stopped = || Outcome::unknown(Reason::Stopped(self.stop()));
         let search = &match search {

@@ -84,15 +84,15 @@ fn main() {
         let verdict = VerdictLine::False { property: None };
         let summary = Summary { verdict, checks, ..Summary::default() };
         group.bench_function(id("page"), |bench| {
-            bench.iter(|| black_box(report(&program, &summary, &Extras::default(), || true)));
+            bench.iter(|| black_box(report(&program, &summary, &Extras::default(), |_| true)));
         });
     }
     for (name, count) in [("graph in layers", 10), ("graph in layers", 60), ("graph in rows", 600)]
     {
         let graph = diamonds(count);
-        assert_eq!(draw(&graph).layered, name == "graph in layers");
+        assert_eq!(draw(&graph, |_| true).layered, name == "graph in layers");
         group.bench_function(BenchmarkId::new(name, 3 * count), |bench| {
-            bench.iter(|| black_box(draw(&graph)))
+            bench.iter(|| black_box(draw(&graph, |_| true)))
         });
     }
     group.finish();

@@ -6,6 +6,7 @@
 
 use std::fmt::Write;
 use std::panic::{self, AssertUnwindSafe};
+use std::time::Duration;
 
 use dagre::graph::GraphOptions;
 use dagre::{EdgeLabel, LayoutOptions, NodeLabel, Ranker};
@@ -15,6 +16,8 @@ use quick_xml::escape::escape;
 const MAX_BLOCKS: usize = 250;
 /// The limit on the total edge span of a layered layout.
 const MAX_SPAN: usize = 1200;
+/// The time to expect for a layered layout, per square of its blocks and edge span.
+const LAYOUT_TIME: Duration = Duration::from_micros(5);
 /// The limit on lines shown per block.
 const MAX_LINES: usize = 6;
 /// The limit on characters shown per line.
@@ -53,10 +56,12 @@ struct Block {
     marked: bool,
 }
 
-/// The graph as SVG.
-pub fn draw(graph: &Graph) -> Drawing {
+/// The graph as SVG. `has_time` is asked whether a layered layout may take the given time.
+pub fn draw(graph: &Graph, has_time: impl Fn(Duration) -> bool) -> Drawing {
     let (blocks, edges) = collapse(graph);
-    let layered = if blocks.len() <= MAX_BLOCKS && span(blocks.len(), &edges) <= MAX_SPAN {
+    let span = span(blocks.len(), &edges);
+    let is_small = blocks.len() <= MAX_BLOCKS && span <= MAX_SPAN;
+    let layered = if is_small && has_time(LAYOUT_TIME * (blocks.len() + span).pow(2) as u32) {
         // A panic in the layout library must not lose the verdict.
         panic::catch_unwind(AssertUnwindSafe(|| sugiyama(&blocks, &edges))).ok()
     } else {
@@ -281,7 +286,7 @@ mod tests {
         let lines: Vec<usize> = blocks.iter().map(|block| block.lines.len()).collect();
         assert_eq!(lines, [1, 2, 1, 1, 1, 1, 1]);
         assert_eq!(edges.len(), 8);
-        let drawing = draw(&graph);
+        let drawing = draw(&graph, |_| true);
         assert!(drawing.layered && drawing.blocks == 7);
         assert_eq!(drawing.svg.matches("<path ").count(), 8);
         assert_eq!(drawing.svg.matches("class=\"back\"").count(), 1);
@@ -292,16 +297,16 @@ mod tests {
     fn large_graphs_become_arc_diagrams() {
         let edges: Vec<(usize, usize)> =
             (0..3000).flat_map(|at| [(at, at + 1), (at, (at * 7 + 3) % 3000)]).collect();
-        let drawing = draw(&graph(3001, &edges));
+        let drawing = draw(&graph(3001, &edges), |_| true);
         assert!(!drawing.layered && drawing.svg.contains("circle"));
     }
 
     #[test]
     fn degenerate_graphs_are_drawn() {
         for edges in [&[][..], &[(0, 0)], &[(0, 1), (1, 0)], &[(0, 1), (0, 1), (2, 2), (2, 0)]] {
-            let drawing = draw(&graph(3, edges));
+            let drawing = draw(&graph(3, edges), |_| true);
             assert!(drawing.layered && drawing.svg.starts_with("<svg "), "{edges:?}");
         }
-        assert!(draw(&Graph::default()).svg.ends_with("</svg>"));
+        assert!(draw(&Graph::default(), |_| true).svg.ends_with("</svg>"));
     }
 }

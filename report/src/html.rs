@@ -7,6 +7,7 @@
 
 use std::collections::{BTreeSet, HashMap};
 use std::fmt::Write;
+use std::time::Duration;
 
 use cfa::{FuncId, NodeId, Program};
 use indexmap::IndexSet;
@@ -54,13 +55,12 @@ pub struct Extras {
     pub log: Vec<String>,
 }
 
-/// Renders the HTML document. `may_draw` is asked before each graph, whose layout takes time; the
-/// page names the graphs that are left out.
+/// Renders the HTML document. `has_time` is as for [`draw`].
 pub fn report(
     program: &Program,
     summary: &Summary,
     extras: &Extras,
-    may_draw: impl Fn() -> bool,
+    has_time: impl Fn(Duration) -> bool,
 ) -> String {
     let data = data(program, summary).replace('<', "\\u003c");
     let title = format!(
@@ -82,13 +82,9 @@ pub fn report(
         section(&mut page, "Open lines", "<div id=\"causes\"></div>");
     }
     section(&mut page, "Checks", &checks(summary));
-    section(&mut page, "Control flow", &automata(program, summary, &may_draw));
+    section(&mut page, "Control flow", &automata(program, summary, &has_time));
     if let Some(graph) = &extras.explored {
-        section(
-            &mut page,
-            "Explored states",
-            &if may_draw() { drawing(graph) } else { "<p>Not drawn, for lack of time.</p>".into() },
-        );
+        section(&mut page, "Explored states", &drawing(graph, &has_time));
     }
     section(&mut page, "Result", &result(summary));
     section(&mut page, "Statistics", &table(&summary.statistics));
@@ -152,8 +148,8 @@ fn result(summary: &Summary) -> String {
     out + &list("Invariants", &invariants)
 }
 
-fn drawing(graph: &Graph) -> String {
-    let drawing = draw(graph);
+fn drawing(graph: &Graph, has_time: impl Fn(Duration) -> bool) -> String {
+    let drawing = draw(graph, has_time);
     let mut about =
         format!("{} nodes in {} blocks without branches. ", graph.nodes.len(), drawing.blocks);
     if graph.omitted > 0 {
@@ -162,13 +158,13 @@ fn drawing(graph: &Graph) -> String {
     about += if drawing.layered {
         "Drag to move, Ctrl and the wheel or the buttons to zoom; a click leads to the source."
     } else {
-        "Too large for layers, so each block is a row."
+        "Too large for layers, or the time was too short, so each block is a row."
     };
     format!("<p class=\"about\">{about}</p><div class=\"graph\">{}</div>", drawing.svg)
 }
 
 /// Draws the CFAs, starting with the functions on the error trace.
-fn automata(program: &Program, summary: &Summary, may_draw: impl Fn() -> bool) -> String {
+fn automata(program: &Program, summary: &Summary, has_time: impl Fn(Duration) -> bool) -> String {
     let steps = summary.violation().into_iter().flat_map(|violation| &violation.steps);
     let passed: BTreeSet<&str> = steps.map(|step| step.function.as_str()).collect();
     let mut functions: Vec<FuncId> = (0..program.funcs.len())
@@ -183,7 +179,7 @@ fn automata(program: &Program, summary: &Summary, may_draw: impl Fn() -> bool) -
     for func in functions {
         let nodes = locations.remove(&func).unwrap_or_default();
         let name = program.func(func).name.to_string();
-        if drawn + nodes.len() > MAX_NODES || !may_draw() {
+        if drawn + nodes.len() > MAX_NODES {
             omitted.push(format!("{name}: {} locations", nodes.len()));
             continue;
         }
@@ -195,10 +191,10 @@ fn automata(program: &Program, summary: &Summary, may_draw: impl Fn() -> bool) -
             "<details{open} data-file=\"{}\"><summary>{}</summary>{}</details>",
             escape(program.location(program.func(func).span).file),
             escape(&name),
-            drawing(&graph)
+            drawing(&graph, &has_time)
         );
     }
-    out + &list("Not drawn, for their size or for lack of time", &omitted)
+    out + &list("Too large to be drawn", &omitted)
 }
 
 /// The locations of a function, which are in reverse post-order, with the operations that leave

@@ -116,6 +116,8 @@ impl<'a, 'd> Portfolio<'a, 'd> {
             0 => thread::available_parallelism().map_or(1, usize::from),
             cores => cores as usize,
         };
+        // Earlier searches have left free memory in the arenas of their threads.
+        trim_heap();
         let accounts = Account::of(&stages);
         let runner = |stage: Stage| {
             let report = StageReport { name: stage.name.clone(), ..StageReport::default() };
@@ -462,7 +464,9 @@ impl<'a, 'd> Portfolio<'a, 'd> {
         // A limit on wall time leaves that much CPU time to each core.
         let late =
             || policy::late(&self.accounts, cx.remaining()?.saturating_mul(self.cores as u32));
-        if let Some(index) = late().or_else(|| policy::over_allowance(&self.accounts)) {
+        if let Some(index) = late().or_else(|| policy::over_allowance(&self.accounts))
+            && !self.runners[index].signals.is_confirming.load(Relaxed)
+        {
             let (runner, account) = (&mut self.runners[index], &self.accounts[index]);
             runner.restart = Some(Restart::Evicted);
             let text = format!("Evicting stage {}, {account}", runner.stage.name);

@@ -6,9 +6,10 @@
 //! the schedule, scaled by the [`Convergence`] that its engine reports.
 //!
 //! Suspended stages keep their memory, within an allowance that grows with the time spent. Beyond
-//! it, minor stages, which get a small share of the time, are evicted. An evicted stage starts
-//! again once it has saved up for several times the work that it has lost, and the allowance has
-//! room for it. Repeated work is thus a bounded fraction of its time.
+//! it, minor stages are evicted: those that get a small share of the time, and those whose probe
+//! alone has exceeded the allowance. An evicted stage starts again once it has saved up for several
+//! times the work that it has lost, and the allowance has room for it. Repeated work is thus a
+//! bounded fraction of its time.
 
 use std::fmt;
 use std::time::Duration;
@@ -68,6 +69,8 @@ pub(super) struct Account {
     pub(super) memory: u64,
     /// The bytes that it is expected to need when it starts again.
     demand: u64,
+    /// Whether its probe alone has exceeded the allowance.
+    is_greedy: bool,
 }
 
 impl Account {
@@ -136,6 +139,7 @@ impl Account {
 
     /// Records that its engine is gone, and charges it for the first time slice of a new one.
     pub(super) fn evict(&mut self) {
+        self.is_greedy |= self.has_greedy_probe();
         self.credit = (self.time - self.lost).saturating_mul(RESTART_FACTOR);
         self.rounds += self.credit.as_secs_f64() / self.rate();
         self.demand = self.memory * u64::from(RESTART_FACTOR);
@@ -147,6 +151,11 @@ impl Account {
         self.lost = self.time;
         self.memory = 0;
         self.status = Status::Waiting;
+    }
+
+    fn has_greedy_probe(&self) -> bool {
+        let is_probe = self.has_probe && self.slices == 1;
+        is_probe && self.memory > ALLOWANCE.0 && self.convergence != Convergence::Converging
     }
 
     fn is_live(&self) -> bool {
@@ -198,12 +207,16 @@ fn is_minor(account: &Account, accounts: &[Account]) -> bool {
     let mut others =
         accounts.iter().filter(|a| a.is_live() && a.convergence != Convergence::Converging);
     account.convergence != Convergence::Converging
-        && others.any(|a| account.rate() < a.rate() * MINOR)
+        && (account.is_greedy || others.any(|a| account.rate() < a.rate() * MINOR))
 }
 
-/// The stage to evict if the allowance is exceeded: the largest minor one that is suspended.
+/// The stage to evict if the allowance is exceeded: the largest minor one that is suspended, or one
+/// whose probe exceeds it alone.
 pub(super) fn over_allowance(accounts: &[Account]) -> Option<usize> {
+    let live = accounts.iter().enumerate().filter(|(_, account)| account.is_live());
+    live.clone().nth(1)?;
     let minor = waiting(accounts).filter(|(_, a)| a.memory > SMALL_MEMORY && is_minor(a, accounts));
+    let minor = minor.chain(live.filter(|(_, account)| account.has_greedy_probe()));
     let (index, _) = minor.max_by_key(|(_, account)| account.memory)?;
     (room(accounts) < 0.0).then_some(index)
 }
@@ -274,7 +287,7 @@ mod tests {
     fn a_minor_stage_is_evicted_and_returns_with_a_longer_time_slice() {
         let mut accounts =
             accounts(&[Convergence::Unknown, Convergence::Diverging, Convergence::Unknown]);
-        (0..3).for_each(|_| _ = step(&mut accounts));
+        (0..4).for_each(|_| _ = step(&mut accounts));
         accounts[1].memory = 2 * SMALL_MEMORY;
         assert_eq!(over_allowance(&accounts), None);
         accounts[0].memory = 2 * ALLOWANCE.0;
@@ -284,6 +297,17 @@ mod tests {
         accounts[0].memory = 0;
         while step(&mut accounts) != 1 {}
         assert_eq!(accounts[1].time - accounts[1].lost, RESTART_FACTOR * SLICE);
+    }
+
+    #[test]
+    fn a_probe_that_exceeds_the_allowance_ends_and_waits_for_room() {
+        let mut accounts = accounts(&[Convergence::Unknown; 2]);
+        accounts[0].start_slice();
+        accounts[0].memory = 2 * ALLOWANCE.0;
+        assert_eq!(over_allowance(&accounts), Some(0));
+        accounts[0].evict();
+        assert!((0..20).all(|_| step(&mut accounts) == 1), "there is no room");
+        while step(&mut accounts) != 0 {}
     }
 
     #[test]
