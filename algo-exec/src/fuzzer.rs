@@ -3,35 +3,30 @@
 //!
 //! A first run without inputs decides deterministic programs; it is repeated for each way in which
 //! allocations can fail. Other programs are run repeatedly with generated inputs.
-//! Test vectors that cover a new branch join the corpus and are mutated.
-//! Fuzzing can only refute.
+//! Test cases that cover something new or come closer to a target join the corpus and are mutated,
+//! and a solver looks for inputs that take the branches next to them. Fuzzing can only refute.
 
 mod allocations;
+mod campaign;
+mod corpus;
 mod dictionary;
+mod frontier;
+mod generation;
 mod mutation;
 mod restarts;
+mod test_case;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::rc::Rc;
 use std::sync::Arc;
 
-use cfa::{EdgeId, NodeId, Program};
+use cfa::{NodeId, Program};
 use cfa_interp::{End, Interpreter, Storage};
 use cpa_core::{Convergence, Cx, Engine, Facts, Outcome, Progress, Statistics, Stop, Verdict};
-use rand::prelude::*;
-use rand_pcg::Pcg64Mcg;
 
 use self::allocations::Allocations;
-use self::dictionary::Dictionary;
-use self::mutation::InputGenerator;
-use self::restarts::RestartSchedule;
+use self::campaign::Campaign;
 use crate::progress::{ProgressSampler, SLICE, report_runs};
 use crate::verdicts::Problem;
-
-/// The maximum number of test vectors in the corpus.
-const MAX_CORPUS: usize = 4000;
-/// The maximum total length of the corpus.
-const MAX_CORPUS_INPUTS: usize = 1 << 21;
 
 /// Configuration of the [`Fuzzer`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -60,13 +55,6 @@ impl Default for FuzzerOptions {
     }
 }
 
-/// The blocked runs without new coverage after which a campaign ends.
-const MAX_BLOCKED: u64 = 100_000;
-
-/// A campaign diverges when it has lasted this many times as long as it took to cover its latest
-/// branch, and at least [`MIN_PLATEAU`] back edges and calls.
-const PLATEAU_FACTOR: u64 = 8;
-const MIN_PLATEAU: u64 = 1 << 14;
 /// The slices after which a run without inputs is no longer expected to end.
 const LONG_RUN: u64 = 1 << 10;
 
@@ -83,23 +71,8 @@ pub struct FuzzerCounters {
     pub branches: u64,
     /// Test vectors in the corpus.
     pub kept: u64,
-}
-
-/// The state of a fuzzing campaign.
-struct Campaign {
-    machine: Interpreter,
-    constants: Rc<Dictionary>,
-    random: Pcg64Mcg,
-    lengths: RestartSchedule,
-    corpus: Vec<Rc<[(EdgeId, i128)]>>,
-    /// The total length of the corpus.
-    kept: usize,
-    /// The runs since the last new branch that ended at something unsupported or unmodelled.
-    blocked: u64,
-    /// The back edges and calls of all runs up to the last one that covered a new branch.
-    covered_at: u64,
-    /// An interrupted run.
-    running: Option<Run>,
+    /// Conditions that were given to the solver.
+    pub queries: u64,
 }
 
 /// The runs that differ only in the allocations that fail.
@@ -109,16 +82,6 @@ struct Enumeration {
     allocations: Allocations,
 }
 
-/// One fuzzing run.
-struct Run {
-    inputs: InputGenerator,
-    /// The length limit.
-    length: u64,
-    left: u64,
-    /// Kept so that an interrupted confirmation can be repeated.
-    end: Option<End>,
-}
-
 /// Decides deterministic programs by executing them and fuzzes all others. Resumable.
 pub struct Fuzzer {
     problem: Problem,
@@ -126,7 +89,6 @@ pub struct Fuzzer {
     /// The runs without inputs, until fuzzing starts.
     deterministic: Option<Enumeration>,
     campaign: Option<Campaign>,
-    counters: FuzzerCounters,
     verdict: Option<Verdict>,
 }
 
@@ -149,12 +111,14 @@ impl Engine for Fuzzer {
     }
 
     fn statistics(&self) -> Statistics {
+        let counters = self.counters();
         Statistics::default()
-            .with("Number of fuzzing runs", self.counters.runs)
-            .with("Inconclusive fuzzing runs", self.counters.failed)
-            .with("Fuzzing runs cut off", self.counters.cut)
-            .with("Size of the fuzzing corpus", self.counters.kept)
-            .with("Number of covered branches", self.counters.branches)
+            .with("Number of fuzzing runs", counters.runs)
+            .with("Inconclusive fuzzing runs", counters.failed)
+            .with("Fuzzing runs cut off", counters.cut)
+            .with("Size of the fuzzing corpus", counters.kept)
+            .with("Number of covered branches", counters.branches)
+            .with("Conditions solved for by the fuzzer", counters.queries)
     }
 }
 
@@ -162,13 +126,12 @@ impl Fuzzer {
     /// Prepares a search for an execution that reaches one of `targets`.
     pub fn new(program: Arc<Program>, targets: BTreeSet<NodeId>, options: FuzzerOptions) -> Self {
         let problem = Problem { program, facts: Facts::new(targets), max_bytes: options.max_bytes };
-        let counters = FuzzerCounters::default();
-        Self { problem, options, deterministic: None, campaign: None, counters, verdict: None }
+        Self { problem, options, deterministic: None, campaign: None, verdict: None }
     }
 
     /// The counters so far.
     pub fn counters(&self) -> FuzzerCounters {
-        self.counters
+        self.campaign.as_ref().map(Campaign::counters).unwrap_or_default()
     }
 
     fn search(&mut self, cx: &mut Cx) -> Result<Verdict, Stop> {
@@ -191,17 +154,14 @@ impl Fuzzer {
             },
         };
         loop {
-            let runs = self.counters.runs;
-            if campaign.running.is_none() {
+            if let Some(runs) = campaign.finished_runs() {
                 if (1..=runs).contains(&self.options.max_runs) {
                     return Err(Stop::GaveUp(format!("no error was found in {runs} executions")));
                 }
                 report_runs(cx, runs);
                 cx.report(&Progress::Convergence(campaign.convergence()));
-                campaign.running = Some(campaign.next_run(&self.problem.program, runs));
-                self.counters.runs += 1;
             }
-            if let Some(verdict) = campaign.finish_run(cx, &self.problem, &mut self.counters)? {
+            if let Some(verdict) = campaign.step(cx, &self.problem)? {
                 return Ok(verdict);
             }
         }
@@ -209,6 +169,8 @@ impl Fuzzer {
 
     /// Runs until the program has ended for all failures of allocations, or a run cannot go on.
     fn run_without_inputs(&mut self, cx: &mut Cx) -> Result<End, Stop> {
+        // Compiling a large program takes longer than a probe.
+        cx.report(&Progress::Convergence(Convergence::Converging));
         let Enumeration { machine, sampler, allocations } = match &mut self.deterministic {
             Some(runs) => runs,
             none => none.insert(Enumeration {
@@ -244,115 +206,5 @@ impl Fuzzer {
             cx.report(&Progress::Convergence(convergence));
             sampler.sample(cx, &self.problem.program, machine, 0);
         }
-    }
-}
-
-impl Campaign {
-    fn new(problem: &Problem, options: FuzzerOptions) -> Result<Self, Stop> {
-        Ok(Self {
-            machine: problem.interpreter(Storage::Inputs, true)?,
-            constants: Rc::new(Dictionary::of(&problem.program)),
-            random: Pcg64Mcg::seed_from_u64(options.seed),
-            lengths: RestartSchedule::new(options.max_length, InputGenerator::SEEDS),
-            corpus: Vec::new(),
-            kept: 0,
-            blocked: 0,
-            covered_at: 0,
-            running: None,
-        })
-    }
-
-    fn convergence(&self) -> Convergence {
-        let plateau = self.covered_at.saturating_mul(PLATEAU_FACTOR).max(MIN_PLATEAU);
-        let grows = self.lengths.spent() < plateau || self.lengths.is_rising();
-        if grows { Convergence::Unknown } else { Convergence::Diverging }
-    }
-
-    /// Resets the interpreter and selects the next run's length and inputs.
-    fn next_run(&mut self, program: &Arc<Program>, runs: u64) -> Run {
-        let length = self.lengths.next();
-        let number = self.lengths.retry_seed().unwrap_or(runs);
-
-        let seed = Pcg64Mcg::seed_from_u64(self.random.next_u64());
-        let mut inputs = InputGenerator::new(program, &self.constants, number, seed);
-        let parent = match self.corpus.len() {
-            0 => None,
-            // Newer corpus entries reach deeper into the program.
-            n if self.random.random_range(0..4) == 0 => {
-                Some(n - 1 - self.random.random_range(0..n.min(8)))
-            }
-            n if self.random.random_range(0..3) > 0 => Some(self.random.random_range(0..n)),
-            _ => None,
-        };
-        if let Some(at) = parent
-            && number > InputGenerator::SEEDS
-            && !InputGenerator::sweeps(number)
-        {
-            inputs = inputs.mutating(&self.corpus[at]);
-        }
-        self.machine.reset();
-        Run { inputs, length, left: length, end: None }
-    }
-
-    /// Completes the current run and updates the corpus. Returns a verdict if fuzzing should end.
-    fn finish_run(
-        &mut self,
-        cx: &Cx,
-        problem: &Problem,
-        counters: &mut FuzzerCounters,
-    ) -> Result<Option<Verdict>, Stop> {
-        let run = self.running.as_mut().expect("the caller has started a run");
-        while run.end.is_none() {
-            cx.check()?;
-            let slice = run.left.min(SLICE);
-            run.end = self.machine.run(&mut run.inputs, slice);
-            run.left -= slice;
-            if run.left == 0 {
-                break;
-            }
-        }
-        let values = &run.inputs.values[..];
-        match &run.end {
-            Some(End::Target(node)) if !problem.facts.is_open(*node) => {
-                // The interpreter stops there, which matters unless executions end there anyway.
-                if !problem.program.node(*node).leaving.is_empty() || !run.inputs.read_input() {
-                    self.machine = problem.interpreter(Storage::Inputs, true)?;
-                }
-            }
-            Some(End::Target(node)) => {
-                let memory = run.inputs.bytes.iter().copied().collect();
-                match problem.confirm(cx, *node, values, memory, u64::MAX)? {
-                    found @ Verdict::False(_) => return Ok(Some(found)),
-                    Verdict::True | Verdict::Unknown(_) => counters.failed += 1,
-                }
-            }
-            None => counters.cut += 1,
-            Some(end @ (End::Returned | End::Halted(_))) if !run.inputs.read_input() => {
-                return Ok(Some(problem.inconclusive(end)));
-            }
-            Some(End::Returned | End::Halted(_) | End::Diverges | End::NeedsInput(_)) => {}
-            Some(end) => {
-                counters.failed += 1;
-                self.blocked += u64::from(matches!(end, End::Unsupported(_) | End::NeedsValue(..)));
-                if !run.inputs.read_input() || self.blocked > MAX_BLOCKED {
-                    return Ok(Some(problem.inconclusive(end)));
-                }
-            }
-        }
-        self.lengths.ended(run.length - run.left, run.end.is_none());
-        let new = self.machine.take_newly_covered();
-        if new > 0 {
-            self.blocked = 0;
-            self.covered_at = self.lengths.spent();
-        }
-        counters.branches += u64::from(new);
-        let room = self.corpus.len() < MAX_CORPUS && self.kept + values.len() <= MAX_CORPUS_INPUTS;
-        if new > 0 && room && !values.is_empty() {
-            counters.kept += 1;
-            self.kept += values.len();
-            self.corpus.push(values.into());
-        }
-        self.running = None;
-        Ok(None)
     }
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Engines that execute the program: fuzzing and explicit-state model checking.
-//! None needs an SMT solver. Every counterexample is confirmed by replay.
+//! Every counterexample is confirmed by replay.
 //!
 //! ```
 //! use algo_exec::{Fuzzer, FuzzerOptions};
@@ -17,7 +17,7 @@
 //!
 //! | Module | Contents |
 //! |---|---|
-//! | `fuzzer` | [`Fuzzer`]: coverage-guided fuzzing; dictionary, mutation and restart schedule |
+//! | `fuzzer` | [`Fuzzer`]: coverage-guided fuzzing; corpus, mutation, and solving for the frontier |
 //! | `explicit_state` | [`ModelChecker`]: state-space search with symbolic inputs and CEGAR |
 //! | `progress`, `verdicts` | reports about running and finished executions |
 

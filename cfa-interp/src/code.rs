@@ -189,8 +189,10 @@ pub(crate) enum Instr {
     Return,
     /// Records a step.
     Step(Step),
-    /// Records branch coverage.
-    Cover(EdgeId),
+    /// Counts the branch with this number.
+    Cover(u32),
+    /// Records the distance of two operands for the comparison with this number.
+    Margin(Reg, Reg, u32),
     Target(NodeId),
     Halt(NodeId),
     Unsupported,

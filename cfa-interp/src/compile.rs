@@ -2,6 +2,7 @@
 //! Compilation of functions, locations and operations to bytecode.
 
 mod accesses;
+mod coverage;
 
 use cfa::Program;
 use cfa::Step;
@@ -14,6 +15,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use crate::code::{Instr, Reg, RegTy, Registers};
 use crate::definite_assignment::{DefiniteAssignment, gives_value, lazy_value};
 use crate::leaks::RootTable;
+use crate::variables::Variables;
 use crate::{NanSign, Setup, Storage, TooLarge};
 
 /// A compiled program.
@@ -35,7 +37,12 @@ pub struct Code {
     pub(crate) storage: Storage,
     pub(crate) heap_start: u64,
     pub(crate) pointer_bits: u32,
-    pub(crate) edges: usize,
+    /// The edge of each [`Instr::Cover`].
+    pub(crate) branches: Vec<EdgeId>,
+    /// The number of [`Instr::Margin`]s.
+    pub(crate) margins: u32,
+    /// Whether the code behind the targets is compiled.
+    pub(crate) passes_targets: bool,
     /// The pause locations, sorted by code offset.
     pub(crate) pauses: Vec<(u32, NodeId)>,
 }
@@ -60,6 +67,7 @@ pub(crate) struct Label(u32);
 pub(crate) struct Compiler<'p> {
     pub(crate) program: &'p Program,
     pub(crate) setup: &'p Setup<'p>,
+    pub(crate) variables: Variables,
     assigned: DefiniteAssignment,
     pub(crate) registers: Registers,
     instrs: Vec<Instr>,
@@ -71,6 +79,8 @@ pub(crate) struct Compiler<'p> {
     pending_funcs: Vec<FuncId>,
     recursive: FxHashSet<FuncId>,
     local_objects: Vec<Vec<(u64, u64)>>,
+    /// The variables of each function that have an initialisation flag.
+    flagged_locals: Vec<Vec<VarId>>,
     /// The edge into the body of `main` when the program starts.
     sealing: Option<EdgeId>,
     edge: EdgeId,
@@ -82,15 +92,19 @@ pub(crate) struct Compiler<'p> {
     pub(crate) conditions: u32,
     temporaries: usize,
     ranges: IndexSet<(u64, u64)>,
+    branches: Vec<EdgeId>,
+    margins: u32,
 }
 
 impl<'p> Compiler<'p> {
     fn new(program: &'p Program, setup: &'p Setup<'p>) -> Result<Self, TooLarge> {
-        let assigned = DefiniteAssignment::new(program, setup.storage, setup.nans.is_some());
+        let variables = Variables::new(program);
+        let assigned =
+            DefiniteAssignment::new(program, &variables, setup.storage, setup.nans.is_some());
         let mut used: FxHashSet<VarId> =
             program.funcs.iter().flat_map(|f| f.params.iter().copied().chain(f.ret)).collect();
         for edge in &program.edges {
-            used.extend(program.read_by(&edge.op));
+            used.extend(variables.read_by(&edge.op));
             used.extend(edge.op.written());
         }
         let registers = Registers::new(
@@ -104,9 +118,19 @@ impl<'p> Compiler<'p> {
                 local_objects[func.index()].push((object.addr, object.size));
             }
         }
+        let mut flagged_locals = vec![Vec::new(); program.funcs.len()];
+        for var in (0..program.vars.len()).map(VarId::new) {
+            if let Scope::Local(func) = program.var(var).scope
+                && assigned.flagged.contains(&var)
+            {
+                flagged_locals[func.index()].push(var);
+            }
+        }
         Ok(Compiler {
+            flagged_locals,
             program,
             setup,
+            variables,
             assigned,
             registers,
             instrs: Vec::new(),
@@ -126,6 +150,8 @@ impl<'p> Compiler<'p> {
             conditions: 0,
             temporaries: 0,
             ranges: IndexSet::new(),
+            branches: Vec::new(),
+            margins: 0,
         })
     }
 
@@ -216,16 +242,8 @@ impl<'p> Compiler<'p> {
             self.emit(Instr::StorageLive(func));
         }
         let params = &program.func(func).params;
-        let mut flags = Vec::new();
-        for index in 0..program.vars.len() {
-            let var = VarId::new(index);
-            if self.assigned.flagged.contains(&var)
-                && program.var(var).scope == Scope::Local(func)
-                && !params.contains(&var)
-            {
-                flags.extend(self.registers.flag(var));
-            }
-        }
+        let locals = self.flagged_locals[func.index()].iter().filter(|var| !params.contains(var));
+        let flags = Vec::from_iter(locals.filter_map(|&var| self.registers.flag(var)));
         let zero = self.registers.constant(0)?;
         for flag in flags {
             self.emit(Instr::Copy(flag, zero));
@@ -270,9 +288,7 @@ impl<'p> Compiler<'p> {
         if self.setup.steps {
             self.emit(Instr::Step(Step::Edge(edge)));
         }
-        if self.setup.coverage {
-            self.emit(Instr::Cover(edge));
-        }
+        self.record_branch(edge);
         self.program.edge(edge).dst
     }
 
@@ -285,7 +301,9 @@ impl<'p> Compiler<'p> {
         let program = self.program;
         if self.setup.targets.contains(&node) {
             self.emit(Instr::Target(node));
-            return Ok(None);
+            if !self.setup.coverage {
+                return Ok(None);
+            }
         }
         match program.node(node).leaving[..] {
             [] => {
@@ -347,11 +365,9 @@ impl<'p> Compiler<'p> {
         if self.assigned.is_complete(edge) {
             return;
         }
-        let read = self.program.read_by(&self.program.edge(edge).op);
-        self.uninit_reads = read
-            .into_iter()
-            .filter(|var| self.assigned.is_maybe_uninit(self.program, edge, *var))
-            .collect();
+        let read = self.variables.read_by(&self.program.edge(edge).op);
+        self.uninit_reads =
+            read.filter(|var| self.assigned.is_maybe_uninit(self.program, edge, *var)).collect();
     }
 
     /// Sets the initialisation flag of a variable.
@@ -539,7 +555,9 @@ impl<'p> Compiler<'p> {
             storage: self.setup.storage,
             heap_start: self.program.heap_start(),
             pointer_bits: self.program.machine.size_type().bits,
-            edges: self.program.edges.len(),
+            branches: self.branches,
+            margins: self.margins,
+            passes_targets: self.setup.coverage,
             instrs: self.instrs,
         }
     }

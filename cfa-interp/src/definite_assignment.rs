@@ -13,6 +13,7 @@ use cfa::ir::{BinOp, ExprKind, HavocOrigin, Op, Scope};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::Storage;
+use crate::variables::Variables;
 
 /// A bit set of a function's variables, followed by the masks of those tracked per bit.
 type Set = Vec<u64>;
@@ -49,7 +50,12 @@ pub(crate) struct DefiniteAssignment {
 }
 
 impl DefiniteAssignment {
-    pub(crate) fn new(program: &Program, storage: Storage, nans: bool) -> Self {
+    pub(crate) fn new(
+        program: &Program,
+        variables: &Variables,
+        storage: Storage,
+        nans: bool,
+    ) -> Self {
         let mut result = DefiniteAssignment {
             storage,
             nans,
@@ -60,7 +66,7 @@ impl DefiniteAssignment {
             no_result: FxHashSet::default(),
         };
         if storage == Storage::Poison {
-            result.carriers = carriers(program);
+            result.carriers = carriers(program, variables);
         }
         result.flagged.extend(maybe_uninit_globals(program, storage, nans));
         let mut nodes: Vec<Vec<NodeId>> = vec![Vec::new(); program.funcs.len()];
@@ -73,7 +79,11 @@ impl DefiniteAssignment {
             result.complete.clear();
             for (index, nodes) in nodes.iter().enumerate() {
                 if program.funcs[index].body.is_some() {
-                    Flow::new(program, FuncId::new(index), nodes).run(program, &mut result, nodes);
+                    Flow::new(program, variables, FuncId::new(index), nodes).run(
+                        program,
+                        &mut result,
+                        nodes,
+                    );
                 }
             }
             if result.no_result.len() == before {
@@ -125,9 +135,9 @@ pub(crate) fn stored_copy(program: &Program, op: &Op) -> Option<VarId> {
 }
 
 /// Local variables that are loaded and otherwise only stored as they are.
-fn carriers(program: &Program) -> FxHashSet<VarId> {
+fn carriers(program: &Program, variables: &Variables) -> FxHashSet<VarId> {
     let mut loaded = FxHashSet::default();
-    let mut other = FxHashSet::default();
+    let mut other: FxHashSet<VarId> = FxHashSet::default();
     for edge in &program.edges {
         if let Op::Load { var, .. } = &edge.op
             && !program.is_shadow(&edge.op)
@@ -136,8 +146,8 @@ fn carriers(program: &Program) -> FxHashSet<VarId> {
             loaded.insert(*var);
         }
         match (&edge.op, stored_copy(program, &edge.op)) {
-            (Op::Store { addr, .. }, Some(_)) => other.extend(program.exprs.vars(*addr)),
-            _ => other.extend(program.read_by(&edge.op)),
+            (Op::Store { addr, .. }, Some(_)) => other.extend(variables.of(*addr)),
+            _ => other.extend(variables.read_by(&edge.op)),
         }
     }
     for function in &program.funcs {
@@ -181,7 +191,8 @@ fn maybe_uninit_globals(
 }
 
 /// The analysis of one function.
-struct Flow {
+struct Flow<'v> {
+    variables: &'v Variables,
     func: FuncId,
     positions: FxHashMap<VarId, usize>,
     /// The index of the mask of each variable tracked per bit.
@@ -189,8 +200,8 @@ struct Flow {
     words: usize,
 }
 
-impl Flow {
-    fn new(program: &Program, func: FuncId, nodes: &[NodeId]) -> Self {
+impl<'v> Flow<'v> {
+    fn new(program: &Program, variables: &'v Variables, func: FuncId, nodes: &[NodeId]) -> Self {
         let mut positions = FxHashMap::default();
         let mut add = |var: VarId| {
             if program.var(var).scope == Scope::Local(func) {
@@ -200,7 +211,7 @@ impl Flow {
         };
         for &node in nodes {
             for &edge in &program.node(node).leaving {
-                program.read_by(&program.edge(edge).op).into_iter().for_each(&mut add);
+                variables.read_by(&program.edge(edge).op).for_each(&mut add);
             }
         }
         program.func(func).ret.into_iter().for_each(&mut add);
@@ -214,7 +225,7 @@ impl Flow {
                         program.exprs.get(value).kind,
                         ExprKind::Binary(BinOp::BitOr | BinOp::BitAnd, ..)
                     )
-                    && program.exprs.vars(value).contains(&var)
+                    && variables.of(value).contains(&var)
                 {
                     let next = bits + masks.len();
                     masks.entry(var).or_insert(next);
@@ -222,7 +233,7 @@ impl Flow {
             }
         }
         let words = bits + masks.len();
-        Flow { func, positions, masks, words }
+        Flow { variables, func, positions, masks, words }
     }
 
     /// The bits of a variable that are known.
@@ -427,11 +438,7 @@ impl Flow {
         expr: ExprId,
         set: &Set,
     ) -> bool {
-        program
-            .exprs
-            .vars(expr)
-            .into_iter()
-            .all(|var| self.known_bits(program, result, set, var) == ALL)
+        self.variables.of(expr).iter().all(|&var| self.known_bits(program, result, set, var) == ALL)
     }
 
     /// Collects possibly uninitialised reads up to the next join nodes.
@@ -448,7 +455,7 @@ impl Flow {
             loop {
                 let leaving = &program.node(node).leaving;
                 for &edge in leaving {
-                    for var in program.read_by(&program.edge(edge).op) {
+                    for var in self.variables.read_by(&program.edge(edge).op) {
                         if let Some(&at) = self.positions.get(&var)
                             && !contains(&set, at)
                         {

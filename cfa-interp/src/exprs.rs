@@ -10,7 +10,12 @@ use crate::compile::{Compiler, Label};
 
 /// Conditions with more operators than this are computed as values, because a shared operand is
 /// compiled each time that a condition jumps on it.
-const MAX_CONDITIONS: u32 = 400;
+const MAX_CONDITIONS: u32 = 1000;
+
+/// Whether a conversion leaves the content of a register as it is.
+fn keeps_register(from: IntTy, to: IntTy) -> bool {
+    to.bits == 64 || (from.min() >= to.min() && from.max() <= to.max())
+}
 
 impl Compiler<'_> {
     /// Whether the expression can be evaluated speculatively.
@@ -18,7 +23,17 @@ impl Compiler<'_> {
         let exprs = &self.program.exprs;
         exprs.is_total(id)
             && (self.uninit_reads.is_empty()
-                || !exprs.vars(id).iter().any(|var| self.uninit_reads.contains(var)))
+                || !self.variables.of(id).iter().any(|var| self.uninit_reads.contains(var)))
+    }
+
+    /// Whether an expression chooses among several others, as a table does. Evaluating all of them
+    /// would be slow.
+    fn is_nested_choice(&self, id: ExprId) -> bool {
+        let exprs = &self.program.exprs;
+        let is_choice = |id| matches!(exprs.get(id).kind, ExprKind::Ite(..));
+        is_choice(id)
+            && exprs.operands(id).skip(1).any(is_choice)
+            && self.conditions < MAX_CONDITIONS
     }
 
     /// The register with the value of the expression.
@@ -28,6 +43,9 @@ impl Compiler<'_> {
             ExprKind::Const(value) => return self.registers.constant(value as u64),
             ExprKind::Var(var) if !self.uninit_reads.contains(&var) => {
                 return Ok(self.registers.var(var));
+            }
+            ExprKind::Cast(from) if keeps_register(self.program.exprs.ty(from), expr.ty) => {
+                return self.value(from);
             }
             _ => {}
         }
@@ -51,7 +69,9 @@ impl Compiler<'_> {
     pub(crate) fn value_into(&mut self, id: ExprId, target: Reg) -> Result<(), TooLarge> {
         let needs_copy = match self.program.exprs.get(id).kind {
             ExprKind::Const(_) | ExprKind::Var(_) => true,
-            ExprKind::And(..) | ExprKind::Or(..) | ExprKind::Ite(..) => !self.is_speculatable(id),
+            ExprKind::And(..) | ExprKind::Or(..) | ExprKind::Ite(..) => {
+                !self.is_speculatable(id) || self.is_nested_choice(id)
+            }
             _ => false,
         };
         if needs_copy || self.memo.contains_key(&id) {
@@ -127,15 +147,12 @@ impl Compiler<'_> {
             ExprKind::And(a, b) => Instr::BothTrue(target, self.value(a)?, self.value(b)?),
             ExprKind::Or(a, b) => Instr::AnyTrue(target, self.value(a)?, self.value(b)?),
             ExprKind::Ite(cond, yes, no)
-                if !self.is_speculatable(yes) || !self.is_speculatable(no) =>
+                if !self.is_speculatable(yes)
+                    || !self.is_speculatable(no)
+                    || self.is_nested_choice(id) =>
             {
-                let cond = self.value(cond)?;
-                let (otherwise, end) = (self.label(), self.label());
-                self.jump_if(Instr::JumpZero(cond, 0), otherwise);
-                self.conditionally(|this| this.copy_value(yes, target))?;
-                self.jump(end);
-                self.bind(otherwise);
-                self.conditionally(|this| this.copy_value(no, target))?;
+                let end = self.label();
+                self.choose([cond, yes, no], target, end)?;
                 self.bind(end);
                 return Ok(());
             }
@@ -145,8 +162,7 @@ impl Compiler<'_> {
             ExprKind::Cast(a) => {
                 let from = self.program.exprs.ty(a);
                 let a = self.value(a)?;
-                let fits = from.min() >= expr.ty.min() && from.max() <= expr.ty.max();
-                if fits || expr.ty.bits == 64 {
+                if keeps_register(from, expr.ty) {
                     Instr::Copy(target, a)
                 } else {
                     Instr::Wrap(kind, target, a)
@@ -177,10 +193,29 @@ impl Compiler<'_> {
         Ok(())
     }
 
-    fn copy_value(&mut self, id: ExprId, target: Reg) -> Result<(), TooLarge> {
-        let reg = self.value(id)?;
-        self.emit(Instr::Copy(target, reg));
-        Ok(())
+    /// Evaluates `cond ? yes : no` by branches, each of which ends with a jump to `end`.
+    fn choose(
+        &mut self,
+        [cond, yes, no]: [ExprId; 3],
+        target: Reg,
+        end: Label,
+    ) -> Result<(), TooLarge> {
+        let otherwise = self.label();
+        self.condition(cond, false, otherwise)?;
+        let alternative = |this: &mut Self, id| match this.program.exprs.get(id).kind {
+            ExprKind::Ite(cond, yes, no) if this.conditions < MAX_CONDITIONS => {
+                this.choose([cond, yes, no], target, end)
+            }
+            _ => {
+                let reg = this.value(id)?;
+                this.emit(Instr::Copy(target, reg));
+                this.jump(end);
+                Ok(())
+            }
+        };
+        self.conditionally(|this| alternative(this, yes))?;
+        self.bind(otherwise);
+        self.conditionally(|this| alternative(this, no))
     }
 
     fn arithmetic(
@@ -264,6 +299,7 @@ impl Compiler<'_> {
             ExprKind::Cmp(op, a, b) if expandable => {
                 let signed = exprs.ty(a).signed;
                 let (a, b) = (self.value(a)?, self.value(b)?);
+                self.record_margin(a, b);
                 let instr = match (op, truth, signed) {
                     (CmpOp::Eq, true, _) | (CmpOp::Ne, false, _) => Instr::JumpEq(a, b, 0),
                     (CmpOp::Ne, true, _) | (CmpOp::Eq, false, _) => Instr::JumpNe(a, b, 0),

@@ -2,6 +2,7 @@
 //! The bytecode interpreter.
 
 mod operations;
+mod reset;
 
 use std::rc::Rc;
 
@@ -12,11 +13,12 @@ use cfa::ir::{CmpOp, IntTy};
 
 use self::operations::{compare, is_signed, load, store};
 pub(crate) use self::operations::{divide, shift_amount};
+use self::reset::Start;
 use crate::acceleration::accelerate;
 use crate::backoff::Backoff;
 use crate::code::{Instr, REGISTERS, Reg, RegTy};
 use crate::memory::{Loaded, Memory, OutOfMemory};
-use crate::{AccessError, Code, End, Fault, InputRequest, Inputs, Storage};
+use crate::{AccessError, Code, Coverage, End, Fault, InputRequest, Inputs, Storage};
 
 /// The maximum call depth.
 const MAX_CALLS: usize = 4_000_000;
@@ -32,17 +34,20 @@ const MIN_FUEL: u64 = 1 << 10;
 /// A running program.
 pub struct Interpreter {
     pub(crate) code: Rc<Code>,
-    registers: Box<[u64; REGISTERS]>,
+    pub(crate) registers: Box<[u64; REGISTERS]>,
     pub(crate) memory: Memory,
+    max_bytes: usize,
     pub(crate) pc: usize,
-    calls: Vec<u32>,
+    pub(crate) calls: Vec<u32>,
     pub(crate) saved: Vec<u64>,
     steps: Vec<Step>,
     max_steps: usize,
     step_count: u64,
-    covered: Vec<bool>,
-    /// Branches first covered since [`Interpreter::take_newly_covered`].
-    newly_covered: u32,
+    coverage: Coverage,
+    /// The fuel that the run has consumed.
+    jumps: u64,
+    /// The state to which a reset returns, from the first one on.
+    start: Option<Start>,
     end: Option<End>,
     /// The snapshot for cycle detection.
     watch: Option<Snapshot>,
@@ -74,42 +79,23 @@ impl Interpreter {
         let mut machine = Interpreter {
             registers,
             memory: Memory::new(code.heap_start, code.pointer_bits, max_bytes),
+            max_bytes,
             pc: 0,
             calls: Vec::new(),
             saved: Vec::new(),
             steps: Vec::new(),
             max_steps: usize::MAX,
             step_count: 0,
-            covered: vec![false; code.edges],
+            coverage: Coverage::new(&code),
             code,
-            newly_covered: 0,
+            jumps: 0,
+            start: None,
             end: None,
             watch: None,
             backoff: Backoff::new(),
         };
-        machine.reset();
+        machine.load_program();
         machine
-    }
-
-    /// Restarts the program, keeping the coverage.
-    pub fn reset(&mut self) {
-        let code = Rc::clone(&self.code);
-        let initial = &code.registers.initial;
-        self.registers[..initial.len()].copy_from_slice(initial);
-        self.memory.clear();
-        self.pc = 0;
-        self.calls.clear();
-        self.saved.clear();
-        self.steps.clear();
-        self.step_count = 0;
-        self.end = None;
-        self.watch = None;
-        self.backoff = Backoff::new();
-        for &(addr, size) in &code.global_objects {
-            if let Err(OutOfMemory) = self.memory.storage_live(addr, size) {
-                self.end = Some(End::Exhausted(EdgeId::new(0), "memory"));
-            }
-        }
     }
 
     /// Records at most `max` steps; further ones are only counted.
@@ -127,15 +113,19 @@ impl Interpreter {
         self.step_count
     }
 
-    /// The number of branches that were covered for the first time since the last call, if the code
-    /// was compiled for it.
-    pub fn take_newly_covered(&mut self) -> u32 {
-        std::mem::take(&mut self.newly_covered)
+    /// What the run has covered; requires [`crate::Setup::coverage`].
+    pub fn coverage(&self) -> &Coverage {
+        &self.coverage
     }
 
-    /// Whether a branch was ever taken, if the code was compiled for it.
-    pub fn is_covered(&self, edge: EdgeId) -> bool {
-        self.covered[edge.index()]
+    /// The fuel that the run has consumed.
+    pub fn jumps(&self) -> u64 {
+        self.jumps
+    }
+
+    /// Lets a run go on if it has ended at a target; requires [`crate::Setup::coverage`].
+    pub fn pass_target(&mut self) {
+        self.end.take_if(|end| self.code.passes_targets && matches!(end, End::Target(_)));
     }
 
     /// The value of a variable, that of the last activation if it is local; none if the code does
@@ -220,7 +210,7 @@ impl Interpreter {
     /// Executes with loop acceleration.
     fn advance<const WATCH: bool>(&mut self, inputs: &mut dyn Inputs, mut fuel: u64) -> Pause {
         while fuel >= MIN_FUEL && fuel > self.backoff.until_next {
-            if let Pause::Ended(end) = self.execute::<WATCH>(inputs, self.backoff.until_next) {
+            if let Pause::Ended(end) = self.burn::<WATCH>(inputs, self.backoff.until_next) {
                 return Pause::Ended(end);
             }
             fuel -= self.backoff.until_next + 1;
@@ -235,7 +225,25 @@ impl Interpreter {
             }
         }
         self.backoff.until_next = self.backoff.until_next.saturating_sub(fuel);
-        self.execute::<WATCH>(inputs, fuel)
+        self.burn::<WATCH>(inputs, fuel)
+    }
+
+    /// Executes without acceleration, and counts the fuel.
+    fn burn<const WATCH: bool>(&mut self, inputs: &mut dyn Inputs, fuel: u64) -> Pause {
+        let mut left = fuel;
+        let pause = self.execute::<WATCH, false>(inputs, &mut left);
+        self.jumps += fuel - left;
+        pause
+    }
+
+    /// Executes one instruction; returns whether the run goes on.
+    pub(crate) fn single_step(&mut self, inputs: &mut dyn Inputs) -> bool {
+        if self.end.is_none()
+            && let Pause::Ended(end) = self.execute::<false, true>(inputs, &mut 1)
+        {
+            self.end = Some(end);
+        }
+        self.end.is_none()
     }
 
     /// The content of a register as a signed number.
@@ -370,8 +378,12 @@ impl Interpreter {
     }
 
     /// The dispatch loop. 16-bit register indices need no bounds checks. `WATCH` enables cycle
-    /// detection.
-    fn execute<const WATCH: bool>(&mut self, inputs: &mut dyn Inputs, mut fuel: u64) -> Pause {
+    /// detection, and `SINGLE` pauses after one instruction.
+    fn execute<const WATCH: bool, const SINGLE: bool>(
+        &mut self,
+        inputs: &mut dyn Inputs,
+        fuel: &mut u64,
+    ) -> Pause {
         let code = Rc::clone(&self.code);
         let instrs = &code.instrs[..];
         let mut pc = self.pc;
@@ -499,11 +511,11 @@ impl Interpreter {
                     if WATCH && self.is_repeated(to) {
                         return Pause::Ended(End::Diverges);
                     }
-                    if fuel == 0 {
+                    if *fuel == 0 {
                         self.pc = pc;
                         return Pause::OutOfFuel;
                     }
-                    fuel -= 1;
+                    *fuel -= 1;
                 }
                 Instr::JumpZero(a, to) => jump_if!(reg!(a) == 0, to),
                 Instr::JumpNonzero(a, to) => jump_if!(reg!(a) != 0, to),
@@ -557,7 +569,7 @@ impl Interpreter {
                 }
                 Instr::FindLeak(d, roots, func) => {
                     reg!(d) = self.find_leak(roots, func);
-                    fuel = fuel.saturating_sub(64 * self.memory.allocated.len() as u64);
+                    *fuel = fuel.saturating_sub(64 * self.memory.allocated.len() as u64);
                 }
                 Instr::Alloc(d, size, on_heap) => {
                     reg!(d) = or_end!(self.alloc(at, reg!(size), on_heap, inputs));
@@ -615,28 +627,30 @@ impl Interpreter {
                     self.calls.push(pc as u32);
                     pc = to as usize;
                     // Deep recursion must pause even if it has no loop.
-                    if fuel == 0 && self.calls.len().is_multiple_of(1 << 12) {
+                    if *fuel == 0 && self.calls.len().is_multiple_of(1 << 12) {
                         self.pc = pc;
                         return Pause::OutOfFuel;
                     }
-                    fuel = fuel.saturating_sub(1);
+                    *fuel = fuel.saturating_sub(1);
                 }
                 Instr::Return => match self.calls.pop() {
                     Some(back) => pc = back as usize,
                     None => return Pause::Ended(End::Returned),
                 },
                 Instr::Step(step) => self.step(step),
-                Instr::Cover(edge) => {
-                    let covered = &mut self.covered[edge.index()];
-                    if !*covered {
-                        *covered = true;
-                        self.newly_covered += 1;
-                    }
+                Instr::Cover(branch) => self.coverage.take(branch),
+                Instr::Margin(a, b, number) => self.coverage.compare(number, reg!(a), reg!(b)),
+                Instr::Target(node) => {
+                    self.pc = pc;
+                    return Pause::Ended(End::Target(node));
                 }
-                Instr::Target(node) => return Pause::Ended(End::Target(node)),
                 Instr::Halt(node) => return Pause::Ended(End::Halted(node)),
                 Instr::Unsupported => return Pause::Ended(End::Unsupported(self.place(at))),
                 Instr::Idle => return Pause::Ended(End::Diverges),
+            }
+            if SINGLE {
+                self.pc = pc;
+                return Pause::OutOfFuel;
             }
         }
     }

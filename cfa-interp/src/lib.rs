@@ -17,14 +17,16 @@
 //! live while its function is active. Pointers have no provenance, so an overflow into another
 //! object is detected only if one access spans both or the base address is a constant.
 //!
-//! - Compilation: `code` (bytecode), `compile`, `exprs`, `definite_assignment`.
+//! - Compilation: `code` (bytecode), `compile`, `exprs`, `definite_assignment`, `variables`.
 //! - Execution: `interpreter`, `memory`, `shadow`, `leaks`, `acceleration` of affine loops and its `backoff`.
+//! - Feedback for fuzzing: `coverage`, and the symbolic `trace` of a run.
 //! - Validation: `replay`, and `object_replay` with its `objects`, which check the passes.
 
 mod acceleration;
 mod backoff;
 mod code;
 mod compile;
+mod coverage;
 mod definite_assignment;
 mod exprs;
 mod interpreter;
@@ -35,6 +37,8 @@ mod objects;
 mod playback;
 mod replay;
 mod shadow;
+mod trace;
+mod variables;
 
 use std::collections::BTreeSet;
 
@@ -44,10 +48,12 @@ use cfa::ir::IntTy;
 use thiserror::Error;
 
 pub use compile::Code;
+pub use coverage::Coverage;
 pub use interpreter::Interpreter;
 pub use memory::AccessError;
 pub use playback::counterexample;
 pub use replay::{ReplayError, replay};
+pub use trace::{Decision, Term, TermId, TermKind, Trace};
 
 /// The semantics of uninitialised variables and memory.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -78,7 +84,7 @@ pub struct Setup<'a> {
     pub nans: Option<NanSign>,
     /// Whether to record steps, which about doubles the run time.
     pub steps: bool,
-    /// Whether to record branch coverage.
+    /// Whether to record [`Coverage`], and to allow [`Interpreter::pass_target`].
     pub coverage: bool,
     /// Locations where every visit consumes fuel, so that a run can pause there.
     pub pauses: &'a BTreeSet<NodeId>,

@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Paged memory with shadow flags for each byte.
+//! Paged memory with shadow flags for each byte. Pages are copied on write, so a snapshot is cheap.
 
 use std::collections::BTreeMap;
+use std::rc::Rc;
 
 use rustc_hash::FxHashMap;
 use thiserror::Error;
 
 use crate::shadow::ShadowMemory;
 
-const PAGE: usize = 1 << 14;
+const PAGE: usize = 1 << 10;
 /// The byte belongs to a live object.
 const LIVE: u8 = 1;
 /// It is initialised.
@@ -50,6 +51,7 @@ pub enum AccessError {
     BadAddress,
 }
 
+#[derive(Clone)]
 struct Page {
     bytes: [u8; PAGE],
     state: [u8; PAGE],
@@ -68,16 +70,16 @@ pub(crate) enum Loaded {
 pub(crate) struct OutOfMemory;
 
 /// A live dynamic object.
+#[derive(Clone)]
 pub(crate) struct Allocation {
     pub(crate) size: u64,
     pub(crate) on_heap: bool,
 }
 
 /// All objects and their contents.
+#[derive(Clone)]
 pub(crate) struct Memory {
-    pages: FxHashMap<u64, Box<Page>>,
-    /// Pages that are not in use.
-    spare: Vec<Box<Page>>,
+    pages: FxHashMap<u64, Rc<Page>>,
     max_pages: usize,
     /// Runs of pages that are mapped on demand, by first page: the end, and the state of their bytes.
     on_demand: BTreeMap<u64, (u64, u8)>,
@@ -88,7 +90,6 @@ pub(crate) struct Memory {
     pub(crate) allocated: BTreeMap<u64, Allocation>,
     /// The ranges of all allocations, live or freed, whose addresses were inputs.
     placed: BTreeMap<u64, u64>,
-    heap_start: u64,
     /// Where the next object begins.
     next: u64,
     /// The end of the last allocation at a default address.
@@ -104,14 +105,12 @@ impl Memory {
         let top = if pointer_bits >= 64 { LAST } else { 1 << pointer_bits };
         Memory {
             pages: FxHashMap::default(),
-            spare: Vec::new(),
             max_pages: max_bytes / (2 * PAGE),
             on_demand: BTreeMap::new(),
             exhausted: false,
             shadow: ShadowMemory::default(),
             allocated: BTreeMap::new(),
             placed: BTreeMap::new(),
-            heap_start,
             next: heap_start,
             own_end: heap_start,
             top,
@@ -119,16 +118,24 @@ impl Memory {
         }
     }
 
-    /// Removes all objects.
-    pub(crate) fn clear(&mut self) {
-        self.spare.extend(self.pages.drain().map(|(_, page)| page));
-        self.on_demand.clear();
-        (self.exhausted, self.shadow) = Default::default();
-        self.allocated.clear();
-        self.placed.clear();
-        self.next = self.heap_start;
-        self.own_end = self.heap_start;
-        self.version = 0;
+    /// A copy to which [`Memory::restore`] can return.
+    pub(crate) fn snapshot(&mut self) -> Self {
+        self.shadow.freeze();
+        self.clone()
+    }
+
+    /// Returns to a snapshot, keeping the capacity of the tables.
+    pub(crate) fn restore(&mut self, snapshot: &Self) {
+        self.pages.clear();
+        self.pages.extend(snapshot.pages.iter().map(|(&number, page)| (number, Rc::clone(page))));
+        self.on_demand.clone_from(&snapshot.on_demand);
+        self.exhausted = snapshot.exhausted;
+        self.shadow.restore(&snapshot.shadow);
+        self.allocated.clone_from(&snapshot.allocated);
+        self.placed.clone_from(&snapshot.placed);
+        self.next = snapshot.next;
+        self.own_end = snapshot.own_end;
+        self.version = snapshot.version;
     }
 
     #[inline]
@@ -138,7 +145,7 @@ impl Memory {
 
     #[inline]
     fn page_mut(&mut self, number: u64) -> Option<&mut Page> {
-        self.pages.get_mut(&number).map(|page| &mut **page)
+        self.pages.get_mut(&number).map(Rc::make_mut)
     }
 
     /// The page of the number, made if it is missing.
@@ -147,17 +154,10 @@ impl Memory {
             if self.pages.len() + self.shadow.bytes() / (2 * PAGE) >= self.max_pages {
                 return Err(OutOfMemory);
             }
-            let mut page = self
-                .spare
-                .pop()
-                .unwrap_or_else(|| Box::new(Page { bytes: [0; PAGE], state: [0; PAGE], live: 0 }));
             let state = self.unmapped_state(number);
-            page.state.fill(state.unwrap_or(0));
-            page.live = state.map_or(0, |_| PAGE);
-            if state.is_some() {
-                page.bytes.fill(0);
-            }
-            self.pages.insert(number, page);
+            let live = state.map_or(0, |_| PAGE);
+            let page = Page { bytes: [0; PAGE], state: [state.unwrap_or(0); PAGE], live };
+            self.pages.insert(number, Rc::new(page));
         }
         Ok(self.page_mut(number).expect("it was just made"))
     }
@@ -184,7 +184,11 @@ impl Memory {
     /// Unmaps the inner pages of an object, and gives their bytes a state unless the object ends.
     fn reset_inner_pages(&mut self, addr: u64, size: u64, state: Option<u8>) {
         let Some(inner) = Self::inner_pages(addr, size) else { return };
-        self.pages.retain(|number, _| !inner.contains(number));
+        if inner.end - inner.start < self.pages.len() as u64 {
+            inner.clone().for_each(|number| _ = self.pages.remove(&number));
+        } else {
+            self.pages.retain(|number, _| !inner.contains(number));
+        }
         match state {
             Some(state) => self.on_demand.insert(inner.start, (inner.end, state)),
             None => self.on_demand.remove(&inner.start),
@@ -205,13 +209,6 @@ impl Memory {
                 _ => None,
             }
         })
-    }
-
-    fn drop_page(&mut self, number: u64) {
-        let page = self.pages.remove(&number);
-        if self.spare.len() < 64 {
-            self.spare.extend(page);
-        }
     }
 
     /// Splits a range at page boundaries: page number, start and end offset.
@@ -252,14 +249,16 @@ impl Memory {
             let Some(page) = self.page_mut(number) else { continue };
             page.live -= page.state[from..to].iter().filter(|state| **state & LIVE != 0).count();
             page.state[from..to].fill(0);
-            if page.live == 0 {
-                self.drop_page(number);
-            }
         }
     }
 
     /// Write-protects an object.
     pub(crate) fn seal(&mut self, addr: u64, size: u64) {
+        if let Some(inner) = Self::inner_pages(addr, size)
+            && let Some((_, state)) = self.on_demand.get_mut(&inner.start)
+        {
+            *state &= !WRITABLE;
+        }
         for (number, from, to) in Self::parts(addr, size) {
             if let Some(page) = self.page_mut(number) {
                 page.state[from..to].iter_mut().for_each(|state| *state &= !WRITABLE);
@@ -308,6 +307,11 @@ impl Memory {
         }
         let size = self.allocated.remove(&addr).ok_or(AccessError::BadFree)?.size;
         self.storage_dead(addr, size);
+        for (number, ..) in Self::outer_parts(addr, size) {
+            if self.page(number).is_some_and(|page| page.live == 0) {
+                self.pages.remove(&number);
+            }
+        }
         Ok(())
     }
 
@@ -387,7 +391,7 @@ impl Memory {
     ) -> Result<(), AccessError> {
         self.version += 1;
         let (number, offset) = (addr / PAGE as u64, (addr % PAGE as u64) as usize);
-        if let Some(page) = self.pages.get_mut(&number)
+        if let Some(page) = self.page_mut(number)
             && let (Some(bytes), Some(state)) = (
                 page.bytes[offset..].first_chunk_mut::<N>(),
                 page.state[offset..].first_chunk_mut::<N>(),
@@ -436,6 +440,11 @@ impl Memory {
         Ok(())
     }
 
+    /// Whether a byte is mapped but not initialised.
+    pub(crate) fn is_undefined(&self, addr: u64) -> bool {
+        self.byte(addr).is_some_and(|(_, state)| state & DEFINED == 0)
+    }
+
     /// Initialises the uninitialised bytes of a range; fails if `byte` does.
     pub(crate) fn fill(
         &mut self,
@@ -444,7 +453,7 @@ impl Memory {
         byte: &mut dyn FnMut(u64) -> Option<u8>,
     ) -> Option<()> {
         for at in addr..addr + size as u64 {
-            if self.byte(at).is_some_and(|(_, state)| state & DEFINED == 0) {
+            if self.is_undefined(at) {
                 self.define(at, byte(at)?);
             }
         }

@@ -33,11 +33,15 @@ choice! {
         Nonlinear = "nonlinear",
         /// Is checked for run-time errors.
         Guards = "guards",
+        /// Has so many operations that few analyses finish.
+        Large = "large",
     }
 }
 
 /// The growth by inlining from which a program has [`Feature::Calls`].
 const INLINING_FACTOR: u64 = 32;
+/// The reachable operations from which a program has [`Feature::Large`].
+const MANY_OPERATIONS: usize = 2000;
 
 /// The features of a program.
 pub fn features(program: &Program) -> BTreeSet<Feature> {
@@ -97,6 +101,7 @@ impl Scanner<'_> {
         let mut functions = BTreeSet::from([program.main]);
         let mut open = vec![program.entry];
         let mut visited = vec![false; program.nodes.len()];
+        let mut operations = 0;
         while let Some(node) = open.pop() {
             if std::mem::replace(&mut visited[node.index()], true) {
                 continue;
@@ -104,6 +109,7 @@ impl Scanner<'_> {
             for &edge in &program.node(node).leaving {
                 let edge = program.edge(edge);
                 self.operation(&edge.op);
+                operations += usize::from(edge.op != Op::Skip);
                 open.push(edge.dst);
                 if let Op::Call { callee, .. } = edge.op
                     && functions.insert(callee)
@@ -111,6 +117,9 @@ impl Scanner<'_> {
                     open.extend(program.func(callee).body.map(|body| body.entry));
                 }
             }
+        }
+        if operations >= MANY_OPERATIONS {
+            self.found.insert(Feature::Large);
         }
         functions
     }

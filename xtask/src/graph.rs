@@ -89,7 +89,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
         "algo-contracts",
         &["smt", "cfa", "cfa-analysis", "cpa-core", "cfa-smt", "cpa-predicate", "invgen"],
     ),
-    ("algo-exec", &["numeric", "cfa", "cfa-analysis", "cpa-core", "cfa-interp"]),
+    ("algo-exec", &["numeric", "smt-sat", "cfa", "cfa-analysis", "cpa-core", "cfa-interp"]),
     ("algo-summaries", &["numeric", "smt", "smt-z3", "cfa", "cfa-analysis", "cpa-core"]),
     ("algo-bmc-sat", &["smt-sat", "cfa", "cpa-core", "cfa-interp"]),
     ("loopabs", &["numeric", "cfa", "cfa-analysis", "cpa-core", "c-syntax", "c-libc", "cfa-c"]),

@@ -4,23 +4,29 @@
 use std::collections::BTreeSet;
 
 use cfa::ir::{ExprKind, FloatTy, Op};
-use cfa::{ExprId, Program};
+use cfa::{ExprId, IntTy, Object, Program};
+use cfa_interp::Interpreter;
 use rand::prelude::*;
 use rand_pcg::Pcg64Mcg;
 use rustc_hash::FxHashSet;
 
 /// The maximum number of entries of each type.
 const MAX: usize = 2000;
+/// The sizes of the constant objects that are entries.
+const STRING_SIZES: std::ops::RangeInclusive<u64> = 3..=32;
 
 /// The constants in the conditions and in the assigned values of a program.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Dictionary {
     pub(crate) integers: Vec<i128>,
     pub(crate) doubles: Vec<f64>,
+    /// The string literals that the program may read, without their terminators.
+    pub(crate) strings: Vec<Vec<u8>>,
 }
 
 impl Dictionary {
-    pub(crate) fn of(program: &Program) -> Self {
+    /// The dictionary of a program whose static objects `machine` has initialised.
+    pub(crate) fn of(program: &Program, machine: &Interpreter) -> Self {
         let mut seen: FxHashSet<ExprId> = FxHashSet::default();
         let mut integers = BTreeSet::new();
         let mut doubles = BTreeSet::new();
@@ -57,6 +63,7 @@ impl Dictionary {
         Dictionary {
             integers: integers.into_iter().collect(),
             doubles: doubles.into_iter().map(f64::from_bits).collect(),
+            strings: strings(program, machine),
         }
     }
 
@@ -70,6 +77,18 @@ impl Dictionary {
             }
         }
     }
+}
+
+/// The small constant objects that end with their first zero.
+fn strings(program: &Program, machine: &Interpreter) -> Vec<Vec<u8>> {
+    let byte = |address| machine.peek(address, IntTy { bits: 8, signed: false }).map(|b| b as u8);
+    let text = |object: &Object| {
+        let bytes = (object.addr..object.addr + object.size).map_while(byte);
+        let text = Vec::from_iter(bytes.take_while(|&byte| byte != 0));
+        (text.len() as u64 + 1 == object.size).then_some(text)
+    };
+    let small = program.objects.iter().filter(|it| it.constant && STRING_SIZES.contains(&it.size));
+    small.filter_map(text).take(MAX).collect()
 }
 
 /// From -4 to 15.

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The restart schedule: length limits for fuzzing runs.
 
-/// The smallest limit, in back edges and calls.
-const SHORTEST: u64 = 1024;
 /// Consecutive cut-off runs before the limit grows. Until some run completes, one suffices.
 const PATIENCE: u32 = 4;
 /// The binary logarithm of the growth factor.
@@ -40,9 +38,12 @@ pub(crate) struct RestartSchedule {
 }
 
 impl RestartSchedule {
+    /// The smallest limit, in back edges and calls.
+    pub(crate) const SHORTEST: u64 = 1024;
+
     /// A schedule with limits up to `longest`, for a fuzzer with `seeds` seed runs.
     pub(crate) fn new(longest: u64, seeds: u64) -> Self {
-        let rising = SHORTEST.min(longest);
+        let rising = Self::SHORTEST.min(longest);
         RestartSchedule { longest, rising, seeds, ..Self::default() }
     }
 
@@ -55,7 +56,7 @@ impl RestartSchedule {
         }
         self.current = Schedule::Mixed;
         self.mixed += 1;
-        SHORTEST
+        Self::SHORTEST
             .checked_shl(self.mixed.trailing_zeros())
             .map_or(self.longest, |length| length.min(self.longest))
     }
@@ -70,11 +71,6 @@ impl RestartSchedule {
         let seed = self.seed;
         self.seed = (seed + 1) % self.seeds;
         Some(seed)
-    }
-
-    /// The back edges and calls of all runs.
-    pub(crate) fn spent(&self) -> u64 {
-        self.spent.iter().sum()
     }
 
     /// Whether longer runs are still to come that may reach more code.
@@ -131,9 +127,9 @@ mod tests {
     #[test]
     fn most_runs_stay_short_if_short_ones_end() {
         let found = lengths(500, 1000);
-        let short = found.iter().filter(|&&length| length == SHORTEST).count();
+        let short = found.iter().filter(|&&length| length == RestartSchedule::SHORTEST).count();
         assert!(short > 700, "{short} of 1000");
-        assert!(found.iter().any(|&length| length >= 64 * SHORTEST));
+        assert!(found.iter().any(|&length| length >= 64 * RestartSchedule::SHORTEST));
     }
 
     #[test]

@@ -191,3 +191,58 @@ fn addresses_of_new_objects_do_not_matter() {
         expect!["FALSE"],
     );
 }
+
+/// Whether the fuzzer reaches the error of `parse` through a buffer of up to 64 input bytes, which
+/// the statement `fill` writes.
+fn refutes_parser(fill: &str, parse: &str) -> bool {
+    let text = format!(
+        "void *malloc(unsigned long); int memcmp(const void *, const void *, unsigned long);
+        unsigned char nondet_uchar(void);
+        void parse(const unsigned char *data, int size) {{ {parse} }}
+        int main(void) {{ int size = nondet_int(); if (size < 0 || size > 64) return 0;
+            unsigned char *data = malloc(size); if (!data) return 0;
+            {fill} parse(data, size); return 0; }}"
+    );
+    matches!(verdict(&text), Verdict::False(_))
+}
+
+const READ_BYTES: &str = "for (int i = 0; i < size; i++) data[i] = nondet_uchar();";
+
+#[test]
+fn buffers_grow_with_their_length() {
+    let nesting = "int depth = 0;
+        for (int i = 0; i < size; i++) {
+            if (data[i] == '(') depth++; else if (data[i] == ')' && depth) depth--; else return; }
+        if (depth == 37 && data[size - 1] == ')') reach_error();";
+    assert!(refutes_parser(READ_BYTES, nesting));
+    assert!(refutes_parser("", nesting), "the bytes of a new object are a buffer too");
+}
+
+#[test]
+fn keywords_are_matched_byte_by_byte() {
+    let keyword = "unsigned char word[9]; for (int i = 0; i < 9; i++) word[i] = 3 + i * i * 29;
+        if (size > 12 && !memcmp(data + 2, word, 9)) reach_error();";
+    assert!(refutes_parser(READ_BYTES, keyword));
+}
+
+#[test]
+fn the_solver_inverts_arithmetic_and_tables() {
+    let header =
+        "static const unsigned char codes[256] = {[17] = 1, [99] = 2, [201] = 3, [202] = 4};
+        if (size < 8) return;
+        unsigned magic = data[0] | data[1] << 8 | data[2] << 16 | (unsigned)data[3] << 24;
+        unsigned code = 0;
+        for (int i = 4; i < 8; i++) code = code << 4 | codes[data[i]];
+        if (magic * 5 + 3 == 0x9e3779b9u && code == 0x3142) reach_error();";
+    assert!(refutes_parser(READ_BYTES, header));
+    assert!(refutes_parser("", header));
+}
+
+#[test]
+fn runs_that_come_closer_to_a_check_are_kept() {
+    // No branch rewards a step, and the solver does not see through the loaded weights.
+    let sum = "unsigned char weights[256] = {0}; weights[7] = weights[90] = 1; int sum = 0;
+        for (int i = 0; i < size; i++) sum += weights[data[i]] * (data[i] == (i & 1 ? 7 : 90));
+        if (sum > 11) reach_error();";
+    assert!(refutes_parser(READ_BYTES, sum));
+}

@@ -38,7 +38,7 @@ pub(crate) fn shift_amount(kind: RegTy, amount: u64) -> Result<u64, Undefined> {
     if amount < u64::from(kind.ty().bits) { Ok(amount) } else { Err(Undefined::ShiftOutOfRange) }
 }
 
-#[inline]
+#[inline(always)]
 pub(super) fn load(memory: &Memory, kind: RegTy, addr: u64) -> Result<Loaded, AccessError> {
     match kind {
         RegTy::I8 | RegTy::U8 => memory.load::<1>(addr),
@@ -48,7 +48,7 @@ pub(super) fn load(memory: &Memory, kind: RegTy, addr: u64) -> Result<Loaded, Ac
     }
 }
 
-#[inline]
+#[inline(always)]
 pub(super) fn store(
     memory: &mut Memory,
     kind: RegTy,

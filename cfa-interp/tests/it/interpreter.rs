@@ -307,3 +307,18 @@ fn targets_and_endless_loops() {
     check_end("int main(void) { for (;;) { } }", expect!["Diverges"]);
     check_end("int main(void) { int x = 1; for (;;) { x = x * 5 % 7; } }", expect!["Diverges"]);
 }
+
+#[test]
+fn a_reset_restores_static_objects() {
+    let text = "int table[4000] = {1, 2}, counter = 5;
+        int main(void) { int *p = table;
+            if (counter++ != 5 || p[1]++ != 2 || p[2000]++ != 0) { ERROR: return 1; }
+            return 0; }";
+    let (program, first) = end(text);
+    assert_eq!(first, End::Returned);
+    let mut machine = Interpreter::new(code(&program, Storage::Poison, false), 1 << 20);
+    for _ in 0..3 {
+        assert_eq!(machine.run(&mut NoInputs, 100), Some(End::Returned));
+        machine.reset();
+    }
+}

@@ -193,7 +193,7 @@ pub(super) fn next(accounts: &[Account]) -> Option<usize> {
         side.map(|account| account.time).sum()
     };
     let owed = waiting(accounts).filter(|(_, a)| is_converging(a) && time(true) < 2 * time(false));
-    Some(owed.min_by_key(|(_, account)| account.time).map_or(probed, |(index, _)| index))
+    Some(owed.min_by(|a, b| a.1.rounds.total_cmp(&b.1.rounds)).map_or(probed, |(index, _)| index))
 }
 
 /// The bytes that are left of the allowance; negative if it is exceeded.

@@ -136,11 +136,14 @@ fn samples() -> impl Iterator<Item = Sample> {
             &Setup { coverage: true, ..Setup::new(&BTreeSet::new(), Storage::Inputs) },
         );
         let mut interpreter = Interpreter::new(Rc::new(code.unwrap()), 1 << 24);
+        let mut covered = BTreeSet::new();
         for _ in 0..200 {
             interpreter.reset();
             interpreter.run(&mut inputs, 300);
+            let coverage = interpreter.coverage();
+            covered.extend(coverage.branches().map(|(branch, _)| coverage.edge(branch)));
         }
-        let covered = program.edge_ids().filter(|&edge| interpreter.is_covered(edge)).collect();
+        let covered = covered.into_iter().collect();
         Sample { seed, program: program.into(), covered }
     })
 }

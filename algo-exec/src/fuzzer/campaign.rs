@@ -1,0 +1,375 @@
+// SPDX-License-Identifier: Apache-2.0
+//! A fuzzing campaign: chooses the inputs of each run, and learns from it.
+//!
+//! All work is measured in back edges and calls of the interpreter, so a campaign is reproducible.
+
+use std::rc::Rc;
+
+use cfa::{EdgeId, NodeId};
+use cfa_interp::{End, Interpreter, Storage};
+use cpa_core::{Convergence, Cx, Stop, Verdict};
+use indexmap::IndexMap;
+use rand::prelude::*;
+use rand_pcg::Pcg64Mcg;
+use rustc_hash::{FxBuildHasher, FxHashMap};
+
+use super::corpus::{self, Corpus, Entry};
+use super::dictionary::Dictionary;
+use super::frontier::{self, Frontier, Solution};
+use super::generation::{InputGenerator, Vocabulary};
+use super::mutation::Mutator;
+use super::restarts::RestartSchedule;
+use super::test_case::{Position, Source, TestCase};
+use super::{FuzzerCounters, FuzzerOptions};
+use crate::progress::SLICE;
+use crate::verdicts::Problem;
+
+/// The blocked runs without new coverage after which a campaign ends.
+const MAX_BLOCKED: u64 = 100_000;
+/// The work of a run besides its execution.
+const RUN_WORK: u64 = 50;
+/// A campaign converges until it has lasted the first multiple of the work that its latest branch
+/// took, and diverges from the second multiple of the work that its latest count of a branch took.
+const GROWTH_FACTOR: u64 = 4;
+const PLATEAU_FACTOR: u64 = 8;
+/// The work for which it converges in any case.
+const MIN_WORK: u64 = 1 << 16;
+/// The runs get this multiple of the work of tracing and solving.
+const RUNS_PER_SOLVING: u64 = 3;
+/// The most test cases that wait to be traced.
+const MAX_UNTRACED: usize = 256;
+/// A stream of bytes is a buffer once a run has used this many.
+const MIN_BUFFER: usize = 4;
+/// A mutant may run this many times as long as its parent, whatever the restart schedule says.
+const MUTANT_FACTOR: u64 = 8;
+
+/// What is known about a stream of bytes.
+#[derive(Default)]
+struct Buffer {
+    /// The most bytes that a run has used.
+    longest: usize,
+    /// Its mutations, and those of them that have found a feature.
+    trials: u64,
+    successes: u64,
+}
+
+/// Where the inputs of a run come from.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Origin {
+    /// Random values, alone or in place of some of a test case. The restart schedule limits the run.
+    Generated,
+    /// A mutation of the buffer of this edge.
+    Mutated(EdgeId),
+    /// The solver; see [`Solution::matches_byte`].
+    Solved { matches_byte: bool },
+}
+
+/// A run that has yet to start or to end.
+struct Run {
+    inputs: InputGenerator,
+    origin: Origin,
+    /// The length limit.
+    limit: u64,
+    /// Kept so that an interrupted confirmation can be repeated.
+    end: Option<End>,
+}
+
+pub(super) struct Campaign {
+    machine: Interpreter,
+    vocabulary: Rc<Vocabulary>,
+    random: Pcg64Mcg,
+    lengths: RestartSchedule,
+    max_length: u64,
+    corpus: Corpus,
+    buffers: IndexMap<EdgeId, Buffer, FxBuildHasher>,
+    frontier: Frontier,
+    /// The test cases to trace and the runs that the solver has suggested, the next one last.
+    untraced: Vec<Rc<Entry>>,
+    suggested: Vec<Run>,
+    /// The number of generated runs.
+    generated: u64,
+    /// The runs since the last new branch that ended at something unsupported or unmodelled.
+    blocked: u64,
+    /// How often each target has been reached without a confirmed counterexample.
+    unconfirmed: FxHashMap<NodeId, u64>,
+    /// The work of all runs; what it was at the last new branch, and at the last new count of one.
+    work: u64,
+    covered_at: u64,
+    counted_at: u64,
+    /// An interrupted run.
+    running: Option<Run>,
+    counters: FuzzerCounters,
+}
+
+impl Campaign {
+    pub(super) fn new(problem: &Problem, options: FuzzerOptions) -> Result<Self, Stop> {
+        let mut machine = problem.interpreter(Storage::Inputs, true)?;
+        machine.reset();
+        let program = problem.program.clone();
+        let (dictionary, sources) =
+            (Dictionary::of(&program, &machine), Source::of_edges(&program));
+        Ok(Self {
+            machine,
+            vocabulary: Rc::new(Vocabulary { program, dictionary, sources }),
+            random: Pcg64Mcg::seed_from_u64(options.seed),
+            lengths: RestartSchedule::new(options.max_length, InputGenerator::SEEDS),
+            max_length: options.max_length,
+            corpus: Corpus::default(),
+            buffers: IndexMap::default(),
+            frontier: Frontier::default(),
+            untraced: Vec::new(),
+            suggested: Vec::new(),
+            generated: 0,
+            blocked: 0,
+            unconfirmed: FxHashMap::default(),
+            work: 0,
+            covered_at: 0,
+            counted_at: 0,
+            running: None,
+            counters: FuzzerCounters::default(),
+        })
+    }
+
+    pub(super) fn counters(&self) -> FuzzerCounters {
+        let (kept, queries) = (self.corpus.len() as u64, self.frontier.queries);
+        FuzzerCounters { kept, queries, ..self.counters }
+    }
+
+    /// The number of runs that have been started, unless one is interrupted.
+    pub(super) fn finished_runs(&self) -> Option<u64> {
+        self.running.is_none().then_some(self.counters.runs)
+    }
+
+    pub(super) fn convergence(&self) -> Convergence {
+        if self.work < MIN_WORK || self.work / GROWTH_FACTOR < self.covered_at {
+            Convergence::Converging
+        } else if self.work / PLATEAU_FACTOR < self.counted_at || self.lengths.is_rising() {
+            Convergence::Unknown
+        } else {
+            Convergence::Diverging
+        }
+    }
+
+    /// Does or completes one run. Returns a verdict if fuzzing should end.
+    pub(super) fn step(&mut self, cx: &Cx, problem: &Problem) -> Result<Option<Verdict>, Stop> {
+        if self.running.is_none() {
+            self.expand_frontier(cx)?;
+            self.running = Some(self.next_run());
+            self.counters.runs += 1;
+            self.machine.reset();
+        }
+        let verdict = self.finish_run(cx, problem)?;
+        if verdict.is_none() {
+            let run = self.running.take().expect("a run has been started");
+            self.learn(&run);
+        }
+        Ok(verdict)
+    }
+
+    fn fork(&mut self) -> Pcg64Mcg {
+        Pcg64Mcg::from_rng(&mut self.random)
+    }
+
+    fn replaying(&mut self, case: TestCase) -> InputGenerator {
+        let random = self.fork();
+        InputGenerator::replaying(&self.vocabulary, case, random)
+    }
+
+    /// The length limit that a mutant of an entry gets at least.
+    fn limit_after(&self, parent: &Entry) -> u64 {
+        let length = parent.length.unwrap_or(0).saturating_mul(MUTANT_FACTOR);
+        length.max(RestartSchedule::SHORTEST).min(self.max_length)
+    }
+
+    fn next_run(&mut self) -> Run {
+        if let Some(run) = self.suggested.pop() {
+            return run;
+        }
+        let parent = self.corpus.select(&mut self.random, RUN_WORK);
+        let parent = parent.filter(|_| self.generated > InputGenerator::SEEDS);
+        if let Some(parent) = &parent {
+            if self.untraced.is_empty() && parent.operands.get().is_none() {
+                self.untraced.push(Rc::clone(parent));
+            }
+            if self.random.random_range(0..16) > 0
+                && let Some(edge) = self.choose_buffer()
+            {
+                return self.mutant(parent, edge);
+            }
+        }
+        let mut limit = self.lengths.next();
+        let number = self.lengths.retry_seed().unwrap_or(self.generated);
+        self.generated += 1;
+        let random = self.fork();
+        let mut inputs = InputGenerator::new(&self.vocabulary, number, random);
+        if let Some(parent) = parent
+            && number > InputGenerator::SEEDS
+            && !InputGenerator::sweeps(number)
+            && self.random.random_range(0..4) > 0
+        {
+            inputs = inputs.mutating(&parent.case);
+            limit = limit.max(self.limit_after(&parent));
+        }
+        Run { inputs, origin: Origin::Generated, limit, end: None }
+    }
+
+    /// A buffer, preferably one whose mutations have found features.
+    fn choose_buffer(&mut self) -> Option<EdgeId> {
+        let rate = |it: &Buffer| (it.successes + 1) as f64 / (it.trials + 1) as f64;
+        let mut left = self.buffers.values().map(rate).sum::<f64>() * self.random.random::<f64>();
+        let (&edge, _) = self.buffers.iter().find(|(_, buffer)| {
+            left -= rate(buffer);
+            left <= 0.0
+        })?;
+        Some(edge)
+    }
+
+    fn mutant(&mut self, parent: &Entry, edge: EdgeId) -> Run {
+        let donor = self.corpus.sample(&mut self.random).map(|case| case.buffer(edge));
+        let mutator = Mutator {
+            bytes: parent.case.buffer(edge),
+            donor: donor.unwrap_or_default(),
+            operands: parent.operands.get().map_or(&[], Vec::as_slice),
+            dictionary: &self.vocabulary.dictionary,
+            random: &mut self.random,
+        };
+        let mut bytes = mutator.havoc();
+        // The program may reject a buffer that is longer than all before.
+        bytes.truncate(self.buffers[&edge].longest + usize::from(self.random.random_ratio(1, 32)));
+        let mut case = parent.case.clone();
+        case.set_buffer(edge, &bytes);
+        let limit = self.limit_after(parent);
+        Run { inputs: self.replaying(case), origin: Origin::Mutated(edge), limit, end: None }
+    }
+
+    /// Traces a test case and solves for the branches next to it, if that is within its share.
+    fn expand_frontier(&mut self, cx: &Cx) -> Result<(), Stop> {
+        let is_due = self.generated > InputGenerator::SEEDS
+            && self.suggested.is_empty()
+            && self.frontier.work * RUNS_PER_SOLVING < self.work;
+        let Some(entry) = self.untraced.pop_if(|_| is_due) else { return Ok(()) };
+        let mut inputs = self.replaying(entry.case.clone());
+        let sources = &self.vocabulary.sources;
+        let is_symbolic = |edge: EdgeId| {
+            matches!(sources[edge.index()], Source::Bytes | Source::Number | Source::Uninitialised)
+        };
+        self.machine.reset();
+        let trace = self.machine.trace(&mut inputs, &is_symbolic);
+        self.frontier.work += trace.instructions + RUN_WORK;
+        entry.operands.get_or_init(|| frontier::operands(&trace));
+        for solution in self.frontier.expand(cx, &trace)? {
+            let case = self.apply(&solution, &entry.case, &inputs.positions);
+            let origin = Origin::Solved { matches_byte: solution.matches_byte };
+            let (inputs, limit) = (self.replaying(case), self.limit_after(&entry));
+            self.suggested.push(Run { inputs, origin, limit, end: None });
+        }
+        Ok(())
+    }
+
+    /// The test case with the inputs of a solution. A buffer grows if its last byte has been matched,
+    /// so that the next byte can be.
+    fn apply(
+        &self,
+        solution: &Solution,
+        case: &TestCase,
+        positions: &[Option<Position>],
+    ) -> TestCase {
+        let mut case = case.clone();
+        for &(request, value) in &solution.inputs {
+            let Some(&Some(Position { edge, index })) = positions.get(request) else { continue };
+            let Some(stream) = case.streams.get_mut(&edge) else { continue };
+            stream.values.get_mut(index).into_iter().for_each(|old| *old = value);
+            let has_room = self.buffers.get(&edge).is_some_and(|it| index + 1 < it.longest);
+            if solution.matches_byte && index + 1 == stream.values.len() && has_room {
+                case.set_buffer(edge, &[case.buffer(edge), vec![value as u8]].concat());
+            }
+        }
+        case
+    }
+
+    /// Completes the current run. Returns a verdict if fuzzing should end.
+    fn finish_run(&mut self, cx: &Cx, problem: &Problem) -> Result<Option<Verdict>, Stop> {
+        let run = self.running.as_mut().expect("a run has been started");
+        loop {
+            if matches!(run.end, Some(End::Target(node)) if !problem.facts.is_open(node)) {
+                self.machine.pass_target();
+                run.end = None;
+            }
+            let left = run.limit.saturating_sub(self.machine.jumps());
+            if run.end.is_some() || left == 0 {
+                break;
+            }
+            cx.check()?;
+            run.end = self.machine.run(&mut run.inputs, left.min(SLICE));
+        }
+        match &run.end {
+            Some(End::Target(node)) => {
+                // A confirmation costs as much as many runs.
+                let failures = self.unconfirmed.entry(*node).or_default();
+                if (*failures + 1).is_power_of_two() {
+                    let InputGenerator { values, bytes, .. } = &run.inputs;
+                    let memory = bytes.iter().copied().collect();
+                    let verdict = problem.confirm(cx, *node, values, memory, u64::MAX)?;
+                    if let Verdict::False(_) = verdict {
+                        return Ok(Some(verdict));
+                    }
+                }
+                *failures += 1;
+                self.counters.failed += 1;
+            }
+            None => self.counters.cut += 1,
+            Some(end @ (End::Returned | End::Halted(_))) if !run.inputs.read_input() => {
+                return Ok(Some(problem.inconclusive(end)));
+            }
+            Some(End::Returned | End::Halted(_) | End::Diverges | End::NeedsInput(_)) => {}
+            Some(end) => {
+                self.counters.failed += 1;
+                self.blocked += u64::from(matches!(end, End::Unsupported(_) | End::NeedsValue(..)));
+                if !run.inputs.read_input() || self.blocked > MAX_BLOCKED {
+                    return Ok(Some(problem.inconclusive(end)));
+                }
+            }
+        }
+        Ok(None)
+    }
+
+    /// Updates the corpus and the schedules after a run.
+    fn learn(&mut self, Run { inputs, origin, end, .. }: &Run) {
+        let jumps = self.machine.jumps();
+        let (length, work) = (end.as_ref().map(|_| jumps), jumps + RUN_WORK);
+        self.work += work;
+        let run = corpus::Run { inputs, coverage: self.machine.coverage(), length, work };
+        let addition = self.corpus.observe(&run);
+        let is_novel = addition.as_ref().is_some_and(|addition| addition.has_new_count);
+        let mut to_trace = None;
+        match *origin {
+            Origin::Generated => self.lengths.ended(work, end.is_none()),
+            Origin::Mutated(edge) => {
+                self.buffers[&edge].trials += 1;
+                self.buffers[&edge].successes += u64::from(is_novel);
+            }
+            Origin::Solved { matches_byte } => {
+                to_trace = matches_byte.then(|| self.corpus.entry(&run))
+            }
+        }
+        for (&edge, stream) in &inputs.case.streams {
+            if stream.source == Source::Bytes && stream.used >= MIN_BUFFER {
+                let buffer = self.buffers.entry(edge).or_default();
+                buffer.longest = buffer.longest.max(stream.used);
+            }
+        }
+        if is_novel {
+            self.counted_at = self.work;
+        }
+        if let Some(addition) = addition.filter(|addition| addition.branches > 0) {
+            self.counters.branches += addition.branches;
+            self.blocked = 0;
+            self.covered_at = self.work;
+            to_trace = Some(addition.entry).filter(|_| !inputs.has_fault);
+        }
+        self.untraced.extend(to_trace);
+        if self.untraced.len() > MAX_UNTRACED {
+            self.untraced.remove(0);
+        }
+    }
+}

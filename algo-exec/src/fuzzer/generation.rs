@@ -1,0 +1,377 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The inputs of a run: those of a test case, and random ones where that has none.
+
+use std::rc::Rc;
+use std::sync::Arc;
+
+use cfa::ir::{FloatTy, Op};
+use cfa::{EdgeId, IntTy, MAX_ARGC, Program};
+use cfa_interp::{InputRequest, Inputs};
+use rand::prelude::*;
+use rand_pcg::Pcg64Mcg;
+use rustc_hash::FxHashMap;
+
+use super::dictionary::{Dictionary, small};
+use super::test_case::{Position, Source, TestCase};
+
+/// The maximum number of inputs of a run.
+const MAX_INPUTS: usize = 1 << 21;
+/// The inputs for which room is reserved.
+const USUAL_INPUTS: usize = 1 << 7;
+/// The contents of later allocations are not part of the test case.
+const MAX_ALLOCATIONS: usize = 1 << 12;
+/// A test case holds at most this many initial bytes of an allocated object.
+const MAX_BUFFER: u64 = 1 << 12;
+
+/// Every `SWEEP`-th run gives all inputs the same value, counting up from 0.
+const SWEEP: u64 = 8;
+/// Inverse fault probabilities of successive runs. Most inject none, as a fault ends a run early.
+const FAULTS: [usize; 9] = [0, 2, 0, 0, 16, 0, 0, 256, 0];
+const EXTREME_FLOATS: [f64; 8] =
+    [0.0, -0.0, f64::MAX, f64::MIN_POSITIVE, f64::INFINITY, f64::NEG_INFINITY, f64::NAN, 5e-324];
+
+/// A distribution of input values.
+#[derive(Clone, Copy, PartialEq, Debug)]
+enum Distribution {
+    /// Always the same number.
+    Same(i128),
+    /// From -4 to 15.
+    Small,
+    /// 0 or 1.
+    Bit,
+    /// 0 with probability 1/n, otherwise 1; drives nondeterministic loops through many iterations.
+    Rarely(usize),
+    /// From -128 to 1023.
+    Medium,
+    /// A constant of the program or one of its neighbours.
+    Constant,
+    /// Boundary values of the type.
+    Extreme,
+    /// Random bits; half of the integers are also of random length.
+    Any,
+    /// One more than last time.
+    Counting,
+    /// One less than last time.
+    CountingDown,
+}
+
+/// The distributions of the initial seed runs.
+const SEEDS: [Distribution; 15] = [
+    Distribution::Same(0),
+    Distribution::Same(1),
+    Distribution::Same(-1),
+    Distribution::Same(2),
+    Distribution::Bit,
+    Distribution::Small,
+    Distribution::Rarely(1 << 7),
+    Distribution::Rarely(1 << 11),
+    Distribution::Rarely(1 << 13),
+    Distribution::Rarely(1 << 15),
+    Distribution::Counting,
+    Distribution::CountingDown,
+    Distribution::Extreme,
+    Distribution::Constant,
+    Distribution::Any,
+];
+
+/// How distributions are assigned to the inputs of a run.
+#[derive(Clone, Copy, Debug)]
+enum Strategy {
+    /// One distribution for all inputs.
+    Uniform(Distribution),
+    /// One per input edge.
+    PerEdge,
+    /// A new one for each input.
+    Mixed,
+}
+
+/// What the generators of all runs know about the program.
+pub(super) struct Vocabulary {
+    pub(super) program: Arc<Program>,
+    pub(super) dictionary: Dictionary,
+    /// By edge.
+    pub(super) sources: Vec<Source>,
+}
+
+/// An allocated object.
+struct Allocation {
+    edge: EdgeId,
+    address: u64,
+    size: u64,
+}
+
+/// Generates and records the inputs of one run.
+pub(super) struct InputGenerator {
+    vocabulary: Rc<Vocabulary>,
+    random: Pcg64Mcg,
+    strategy: Strategy,
+    /// The inverse probability that a library call fails; 0 for never.
+    fault_one_in: usize,
+    by_edge: FxHashMap<EdgeId, Distribution>,
+    /// The number of inputs that may be taken from the test case.
+    prefix: usize,
+    /// The inverse mutation probability of each of them; 0 for none.
+    change_one_in: usize,
+    /// In the order of their addresses.
+    allocations: Vec<Allocation>,
+    /// The inputs that are planned, overwritten by those that the run has read.
+    pub(super) case: TestCase,
+    /// Where the answer to each request is in the test case.
+    pub(super) positions: Vec<Option<Position>>,
+    /// The values in the order of the run.
+    pub(super) values: Vec<(EdgeId, i128)>,
+    /// The values of uninitialised memory, by address.
+    pub(super) bytes: Vec<(u64, u8)>,
+    /// Whether a library call has failed.
+    pub(super) has_fault: bool,
+}
+
+impl InputGenerator {
+    /// The generator for run `number`: a seed run, a sweep, or a random strategy.
+    pub(super) fn new(vocabulary: &Rc<Vocabulary>, number: u64, mut random: Pcg64Mcg) -> Self {
+        let strategy = match SEEDS.get(number as usize) {
+            Some(distribution) => Strategy::Uniform(*distribution),
+            None if Self::sweeps(number) => {
+                Strategy::Uniform(Distribution::Same(i128::from(number / SWEEP)))
+            }
+            None => match random.random_range(0..8) {
+                0 | 1 => Strategy::Uniform(distribution(&mut random)),
+                2..=4 => Strategy::PerEdge,
+                _ => Strategy::Mixed,
+            },
+        };
+        let faults = if number < Self::SEEDS { 0 } else { FAULTS[number as usize % FAULTS.len()] };
+        let empty = Self::replaying(vocabulary, TestCase::default(), random);
+        Self { strategy, fault_one_in: faults, ..empty }
+    }
+
+    /// The generator that follows a test case as far as that goes.
+    pub(super) fn replaying(vocabulary: &Rc<Vocabulary>, case: TestCase, random: Pcg64Mcg) -> Self {
+        Self {
+            vocabulary: Rc::clone(vocabulary),
+            random,
+            strategy: Strategy::Mixed,
+            fault_one_in: 0,
+            by_edge: FxHashMap::default(),
+            prefix: usize::MAX,
+            change_one_in: 0,
+            allocations: Vec::new(),
+            case,
+            positions: Vec::with_capacity(USUAL_INPUTS),
+            values: Vec::with_capacity(USUAL_INPUTS),
+            bytes: Vec::new(),
+            has_fault: false,
+        }
+    }
+
+    /// The number of seed runs.
+    pub(super) const SEEDS: u64 = SEEDS.len() as u64;
+
+    /// Whether run `number` is part of the sweep.
+    pub(super) fn sweeps(number: u64) -> bool {
+        number % SWEEP == SWEEP - 1
+    }
+
+    /// Either regenerates a suffix of a test case or changes some of its values.
+    pub(super) fn mutating(mut self, parent: &TestCase) -> Self {
+        let length = parent.values();
+        self.case = parent.clone();
+        if self.random.random_range(0..2) == 0 {
+            self.prefix = self.random.random_range(0..=length);
+        } else {
+            self.change_one_in = [2, 4, 16, length.max(2)][self.random.random_range(0..4usize)];
+        }
+        self
+    }
+
+    /// Whether the run read any input.
+    pub(super) fn read_input(&self) -> bool {
+        !self.values.is_empty() || !self.bytes.is_empty()
+    }
+
+    /// Whether the next input is taken from the test case.
+    fn keeps_next(&mut self) -> bool {
+        self.positions.len() < self.prefix
+            && (self.change_one_in == 0 || self.random.random_range(0..self.change_one_in) != 0)
+    }
+
+    /// A random value for an edge.
+    fn generate(&mut self, edge: EdgeId, source: Source, ty: IntTy) -> i128 {
+        if source == Source::Fault {
+            let one_in = self.fault_one_in;
+            return i128::from(one_in != 0 && self.random.random_range(0..one_in) == 0);
+        }
+        match (source, self.choose(edge, ty)) {
+            (Source::ArgumentCount, value) => value.rem_euclid(MAX_ARGC as i128),
+            (Source::Truth, ..0 | 2..) => self.random.random_range(0..2),
+            (_, value) => value,
+        }
+    }
+
+    /// The place in the test case of an uninitialised byte, and the size of its object.
+    fn locate(&self, address: u64) -> Option<(Position, u64)> {
+        let below = self.allocations.partition_point(|object| object.address <= address);
+        let object = self.allocations[..below].last()?;
+        let (offset, size) = (address - object.address, object.size.min(MAX_BUFFER));
+        (offset < size).then_some((Position { edge: object.edge, index: offset as usize }, size))
+    }
+
+    fn choose(&mut self, edge: EdgeId, ty: IntTy) -> i128 {
+        let (random, Vocabulary { program, dictionary, .. }) =
+            (&mut self.random, &*self.vocabulary);
+        let distribution = match self.strategy {
+            Strategy::Uniform(distribution) => distribution,
+            Strategy::Mixed => distribution(random),
+            Strategy::PerEdge => {
+                *self.by_edge.entry(edge).or_insert_with(|| match random.random_range(0..6) {
+                    0 | 1 => Distribution::Same(small(random)),
+                    // The worst case of a loop often needs the same input in every iteration.
+                    2 => Distribution::Same(dictionary.integer(random)),
+                    _ => distribution(random),
+                })
+            }
+        };
+        let float = match &program.edge(edge).op {
+            Op::Havoc { var, .. } => program.var(*var).float,
+            _ => None,
+        };
+        match float {
+            Some(float) => self.float(distribution, float),
+            None => self.integer(distribution, ty),
+        }
+    }
+
+    fn integer(&mut self, distribution: Distribution, ty: IntTy) -> i128 {
+        let (random, count) = (&mut self.random, self.values.len() as i128 + 1);
+        let value = match distribution {
+            Distribution::Same(value) => value,
+            Distribution::Small => small(random),
+            Distribution::Bit => random.random_range(0..2usize) as i128,
+            Distribution::Medium => random.random_range(0..1152usize) as i128 - 128,
+            Distribution::Rarely(one_in) => i128::from(random.random_range(0..one_in) > 0),
+            Distribution::Constant => self.vocabulary.dictionary.integer(random),
+            Distribution::Extreme => match random.random_range(0..6) {
+                0 => ty.max() - 1,
+                1 => ty.min() + 1,
+                2 | 3 => ty.max(),
+                _ => ty.min(),
+            },
+            Distribution::Any => {
+                let unused = random.random_range(0..2 * ty.bits).saturating_sub(ty.bits);
+                i128::from(random.next_u64() >> (64 - ty.bits + unused))
+            }
+            Distribution::Counting => count,
+            Distribution::CountingDown => -count,
+        };
+        ty.wrap(value)
+    }
+
+    fn float(&mut self, distribution: Distribution, ty: FloatTy) -> i128 {
+        let (random, count) = (&mut self.random, self.values.len() as i128 + 1);
+        let value = match distribution {
+            Distribution::Same(value) => value as f64,
+            Distribution::Rarely(one_in) => f64::from(u8::from(random.random_range(0..one_in) > 0)),
+            Distribution::Small | Distribution::Bit => {
+                [-1.0, 0.0, 0.5, 1.0, 2.0, -0.5, 1.5, 10.0][random.random_range(0..8usize)]
+            }
+            Distribution::Medium => {
+                (random.next_u64() >> 11) as f64 / (1u64 << 53) as f64 * 200.0 - 100.0
+            }
+            Distribution::Constant => match self.vocabulary.dictionary.doubles.len() {
+                0 => small(random) as f64,
+                n => {
+                    let value = self.vocabulary.dictionary.doubles[random.random_range(0..n)];
+                    [value, value, value.next_up(), value.next_down(), -value]
+                        [random.random_range(0..5usize)]
+                }
+            },
+            Distribution::Extreme => EXTREME_FLOATS[random.random_range(0..8usize)],
+            Distribution::Any => f64::from_bits(random.next_u64()),
+            Distribution::Counting => count as f64,
+            Distribution::CountingDown => -count as f64,
+        };
+        match ty {
+            FloatTy::F32 => i128::from((value as f32).to_bits()),
+            FloatTy::F64 => i128::from(value.to_bits()),
+        }
+    }
+}
+
+impl Inputs for InputGenerator {
+    fn value(&mut self, InputRequest { edge, .. }: InputRequest, ty: IntTy) -> Option<i128> {
+        if self.values.len() >= MAX_INPUTS {
+            return None;
+        }
+        let (source, keeps) = (self.vocabulary.sources[edge.index()], self.keeps_next());
+        let stream = self.case.stream(edge, source);
+        let index = stream.used;
+        stream.used += 1;
+        let value = match stream.values.get(index) {
+            Some(&value) if keeps => ty.wrap(value.into()),
+            _ => {
+                let value = self.generate(edge, source, ty);
+                set(&mut self.case.stream(edge, source).values, index, value as u64);
+                value
+            }
+        };
+        self.has_fault |= source == Source::Fault && value != 0;
+        self.positions.push(Some(Position { edge, index }));
+        self.values.push((edge, value));
+        Some(value)
+    }
+
+    fn byte(&mut self, _request: InputRequest, address: u64) -> Option<u8> {
+        if self.bytes.len() >= MAX_INPUTS {
+            return None;
+        }
+        let mut byte = match self.random.random_range(0..4) {
+            0 => self.random.next_u64() as u8,
+            1 => 1,
+            _ => 0,
+        };
+        let (place, keeps) = (self.locate(address), self.keeps_next());
+        if let Some((Position { edge, index }, size)) = place {
+            let stream = self.case.stream(edge, Source::Bytes);
+            stream.used = stream.used.max(size as usize);
+            match stream.values.get(index) {
+                Some(&value) if keeps => byte = value as u8,
+                _ => set(&mut stream.values, index, byte.into()),
+            }
+        }
+        self.positions.push(place.map(|(position, _)| position));
+        self.bytes.push((address, byte));
+        Some(byte)
+    }
+
+    fn address(&mut self, request: InputRequest, size: u64) -> Option<u64> {
+        if self.allocations.len() < MAX_ALLOCATIONS {
+            self.allocations.push(Allocation { edge: request.edge, address: u64::MAX, size });
+        }
+        None
+    }
+
+    fn allocated(&mut self, _request: InputRequest, address: u64) {
+        if let Some(object) = self.allocations.last_mut() {
+            object.address = object.address.min(address);
+        }
+    }
+}
+
+/// Sets an element, after filling any gap before it with zeros.
+fn set(values: &mut Vec<u64>, index: usize, value: u64) {
+    values.resize(values.len().max(index + 1), 0);
+    values[index] = value;
+}
+
+fn distribution(random: &mut Pcg64Mcg) -> Distribution {
+    match random.random_range(0..16) {
+        0..=3 => Distribution::Small,
+        4 | 5 => Distribution::Bit,
+        6 => Distribution::Medium,
+        7..=11 => Distribution::Constant,
+        12 | 13 => Distribution::Extreme,
+        14 => Distribution::Any,
+        _ if random.random_range(0..2) == 0 => Distribution::CountingDown,
+        _ => Distribution::Counting,
+    }
+}
