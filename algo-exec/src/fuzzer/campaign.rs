@@ -3,6 +3,7 @@
 //!
 //! All work is measured in back edges and calls of the interpreter, so a campaign is reproducible.
 
+use std::ops::RangeInclusive;
 use std::rc::Rc;
 
 use cfa::{EdgeId, NodeId};
@@ -38,8 +39,9 @@ const MIN_WORK: u64 = 1 << 16;
 const RUNS_PER_SOLVING: u64 = 3;
 /// The most test cases that wait to be traced.
 const MAX_UNTRACED: usize = 256;
-/// A stream of bytes is a buffer once a run has used this many.
-const MIN_BUFFER: usize = 4;
+/// A stream of bytes is a buffer once a complete run has used this many. Small mutations of a longer
+/// one achieve little.
+const BUFFER_SIZES: RangeInclusive<usize> = 4..=1 << 12;
 /// A mutant may run this many times as long as its parent, whatever the restart schedule says.
 const MUTANT_FACTOR: u64 = 8;
 
@@ -191,7 +193,8 @@ impl Campaign {
             if self.untraced.is_empty() && parent.operands.get().is_none() {
                 self.untraced.push(Rc::clone(parent));
             }
-            if self.random.random_range(0..16) > 0
+            if parent.length.is_some()
+                && self.random.random_range(0..16) > 0
                 && let Some(edge) = self.choose_buffer()
             {
                 return self.mutant(parent, edge);
@@ -353,7 +356,10 @@ impl Campaign {
             }
         }
         for (&edge, stream) in &inputs.case.streams {
-            if stream.source == Source::Bytes && stream.used >= MIN_BUFFER {
+            if stream.source == Source::Bytes
+                && end.is_some()
+                && BUFFER_SIZES.contains(&stream.used)
+            {
                 let buffer = self.buffers.entry(edge).or_default();
                 buffer.longest = buffer.longest.max(stream.used);
             }
