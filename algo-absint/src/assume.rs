@@ -1,139 +1,447 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Conditions. Disjunctions and wrap-around split a state into cases.
+//! Conditions. Disjunctions, null pointers and wrap-around split a state into cases.
 
-use cfa::{CmpOp, ExprId, ExprKind, IntTy};
-use numeric::Interval;
+use cfa::{CmpOp, ExprId, ExprKind, IntTy, MARGIN};
+use cpa_core::evaluator::{Evaluator, Intervals};
+use numeric::{Interval, ValueInterval};
 
 use crate::constraints::Infeasible;
-use crate::eval::quadrants;
-use crate::linear::Linear;
+use crate::eval::{LARGE_EXPRESSION, quadrants};
+use crate::form::Form;
 use crate::state::State;
+use crate::value::{Base, Flags, Pointee, Referent, Value};
 
-/// Conditions within an assigned value split the state only while it has fewer cases.
-const MAX_CASES: usize = 4;
+/// Conditions within an expression split the state only while it has fewer cases.
+const MAX_CASES: usize = 6;
+
+/// The most steps of the search for the values that satisfy a floating-point comparison.
+const MAX_BISECTIONS: usize = 300;
 
 /// The states in which a condition is false, and those in which it is true.
 pub(crate) type Branches<'c> = [Vec<State<'c>>; 2];
 
 impl<'c> State<'c> {
     /// Splits the state by a condition. It is copied only if the condition is undecided.
-    pub(crate) fn branch(mut self, cond: ExprId) -> Branches<'c> {
-        let exprs = &self.context.program.exprs;
-        let (op, ty, left, right) = match exprs.get(cond).kind {
+    pub(crate) fn branch(mut self, cond: ExprId, branches: &mut Branches<'c>) {
+        let exprs = &self.context.module.exprs;
+        let is_small = self.context.tables.tree_sizes[cond.index()] < LARGE_EXPRESSION;
+        match exprs.get(cond).kind {
             ExprKind::Not(operand) => {
-                let [no, yes] = self.branch(operand);
-                return [yes, no];
+                branches.reverse();
+                self.branch(operand, branches);
+                branches.reverse();
             }
-            ExprKind::Cast(operand) if exprs.is_truth(operand) => return self.branch(operand),
-            ExprKind::And(left, right) | ExprKind::Or(left, right) => {
+            ExprKind::Cast(operand) if exprs.is_truth(operand) => self.branch(operand, branches),
+            ExprKind::And(left, right) | ExprKind::Or(left, right) if is_small => {
                 let undecided = usize::from(matches!(exprs.get(cond).kind, ExprKind::And(..)));
-                let mut branches = self.branch(left);
-                for state in
-                    State::merge(std::mem::take(&mut branches[undecided]), MAX_CASES, MAX_CASES)
-                {
-                    branches
-                        .iter_mut()
-                        .zip(state.branch(right))
-                        .for_each(|(all, new)| all.extend(new));
+                let mut first = Branches::default();
+                self.branch(left, &mut first);
+                branches[1 - undecided].append(&mut first[1 - undecided]);
+                for state in State::at_most(std::mem::take(&mut first[undecided]), MAX_CASES) {
+                    state.branch(right, branches);
                 }
-                return branches;
             }
             ExprKind::Cmp(op, left, right) => {
-                (op, exprs.ty(left), self.value(left), self.value(right))
+                let (left, right) = (self.evaluate(left), self.evaluate(right));
+                self.split(op, left, right, branches);
             }
-            _ => (CmpOp::Ne, exprs.ty(cond), self.value(cond), Linear::constant(0)),
-        };
-        let mut branches = Branches::default();
-        let (difference, most) = (left.minus(&right), (1 << ty.bits) - 1);
-        self.context.note_comparison(&difference);
-        if matches!(op, CmpOp::Eq | CmpOp::Ne)
-            && self.constraints.entails(&difference, Interval::new(-most, most))
-        {
-            self.split(op, &difference, &mut branches);
-            return branches;
-        }
-        for (state, left) in self.unwrapped(left, ty) {
-            for (state, right) in state.unwrapped(right.clone(), ty) {
-                state.split(op, &left.minus(&right), &mut branches);
+            ExprKind::FloatCmp(..)
+                if is_small && self.context.tables.is_arithmetic[cond.index()] =>
+            {
+                self.split_floats(cond, branches)
+            }
+            _ => {
+                let value = self.evaluate(cond);
+                self.split(CmpOp::Ne, value, Value::constant(0, value.ty), branches);
             }
         }
-        branches
-    }
-
-    /// The exact value of a form, with one case for each of up to two quadrants.
-    fn unwrapped(mut self, form: Linear, ty: IntTy) -> Vec<(Self, Linear)> {
-        let limits = Interval::of_type(ty);
-        if !ty.signed {
-            self.context.note_comparison(&form);
-        }
-        let range = self.constraints.bounds_within(&form, limits);
-        if range.fits(ty) {
-            return vec![(self, form)];
-        }
-        let Some(quadrants) = quadrants(range, ty).filter(|all| all.end() - all.start() == 1)
-        else {
-            let exact = self.exact(form, ty);
-            return vec![(self, exact)];
-        };
-        let case = |(quadrant, mut state): (i128, Self)| {
-            let form = form.shifted(-(quadrant << ty.bits));
-            state.constraints.bounds(&form).meet(limits).non_empty()?;
-            state.constraints.restrict(&form, limits).ok().map(|()| (state, form))
-        };
-        quadrants.zip([self.clone(), self]).filter_map(case).collect()
-    }
-
-    /// Adds the cases of `difference op 0`.
-    fn split(mut self, op: CmpOp, difference: &Linear, branches: &mut Branches<'c>) {
-        if let Some(truth) = self.compare(op, difference) {
-            let is_feasible =
-                difference.terms().is_empty() || self.separate_cells(difference).is_ok();
-            if is_feasible {
-                branches[usize::from(truth)].push(self);
-            }
-            return;
-        }
-        for (truth, mut state) in [(false, self.clone()), (true, self)] {
-            let (op, difference, _) = op.holding(difference.clone(), difference.negated(), truth);
-            branches[usize::from(truth)].extend(state.assume(op, &difference).ok().map(|()| state));
-        }
-    }
-
-    fn assume(&mut self, op: CmpOp, difference: &Linear) -> Result<(), Infeasible> {
-        match op {
-            CmpOp::Ne => self.constraints.exclude_zero(difference)?,
-            CmpOp::Eq => {
-                self.constraints.restrict(difference, Interval::constant(0))?;
-                self.note_terminators(difference);
-            }
-            CmpOp::Le => self.constraints.restrict(difference, Interval::at_most(0))?,
-            CmpOp::Lt => self.constraints.restrict(difference, Interval::at_most(-1))?,
-        }
-        self.constraints.apply_disequalities(difference)?;
-        self.narrow_factors(difference)?;
-        self.separate_cells(difference)
     }
 
     /// The value of an expression, by cases if it is a truth value or a conditional.
-    pub(crate) fn cases(mut self, id: ExprId, cases: &mut Vec<(Self, Linear)>) {
-        let exprs = &self.context.program.exprs;
+    pub(crate) fn cases(mut self, id: ExprId, cases: &mut Vec<(Self, Value)>) {
+        let exprs = &self.context.module.exprs;
+        let (ty, mut branches) = (exprs.ty(id), Branches::default());
+        let is_choice = |id| exprs.is_truth(id) || matches!(exprs.get(id).kind, ExprKind::Ite(..));
         match exprs.get(id).kind {
-            _ if cases.len() >= MAX_CASES || exprs.as_const(id).is_some() => {}
+            ExprKind::Const(_) | ExprKind::Var(_) => {}
+            _ if cases.len() >= MAX_CASES
+                || self.context.tables.tree_sizes[id.index()] >= LARGE_EXPRESSION => {}
             ExprKind::Ite(cond, yes, no) => {
-                for (states, value) in self.branch(cond).into_iter().zip([no, yes]).rev() {
-                    states.into_iter().for_each(|state| state.cases(value, cases));
+                self.branch(cond, &mut branches);
+                for (states, value) in branches.into_iter().zip([no, yes]).rev() {
+                    State::at_most(states, 2)
+                        .into_iter()
+                        .for_each(|state| state.cases(value, cases));
                 }
                 return;
             }
+            ExprKind::Cast(operand) if is_choice(operand) => {
+                let first = cases.len();
+                self.cases(operand, cases);
+                cases[first..]
+                    .iter_mut()
+                    .for_each(|(state, value)| *value = state.converted(*value, ty));
+                return;
+            }
             _ if exprs.is_truth(id) => {
-                for (truth, states) in (0..).zip(self.branch(id)) {
-                    cases.extend(states.into_iter().map(|state| (state, Linear::constant(truth))));
+                self.branch(id, &mut branches);
+                for (truth, states) in (0..).zip(branches) {
+                    cases.extend(
+                        State::at_most(states, 2)
+                            .into_iter()
+                            .map(|it| (it, Value::constant(truth, ty))),
+                    );
+                }
+                return;
+            }
+            // An operand that is a choice is decided in each case.
+            _ if let Some(cond) = inner_condition(exprs, id) => {
+                self.branch(cond, &mut branches);
+                for mut state in branches.into_iter().flat_map(|states| State::at_most(states, 1)) {
+                    let value = state.evaluate(id);
+                    cases.push((state, value));
                 }
                 return;
             }
             _ => {}
         }
-        let value = self.value(id);
+        let value = self.evaluate(id);
         cases.push((self, value));
+    }
+
+    /// Whether an address has a conditional operand.
+    pub(crate) fn has_choice(&self, id: ExprId) -> bool {
+        self.context.tables.tree_sizes[id.index()] < LARGE_EXPRESSION
+            && inner_condition(&self.context.module.exprs, id).is_some()
+    }
+
+    /// Whether both values certainly have an object, and the same.
+    pub(crate) fn have_same_object(&self, left: &Value, right: &Value) -> bool {
+        if left.base == Base::None
+            || (self.flags(left) | self.flags(right)).intersects(Flags::NO_OBJECT)
+        {
+            return false;
+        }
+        left.base == right.base
+            || self.only_object(left).is_some_and(|it| self.only_object(right) == Some(it))
+    }
+
+    /// Whether a pointer is so near to its object that its address wraps around in no placement.
+    pub(crate) fn is_near(&self, pointer: &Value) -> bool {
+        let offset = &pointer.form;
+        if self.context.word.bits == 64 {
+            return self.constraints.is_within(offset, Interval::new(-1 << 16, 1 << 62));
+        }
+        self.constraints.entails(&offset.negated().shifted(-MARGIN))
+            && self.constraints.is_at_most(offset, &self.referent(pointer).size.shifted(MARGIN - 1))
+    }
+
+    /// Whether a pointer lies within its object or at its end, if it has one.
+    pub(crate) fn is_in_bounds(&self, pointer: &Value) -> bool {
+        self.constraints.entails(&pointer.form.negated())
+            && self.constraints.is_at_most(&pointer.form, &self.referent(pointer).size)
+    }
+
+    /// Whether a pointer that has an object is certainly not 0.
+    fn is_nonzero_address(&self, pointer: &Value) -> bool {
+        self.constraints.entails(&pointer.form.negated().shifted(1 - MARGIN))
+            && self.is_near(pointer)
+            || self.is_in_bounds(pointer)
+    }
+
+    /// Two numbers that compare as the values do, and their type.
+    fn comparable(&self, op: CmpOp, left: Value, right: Value) -> Option<(Form, Form, IntTy)> {
+        if left.base == Base::None && right.base == Base::None {
+            return Some((left.form, right.form, left.ty));
+        }
+        let is_order = matches!(op, CmpOp::Lt | CmpOp::Le);
+        let is_monotone = || {
+            (!left.ty.signed || left.ty.bits == 64) && self.is_near(&left) && self.is_near(&right)
+        };
+        (self.have_same_object(&left, &right) && (!is_order || is_monotone()))
+            .then(|| (left.form, right.form, left.form_type()))
+    }
+
+    /// Whether two values that are not [comparable](Self::comparable) are certainly unequal.
+    fn are_distinct(&self, left: &Value, right: &Value) -> bool {
+        let is_live = |value: &Value| {
+            value.base != Base::None && (self.flags(value) - Flags::CONSTANT).is_empty()
+        };
+        match (left.as_constant(), right.as_constant()) {
+            (None, Some(0)) => {
+                !self.flags(left).intersects(Flags::NO_OBJECT) && self.is_nonzero_address(left)
+            }
+            (None, Some(number)) => {
+                self.context.signed_word().wrap(number).abs() < MARGIN
+                    && is_live(left)
+                    && self.is_in_bounds(left)
+            }
+            (Some(_), None) => self.are_distinct(right, left),
+            _ => {
+                [left, right].iter().all(|value| is_live(value) && self.is_in_bounds(value))
+                    && !self
+                        .referent(left)
+                        .pointee
+                        .targets
+                        .intersects(&self.referent(right).pointee.targets)
+            }
+        }
+    }
+
+    /// Decides a comparison without splitting the state.
+    pub(crate) fn compare(&mut self, op: CmpOp, left: Value, right: Value) -> Option<bool> {
+        if let Some((left, right, ty)) = self.comparable(op, left, right) {
+            let (left, right) = (self.exact(left, ty), self.exact(right, ty));
+            return self.decide(op, &left.minus(&right)?);
+        }
+        if matches!(op, CmpOp::Eq | CmpOp::Ne) && self.are_distinct(&left, &right) {
+            return Some(op == CmpOp::Ne);
+        }
+        self.expose_compared(op, left, right);
+        None
+    }
+
+    /// A comparison reveals bits of an address, unless it is an equality with a pointer or with null.
+    fn expose_compared(&mut self, op: CmpOp, left: Value, right: Value) {
+        let is_number = |value: &Value| value.base == Base::None && value.as_constant().is_none();
+        if [left, right].iter().any(is_number)
+            || op != CmpOp::Eq
+                && op != CmpOp::Ne
+                && (left.base == Base::None) != (right.base == Base::None)
+        {
+            self.as_number(left);
+            self.as_number(right);
+        }
+    }
+
+    /// Decides `difference op 0`.
+    fn decide(&self, op: CmpOp, difference: &Form) -> Option<bool> {
+        let constraints = &self.constraints;
+        let above = |least| constraints.entails(&difference.negated().shifted(least));
+        let below = |most: i128| constraints.entails(&difference.shifted(-most));
+        let most = if op == CmpOp::Lt { -1 } else { 0 };
+        match op {
+            CmpOp::Lt | CmpOp::Le if below(most) => Some(true),
+            CmpOp::Lt | CmpOp::Le => above(most + 1).then_some(false),
+            _ if constraints.excludes_zero(difference) => Some(op == CmpOp::Ne),
+            _ => match constraints.bounds(difference) {
+                Interval { low: 0, high: 0 } => Some(op == CmpOp::Eq),
+                bounds => (!bounds.contains(0)).then_some(op == CmpOp::Ne),
+            },
+        }
+    }
+
+    /// The state in which the base of a pointer is null, if it can be; `self` becomes the other case.
+    pub(crate) fn split_off_null(&mut self, pointer: &Value) -> Option<Self> {
+        let Base::Symbol(base) = pointer.base else { return None };
+        if !self.flags(pointer).contains(Flags::NULL) {
+            return None;
+        }
+        let (mut null, Referent { size, least_size, .. }) = (self.clone(), self.referent(pointer));
+        null.referents.get_mut(base)?.pointee = Pointee::nothing(Flags::NULL);
+        self.referents.get_mut(base)?.pointee.flags -= Flags::NULL;
+        let Some(least) = least_size else { return Some(null) };
+        if self.constraints.assume(&size.negated().shifted(least)).is_err() {
+            self.referents.get_mut(base)?.pointee = Pointee::default();
+        }
+        let may_be_empty = !null.constraints.entails(&size.negated().shifted(1));
+        (may_be_empty && null.constraints.assume(&size).is_ok()).then_some(null)
+    }
+
+    /// Whether a pointer has lost all its possibilities.
+    pub(crate) fn is_impossible(&self, pointer: &Value) -> bool {
+        let pointee = self.referent(pointer).pointee;
+        pointee.targets.is_empty() && (pointee.flags - Flags::CONSTANT).is_empty()
+    }
+
+    fn split(mut self, op: CmpOp, left: Value, right: Value, branches: &mut Branches<'c>) {
+        for pointer in [left, right].iter().filter(|pointer| !pointer.is_displaced) {
+            if let Some(null) = self.split_off_null(pointer) {
+                let [left, right] = [left, right].map(|value| null.resolved(value));
+                null.split(op, left, right, branches);
+            }
+            if matches!(pointer.base, Base::Symbol(_)) && self.is_impossible(pointer) {
+                return;
+            }
+        }
+        let [left, right] = [left, right].map(|value| self.resolved(value));
+        let Some((a, b, ty)) = self.comparable(op, left, right) else {
+            return self.split_pointers(op, left, right, branches);
+        };
+        let Some(difference) = a.minus(&b) else { return self.split_blindly(branches) };
+        // A variable that a loop steps towards the limit passes it by one.
+        self.context.note_comparison(&difference.shifted(-i128::from(op == CmpOp::Le)));
+        self.context.note_comparison(&difference.negated().shifted(-i128::from(op == CmpOp::Lt)));
+        let most = (1 << ty.bits) - 1;
+        if matches!(op, CmpOp::Eq | CmpOp::Ne)
+            && self.constraints.is_within(&difference, Interval::new(-most, most))
+        {
+            return self.split_numbers(op, &difference, branches);
+        }
+        for (state, a) in self.unwrapped(a, ty) {
+            for (state, b) in state.unwrapped(b, ty) {
+                match a.minus(&b) {
+                    Some(difference) => state.split_numbers(op, &difference, branches),
+                    None => state.split_blindly(branches),
+                }
+            }
+        }
+    }
+
+    /// Splits by a comparison of floating-point numbers. If it depends on one symbol, bisection finds
+    /// the ranges of its bits in which it holds and fails.
+    fn split_floats(mut self, cond: ExprId, branches: &mut Branches<'c>) {
+        let exprs = &self.context.module.exprs;
+        if let Some(truth) = self.evaluate(cond).as_constant() {
+            return branches[usize::from(truth != 0)].push(self);
+        }
+        let &[var] = &exprs.vars(cond)[..] else { return self.split_blindly(branches) };
+        let Value { base: Base::None, form, ty, .. } = self.read(var) else {
+            return self.split_blindly(branches);
+        };
+        let form = self.exact(form, ty);
+        let mut runs: Vec<(Interval, Option<bool>)> = Vec::new();
+        let (mut open, mut fuel) =
+            (vec![self.constraints.interval(&form).meet(Interval::of_type(ty))], MAX_BISECTIONS);
+        while let Some(range) = open.pop().filter(|range| !range.is_empty()) {
+            let truth = Intervals(|_, _| ValueInterval::Int(range)).evaluate(exprs, cond).truth();
+            if truth.is_none() && range.low < range.high && fuel > 0 {
+                let middle = range.low + (range.high - range.low) / 2;
+                open.extend([
+                    Interval::new(middle + 1, range.high),
+                    Interval::new(range.low, middle),
+                ]);
+                fuel -= 1;
+            } else if let Some(last) = runs.last_mut().filter(|last| last.1 == truth) {
+                last.0.high = range.high;
+            } else {
+                runs.push((range, truth));
+            }
+        }
+        self.context.charge(MAX_BISECTIONS - fuel);
+        if runs.is_empty() || runs.len() > MAX_CASES {
+            return self.split_blindly(branches);
+        }
+        for (range, truth) in runs {
+            let mut state = self.clone();
+            match (state.constraints.assume_within(&form, range), truth) {
+                (Err(Infeasible), _) => {}
+                (Ok(()), Some(truth)) => branches[usize::from(truth)].push(state),
+                (Ok(()), None) => state.split_blindly(branches),
+            }
+        }
+    }
+
+    fn split_blindly(self, branches: &mut Branches<'c>) {
+        branches[0].push(self.clone());
+        branches[1].push(self);
+    }
+
+    /// Splits by a comparison of values that may have different objects.
+    fn split_pointers(mut self, op: CmpOp, left: Value, right: Value, branches: &mut Branches<'c>) {
+        let is_equality = matches!(op, CmpOp::Eq | CmpOp::Ne);
+        let (equal, unequal) = (usize::from(op == CmpOp::Eq), usize::from(op != CmpOp::Eq));
+        if is_equality && self.are_distinct(&left, &right) {
+            return branches[unequal].push(self);
+        }
+        self.expose_compared(op, left, right);
+        let is_live = |value: &Value| {
+            (self.flags(value) - Flags::CONSTANT).is_empty() && self.is_in_bounds(value)
+        };
+        let (pointer, object) = match (left.base, right.base) {
+            (Base::Symbol(_), Base::Declared(object)) => (left, object),
+            (Base::Declared(object), Base::Symbol(_)) => (right, object),
+            _ => return self.split_blindly(branches),
+        };
+        let Base::Symbol(base) = pointer.base else { return };
+        if !is_equality || !is_live(&left) || !is_live(&right) {
+            return self.split_blindly(branches);
+        }
+        // This is how a call through a pointer selects its function.
+        let mut same = self.clone();
+        let size = same.referent(&pointer).size;
+        let referent = Referent::new(self.context.pointee_of_declared(object), size);
+        same.referents.insert(base, referent);
+        let [left, right] = [left, right].map(|value| same.resolved(value));
+        let mut offsets = Branches::default();
+        same.split(CmpOp::Eq, left, right, &mut offsets);
+        branches[equal].append(&mut offsets[1]);
+        if offsets[0].is_empty() {
+            let targets =
+                &mut self.referents.get_mut(base).expect("a base is live").pointee.targets;
+            *targets = targets.filter(|target| target != object);
+        }
+        if !self.is_impossible(&pointer) {
+            branches[unequal].push(self);
+        }
+    }
+
+    /// The exact value of a form, with one case for each of up to two quadrants.
+    fn unwrapped(mut self, form: Form, ty: IntTy) -> arrayvec::ArrayVec<(Self, Form), 2> {
+        let limits = Interval::of_type(ty);
+        if !ty.signed {
+            self.context.note_comparison(&form.negated());
+        }
+        let range = self.constraints.bounds_within(&form, limits);
+        let Some(quadrants) = quadrants(range, ty).filter(|all| all.end() - all.start() == 1)
+        else {
+            let exact = if range.fits(ty) { form } else { self.exact(form, ty) };
+            return [(self, exact)].into_iter().collect();
+        };
+        let case = |(quadrant, mut state): (i128, Self)| {
+            let form = form.shifted(-(quadrant << ty.bits));
+            state.constraints.assume_within(&form, limits).ok().map(|()| (state, form))
+        };
+        quadrants.zip([self.clone(), self]).filter_map(case).collect()
+    }
+
+    /// Adds the cases of `difference op 0`.
+    fn split_numbers(mut self, op: CmpOp, difference: &Form, branches: &mut Branches<'c>) {
+        if let Some(truth) = self.decide(op, difference) {
+            if difference.terms().is_empty() || self.locate_terminators().is_ok() {
+                branches[usize::from(truth)].push(self);
+            }
+            return;
+        }
+        self.context.charge(4);
+        for (truth, mut state) in [(false, self.clone()), (true, self)] {
+            let (op, difference, _) = op.holding(*difference, difference.negated(), truth);
+            if state.assume(op, &difference).is_ok() {
+                branches[usize::from(truth)].push(state);
+            }
+        }
+    }
+
+    fn assume(&mut self, op: CmpOp, difference: &Form) -> Result<(), Infeasible> {
+        match op {
+            CmpOp::Ne => self.constraints.assume_nonzero(difference)?,
+            CmpOp::Le => self.constraints.assume(difference)?,
+            CmpOp::Lt => self.constraints.assume(&difference.shifted(1))?,
+            CmpOp::Eq => {
+                self.constraints.assume_within(difference, Interval::constant(0))?;
+                if let ([(a, x), (b, y)], 0) = (difference.terms(), difference.constant)
+                    && *x == -y
+                {
+                    let both = [*a, *b].map(Form::symbol);
+                    if both.iter().any(|side| self.constraints.excludes_zero(side)) {
+                        both.iter().try_for_each(|side| self.constraints.assume_nonzero(side))?;
+                    }
+                }
+            }
+        }
+        self.locate_terminators()
+    }
+}
+
+/// The condition of the first conditional among the operands of arithmetic.
+fn inner_condition(exprs: &cfa::Exprs, id: ExprId) -> Option<ExprId> {
+    match exprs.get(id).kind {
+        ExprKind::Ite(cond, ..) => Some(cond),
+        ExprKind::Cast(_)
+        | ExprKind::Pointer(_)
+        | ExprKind::Binary(cfa::BinOp::Add | cfa::BinOp::Sub, ..) => {
+            exprs.operands(id).find_map(|operand| inner_condition(exprs, operand))
+        }
+        _ => None,
     }
 }

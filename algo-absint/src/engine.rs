@@ -7,11 +7,13 @@ use std::sync::Arc;
 use cfa::{NodeId, Op, Program};
 use cpa_core::{Assurance, Cx, Engine, Facts, Outcome, Reason, Statistics, Stop, Verdict};
 
-use crate::{PRECISIONS, feasible_edges};
+use crate::{Analyser, PRECISIONS};
 
 /// Proves targets unreachable by abstract interpretation. It never reports a violation.
 pub struct AbstractInterpreter {
     program: Arc<Program>,
+    /// It is made at the first run.
+    analyser: Option<Analyser>,
     facts: Facts,
     /// The targets and the unsupported constructs that no precision has excluded.
     alarms: BTreeSet<NodeId>,
@@ -27,7 +29,7 @@ impl AbstractInterpreter {
             program.edges.iter().filter(|edge| matches!(edge.op, Op::Unsupported { .. }));
         let unsupported = unsupported.map(|edge| edge.src).collect();
         let facts = Facts::new(targets.iter().copied());
-        Self { program, facts, alarms: targets, unsupported, next: first }
+        Self { program, analyser: None, facts, alarms: targets, unsupported, next: first }
     }
 
     fn prove(&mut self, cx: &Cx) -> Result<Verdict, Stop> {
@@ -45,7 +47,12 @@ impl AbstractInterpreter {
                 let place = self.program.place(first);
                 return Err(Stop::GaveUp(format!("linear invariants do not exclude {place}")));
             };
-            let feasible = feasible_edges(cx, &self.program, precision)?;
+            self.analyser = self.analyser.take().or_else(|| Analyser::new(&self.program));
+            let Some(analyser) = &mut self.analyser else {
+                return Err(Stop::GaveUp("the program has been transformed".into()));
+            };
+            analyser.refine(cx, precision)?;
+            let feasible = analyser.feasible();
             self.alarms.retain(|&node| feasible.reaches(&self.program, node));
             self.unsupported.retain(|&node| feasible.reaches(&self.program, node));
             self.next += 1;

@@ -3,203 +3,352 @@
 //! the exact value (Simon and King, *Taming the Wrapping of Integer Arithmetic*, 2007).
 
 use std::ops::RangeInclusive;
+use std::rc::Rc;
 
-use cfa::{BinOp, CmpOp, Expr, ExprId, ExprKind, IntTy, UnOp, VarId};
-use cpa_core::evaluator::Evaluator;
+use cfa::{BinOp, CmpOp, ExprId, ExprKind, IntTy, PointerExpr, UnOp};
+use cpa_core::evaluator::{Evaluator, Intervals};
 use numeric::{Interval, ValueInterval};
+use rustc_hash::FxHashMap;
 
-use crate::linear::{Linear, MAX_COEFFICIENT};
+use crate::bits::Bits;
+use crate::form::Form;
 use crate::state::{Operation, State};
+use crate::value::{Base, Flags, Value};
 
-/// The most symbols in a value.
-const MAX_TERMS: usize = 6;
-
-#[derive(Clone, Debug)]
-pub(crate) enum Value {
-    Linear(Linear),
-    Interval(ValueInterval),
-}
-
-impl Evaluator for State<'_> {
-    type Value = Value;
-
-    fn variable(&mut self, var: VarId, _ty: IntTy) -> Value {
-        if !self.vars.contains_key(&var) {
-            self.havoc(var);
-        }
-        Value::Linear(self.vars[&var].clone())
-    }
-
-    fn embed(&self, interval: ValueInterval) -> Value {
-        Value::Interval(interval)
-    }
-
-    fn bounds(&self, value: &Value, ty: IntTy) -> ValueInterval {
-        match value {
-            Value::Linear(form) => ValueInterval::Int(self.constraints.interval(form).wrap(ty)),
-            Value::Interval(interval) => *interval,
-        }
-    }
-
-    fn is_nonzero(&self, value: &Value, ty: IntTy) -> Option<bool> {
-        self.bounds(value, ty).truth().or_else(|| match value {
-            Value::Linear(form) if self.constraints.entails(form, Interval::of_type(ty)) => {
-                self.compare(CmpOp::Ne, form)
-            }
-            _ => None,
-        })
-    }
-
-    fn apply(&mut self, expr: &Expr, operands: &[Value]) -> Option<Value> {
-        if expr.kind.is_float() || operands.iter().all(|value| matches!(value, Value::Interval(_)))
-        {
-            return None;
-        }
-        let (exprs, a) = (&self.context.program.exprs, self.linear(operands[0].clone()));
-        let result = match expr.kind {
-            ExprKind::Unary(UnOp::Neg, _) => a.negated(),
-            ExprKind::Unary(UnOp::BitNot, _) => a.negated().shifted(-1),
-            ExprKind::Cast(from) if exprs.ty(from).bits < expr.ty.bits => {
-                self.exact(a, exprs.ty(from))
-            }
-            ExprKind::Cast(_) => a,
-            ExprKind::Binary(op, ..) => {
-                let b = self.linear(operands[1].clone());
-                self.binary(op, expr.ty, a, b)?
-            }
-            ExprKind::Cmp(op, left, _) => {
-                let b = self.linear(operands[1].clone());
-                let [a, b] = [a, b].map(|side| self.exact(side, exprs.ty(left)));
-                return Some(Value::Interval(ValueInterval::from_truth(
-                    self.compare(op, &a.minus(&b)),
-                )));
-            }
-            _ => return None,
-        };
-        Some(Value::Linear(self.simplified(result, expr.ty)))
-    }
-}
+/// The most symbols in a value, and their greatest coefficient.
+pub(crate) const MAX_TERMS: usize = 3;
+const MAX_COEFFICIENT: i32 = 1 << 24;
+/// The most operations that a state remembers.
+const MAX_OPERATIONS: usize = 12;
+/// The values of larger expressions are memoised, and their conditions do not split states.
+pub(crate) const LARGE_EXPRESSION: u32 = 200;
+/// The greatest difference between two factors from which their products are related.
+const MAX_GAP: i128 = 16;
 
 /// The multiples of `2^bits` by which the values of a range lie off a type.
 pub(crate) fn quadrants(range: Interval, ty: IntTy) -> Option<RangeInclusive<i128>> {
-    let quadrant = |value: i128| (value.abs() < 1 << 100).then(|| (value - ty.min()) >> ty.bits);
+    let quadrant = |value: i128| (value.abs() < 1 << 80).then(|| (value - ty.min()) >> ty.bits);
     Some(quadrant(range.low)?..=quadrant(range.high)?)
 }
 
 /// The form shifted into the type, if all of its `range` lies in one quadrant.
-fn shifted_into(form: &Linear, range: Interval, ty: IntTy) -> Option<Linear> {
+fn shifted_into(form: &Form, range: Interval, ty: IntTy) -> Option<Form> {
     let (first, last) = quadrants(range, ty)?.into_inner();
     (first == last).then(|| form.shifted(-(first << ty.bits)))
 }
 
+type Memo = FxHashMap<ExprId, Value>;
+
 impl State<'_> {
-    /// A form that is congruent to an expression.
-    pub(crate) fn value(&mut self, id: ExprId) -> Linear {
-        let value = self.evaluate(&self.context.program.exprs, id);
-        self.linear(value)
+    pub(crate) fn evaluate(&mut self, id: ExprId) -> Value {
+        self.value(id, &mut Memo::default())
     }
 
-    /// The value of an address, with a canonical constant.
-    pub(crate) fn address(&mut self, id: ExprId) -> Linear {
-        let (form, word) = (self.value(id), self.context.program.machine.size_type());
-        form.as_constant().map_or(form, |address| Linear::constant(word.wrap(address)))
+    /// The exact value of an expression that is used as a number.
+    pub(crate) fn exact_value(&mut self, id: ExprId) -> Form {
+        let value = self.evaluate(id);
+        let form = self.as_number(value);
+        self.exact(form, value.ty)
     }
 
-    fn linear(&mut self, value: Value) -> Linear {
-        match value {
-            Value::Linear(form) => form,
-            Value::Interval(interval) => self.unknown(interval.integers()),
+    fn value(&mut self, id: ExprId, memo: &mut Memo) -> Value {
+        if self.context.tables.tree_sizes[id.index()] < LARGE_EXPRESSION {
+            return self.operator(id, memo);
         }
-    }
-
-    /// Decides `difference op 0`.
-    pub(crate) fn compare(&self, op: CmpOp, difference: &Linear) -> Option<bool> {
-        let entails = |range| self.constraints.entails(difference, range);
-        let most = if op == CmpOp::Lt { -1 } else { 0 };
-        match op {
-            CmpOp::Lt | CmpOp::Le if entails(Interval::at_least(most + 1)) => Some(false),
-            CmpOp::Lt | CmpOp::Le => entails(Interval::at_most(most)).then_some(true),
-            _ if entails(Interval::constant(0)) => Some(op == CmpOp::Eq),
-            _ => self.constraints.excludes_zero(difference).then_some(op == CmpOp::Ne),
+        if !memo.contains_key(&id) {
+            let value = self.operator(id, memo);
+            memo.insert(id, value);
         }
+        memo[&id]
     }
 
-    /// A small form that is congruent to the given one.
-    pub(crate) fn simplified(&mut self, form: Linear, ty: IntTy) -> Linear {
-        let range = self.constraints.interval(&form);
-        if form.terms().len() > MAX_TERMS
-            || form.offset().abs() > 1 << 70
-            || form.terms().iter().any(|term| term.1.abs() > MAX_COEFFICIENT)
-        {
-            return self.reduced(form, range, ty);
-        }
-        if range.fits(ty) { form } else { shifted_into(&form, range, ty).unwrap_or(form) }
+    fn number(&mut self, id: ExprId, memo: &mut Memo) -> Form {
+        let value = self.value(id, memo);
+        self.as_number(value)
     }
 
-    /// The form that equals the value in the type.
-    pub(crate) fn exact(&mut self, form: Linear, ty: IntTy) -> Linear {
-        let range = self.constraints.bounds_within(&form, Interval::of_type(ty));
-        let shifted = shifted_into(&form, range, ty)
-            .or_else(|| shifted_into(&form, self.constraints.bounds(&form), ty));
-        shifted.unwrap_or_else(|| self.reduced(form, range, ty))
-    }
-
-    /// A symbol for the value of a form in a type, which the variables with that form adopt.
-    fn reduced(&mut self, form: Linear, range: Interval, ty: IntTy) -> Linear {
-        let operation = Operation { op: None, ty, operands: [form.clone(), Linear::constant(0)] };
-        let result = self.named(operation, range.wrap(ty));
-        let equal = self
-            .vars
-            .iter_mut()
-            .filter(|(var, value)| **value == form && self.context.program.var(**var).ty == ty);
-        equal.for_each(|(_, value)| *value = result.clone());
-        result
-    }
-
-    /// The symbol for the result of an operation, which lies in `range`.
-    fn named(&mut self, operation: Operation, range: Interval) -> Linear {
-        let result =
-            self.operations.get(&operation).cloned().unwrap_or_else(|| self.unknown(range));
-        self.learn(&result, range);
-        if result.as_constant().is_none() {
-            self.operations.insert(operation, result.clone());
-        }
-        result
-    }
-
-    /// Adds a fact that always holds. Ignoring a contradiction only loses precision.
-    pub(crate) fn learn(&mut self, form: &Linear, range: Interval) {
-        let _ = self.constraints.restrict(form, range);
-    }
-
-    fn binary(&mut self, op: BinOp, ty: IntTy, a: Linear, b: Linear) -> Option<Linear> {
-        let signed = IntTy { signed: true, ..ty };
-        let small = |form: &Linear| {
-            form.as_constant().map_or(form.clone(), |value| Linear::constant(signed.wrap(value)))
+    fn operator(&mut self, id: ExprId, memo: &mut Memo) -> Value {
+        let exprs = &self.context.module.exprs;
+        let (expr, ty) = (exprs.get(id), exprs.ty(id));
+        let form = match expr.kind {
+            ExprKind::Const(value) => return Value::constant(value, ty),
+            ExprKind::Var(var) => return self.read(var),
+            ExprKind::Pointer(ref pointer) => return self.pointer_operator(pointer, ty, memo),
+            ExprKind::Unary(UnOp::Neg, operand) => self.number(operand, memo).negated(),
+            ExprKind::Unary(UnOp::BitNot, operand) => {
+                self.number(operand, memo).negated().shifted(-1)
+            }
+            ExprKind::Cast(operand) => {
+                let value = self.value(operand, memo);
+                return self.converted(value, ty);
+            }
+            ExprKind::Binary(op, left, right) => {
+                let (left, right) = (self.value(left, memo), self.value(right, memo));
+                let is_packed = self.packs(id);
+                return Value { is_packed, ..self.binary(op, left, right) };
+            }
+            ExprKind::Cmp(op, left, right) => {
+                let (left, right) = (self.value(left, memo), self.value(right, memo));
+                let truth = self.compare(op, left, right);
+                self.truth_value(truth)
+            }
+            ExprKind::Not(operand) => {
+                let truth = self.truth(operand, memo);
+                self.truth_value(truth.map(|truth| !truth))
+            }
+            ExprKind::And(left, right) | ExprKind::Or(left, right) => {
+                let absorbing = matches!(expr.kind, ExprKind::Or(..));
+                let truth = match self.truth(left, memo) {
+                    Some(left) if left == absorbing => Some(left),
+                    left => self.truth(right, memo).filter(|&it| it == absorbing || left.is_some()),
+                };
+                self.truth_value(truth)
+            }
+            ExprKind::Ite(cond, yes, no) => {
+                if let Some(truth) = self.truth(cond, memo) {
+                    return self.value(if truth { yes } else { no }, memo);
+                }
+                let (yes, no) = (self.value(yes, memo), self.value(no, memo));
+                let hull = self.hull(&yes).join(&self.hull(&no));
+                return self.instance(&hull, ty);
+            }
+            _ => self.floating_point(id),
         };
-        let [x, y] = [&a, &b].map(|form| {
-            self.constraints.interval(form).as_constant().map(|value| signed.wrap(value))
-        });
-        match (op, x, y) {
-            (BinOp::Add, ..) => small(&a).plus(1, &small(&b)),
-            (BinOp::Sub, ..) => small(&a).plus(-1, &small(&b)),
+        Value::number(self.simplified(form, ty), ty)
+    }
+
+    /// Whether an expression sets or clears some bits of a word and keeps the others.
+    fn packs(&self, id: ExprId) -> bool {
+        let exprs = &self.context.module.exprs;
+        match exprs.get(id).kind {
+            ExprKind::Binary(BinOp::BitOr, left, right) => {
+                exprs.as_const(right).is_some() || self.packs(left)
+            }
+            ExprKind::Binary(BinOp::BitAnd, _, mask) => exprs.as_const(mask).is_some_and(|mask| {
+                let mask = IntTy { signed: false, ..exprs.ty(id) }.wrap(mask);
+                mask.count_ones() > exprs.ty(id).bits / 2
+            }),
+            ExprKind::Cast(operand) => self.packs(operand),
+            _ => false,
+        }
+    }
+
+    pub(crate) fn converted(&mut self, value: Value, ty: IntTy) -> Value {
+        if value.ty.bits == ty.bits && value.base != Base::None {
+            return Value { ty, ..value };
+        }
+        let mut form = self.as_number(value);
+        if value.ty.bits < ty.bits {
+            form = self.exact(form, value.ty);
+        }
+        Value { is_packed: value.is_packed, ..Value::number(self.simplified(form, ty), ty) }
+    }
+
+    fn truth(&mut self, id: ExprId, memo: &mut Memo) -> Option<bool> {
+        let value = self.value(id, memo);
+        self.compare(CmpOp::Ne, value, Value::constant(0, value.ty))
+    }
+
+    fn truth_value(&mut self, truth: Option<bool>) -> Form {
+        self.unknown(truth.map_or(Interval::BOOL, |truth| Interval::constant(truth.into())))
+    }
+
+    /// Evaluates in interval arithmetic.
+    fn floating_point(&mut self, id: ExprId) -> Form {
+        let exprs = &self.context.module.exprs;
+        let mut range = Interval::of_type(exprs.ty(id));
+        if self.context.tables.is_arithmetic[id.index()] {
+            let bounds = |var, ty| {
+                let value = self.read(var);
+                let form = self.as_number(value);
+                ValueInterval::Int(self.constraints.interval(&form).wrap(ty))
+            };
+            range = Intervals(bounds).evaluate(exprs, id).integers();
+        } else {
+            // The operands may expose addresses.
+            for operand in exprs.operands(id) {
+                self.exact_value(operand);
+            }
+        }
+        self.unknown(range)
+    }
+
+    fn pointer_operator(&mut self, pointer: &PointerExpr, ty: IntTy, memo: &mut Memo) -> Value {
+        match *pointer {
+            PointerExpr::Address(object, offset) => Value::pointer(
+                Base::Declared(object.index() as u32),
+                Form::constant(offset.into()),
+                ty,
+            ),
+            PointerExpr::Offset { base, index, scale } => {
+                let (base, index) = (self.value(base, memo), self.number(index, memo));
+                let bytes = self.signed(index, ty).times(scale.into());
+                self.displaced(base, bytes)
+            }
+            PointerExpr::Distance(left, right) => {
+                let (left, right) = (self.value(left, memo), self.value(right, memo));
+                self.binary(BinOp::Sub, Value { ty, ..left }, Value { ty, ..right })
+            }
+            PointerExpr::Expose(pointer) => Value { ty, ..self.value(pointer, memo) },
+        }
+    }
+
+    /// The congruent form that is nearest to zero, if there is an evident one.
+    fn signed(&self, form: Form, ty: IntTy) -> Form {
+        shifted_into(&form, self.constraints.interval(&form), IntTy { signed: true, ..ty })
+            .unwrap_or(form)
+    }
+
+    /// A pointer or number plus some bytes, which are arbitrary if `None`.
+    pub(crate) fn displaced(&mut self, pointer: Value, bytes: Option<Form>) -> Value {
+        let ty = pointer.form_type();
+        let form = match bytes.and_then(|bytes| pointer.form.plus(1, &bytes)) {
+            Some(sum) => self.simplified(sum, ty),
+            None => self.any_number(ty).form,
+        };
+        let moves_null = bytes != Some(Form::ZERO) && self.flags(&pointer).contains(Flags::NULL);
+        Value { form, is_displaced: pointer.is_displaced || moves_null, ..pointer }
+    }
+
+    /// The flags of a symbolic base; other values have none.
+    pub(crate) fn flags(&self, value: &Value) -> Flags {
+        match value.base {
+            Base::Symbol(base) => self.referents.get(base).expect("a base is live").pointee.flags,
+            _ => Flags::empty(),
+        }
+    }
+
+    fn binary(&mut self, op: BinOp, left: Value, right: Value) -> Value {
+        let ty = left.ty;
+        match (op, left.base, right.base) {
+            (_, Base::None, Base::None) => {}
+            (BinOp::Add, _, Base::None) => {
+                return self.displaced(left, Some(self.signed(right.form, ty)));
+            }
+            (BinOp::Add, Base::None, _) => {
+                return self.displaced(right, Some(self.signed(left.form, ty)));
+            }
+            (BinOp::Sub, _, Base::None) => {
+                return self.displaced(left, Some(self.signed(right.form, ty).negated()));
+            }
+            (BinOp::Sub, ..) if self.have_same_object(&left, &right) => {
+                let form = self.arithmetic(op, ty, left.form, right.form);
+                return Value::number(form, ty);
+            }
+            _ => {}
+        }
+        let (a, b) = (self.as_number(left), self.as_number(right));
+        Value::number(self.arithmetic(op, ty, a, b), ty)
+    }
+
+    fn arithmetic(&mut self, op: BinOp, ty: IntTy, a: Form, b: Form) -> Form {
+        let signed = IntTy { signed: true, ..ty };
+        let [x, y] = [&a, &b].map(|form| self.constraints.interval(form).as_constant());
+        let small =
+            |form: Form| form.as_constant().map_or(form, |it| Form::constant(signed.wrap(it)));
+        let linear = match (op, x.map(|x| signed.wrap(x)), y.map(|y| signed.wrap(y))) {
+            (BinOp::Add, ..) => small(a).plus(1, &small(b)),
+            (BinOp::Sub, ..) => small(a).minus(&small(b)),
             (BinOp::Mul, _, Some(factor)) => a.times(factor),
             (BinOp::Mul, Some(factor), _) => b.times(factor),
             (BinOp::Shl, _, Some(count)) if (0..ty.bits.into()).contains(&count) => {
                 a.times(1 << count)
             }
-            _ => {
-                let mut operands = [a, b].map(|form| self.exact(form, ty));
-                if op == BinOp::Mul {
-                    operands.sort();
-                }
-                self.nonlinear(op, ty, operands)
+            _ => None,
+        };
+        if let Some(form) = linear {
+            return self.simplified(form, ty);
+        }
+        let mut operands = [a, b].map(|form| self.exact(form, ty));
+        if op == BinOp::Mul {
+            operands.sort();
+        }
+        self.nonlinear(op, ty, operands)
+    }
+
+    /// A small form that is congruent to the given one.
+    pub(crate) fn simplified(&mut self, form: Form, ty: IntTy) -> Form {
+        if let Some(value) = form.as_constant() {
+            return Form::constant(ty.wrap(value));
+        }
+        if form.constant.abs() > 1 << 70
+            || form.terms().iter().any(|term| term.1.abs() > MAX_COEFFICIENT)
+        {
+            return self.reduced(form, self.constraints.interval(&form), ty);
+        }
+        if form.terms().len() > MAX_TERMS {
+            // A name for the sum, which relations tie to its terms.
+            let name = self.unknown(self.constraints.bounds(&form));
+            self.learn(name.minus(&form), Interval::constant(0));
+            return name;
+        }
+        let range = self.constraints.interval(&form);
+        if range.fits(ty) { form } else { shifted_into(&form, range, ty).unwrap_or(form) }
+    }
+
+    /// The form that equals the value in the type.
+    pub(crate) fn exact(&mut self, form: Form, ty: IntTy) -> Form {
+        let range = self.constraints.bounds_within(&form, Interval::of_type(ty));
+        shifted_into(&form, range, ty).unwrap_or_else(|| self.reduced(form, range, ty))
+    }
+
+    /// A symbol for the value of a form in a type, which the variables with that form adopt.
+    fn reduced(&mut self, form: Form, range: Interval, ty: IntTy) -> Form {
+        // The multiples of a power of two remain such.
+        let stride = 1 << form.content().trailing_zeros().min(8).min(ty.bits - 1);
+        let residue = form.constant.rem_euclid(stride);
+        let Interval { low, high } = range.wrap(ty) - Interval::constant(residue);
+        let indices = Interval::new(num_integer::div_ceil(low, stride), high.div_euclid(stride));
+        let index =
+            self.named(None, ty, [form, Form::ZERO], indices.non_empty().unwrap_or(Interval::BOOL));
+        let bits = self.constraints.bits(&form).truncated(ty);
+        self.constraints.assume_bits(
+            &index,
+            bits.binary(BinOp::Shr, Bits::constant(stride.trailing_zeros().into())),
+        );
+        let result = Form::constant(residue).plus(stride, &index).expect("the numbers are small");
+        let is_equal = |value: &Value| value.form == form && value.form_type() == ty;
+        if self.frame().iter().any(|entry| is_equal(&entry.1)) {
+            let equal =
+                self.frame_mut().entries_mut().iter_mut().filter(|entry| is_equal(&entry.1));
+            equal.for_each(|entry| entry.1.form = result);
+        }
+        result
+    }
+
+    /// The symbol for the result of an operation, which lies in `range`.
+    fn named(
+        &mut self,
+        op: Option<BinOp>,
+        ty: IntTy,
+        operands: [Form; 2],
+        range: Interval,
+    ) -> Form {
+        let is_same = |it: &&Operation| it.op == op && it.ty == ty && it.operands == operands;
+        if let Some(result) = self.operations.iter().find(is_same).map(|it| it.result) {
+            self.learn(Some(result), range);
+            return result;
+        }
+        let result = self.unknown(range);
+        if result.as_constant().is_none() {
+            let operations = Rc::make_mut(&mut self.operations);
+            if operations.len() == MAX_OPERATIONS {
+                operations.remove(0);
             }
+            operations.push(Operation { op, ty, operands, result });
+        }
+        result
+    }
+
+    /// Adds a fact that always holds. Ignoring a contradiction only loses precision.
+    pub(crate) fn learn(&mut self, form: Option<Form>, range: Interval) {
+        if let Some(form) = form {
+            _ = self.constraints.assume_within(&form, range);
         }
     }
 
     /// Names the result of an operator on exact operands, and relates it to them.
-    fn nonlinear(&mut self, op: BinOp, ty: IntTy, [a, b]: [Linear; 2]) -> Option<Linear> {
+    fn nonlinear(&mut self, op: BinOp, ty: IntTy, [a, b]: [Form; 2]) -> Form {
         let limits = Interval::of_type(ty);
         let [x, y] = [&a, &b]
             .map(|form| self.constraints.bounds(form).meet(limits).non_empty().unwrap_or(limits));
@@ -209,38 +358,106 @@ impl State<'_> {
             _ => None,
         };
         if let Some(quotient) = divisor.and_then(|divisor| a.divided(divisor)) {
-            return Some(if op == BinOp::Rem { Linear::constant(0) } else { quotient });
+            return if op == BinOp::Rem { Form::ZERO } else { quotient };
         }
-        let range = x.binary(op, ty, y).ok()?;
-        let result =
-            self.named(Operation { op: Some(op), ty, operands: [a.clone(), b.clone()] }, range);
-        let mut at_most = |bound: &Linear, slack: i128| {
-            self.learn(&bound.minus(&result), Interval::at_least(slack))
+        let bits = self.constraints.bits(&a).binary(op, self.constraints.bits(&b)).truncated(ty);
+        if let Some(constant) = bits.interval(ty).as_constant() {
+            return Form::constant(constant);
+        }
+        for (form, range, mask) in
+            [(a, x, y), (b, y, x)].into_iter().filter(|_| op == BinOp::BitAnd)
+        {
+            let Some(mask) = mask.as_constant() else { continue };
+            // The bits that the operand cannot have do not matter.
+            let unused =
+                if range.low >= 0 { -1 << (i128::BITS - range.high.leading_zeros()) } else { 0 };
+            let cleared = !IntTy { signed: true, ..ty }.wrap(mask | unused);
+            if cleared == 0 {
+                return form;
+            }
+            // Clearing the lowest bits rounds down to a multiple.
+            if (1..4096).contains(&cleared) && cleared & (cleared + 1) == 0 {
+                let quotient = self.nonlinear(
+                    BinOp::Shr,
+                    ty,
+                    [form, Form::constant(cleared.count_ones().into())],
+                );
+                return quotient.times(cleared + 1).unwrap_or_else(|| self.any_number(ty).form);
+            }
+        }
+        let range = match x.binary(op, ty, y) {
+            Ok(range) => range,
+            // The guards, if any, have excluded the undefined cases.
+            Err(_)
+                if op == BinOp::Div && self.constraints.excludes_zero(&b) && x.low > ty.min() =>
+            {
+                Interval::new(-x.abs().high, x.abs().high).meet(limits)
+            }
+            Err(_) => limits,
         };
+        let result = self.named(
+            Some(op),
+            ty,
+            [a, b],
+            range.meet(bits.interval(ty)).non_empty().unwrap_or(range),
+        );
+        self.constraints.assume_bits(&result, bits);
+        let mut at_most =
+            |bound: &Form, slack| self.learn(bound.minus(&result), Interval::at_least(slack));
         match op {
             BinOp::Rem if x.low >= 0 && y.low > 0 => {
-                [(&a, 0), (&b, 1)].into_iter().for_each(|(bound, slack)| at_most(bound, slack))
+                at_most(&a, 0);
+                at_most(&b, 1);
             }
-            BinOp::Div | BinOp::Shr if x.low >= 0 && y.low >= 0 && divisor.is_none() => {
-                at_most(&a, 0)
-            }
+            BinOp::Div if x.low >= 0 && y.low > 0 && divisor.is_none() => at_most(&a, 0),
             BinOp::Mul if (x * y).fits(ty) => self.relate_product([&a, &b], &result),
-            BinOp::BitAnd => [(&a, x), (&b, y)]
-                .into_iter()
-                .filter(|side| side.1.low >= 0)
-                .for_each(|side| at_most(side.0, 0)),
+            BinOp::BitAnd if x.as_constant().is_some() || y.as_constant().is_some() => {}
+            BinOp::BitAnd => {
+                [(&a, x), (&b, y)]
+                    .into_iter()
+                    .filter(|it| it.1.low >= 0)
+                    .for_each(|it| at_most(it.0, 0));
+            }
             _ => {}
         }
-        if op != BinOp::Rem
-            && let Some(divisor) = divisor
-            && let Some(rest) = a.plus(-divisor, &result)
-        {
-            let rounds_down = op == BinOp::Shr || x.low >= 0;
-            self.learn(
-                &rest,
-                Interval::new(if rounds_down { 0 } else { 1 - divisor }, divisor - 1),
-            );
+        if let Some(divisor) = divisor.filter(|&divisor| op != BinOp::Rem && divisor <= 4096) {
+            let least = if op == BinOp::Shr || x.low >= 0 { 0 } else { 1 - divisor };
+            self.learn(a.plus(-divisor, &result), Interval::new(least, divisor - 1));
         }
-        Some(result)
+        result
+    }
+
+    /// Relates the exact `product` of two factors to the products that share a non-negative one, as
+    /// in `row * width + width <= height * width`.
+    fn relate_product(&mut self, [a, b]: [&Form; 2], product: &Form) {
+        if a == b {
+            return self.learn(Some(*product), Interval::NATURAL);
+        }
+        for other in Rc::clone(&self.operations).iter().filter(|it| it.op == Some(BinOp::Mul)) {
+            let [c, d] = &other.operands;
+            if other.result == *product
+                || !(self.constraints.bounds(c) * self.constraints.bounds(d)).fits(other.ty)
+            {
+                continue;
+            }
+            for [shared, ours, same, theirs] in
+                [[a, b, c, d], [a, b, d, c], [b, a, c, d], [b, a, d, c]]
+            {
+                if shared == same
+                    && self.constraints.entails(&shared.negated())
+                    && let Some(difference) = theirs.minus(ours)
+                {
+                    let Interval { low, high } = self.constraints.bounds(&difference);
+                    for (gap, side) in [(low, Interval::NATURAL), (high, -Interval::NATURAL)] {
+                        if gap.abs() <= MAX_GAP {
+                            self.learn(
+                                other.result.minus(product).and_then(|it| it.plus(-gap, shared)),
+                                side,
+                            );
+                        }
+                    }
+                }
+            }
+        }
     }
 }

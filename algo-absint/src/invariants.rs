@@ -6,6 +6,7 @@ use itertools::Itertools;
 use numeric::Interval;
 
 use crate::state::State;
+use crate::value::{Base, Value};
 
 /// The most variables whose pairs are related.
 const MAX_RELATED: usize = 8;
@@ -16,17 +17,15 @@ const WIDE: IntTy = IntTy { bits: 64, signed: true };
 impl State<'_> {
     /// The bounds of the source variables of a function, and the relations between pairs of them.
     pub(crate) fn facts(&self, func: FuncId, exprs: &mut Exprs) -> Vec<ExprId> {
-        let (program, mut facts, mut related) = (self.context.program, Vec::new(), Vec::new());
-        for (&var, value) in &self.vars {
-            let (data, range) = (program.var(var), self.constraints.bounds(value));
+        let (module, mut facts, mut related) = (self.context.module, Vec::new(), Vec::new());
+        for &(var, Value { base, form: ref value, .. }) in
+            self.scopes[0].iter().chain(self.frame().iter())
+        {
+            let (data, range) = (&module.vars[var.index()], self.constraints.bounds(value));
             let is_visible = !data.temporary
                 && !data.truth
                 && [Scope::Global, Scope::Local(func)].contains(&data.scope);
-            // The bounds of an address hold only in the reference placement.
-            let may_be_address = !program.regions.is_empty()
-                && data.ty == program.machine.size_type()
-                && range.high >= program.machine.first_address().into();
-            if is_visible && data.float.is_none() && !may_be_address && range.fits(data.ty) {
+            if is_visible && data.float.is_none() && base == Base::None && range.fits(data.ty) {
                 let var = exprs.var(var, data.ty);
                 facts.extend(within(exprs, var, range, Interval::of_type(data.ty)));
                 if data.ty.bits <= 32 && range.low < range.high && related.len() < MAX_RELATED {
@@ -36,8 +35,10 @@ impl State<'_> {
         }
         for pair in related.iter().permutations(2) {
             let (&(x, a, of_x), &(y, b, of_y)) = (pair[0], pair[1]);
-            let ratio =
-                b.terms().last().map_or(0, |&(symbol, factor)| a.coefficient(symbol) / factor);
+            let ratio = b
+                .terms()
+                .last()
+                .map_or(0, |&(symbol, factor)| a.coefficient(symbol) / i128::from(factor));
             let factor = if ratio == 0 { 1 } else { ratio };
             // Each pair with a unit factor is taken in one order only.
             if factor.abs() >= 1 << 16 || (x >= y && factor.abs() == 1) {

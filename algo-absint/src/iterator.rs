@@ -1,480 +1,455 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The recursive iteration strategy (Bourdoncle, 1993), with calls analysed in their context and a
-//! bounded number of states per location (Blanchet et al., *A Static Analyzer for Large
-//! Safety-Critical Software*, 2003).
+//! The recursive iteration strategy (Bourdoncle, 1993) with a bounded number of states per location
+//! (Rival and Mauborgne, *The Trace Partitioning Abstract Domain*, 2007).
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
+use std::ops::Range;
 use std::rc::Rc;
 
-use cfa::liveness::DeadVars;
-use cfa::{EdgeId, ExprId, FuncId, Loop, NodeId, Op, Program, RegionId, VarId};
-use cfa_analysis::{Effects, ModRef};
-use cpa_core::{Cx, Invariants, Stop};
+use cfa::{FuncId, NodeId, Op, Span};
+use cpa_core::{Cx, Stop};
 use fixedbitset::FixedBitSet;
-use numeric::Interval;
+use indexmap::IndexMap;
+use rustc_hash::{FxBuildHasher, FxHashSet};
 
-use crate::linear::Linear;
-use crate::memory::{Cell, Contents};
-use crate::state::{Context, State};
-use crate::widening::LoopHead;
+use crate::Precision;
+use crate::assume::Branches;
+use crate::blocks::{Body, Functions, Position, Role};
+use crate::calls::Summaries;
+use crate::contents::Places;
+use crate::context::{Context, Selector};
+use crate::findings::{Findings, Log};
+use crate::form::Form;
+use crate::state::State;
+use crate::value::{Base, Flags, Object};
 
-/// The effort of an analysis.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct Precision {
-    /// Up to this many states at a location are never joined.
-    pub paths: usize,
-    /// The most iterations of a loop that are analysed one by one.
-    pub unrolled: u32,
-    /// The abstract steps after which a loop is not unrolled further.
-    pub unrolling_steps: u64,
+/// Where the states are collected that return from a function.
+const RETURN: Position = Position::MAX;
+/// The most partitions by the states of state machines.
+pub(crate) const MAX_MODES: usize = 128;
+/// The steps between two polls of the budget.
+const POLL_INTERVAL: u64 = 4096;
+
+/// The states that wait at the starts of blocks.
+pub(crate) type Frontier<'c> = BTreeMap<Position, Vec<State<'c>>>;
+
+/// The constants that states must agree on to be joined: of variables, and of selector cells.
+pub(crate) type Key = Vec<(usize, i128)>;
+
+/// What a key consists of. Each level has all that the later ones have.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Level {
+    /// Flags, and whether pointers are null.
+    Flags,
+    /// Temporaries, such as the results of calls.
+    Results,
+    /// The states of state machines.
+    Modes,
 }
 
-/// Precisions of increasing cost. A later one does not always prove what an earlier one does.
-pub const PRECISIONS: [Precision; 5] = [
-    Precision { paths: 1, unrolled: 0, unrolling_steps: 0 },
-    Precision { paths: 2, unrolled: 1, unrolling_steps: 5_000 },
-    Precision { paths: 1, unrolled: 130, unrolling_steps: 10_000 },
-    Precision { paths: 8, unrolled: 300, unrolling_steps: 100_000 },
-    Precision { paths: 128, unrolled: 300, unrolling_steps: 500_000 },
-];
+/// One analysis of a program at one precision.
+pub(crate) struct Pass<'c> {
+    pub(crate) cx: &'c Cx,
+    pub(crate) context: &'c Context<'c>,
+    pub(crate) functions: &'c Functions,
+    pub(crate) findings: &'c Findings,
+    pub(crate) precision: Precision,
+    /// The edges that execute before the entry function.
+    pub(crate) startup: &'c FixedBitSet,
+    /// Whether one of them writes to an object that was taken to be initialised.
+    pub(crate) writes_constant: bool,
+    /// The cells whose constants partition states.
+    pub(crate) selectors: Vec<Selector>,
+    /// The nodes whose states are logged.
+    pub(crate) watched: &'c FxHashSet<NodeId>,
+    pub(crate) log: Log<'c>,
+    /// The edges of the active calls.
+    pub(crate) calls: Vec<usize>,
+    /// For each of them, where its first pointer argument points if that is certain.
+    pub(crate) owners: Vec<Option<crate::context::Owner>>,
+    pub(crate) summaries: Summaries<'c>,
+    pub(crate) next_poll: u64,
+    /// The step at which the analysis gives up.
+    pub(crate) last_step: u64,
+}
 
-/// The most states at a location after a join.
-const MAX_STATES: usize = 6;
-/// The limit on [`Precision::paths`] within a fixpoint iteration.
-const FIXPOINT_PATHS: usize = 4;
-/// The steps, beyond some for each edge, after which calls are analysed without their context. After
-/// twice as many the analysis gives up.
-const STEPS: u64 = 300_000;
-const STEPS_PER_EDGE: u64 = 20;
-/// The most unrolled iterations of a loop within the fixpoint iteration of another.
-const NESTED_UNROLLING: u32 = 9;
-/// Deeper calls are analysed without their context.
-const MAX_DEPTH: usize = 64;
-
-/// A superset of the edges that executions take. Unsupported constructs are taken to change any
-/// state, and then to continue.
-#[derive(Clone, Debug)]
-pub struct Feasible(FixedBitSet);
-
-impl Feasible {
-    /// Whether an execution may take the edge.
-    pub fn contains(&self, edge: EdgeId) -> bool {
-        self.0.contains(edge.index())
+impl<'c> Pass<'c> {
+    /// The call from the user's code that has led into the current library model, if that is one.
+    pub(crate) fn user_call(&self) -> Option<Span> {
+        let module = self.context.module;
+        let enters_model = |call: &&usize| matches!(module.graph.edges[**call].op, Op::Call { callee, .. } if module.is_model(callee));
+        self.calls
+            .iter()
+            .rev()
+            .take_while(enters_model)
+            .last()
+            .map(|&call| module.graph.edges[call].span)
     }
 
-    /// Whether an execution may reach the location.
-    pub fn reaches(&self, program: &Program, node: NodeId) -> bool {
-        self.0.contains(program.edges.len() + node.index())
+    /// The constants of the selector cells.
+    pub(crate) fn modes(
+        &self,
+        state: &State<'c>,
+        is_wanted: impl Fn(Object, Places) -> bool,
+    ) -> Key {
+        let mode = |(index, &Selector { object, places, is_condition }): (usize, &Selector)| {
+            let contents = state.memory.get(object).filter(|_| is_wanted(object, places))?;
+            let constant = match contents.cell(places.last, places.grid.bytes) {
+                Some(value) if state.resolved(*value).base != Base::None => None,
+                Some(value) if state.flags(value) == Flags::NULL => Some(0),
+                Some(value) => state.constraints.interval(&value.form).as_constant(),
+                None => contents.constant(places.last, places.grid.bytes),
+            };
+            Some((usize::MAX - index, constant.filter(|&it| it == 0 || !is_condition)?))
+        };
+        self.selectors.iter().enumerate().filter_map(mode).collect()
     }
 
-    /// Combines two results for the same program.
-    pub fn meet(self, other: &Self) -> Self {
-        Self(&self.0 & &other.0)
-    }
-}
-
-/// Analyses a program.
-///
-/// # Errors
-/// If the budget of `cx` or the step limit is exhausted.
-pub fn feasible_edges(cx: &Cx, program: &Program, precision: Precision) -> Result<Feasible, Stop> {
-    Ok(analyse(cx, program, precision, false)?.0)
-}
-
-/// The invariants at loop heads that the first precision finds.
-///
-/// # Errors
-/// As for [`feasible_edges`].
-pub fn loop_invariants(cx: &Cx, program: &Program) -> Result<Invariants, Stop> {
-    Ok(analyse(cx, program, PRECISIONS[0], true)?.1)
-}
-
-fn analyse(
-    cx: &Cx,
-    program: &Program,
-    precision: Precision,
-    exports: bool,
-) -> Result<(Feasible, Invariants), Stop> {
-    let context = &Context::new(program);
-    let mut analysis = Analysis {
-        cx,
-        context,
-        precision,
-        dead: DeadVars::new(program),
-        steps: 0,
-        budget: STEPS + 2 * precision.unrolling_steps + STEPS_PER_EDGE * program.edges.len() as u64,
-        heads: Vec::new(),
-        calls: Vec::new(),
-        visited: Vec::new(),
-        detached: BTreeSet::new(),
-        reentries: BTreeMap::new(),
-        effects: BTreeMap::new(),
-        mod_ref: ModRef::new(program),
-        exports,
-        at_heads: Vec::new(),
-    };
-    let mut initial = State::top(context);
-    let zeros = Rc::new(Contents { summary: Some(Interval::constant(0)), ..Contents::default() });
-    let zeroed = (0..program.regions.len())
-        .map(RegionId::new)
-        .filter(|&region| program.region(region).zeroed);
-    initial.memory.extend(zeroed.map(|region| (region, Rc::clone(&zeros))));
-    analysis.function(program.entry, vec![initial])?;
-    let mut done = BTreeSet::new();
-    while let Some(func) = analysis.detached.pop_first() {
-        if done.insert(func) {
-            analysis.function(entry(program, func), vec![State::top(context)])?;
+    pub(crate) fn key(&self, state: &State<'c>, level: Level) -> Key {
+        let mut key = self.modes(state, |_, _| true);
+        // The end of a string has just been found.
+        if level == Level::Flags
+            && state.views.last().is_some_and(|view| view.value.as_constant() == Some(0))
+        {
+            key.push((usize::MAX / 2, 0));
         }
-    }
-    let mut invariants = Invariants::new();
-    for (head, state) in analysis.at_heads {
-        let facts = state.facts(program.node(head).func, &mut invariants.exprs);
-        invariants.add_case(head, facts);
-    }
-    Ok((Feasible(analysis.visited.into_iter().collect()), invariants))
-}
-
-fn entry(program: &Program, func: FuncId) -> NodeId {
-    program.func(func).body.expect("called functions have bodies").entry
-}
-
-/// States by location, in reverse post-order.
-type Frontier<'c> = BTreeMap<(u32, NodeId), Vec<State<'c>>>;
-
-struct Analysis<'c> {
-    cx: &'c Cx,
-    context: &'c Context<'c>,
-    precision: Precision,
-    dead: DeadVars,
-    steps: u64,
-    budget: u64,
-    /// The heads of the active loops.
-    heads: Vec<NodeId>,
-    /// The active functions.
-    calls: Vec<FuncId>,
-    /// The members of [`Feasible`] so far. Those of an iteration that was not the last are removed.
-    visited: Vec<usize>,
-    /// Likewise the states at loop heads, if `exports` is set.
-    at_heads: Vec<(NodeId, State<'c>)>,
-    exports: bool,
-    /// The functions that must be analysed for arbitrary states.
-    detached: BTreeSet<FuncId>,
-    mod_ref: ModRef,
-    /// The states in which the active recursive functions are called again.
-    reentries: BTreeMap<FuncId, Vec<State<'c>>>,
-    effects: BTreeMap<FuncId, Effects>,
-}
-
-impl<'c> Analysis<'c> {
-    fn key(&self, node: NodeId) -> (u32, NodeId) {
-        (self.context.program.node(node).rpo, node)
-    }
-
-    fn merge(&self, states: Vec<State<'c>>) -> Vec<State<'c>> {
-        if self.steps > self.budget / 2 {
-            State::merge(states, 1, 1)
-        } else if self.context.is_in_fixpoint() {
-            State::merge(states, self.precision.paths.min(FIXPOINT_PATHS), MAX_STATES)
-        } else {
-            State::merge(states, self.precision.paths, MAX_STATES)
-        }
-    }
-
-    /// The states at the exit of the function that is entered at `start`.
-    fn function(&mut self, start: NodeId, states: Vec<State<'c>>) -> Result<Vec<State<'c>>, Stop> {
-        self.calls.push(self.context.program.node(start).func);
-        let exits = self.propagate(Frontier::from([(self.key(start), states)]), None)?;
-        self.calls.pop();
-        Ok(self.merge(exits.into_values().flatten().collect()))
-    }
-
-    /// Propagates states until they leave a loop, or reach an active loop head or the function's exit.
-    fn propagate(
-        &mut self,
-        mut frontier: Frontier<'c>,
-        within: Option<&Loop>,
-    ) -> Result<Frontier<'c>, Stop> {
-        let (program, mut exits) = (self.context.program, Frontier::new());
-        while let Some((key @ (_, node), mut states)) = frontier.pop_first() {
-            self.visited.push(program.edges.len() + node.index());
-            let data = program.node(node);
-            let is_exit = program.func(data.func).body.is_some_and(|body| body.exit == node);
-            if data.leaving.is_empty() && !is_exit {
+        let globals = state.scopes[0]
+            .iter()
+            .filter(|entry| self.functions.roles[entry.0.index()] == Role::Selector);
+        for &(var, value) in state.frame().iter().chain(globals) {
+            let role = self.functions.roles[var.index()];
+            let needed = match role {
+                Role::Selector if self.precision.has_modes => Level::Modes,
+                _ if self.context.module.vars[var.index()].temporary => Level::Results,
+                Role::Flag => Level::Flags,
+                _ if self.context.is_pointer(var) => Level::Flags,
+                _ => continue,
+            };
+            if level > needed {
                 continue;
             }
-            if is_exit
-                || self.heads.contains(&node)
-                || within.is_some_and(|it| it.body.binary_search(&node).is_err())
-            {
-                exits.entry(key).or_default().append(&mut states);
-                continue;
-            }
-            if data.entering.len() > 1 || states.len() > 2 * MAX_STATES {
-                states = self.merge(states);
-            }
-            match program.loops.of_head(node) {
-                Some(id) => self.iterate(program.loops.get(id), states, &mut frontier)?,
-                None => self.step(node, states, &mut frontier)?,
-            }
+            let constant = match state.resolved(value) {
+                value if value.base != Base::None => {
+                    (!state.flags(&value).contains(Flags::NULL)).then_some(1)
+                }
+                value if needed == Level::Modes => {
+                    state.constraints.interval(&value.form).as_constant()
+                }
+                value => value.as_constant(),
+            };
+            key.extend(constant.map(|constant| (var.index(), constant)));
         }
-        Ok(exits)
+        key
     }
 
-    /// One iteration: the states that return to the head, and those that leave the loop.
-    fn iteration(
+    pub(crate) fn join_by_key(&self, states: Vec<State<'c>>, level: Level) -> Vec<State<'c>> {
+        let mut groups: IndexMap<Key, Vec<State<'c>>, FxBuildHasher> = IndexMap::default();
+        for state in states {
+            groups.entry(self.key(&state, level)).or_default().push(state);
+        }
+        groups.into_values().filter_map(|group| group.into_iter().reduce(State::join)).collect()
+    }
+
+    /// Joins states with equal keys, at ever coarser levels until few enough are left.
+    pub(crate) fn merge(&self, mut states: Vec<State<'c>>) -> Vec<State<'c>> {
+        if states.len() <= self.precision.paths {
+            return states;
+        }
+        for level in [Level::Flags, Level::Results, Level::Modes] {
+            let keys: FxHashSet<Key> = states.iter().map(|state| self.key(state, level)).collect();
+            let modes: FxHashSet<Key> =
+                states.iter().map(|state| self.key(state, Level::Modes)).collect();
+            if keys.len() < self.precision.partitions + modes.len() && keys.len() <= MAX_MODES {
+                return if keys.len() == states.len() {
+                    states
+                } else {
+                    self.join_by_key(states, level)
+                };
+            }
+        }
+        states = State::at_most(states, 1);
+        states
+    }
+
+    /// The states after the initialisers of static objects, and the block that follows.
+    fn initialise(&mut self, start: &Body) -> Result<(Vec<State<'c>>, usize), Stop> {
+        let (first, initial) = (&start.blocks[0], State::initial(self.context));
+        let is_initialiser = first.edges.first().is_some_and(|&edge| self.startup.contains(edge));
+        let (true, &[next]) = (is_initialiser, &first.successors[..]) else {
+            return Ok((vec![initial], 0));
+        };
+        let mut states = self.straight_line(start, 0, vec![initial])?;
+        if let [state] = &mut states[..] {
+            state.freeze_constants();
+        }
+        Ok((states, next))
+    }
+
+    pub(crate) fn program(&mut self, start: &Body) -> Result<(), Stop> {
+        let (states, next) = self.initialise(start)?;
+        self.run(self.context.module.main, start, next, states).map(drop)
+    }
+
+    /// The states in which a function returns. Their frames hold only the result.
+    pub(crate) fn run(
         &mut self,
-        it: &Loop,
+        func: FuncId,
+        body: &Body,
+        start: Position,
         states: Vec<State<'c>>,
-    ) -> Result<(Vec<State<'c>>, Frontier<'c>), Stop> {
+    ) -> Result<Vec<State<'c>>, Stop> {
         let mut frontier = Frontier::new();
-        if self.exports {
-            self.at_heads.extend(states.iter().map(|state| (it.head, state.clone())));
-        }
-        self.heads.push(it.head);
-        self.step(it.head, states, &mut frontier)?;
-        let mut exits = self.propagate(frontier, Some(it))?;
-        self.heads.pop();
-        Ok((exits.remove(&self.key(it.head)).unwrap_or_default(), exits))
-    }
-
-    /// Analyses a loop, and adds the states that leave it to `frontier`.
-    fn iterate(
-        &mut self,
-        it: &Loop,
-        mut states: Vec<State<'c>>,
-        frontier: &mut Frontier<'c>,
-    ) -> Result<(), Stop> {
-        let mut leave = |exits: Frontier<'c>| {
-            for (key, states) in exits {
-                frontier.entry(key).or_default().extend(states);
+        self.arrive(body, start, states, &mut frontier);
+        self.sweep(body, 0..body.blocks.len(), &mut frontier)?;
+        let mut exits = frontier.remove(&RETURN).unwrap_or_default();
+        let result = self.context.module.funcs[func.index()].ret;
+        for state in &mut exits {
+            for &var in &body.stack_pointers {
+                state.leave_scope(var, self.functions.calls.is_recursive(func));
             }
-        };
-        let end = (self.steps + self.precision.unrolling_steps).min(self.budget / 2);
-        let is_nested = self.context.is_in_fixpoint();
-        let limit = if is_nested { NESTED_UNROLLING } else { u32::MAX };
-        for _ in 0..self.precision.unrolled.min(limit) {
-            if states.is_empty() || self.steps > end {
-                break;
-            }
-            let (arrivals, exits) = self.iteration(it, states)?;
-            leave(exits);
-            states = self.merge(arrivals);
-        }
-        // The cost of nested fixpoints multiplies.
-        let (keep, most) =
-            if is_nested { (1, 2) } else { (self.precision.paths.min(FIXPOINT_PATHS), MAX_STATES) };
-        for state in State::merge(states, keep, most) {
-            leave(self.fixpoint(state, |this, states| this.iteration(it, states))?);
-        }
-        Ok(())
-    }
-
-    /// Repeats `iteration` with widening until the state at the head is inductive, then narrows once.
-    /// `iteration` returns the states that are back at the head, and a result; the last is returned.
-    fn fixpoint<T>(
-        &mut self,
-        entry: State<'c>,
-        iteration: impl Fn(&mut Self, Vec<State<'c>>) -> Result<(Vec<State<'c>>, T), Stop>,
-    ) -> Result<T, Stop> {
-        let context = self.context;
-        let mut head = LoopHead::new(entry);
-        let (visited, exported) = (self.visited.len(), self.at_heads.len());
-        let outer_pinned = context.pinned.get();
-        let mut outer_comparisons = context.comparisons.take();
-        let mut is_narrowed = false;
-        let result = loop {
-            // Only the last iteration counts.
-            self.visited.truncate(visited);
-            self.at_heads.truncate(exported);
-            context.pinned.set(context.fresh() + 1);
-            let (arrivals, result) = iteration(self, vec![head.state.clone()])?;
-            let comparisons = context.comparisons.take();
-            let is_outer = |form: &&Linear| form.is_older(outer_pinned);
-            outer_comparisons.extend(comparisons.iter().filter(is_outer).cloned());
-            if is_narrowed {
-                break result;
-            }
-            let arrivals = State::merge(arrivals, MAX_STATES, MAX_STATES);
-            let is_inductive = head.update(arrivals, &comparisons);
-            if is_inductive {
-                is_narrowed = head.narrow();
-                if !is_narrowed {
-                    break result;
-                }
-            }
-        };
-        context.pinned.set(outer_pinned);
-        context.comparisons.replace(outer_comparisons);
-        Ok(result)
-    }
-
-    /// Takes the edges that leave a location.
-    fn step(
-        &mut self,
-        node: NodeId,
-        mut states: Vec<State<'c>>,
-        frontier: &mut Frontier<'c>,
-    ) -> Result<(), Stop> {
-        let program = self.context.program;
-        self.cx.check()?;
-        self.steps += states.len() as u64;
-        if self.steps > 2 * self.budget {
-            return Err(Stop::GaveUp("the abstract interpretation does not converge".into()));
-        }
-        states.iter_mut().for_each(State::collect_if_grown);
-        let (leaving, mut successors) = (&program.node(node).leaving, [Vec::new(), Vec::new()]);
-        match &program.edge(leaving[0]).op {
-            Op::Assume { cond, .. } => {
-                for [no, yes] in states.into_iter().map(|state| state.branch(*cond)) {
-                    successors[0].extend(yes);
-                    successors[1].extend(no);
-                }
-            }
-            Op::Call { callee, args, result } => {
-                self.visited.push(leaving[0].index());
-                successors[0] = self.call(*callee, args, *result, states)?;
-            }
-            &Op::Assign { var, value } => successors[0] = assign(states, var, value),
-            op => successors[0].extend(states.into_iter().filter_map(|state| execute(state, op))),
-        }
-        for (&edge, mut states) in
-            leaving.iter().zip(successors).filter(|(_, states)| !states.is_empty())
-        {
-            self.visited.push(edge.index());
-            for state in &mut states {
-                self.dead.after(edge).iter().for_each(|var| drop(state.vars.remove(var)));
-            }
-            frontier.entry(self.key(program.edge(edge).dst)).or_default().append(&mut states);
-        }
-        Ok(())
-    }
-
-    /// Analyses a recursive function for all the states in which it is entered, like a loop.
-    fn recursion(&mut self, func: FuncId, states: Vec<State<'c>>) -> Result<Vec<State<'c>>, Stop> {
-        let mut exits = Vec::new();
-        for state in State::merge(states, 1, 2) {
-            exits.extend(self.fixpoint(state, |this, states| {
-                this.reentries.insert(func, Vec::new());
-                let exits = this.function(entry(this.context.program, func), states)?;
-                Ok((this.reentries.remove(&func).unwrap_or_default(), exits))
-            })?);
+            state.frame_mut().retain(|var, _| Some(var) == result);
+            self.functions.locals[func.index()]
+                .iter()
+                .for_each(|&object| _ = state.memory.remove(object));
         }
         Ok(exits)
     }
 
-    /// Ensures that the callee of a call which is not followed is analysed elsewhere.
-    fn defer(&mut self, callee: FuncId, args: &[ExprId], states: &[State<'c>]) {
-        let Some(reentries) = self.reentries.get_mut(&callee) else {
-            self.detached.insert(callee);
-            return;
-        };
-        for mut state in states.iter().cloned() {
-            let values = Vec::from_iter(args.iter().map(|&arg| state.value(arg)));
-            state.vars.extend(self.context.program.func(callee).params.iter().copied().zip(values));
-            reentries.push(state);
-        }
-    }
-
-    fn call(
-        &mut self,
-        callee: FuncId,
-        args: &[ExprId],
-        result: Option<VarId>,
+    /// Puts states at the start of a block, without the variables that are dead there.
+    fn arrive(
+        &self,
+        body: &Body,
+        position: Position,
         mut states: Vec<State<'c>>,
-    ) -> Result<Vec<State<'c>>, Stop> {
-        let (program, function) = (self.context.program, self.context.program.func(callee));
-        if self.calls.contains(&callee) || self.calls.len() > MAX_DEPTH || self.steps > self.budget
-        {
-            self.defer(callee, args, &states);
-            let effects =
-                self.effects.entry(callee).or_insert_with(|| self.mod_ref.of_calls([callee]));
-            for state in &mut states {
-                state.forget_written(effects);
-                if let Some(result) = result {
-                    state.havoc(result);
-                }
-            }
-            return Ok(states);
-        }
-        for (param, &arg) in function.params.iter().zip(args) {
-            if !self.dead.unread_params(callee).contains(param) {
-                states = State::merge(
-                    assign(states, *param, arg),
-                    2 * MAX_STATES.max(self.precision.paths),
-                    MAX_STATES,
-                );
-            }
-        }
-        if self.mod_ref.call_graph().is_recursive(callee) {
-            states = self.recursion(callee, states)?;
-        } else if !states.is_empty() {
-            states = self.function(entry(program, callee), states)?;
+        frontier: &mut Frontier<'c>,
+    ) {
+        let block = &body.blocks[position];
+        if states.is_empty() || !self.findings.reached.contains(block.node.index()) {
+            return;
         }
         for state in &mut states {
-            // All other locals are dead at the exit.
-            match (result, function.ret.and_then(|ret| state.vars.remove(&ret))) {
-                (Some(result), Some(value)) => drop(state.vars.insert(result, value)),
-                (Some(result), None) => state.havoc(result),
-                (None, _) => {}
+            state.frame_mut().retain(|var, _| {
+                block.live.binary_search(&var).is_ok() || body.stack_pointers.contains(&var)
+            });
+        }
+        frontier.entry(position).or_default().append(&mut states);
+    }
+
+    /// Propagates the states at some blocks until they have left them. All loops that start there
+    /// also end there.
+    pub(crate) fn sweep(
+        &mut self,
+        body: &Body,
+        range: Range<Position>,
+        frontier: &mut Frontier<'c>,
+    ) -> Result<(), Stop> {
+        while let Some((&first, _)) = frontier.range(range.clone()).next() {
+            let ancestors =
+                std::iter::successors(Some(first), |&position| body.blocks[position].parent);
+            let outermost =
+                ancestors.take_while(|position| range.contains(position)).last().unwrap_or(first);
+            if let Some(end) = body.blocks[outermost].loop_end {
+                self.iterate(body, outermost..end, frontier)?;
+            } else {
+                self.advance(body, first, frontier)?;
             }
         }
+        Ok(())
+    }
+
+    /// Moves the states at a block that heads no loop to its successors.
+    pub(crate) fn advance(
+        &mut self,
+        body: &Body,
+        position: Position,
+        frontier: &mut Frontier<'c>,
+    ) -> Result<(), Stop> {
+        let mut states = frontier.remove(&position).unwrap_or_default();
+        let is_crowded = states.len() > 2 * self.precision.partitions.max(self.precision.paths);
+        if body.blocks[position].is_join && Some(position) != body.exit || is_crowded {
+            states = self.merge(states);
+        }
+        self.execute(body, position, states, frontier)
+    }
+
+    fn poll(&mut self) -> Result<(), Stop> {
+        let steps = self.context.steps.get();
+        if steps >= self.next_poll {
+            self.next_poll = steps + POLL_INTERVAL;
+            self.cx.check()?;
+            if steps > self.last_step || self.context.next_symbol.get() > 1 << 30 {
+                return Err(Stop::GaveUp(
+                    "the abstract interpretation takes too many steps".into(),
+                ));
+            }
+        }
+        Ok(())
+    }
+
+    /// The states after the straight-line part of a block.
+    pub(crate) fn straight_line(
+        &mut self,
+        body: &Body,
+        position: Position,
+        mut states: Vec<State<'c>>,
+    ) -> Result<Vec<State<'c>>, Stop> {
+        let (block, module) = (&body.blocks[position], self.context.module);
+        self.poll()?;
+        if self.watched.contains(&block.node) {
+            self.log.states.extend(states.iter().map(|state| (block.node, state.clone())));
+        }
+        let (mut next, mut taken) = (Vec::new(), 0);
+        for &edge in &block.edges {
+            self.context.charge(states.len());
+            match &module.graph.edges[edge].op {
+                Op::Skip => {}
+                Op::Call { .. } => states = self.call(edge, states)?,
+                op => {
+                    states.drain(..).for_each(|state| self.transfer(edge, op, state, &mut next));
+                    std::mem::swap(&mut states, &mut next);
+                    if states.len() > next.capacity().max(4 * self.precision.partitions) {
+                        states = self.merge(states);
+                    }
+                }
+            }
+            if states.is_empty() {
+                break;
+            }
+            taken += 1;
+        }
+        self.log.reach(block.node, taken);
         Ok(states)
     }
+
+    pub(crate) fn execute(
+        &mut self,
+        body: &Body,
+        position: Position,
+        mut states: Vec<State<'c>>,
+        frontier: &mut Frontier<'c>,
+    ) -> Result<(), Stop> {
+        let block = &body.blocks[position];
+        states.iter_mut().for_each(State::collect_if_grown);
+        let states = self.straight_line(body, position, states)?;
+        if let Some(condition) = block.condition {
+            let mut branches = Branches::default();
+            self.context.charge(states.len());
+            states.into_iter().for_each(|state| state.branch(condition, &mut branches));
+            for (&successor, states) in block.successors.iter().zip(branches) {
+                self.arrive(body, successor, states, frontier);
+            }
+        } else if let Some(&successor) = block.successors.first() {
+            self.arrive(body, successor, states, frontier);
+        } else if Some(position) == body.exit {
+            frontier.entry(RETURN).or_default().extend(states);
+        }
+        Ok(())
+    }
+
+    /// One iteration from the head of a loop; the frontier gets the states that return or leave.
+    pub(crate) fn iteration(
+        &mut self,
+        body: &Body,
+        blocks: &Range<Position>,
+        states: Vec<State<'c>>,
+    ) -> Result<Frontier<'c>, Stop> {
+        let mut frontier = Frontier::new();
+        self.execute(body, blocks.start, states, &mut frontier)?;
+        self.sweep(body, blocks.start + 1..blocks.end, &mut frontier)?;
+        Ok(frontier)
+    }
+
+    /// Splits the state at the entry of a loop by the first bound of a symbol that the first iteration
+    /// tests, such as whether a capacity is 0.
+    fn unswitched(
+        &mut self,
+        body: &Body,
+        blocks: &Range<Position>,
+        state: State<'c>,
+    ) -> Result<Vec<State<'c>>, Stop> {
+        let (context, log) = (self.context, std::mem::take(&mut self.log));
+        context.pinned.set(context.next_symbol.get());
+        let result = self.iteration(body, blocks, vec![state.clone()]);
+        context.pinned.set(0);
+        self.log = log;
+        let comparisons = result.map(|_| context.comparisons.take())?;
+        let cases = |form: &Form| [*form, form.negated().shifted(1)];
+        let is_open = |form: &&Form| {
+            form.terms().len() == 1 && cases(form).iter().all(|it| !state.constraints.entails(it))
+        };
+        let Some(form) = comparisons.iter().find(is_open) else { return Ok(vec![state]) };
+        let case = |form: Form| {
+            let mut state = state.clone();
+            state.constraints.assume(&form).ok().map(|()| state)
+        };
+        Ok(cases(form).into_iter().filter_map(case).collect())
+    }
+
+    /// Replaces the states in a loop by those that leave it.
+    fn iterate(
+        &mut self,
+        body: &Body,
+        blocks: Range<Position>,
+        frontier: &mut Frontier<'c>,
+    ) -> Result<(), Stop> {
+        // Jumps may enter it anywhere.
+        self.sweep(body, blocks.start + 1..blocks.end, frontier)?;
+        let mut states = self.merge(frontier.remove(&blocks.start).unwrap_or_default());
+        let last_step = self.context.steps.get() + self.precision.unrolling_steps;
+        for count in 0..self.precision.unrolled {
+            if states.is_empty() || self.context.steps.get() > last_step {
+                break;
+            }
+            let mut exits = self.iteration(body, &blocks, states)?;
+            states = self.merge(exits.remove(&blocks.start).unwrap_or_default());
+            let is_counted = exits.is_empty();
+            add_all(frontier, exits);
+            if !is_counted && count + 1 >= self.precision.peeled {
+                break;
+            }
+        }
+        if self.precision.unswitches && states.len() == 1 && self.context.pinned.get() == 0 {
+            let cases = self.unswitched(body, &blocks, states.remove(0))?;
+            return cases
+                .into_iter()
+                .try_for_each(|state| self.fixpoint(body, &blocks, vec![state], frontier));
+        }
+        if self.precision.paths == 1 || states.len() > self.precision.partitions {
+            let level = if states.len() <= 2 { Level::Flags } else { Level::Modes };
+            states = self.join_by_key(states, level);
+        }
+        // States that differ in more than their modes are worth an invariant each.
+        while let Some(first) = states.pop() {
+            let mut keys = vec![self.key(&first, Level::Modes)];
+            let mut entries = vec![first];
+            entries.extend(states.extract_if(.., |state| {
+                let key = self.key(state, Level::Modes);
+                let is_new = !keys.contains(&key);
+                keys.push(key);
+                is_new
+            }));
+            self.fixpoint(body, &blocks, entries, frontier)?;
+        }
+        Ok(())
+    }
 }
 
-fn assign(states: Vec<State<'_>>, var: VarId, value: ExprId) -> Vec<State<'_>> {
-    let (mut cases, mut assigned) = (Vec::new(), Vec::new());
-    for state in states {
-        state.cases(value, &mut cases);
-        for (mut state, value) in cases.drain(..) {
-            state.vars.insert(var, value);
-            assigned.push(state);
-        }
+pub(crate) fn add_all<'c>(frontier: &mut Frontier<'c>, more: Frontier<'c>) {
+    for (position, states) in more {
+        frontier.entry(position).or_default().extend(states);
     }
-    assigned
 }
 
-/// The successor for an operation that neither branches, calls nor assigns an expression.
-fn execute<'c>(mut state: State<'c>, op: &Op) -> Option<State<'c>> {
-    let program = state.context.program;
-    let size_of = |state: &mut State<'c>, size| {
-        let size = state.value(size);
-        state.exact(size, program.machine.size_type())
-    };
-    match *op {
-        Op::Havoc { var, .. } => state.havoc(var),
-        Op::Load { var, addr, region } => {
-            let (address, ty) = (state.address(addr), program.var(var).ty);
-            let value = state.load(region, address, ty);
-            let value = state.simplified(value, ty);
-            state.vars.insert(var, value);
-        }
-        Op::Store { addr, value, region } => {
-            let cell = Cell {
-                address: state.address(addr),
-                ty: program.exprs.ty(value),
-                value: state.value(value),
-            };
-            state.store(region, cell);
-        }
-        Op::Zero { addr, size, region } => {
-            let (address, size) = (state.address(addr), size_of(&mut state, size));
-            state.zero(region, &address, &size);
-        }
-        Op::Alloc { var, size, .. } => {
-            let size = size_of(&mut state, size);
-            let base = state.allocate(&size).ok()?;
-            state.vars.insert(var, base);
-        }
-        Op::Unsupported { .. } => {
-            state.vars.clear();
-            state.memory.clear();
-        }
-        Op::Skip | Op::Free { .. } => {}
-        Op::Assume { .. } | Op::Assign { .. } | Op::Call { .. } => {
-            unreachable!("handled by `step`")
-        }
-        Op::Object(_) => cfa::removed_by_passes(),
+impl State<'_> {
+    /// Moves the read-only objects out of the state, once they are initialised.
+    pub(crate) fn freeze_constants(&mut self) {
+        let context = self.context;
+        let is_fixed = |object, contents: &Rc<crate::contents::Contents>| {
+            context.declared(object).is_some_and(|it| it.constant) && contents.is_older(0)
+        };
+        let constants =
+            self.memory.iter().filter(|entry| is_fixed(entry.0, &entry.1)).cloned().collect();
+        self.memory.retain(|object, contents| !is_fixed(object, contents));
+        context.constants.get_or_init(|| constants);
     }
-    Some(state)
 }

@@ -1,245 +1,593 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The join of two states by anti-unification.
 //!
-//! Values that differ get new symbols, as few as Gaussian elimination of their differences allows,
-//! which preserves linear equalities (Karr, 1976). Each side is then an instance of the result, and a
-//! template is bounded by the hull of its two instances.
+//! The two states are walked in parallel. Values that differ get new symbols (`generalisation`), so
+//! that each side is an instance of the result; `templates` then bounds those symbols.
 
-use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-use cfa::RegionId;
+use cfa::{IntTy, VarId};
 use itertools::Itertools;
-use num_integer::gcd;
 use numeric::Interval;
+use rustc_hash::FxHashMap;
 
-use crate::linear::{Linear, MAX_COEFFICIENT, Substitution, Symbol};
-use crate::memory::{Cell, Contents};
-use crate::state::State;
+use crate::bits::Bits;
+use crate::contents::{Cell, Contents, Places, Segment, clamped};
+use crate::form::{Form, Symbol};
+use crate::generalisation::Row;
+use crate::memory::is_trivial;
+use crate::state::{Effects, Map, State, View};
+use crate::templates::Widening;
+use crate::value::{Base, Flags, Hull, Object, Referent, Value};
 
-/// The most constants of a region that are generalised; other differing ones are forgotten.
-const MAX_GENERALISED: usize = 16;
-/// The most new symbols that take part in equalities.
-const MAX_ROWS: usize = 12;
+/// What a base of a general state stands for in an instance of it.
+#[derive(Clone, Copy, PartialEq, Debug)]
+pub(crate) enum BaseInstance {
+    /// Nothing: it occurs only in objects that do not exist there.
+    Absent,
+    Null,
+    Number,
+    Base(Base),
+}
 
-struct Join<'c> {
-    sides: [State<'c>; 2],
-    /// The symbols from this one on belong to the loop head, and may differ between the sides.
-    first_own: Symbol,
-    /// The value of each new symbol on either side.
-    instances: [Substitution; 2],
-    /// Forms over new symbols, with the differences of their instances in echelon form.
-    rows: Vec<(Linear, Linear)>,
-    templates: BTreeSet<Linear>,
+/// The values that make a general state an instance. Symbols that are not listed stand for themselves.
+#[derive(Clone, Default, Debug)]
+pub(crate) struct Substitution {
+    pub(crate) forms: FxHashMap<Symbol, Form>,
+    pub(crate) bases: FxHashMap<Symbol, BaseInstance>,
+}
+
+impl Substitution {
+    pub(crate) fn apply(&self, form: &Form) -> Option<Form> {
+        form.substituted(|symbol| {
+            Some(self.forms.get(&symbol).copied().unwrap_or(Form::symbol(symbol)))
+        })
+    }
+}
+
+/// A form of the result, with the differing forms that it generalises.
+pub(crate) struct Generalised {
+    pub(crate) form: Form,
+    pub(crate) instances: [Form; 2],
+    pub(crate) ty: IntTy,
+    /// The object, if the form is an offset.
+    pub(crate) base: Base,
+}
+
+pub(crate) struct Join<'s, 'c> {
+    pub(crate) sides: [&'s mut State<'c>; 2],
+    /// The symbols from this one on may have different values on the two sides.
+    pub(crate) first_own: Symbol,
+    pub(crate) widening: Option<&'s Widening<'s>>,
+    /// The new symbols in ascending order, and their values on each side.
+    pub(crate) symbols: Vec<Symbol>,
+    pub(crate) instances: [Substitution; 2],
+    pub(crate) generalised: Vec<Generalised>,
+    /// The forms that are to be bounded from above, and those to be bounded on both sides.
+    pub(crate) overhangs: Vec<Form>,
+    pub(crate) equalities: Vec<Form>,
+    /// The known bits of the new symbols that stand for packed values, and their types.
+    pub(crate) bits: FxHashMap<Symbol, (Bits, IntTy)>,
+    /// In echelon form, by the latest symbol of the difference.
+    pub(crate) rows: FxHashMap<Option<Symbol>, Row>,
+    pub(crate) known: FxHashMap<[Form; 2], Form>,
+    bases: Vec<([BaseInstance; 2], Base)>,
+    pub(crate) referents: Vec<(Symbol, Referent)>,
+    /// Set while forms that have no value on one side are put off, once there has been such a form.
+    pub(crate) postponed: Option<bool>,
+}
+
+/// The result of [`State::generalise`].
+pub(crate) struct Joined<'c> {
+    pub(crate) state: State<'c>,
+    /// Makes it the second side.
+    pub(crate) instance: Substitution,
+    /// The comparisons of the widening over its symbols.
+    pub(crate) comparisons: Vec<Form>,
 }
 
 impl<'c> State<'c> {
-    /// If there are more than `keep` states, joins those of the same partition, and then all that
-    /// exceed `most`.
-    pub(crate) fn merge(mut states: Vec<Self>, keep: usize, most: usize) -> Vec<Self> {
-        if states.len() <= keep {
-            return states;
-        }
-        if !states.iter().map(|state| &state.objects).all_equal() {
-            states.iter_mut().for_each(Self::collect);
-        }
-        let join = |states: Vec<Self>| states.into_iter().reduce(|a, b| a.join(b, Symbol::MAX));
-        for is_fine in [true, false] {
-            let mut partitions: BTreeMap<_, Vec<Self>> = BTreeMap::new();
-            for state in states {
-                let (objects, constants) = state.partition();
-                partitions
-                    .entry((objects.len(), objects, is_fine.then_some(constants)))
-                    .or_default()
-                    .push(state);
-            }
-            states = partitions.into_values().rev().filter_map(join).collect();
-            if states.len() <= most {
-                return states;
-            }
-        }
-        let surplus = states.split_off(most - 1);
-        states.extend(join(surplus));
-        states
+    /// An upper bound of two states whose common symbols have one meaning.
+    pub(crate) fn join(mut self, mut other: Self) -> Self {
+        self.generalise(&mut other, Symbol::MAX, None).state
     }
 
-    /// An upper bound of two states.
-    pub(crate) fn join(self, other: Self, first_own: Symbol) -> Self {
-        let mut result = State::top(self.context);
+    /// The states, or else their join if there are more than `most`.
+    pub(crate) fn at_most(states: Vec<Self>, most: usize) -> Vec<Self> {
+        if states.len() <= most {
+            states
+        } else {
+            Vec::from_iter(states.into_iter().reduce(Self::join))
+        }
+    }
+
+    /// An upper bound of two states, in which all symbols from `first_own` on are new. The states only
+    /// get names for some of their values.
+    pub(crate) fn generalise(
+        &mut self,
+        other: &mut Self,
+        first_own: Symbol,
+        widening: Option<&Widening<'_>>,
+    ) -> Joined<'c> {
+        let context = self.context;
+        // What is read here is of no use to the program.
+        let footprint = context.footprint.take();
         let mut join = Join {
             sides: [self, other],
             first_own,
+            widening,
+            symbols: Vec::new(),
             instances: Default::default(),
-            rows: Vec::new(),
-            templates: BTreeSet::new(),
+            generalised: Vec::new(),
+            overhangs: Vec::new(),
+            equalities: Vec::new(),
+            bits: FxHashMap::default(),
+            rows: FxHashMap::default(),
+            known: FxHashMap::default(),
+            bases: Vec::new(),
+            referents: Vec::new(),
+            postponed: Some(false),
         };
-        let [ours, theirs] = [0, 1].map(|side| std::mem::take(&mut join.sides[side].vars));
-        let joined = |(var, value)| Some((var, join.generalise(value, theirs.get(&var)?)?));
-        result.vars = ours.into_iter().filter_map(joined).collect();
-        for (region, ours) in join.sides[0].memory.clone() {
-            if let Some(theirs) = join.sides[1].memory.get(&region).cloned() {
-                let same = Rc::ptr_eq(&ours, &theirs);
-                result.memory.insert(
-                    region,
-                    if same { ours } else { join.contents(region, [&ours, &theirs]).into() },
-                );
+        let mut state = join.locations();
+        if join.postponed.take() == Some(true) {
+            state = join.locations();
+        }
+        join.add_referents(&mut state);
+        let comparisons = join.constrain(&mut state);
+        state.collected = state.size();
+        context.charge(20 + state.collected);
+        context.footprint.replace(footprint);
+        let [_, instance] = join.instances;
+        Joined { state, instance, comparisons }
+    }
+
+    /// What a resolved value makes of a general base.
+    pub(crate) fn base_instance(&self, value: &Value) -> BaseInstance {
+        match value.base {
+            Base::None if self.referent(value).pointee.flags == Flags::NULL => BaseInstance::Null,
+            Base::None => BaseInstance::Number,
+            base => BaseInstance::Base(base),
+        }
+    }
+
+    /// The value of a cell, from whichever facts give one.
+    pub(crate) fn peek(&mut self, contents: &Contents, offset: i64, ty: IntTy) -> Option<Value> {
+        let bytes = (ty.bits / 8).into();
+        if let Some(&value) = contents.cell(offset, bytes) {
+            return Some(value);
+        }
+        let hull = self.read_hull(contents, Places::one(offset, bytes), None)?;
+        Some(self.instance(&hull, ty))
+    }
+
+    /// A segment with the grid of `wanted`, and with its constant end if the facts reach that far.
+    pub(crate) fn peek_segment(&self, contents: &Contents, wanted: &Segment) -> Option<Segment> {
+        let (grid, own) = (wanted.grid, contents.segments.iter().find(|it| it.grid == wanted.grid));
+        let is_shorter =
+            |end: i128| own.is_none_or(|own| own.end.as_constant().is_some_and(|it| it < end));
+        if let Some(end) =
+            wanted.end.as_constant().filter(|&end| is_shorter(end) && end > grid.start.into())
+        {
+            let last = grid.next(clamped(end)) - grid.stride;
+            if let Some(values) = self.read_hull(contents, Places { grid, last }, None) {
+                return Some(Segment { values: Some(values), ..*wanted });
             }
         }
-        let [a, b] = &join.sides;
-        result.objects = a.objects.clone();
-        result.objects.retain(|object, _| b.objects.contains_key(object));
-        result.operations = a.operations.clone();
-        result.operations.retain(|operation, value| b.operations.get(operation) == Some(value));
-        result.constraints.non_zero = &a.constraints.non_zero & &b.constraints.non_zero;
-        join.constrain(&mut result);
-        result
+        own.cloned()
     }
 }
 
-impl Join<'_> {
-    fn is_shared(&self, symbol: Symbol) -> bool {
-        self.sides.iter().all(|side| side.constraints.symbols.contains_key(&symbol))
+impl Effects {
+    fn join(&self, other: &Self) -> Self {
+        Self {
+            aged: self.aged.union(&other.aged),
+            freed: self.freed.union(&other.freed),
+            out_of_scope: self.out_of_scope.union(&other.out_of_scope),
+            clobbers: self.clobbers || other.clobbers,
+        }
     }
 
-    /// A form of which `a` and `b` are the instances.
-    fn generalise(&mut self, a: Linear, b: &Linear) -> Option<Linear> {
-        if a == *b {
-            return Some(a);
-        }
-        let common =
-            a.part(|symbol, factor| symbol < self.first_own && b.coefficient(symbol) == factor);
-        let (a, b) = (a.minus(&common), b.minus(&common));
-        let stride = gcd(gcd(a.content(), b.content()), a.offset() - b.offset());
-        let stride = if stride > MAX_COEFFICIENT { 1 } else { stride };
-        let residue = a.offset().rem_euclid(stride);
-        let [a, b] = [a.shifted(-residue).divided(stride)?, b.shifted(-residue).divided(stride)?];
-        let (mut known, mut rest) = (Linear::constant(0), b.minus(&a));
-        for (form, difference) in &self.rows {
-            let (ours, pivot) = match difference.terms().last() {
-                Some(&(symbol, pivot)) => (rest.coefficient(symbol), pivot),
-                None => (rest.offset(), difference.offset()),
-            };
-            if ours != 0 && ours % pivot == 0 && (ours / pivot).abs() <= MAX_COEFFICIENT / stride {
-                (known, rest) =
-                    (known.plus(ours / pivot, form)?, rest.plus(-ours / pivot, difference)?);
-            }
-        }
-        let value = if rest.as_constant() == Some(0) {
-            known.plus(1, &a.minus(&known.substituted(&self.instances[0])?))?
-        } else {
-            let symbol = self.sides[0].context.fresh();
-            let value = Linear::symbol(symbol);
-            if self.rows.len() < MAX_ROWS {
-                // A constant difference is eliminated last, since every other row may change it.
-                let at = self.rows.iter().position(|row| row.1.terms().is_empty());
-                self.rows.insert(at.unwrap_or(self.rows.len()), (value.minus(&known), rest));
-            }
-            for (side, instance) in [a, b].into_iter().enumerate() {
-                self.propose(&value.minus(&instance));
-                self.instances[side].insert(symbol, instance);
-            }
-            value
-        };
-        self.propose(&value);
-        let value = common.shifted(residue).plus(stride, &value)?;
-        self.propose(&value.part(|symbol, _| !self.sides[0].objects.contains_key(&symbol)));
-        Some(value)
+    pub(crate) fn leq(&self, other: &Self) -> bool {
+        self.join(other) == *other
+    }
+}
+
+impl<'c> Join<'_, 'c> {
+    /// Whether a symbol has the same meaning on both sides.
+    pub(crate) fn is_shared(&self, symbol: Symbol) -> bool {
+        symbol < self.first_own && self.sides.iter().all(|side| side.constraints.has(symbol))
     }
 
-    fn propose(&mut self, form: &Linear) {
-        self.templates.extend(
-            form.template().map(|template| template.0).filter(|form| form.terms().len() > 1),
-        );
+    fn is_shared_base(&self, base: Symbol) -> bool {
+        base < self.first_own && self.sides.iter().all(|side| side.referents.get(base).is_some())
     }
 
-    fn contents(&mut self, region: RegionId, [a, b]: [&Contents; 2]) -> Contents {
-        let summary = a.summary.zip(b.summary).map(|(a, b)| a.join(b));
-        let mut result =
-            Contents { constants: Rc::clone(&a.constants), cells: Vec::new(), summary };
-        let mut keys = Vec::from_iter(
-            a.cells.iter().chain(&b.cells).map(|cell| (cell.address.clone(), cell.ty)),
-        );
-        if a.constants != b.constants {
-            Rc::make_mut(&mut result.constants)
-                .retain(|at, cell| b.constants.get(at) == Some(cell));
-            let lost = a
-                .constants
-                .iter()
-                .chain(&*b.constants)
-                .filter(|(at, _)| !result.constants.contains_key(at));
-            keys.extend(
-                lost.take(MAX_GENERALISED).map(|(&at, cell)| (Linear::constant(at), cell.0)),
-            );
+    /// The result without its referents and constraints.
+    fn locations(&mut self) -> State<'c> {
+        let scopes = (0..self.sides[0].scopes.len()).map(|depth| self.scope(depth)).collect();
+        let (memory, views) = (self.memory(), self.views());
+        let [a, b] = &self.sides;
+        let is_shared = |form: &Form| form.symbols().all(|symbol| self.is_shared(symbol));
+        let operations =
+            a.operations.iter().filter(|it| it.operands.iter().chain([&it.result]).all(is_shared));
+        State {
+            scopes,
+            memory,
+            views: views.into(),
+            operations: Rc::new(operations.copied().collect()),
+            exposed: a.exposed.union(&b.exposed),
+            is_open: a.is_open || b.is_open,
+            effects: a.effects.join(&b.effects),
+            ..State::initial(a.context)
         }
-        for (address, ty) in keys.into_iter().unique_by(|(address, ty)| (address.clone(), ty.bits))
-        {
-            if address.is_older(self.first_own)
-                && address.symbols().all(|symbol| self.is_shared(symbol))
-                && let [Some(a), Some(b)] =
-                    self.sides.each_mut().map(|side| side.peek(region, &address, ty))
-                && let Some(value) = self.generalise(a, &b)
+    }
+
+    fn scope(&mut self, depth: usize) -> Map<VarId, Value> {
+        let [a, b] = [0, 1].map(|side| self.sides[side].scopes[depth].clone());
+        if a.is_same(&b) && a.iter().all(|entry| entry.1.is_older(self.first_own)) {
+            return a;
+        }
+        let mut entries = Vec::with_capacity(a.0.len());
+        for (var, values) in a.zip(&b) {
+            let is_pointer = self.sides[0].context.is_pointer(var)
+                || values.iter().flatten().any(|it| it.base != Base::None);
+            if values.contains(&None)
+                && (!is_pointer
+                    || self
+                        .sides
+                        .iter()
+                        .zip(values)
+                        .any(|(side, value)| side.is_open && value.is_none()))
             {
-                result.insert(Cell { address, ty, value });
+                continue;
             }
+            let values = [0, 1].map(|side| {
+                Some(values[side].copied().unwrap_or_else(|| self.sides[side].absent_value(var)))
+            });
+            entries.push((var, self.value(values)));
+        }
+        Map(entries.into())
+    }
+
+    fn memory(&mut self) -> Map<Object, Rc<Contents>> {
+        let [a, b] = [0, 1].map(|side| self.sides[side].memory.clone());
+        if a.is_same(&b) && self.first_own == Symbol::MAX {
+            return a;
+        }
+        let mut entries = Vec::with_capacity(a.0.len());
+        for (object, both) in a.zip(&b) {
+            match both {
+                [Some(a), Some(b)] if Rc::ptr_eq(a, b) && a.is_older(self.first_own) => {
+                    entries.push((object, Rc::clone(a)))
+                }
+                _ => {
+                    let both = [0, 1].map(|side| self.sides[side].contents(object));
+                    let contents = self.contents(both.each_ref().map(Option::as_deref));
+                    let is_default = |side: usize| {
+                        [&a, &b][side].get(object).is_none()
+                            && both[side].as_deref() == Some(&contents)
+                    };
+                    if !(0..2).any(|side| {
+                        is_default(side) && self.sides[side].is_open >= self.sides[1 - side].is_open
+                    }) {
+                        entries.push((object, contents.into()));
+                    }
+                }
+            }
+        }
+        Map(entries.into())
+    }
+
+    fn views(&mut self) -> Vec<View> {
+        let [a, b] = [0, 1].map(|side| Rc::clone(&self.sides[side].views));
+        let mut views = Vec::new();
+        let is_plain = self.first_own == Symbol::MAX;
+        if !is_plain {
+            let is_invariant = |view: &&View| {
+                self.first_own > 0
+                    && view.is_older(self.first_own)
+                    && b.iter().any(|it| it.is_same(view))
+            };
+            return a.iter().filter(is_invariant).copied().collect();
+        }
+        for view in a.iter() {
+            let is_same = |other: &&View| {
+                (other.base, other.offset, other.value.ty, other.region)
+                    == (view.base, view.offset, view.value.ty, view.region)
+            };
+            if let Some(other) = b.iter().find(is_same) {
+                views.push(View {
+                    value: self.value([Some(view.value), Some(other.value)]),
+                    is_pending: view.is_pending || other.is_pending,
+                    ..*view
+                });
+            }
+        }
+        views
+    }
+
+    fn contents(&mut self, both: [Option<&Contents>; 2]) -> Contents {
+        let word = self.sides[0].context.signed_word();
+        let [Some(a), Some(b)] = both else {
+            let side = usize::from(both[0].is_none());
+            let mut contents = both[side].expect("the object exists on one side").clone();
+            for cell in &mut contents.cells {
+                cell.value = self.value([0, 1].map(|at| Some(cell.value).filter(|_| at == side)));
+            }
+            let ends = contents.segments.iter_mut().map(|segment| &mut segment.end);
+            ends.chain(&mut contents.terminator)
+                .for_each(|form| *form = self.expressed(side, form));
+            return contents;
+        };
+        let is_many = a.is_many || b.is_many;
+        if is_many && !(a.cells.is_empty() && b.cells.is_empty() && a.is_older(0) && b.is_older(0))
+        {
+            let [a, b] = [0, 1].map(|side| self.sides[side].folded([a, b][side], [a, b][side]));
+            return self.contents([Some(&a), Some(&b)]);
+        }
+        let mut result = Contents {
+            zeros: a.common_zeros(b),
+            is_many,
+            ..Contents::arbitrary(a.referenced.union(&b.referenced))
+        };
+        let mut end = 0;
+        for pair in a.cells.iter().merge_join_by(&b.cells, |a, b| a.offset.cmp(&b.offset)) {
+            let (ours, theirs) = pair.left_and_right();
+            let Cell { offset, value } = *ours.or(theirs).expect("one side has the cell");
+            let value = if offset < end {
+                continue;
+            } else if ours == theirs && value.is_older(self.first_own) {
+                value
+            } else if let Some(ours) = self.sides[0].peek(a, offset, value.ty)
+                && let Some(theirs) = self.sides[1].peek(b, offset, value.ty)
+            {
+                let is_arbitrary = |side: usize, value: &Value| {
+                    value.bytes() == 1
+                        && value.base == Base::None
+                        && Interval::of_type(value.ty)
+                            .leq(self.sides[side].constraints.interval(&value.form))
+                };
+                if self.widening.is_some() && (is_arbitrary(0, &ours) || is_arbitrary(1, &theirs)) {
+                    continue;
+                }
+                self.value([Some(ours), Some(theirs)])
+            } else {
+                continue;
+            };
+            result.cells.push(Cell { offset, value });
+            end = offset + value.bytes();
+        }
+        for wanted in a.segments.iter().chain(&b.segments) {
+            if result.segments.iter().all(|segment| segment.grid != wanted.grid)
+                && let Some(ours) = self.sides[0].peek_segment(
+                    a,
+                    b.segments.iter().find(|it| it.grid == wanted.grid).unwrap_or(wanted),
+                )
+                && let Some(theirs) = self.sides[1].peek_segment(b, wanted)
+            {
+                let values = self.hull(ours.values, theirs.values);
+                if !values.as_ref().is_some_and(|values| is_trivial(values, wanted.grid)) {
+                    let end = self.form([ours.end, theirs.end], word, Base::None);
+                    result.segments.push(Segment { grid: wanted.grid, end, values });
+                }
+            }
+        }
+        if let (Some(ours), Some(theirs)) = (a.terminator, b.terminator) {
+            result.terminator = Some(self.form([ours, theirs], word, Base::None));
+        }
+        if self.widening.is_some_and(|widening| !widening.keeps_relations) {
+            result.zeros.retain(|zeros| a.zeros.contains(zeros));
         }
         result
     }
 
-    /// The hull of the instances of a template.
-    fn hull(&self, template: &Linear) -> Interval {
-        let [a, b] = [0, 1].map(|side| {
-            let instance = template.substituted(&self.instances[side]);
-            instance.map_or(Interval::TOP, |form| self.sides[side].constraints.bounds(&form))
-        });
-        a.join(b)
+    fn hull(&self, ours: Option<Hull>, theirs: Option<Hull>) -> Option<Hull> {
+        match (ours, theirs) {
+            (Some(ours), Some(theirs)) if self.widening.is_some_and(|it| it.widens_hulls) => {
+                Some(ours.widen(&theirs))
+            }
+            (Some(ours), Some(theirs)) => Some(ours.join(&theirs)),
+            (ours, theirs) => ours.or(theirs),
+        }
     }
 
-    /// Bounds the symbols of the result, and the relations of either side restated over them.
-    fn constrain(mut self, result: &mut State<'_>) {
-        for side in [0, 1] {
-            let mut inverse = Substitution::new();
-            for (&new, instance) in &self.instances[side] {
-                if let Some(instance) = instance.substituted(&inverse)
-                    && let Some(&(old, sign)) = instance
-                        .terms()
-                        .iter()
-                        .rfind(|term| term.1.abs() == 1 && !self.instances[0].contains_key(&term.0))
-                    && let Some(solved) =
-                        Linear::symbol(old).plus(sign, &Linear::symbol(new).minus(&instance))
-                {
-                    inverse.insert(old, solved);
-                }
-            }
-            for relation in Vec::from_iter(self.sides[side].constraints.relations.keys().cloned()) {
-                relation.substituted(&inverse).iter().for_each(|restated| self.propose(restated));
-                self.templates.insert(relation);
-            }
+    /// A value of which the given ones are instances; at least one is given.
+    fn value(&mut self, values: [Option<Value>; 2]) -> Value {
+        if let [Some(a), Some(b)] = values
+            && a == b
+            && a.is_older(self.first_own)
+        {
+            return a;
         }
-        let ([a, b], joined) =
-            (self.sides.each_ref().map(|side| &side.constraints), &mut result.constraints);
-        joined.symbols = a
-            .symbols
-            .iter()
-            .filter_map(|(&s, range)| Some((s, range.join(*b.symbols.get(&s)?))))
-            .collect();
-        joined.symbols.extend(
-            self.instances[0].keys().map(|&symbol| (symbol, self.hull(&Linear::symbol(symbol)))),
-        );
-        for template in &self.templates {
-            let range = match a.relations.get(template) {
-                Some(range) if b.relations.get(template) == Some(range) => *range,
-                _ if template.symbols().all(|symbol| joined.symbols.contains_key(&symbol)) => {
-                    self.hull(template)
-                }
-                _ => continue,
+        // A base that both sides have stays, although one side may know it better.
+        let is_shared = matches!(values, [Some(a), Some(b)] if a.base == b.base && matches!(a.base, Base::Symbol(base) if self.is_shared_base(base)));
+        let given = values[0].or(values[1]).expect("one side has the value");
+        let values = [0, 1].map(|side| values[side].map(|value| self.sides[side].resolved(value)));
+        if !is_shared && values.iter().flatten().all(|value| value.base == Base::None) {
+            let is_packed = values.iter().flatten().any(|value| value.is_packed);
+            let form = match values.map(|value| value.map(|it| it.form)) {
+                [Some(a), Some(b)] if is_packed => self.packed([a, b], given.ty),
+                [Some(a), Some(b)] => self.form([a, b], given.ty, Base::None),
+                [a, b] => self.expressed(usize::from(a.is_none()), &a.or(b).unwrap_or(Form::ZERO)),
             };
-            // Bounds that the intervals imply would only lengthen searches.
-            let implied = joined.interval(template);
-            let low = if range.low > implied.low { range.low } else { Interval::TOP.low };
-            let high = if range.high < implied.high { range.high } else { Interval::TOP.high };
-            if !implied.leq(range) {
-                joined.relations.insert(template.clone(), Interval::new(low, high));
+            return Value { is_packed, ..Value::number(form, given.ty) };
+        }
+        let referents =
+            [0, 1].map(|side| values[side].map(|value| self.sides[side].referent(&value)));
+        let base = if is_shared { given.base } else { self.base(&values, &referents) };
+        let offsets = [0, 1].map(|side| {
+            let referent = referents[side].as_ref().filter(|it| it.pointee.has_objects())?;
+            Some((values[side]?.form, referent.size))
+        });
+        let size = match base {
+            Base::Symbol(base) if !is_shared => {
+                self.referents.iter().find(|it| it.0 == base).map(|it| it.1.size)
+            }
+            _ => None,
+        };
+        let size = size.or(offsets[0].or(offsets[1]).map(|it| it.1)).unwrap_or(Form::ZERO);
+        let ty = IntTy { signed: true, ..given.ty };
+        let form = match offsets {
+            [Some(a), Some(b)] => self.form([a.0, b.0], ty, base),
+            [None, None] => Form::ZERO,
+            [a, b] => {
+                let (side, (offset, size)) =
+                    (usize::from(a.is_none()), a.or(b).expect("one side has an offset"));
+                let is_fixed = offset.terms().is_empty()
+                    || offset.terms() == size.terms()
+                    || values[1 - side].is_none();
+                if is_fixed {
+                    self.expressed(side, &offset)
+                } else {
+                    self.offset_or_zero(side, offset, base)
+                }
+            }
+        };
+        if self.postponed != Some(true) {
+            self.overhangs.extend(form.minus(&size).filter(|_| form.as_constant().is_none()));
+        }
+        let is_displaced = values.iter().flatten().any(|value| value.is_displaced);
+        Value { is_displaced, ..Value::pointer(base, form, given.ty) }
+    }
+
+    fn base(&mut self, values: &[Option<Value>; 2], referents: &[Option<Referent>; 2]) -> Base {
+        let instances = [0, 1].map(|side| {
+            values[side].map_or(BaseInstance::Absent, |it| self.sides[side].base_instance(&it))
+        });
+        let is_one_sided = instances.contains(&BaseInstance::Absent);
+        let given = instances[usize::from(instances[0] == BaseInstance::Absent)];
+        match given {
+            BaseInstance::Base(base @ Base::Declared(_))
+                if is_one_sided || instances[0] == instances[1] =>
+            {
+                return base;
+            }
+            BaseInstance::Base(base @ Base::Symbol(symbol))
+                if is_one_sided && self.is_shared_base(symbol) =>
+            {
+                return base;
+            }
+            _ => {}
+        }
+        let fits = |known: &[BaseInstance; 2]| {
+            (0..2).all(|side| {
+                known[side] == instances[side]
+                    || instances[side] == BaseInstance::Absent
+                        && matches!(known[side], BaseInstance::Base(_))
+            })
+        };
+        let known = self
+            .bases
+            .iter()
+            .find(|known| fits(&known.0))
+            .map(|known| (known.0 == instances, known.1));
+        let sizes = referents
+            .each_ref()
+            .map(|it| it.as_ref().filter(|it| it.pointee.has_objects()).map(|it| it.size));
+        match known {
+            Some((false, base)) => return base,
+            Some((true, base)) if self.postponed.is_some() || !sizes.contains(&None) => {
+                return base;
+            }
+            None if is_one_sided && self.postponed.is_some() => {
+                self.postponed = Some(true);
+                return Base::None;
+            }
+            _ => {}
+        }
+        let size = match sizes {
+            [Some(a), Some(b)] => self.form([a, b], self.sides[0].context.word, Base::None),
+            [None, None] => Form::ZERO,
+            [a, b] => self.capacity(
+                usize::from(a.is_none()),
+                a.or(b).unwrap_or(Form::ZERO),
+                instances.contains(&BaseInstance::Null),
+            ),
+        };
+        let least_size = self.least_size(referents, &size);
+        if let Some((_, base)) = known {
+            for (_, referent) in self.referents.iter_mut().filter(|it| Base::Symbol(it.0) == base) {
+                (referent.size, referent.least_size) = (size, least_size);
+            }
+            return base;
+        }
+        let pointee =
+            referents.iter().flatten().map(|it| it.pointee.clone()).reduce(|a, b| a.join(&b));
+        let symbol = self.sides[0].context.fresh();
+        self.referents.push((
+            symbol,
+            Referent { pointee: pointee.expect("one side has the value"), size, least_size },
+        ));
+        self.bases.push((instances, Base::Symbol(symbol)));
+        self.instances[1].bases.insert(symbol, instances[1]);
+        Base::Symbol(symbol)
+    }
+
+    /// The general form for the size of an object on one side. If the other has a null pointer, that
+    /// is preferably a multiple of a number that is 0 there.
+    fn capacity(&mut self, side: usize, size: Form, is_null: bool) -> Form {
+        if let Some(bytes @ 1..) = size.as_constant().filter(|_| is_null) {
+            if self.postponed.is_some() {
+                self.postponed = Some(true);
+                return size;
+            }
+            let multiple = |it: &Generalised| {
+                let count = it.instances[side]
+                    .as_constant()
+                    .filter(|&count| count > 1 && bytes % count == 0)?;
+                let is_capacity = it.instances[1 - side] == Form::ZERO
+                    && it.base == Base::None
+                    && it.ty.bits >= 32;
+                Some((bytes / count, it.form)).filter(|_| is_capacity)
+            };
+            if let Some(form) = self
+                .generalised
+                .iter()
+                .filter_map(multiple)
+                .min()
+                .and_then(|(factor, form)| form.times(factor))
+            {
+                return form;
             }
         }
+        self.expressed(side, &size)
+    }
+
+    /// The least size of the object of a general pointer, if its general size is 0 where it is null.
+    fn least_size(&self, referents: &[Option<Referent>; 2], size: &Form) -> Option<i128> {
+        let flags =
+            referents.iter().flatten().fold(Flags::empty(), |all, it| all | it.pointee.flags);
+        if size.terms().is_empty() || flags & Flags::NO_OBJECT != Flags::NULL {
+            return None;
+        }
+        let mut least = i128::MAX;
+        for (side, referent) in
+            referents.iter().enumerate().filter_map(|(side, it)| Some((side, it.as_ref()?)))
+        {
+            let constraints = &self.sides[side].constraints;
+            if !referent.pointee.has_objects() {
+                constraints
+                    .is_within(&self.instances[side].apply(size)?, Interval::constant(0))
+                    .then_some(())?;
+            } else if referent.pointee.flags.contains(Flags::NULL) {
+                least = least.min(referent.least_size?);
+            } else {
+                least = least.min(constraints.interval(&referent.size).low.max(0));
+            }
+        }
+        Some(least)
+    }
+
+    fn add_referents(&mut self, state: &mut State<'c>) {
+        let [a, b] = [0, 1].map(|side| &self.sides[side].referents);
+        if a.is_same(b) && self.first_own == Symbol::MAX && self.referents.is_empty() {
+            state.referents = a.clone();
+            return;
+        }
+        let shared =
+            a.zip(b).filter(|entry| entry.0 < self.first_own).filter_map(|(base, [a, b])| {
+                Some((base, Referent { pointee: a?.pointee.join(&b?.pointee), ..*a? }))
+            });
+        state.referents = Map(Rc::new(shared.chain(self.referents.iter().cloned()).collect()));
     }
 }

@@ -1,285 +1,590 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Memory as cells at symbolic addresses, with one summary interval for each region.
+//! Loads and stores.
+//!
+//! A write through a pointer that has one live object replaces facts. Any other only weakens them.
 
-use std::collections::BTreeMap;
 use std::rc::Rc;
 
 use cfa::{IntTy, RegionId};
 use numeric::Interval;
 
 use crate::constraints::Infeasible;
-use crate::linear::{Linear, Symbol};
-use crate::state::State;
+use crate::contents::{Contents, END, Grid, MAX_BYTES, Places, Segment, clamped, places};
+use crate::form::Form;
+use crate::state::{State, View};
+use crate::value::{Base, Flags, Hull, Object, Pointee, Targets, Value};
 
-/// The most symbolic cells of a region.
-const MAX_CELLS: usize = 32;
-/// The most constants that one operation writes or joins.
-const MAX_CONSTANTS: i128 = 1024;
-/// The size of the widest cell in bytes.
-const MAX_BYTES: i128 = 8;
+/// The most views of a state.
+const MAX_VIEWS: usize = 12;
+/// The most facts that one read combines.
+const MAX_FACTS: usize = 4096;
 
-/// The fact that the bytes at an address hold a value. Cells may overlap.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct Cell {
-    pub(crate) address: Linear,
-    pub(crate) ty: IntTy,
-    pub(crate) value: Linear,
+/// The objects that a valid access may have, and its offset in them.
+pub(crate) struct Access {
+    pub(crate) targets: Targets,
+    pub(crate) offset: Form,
+    pub(crate) range: Interval,
+    /// The object, if the access certainly has this one live object.
+    pub(crate) only: Option<Object>,
 }
 
-/// What is known about a region.
-#[derive(Clone, Debug, Default)]
-pub(crate) struct Contents {
-    /// The cells without symbols, by address.
-    pub(crate) constants: Rc<BTreeMap<i128, (IntTy, i128)>>,
-    /// The other cells, oldest first.
-    pub(crate) cells: Vec<Cell>,
-    /// Contains a representative of every value, in a region of uniform width or of zeros.
-    pub(crate) summary: Option<Interval>,
-}
-
-fn bytes(ty: IntTy) -> i128 {
-    (ty.bits / 8).into()
-}
-
-impl Contents {
-    pub(crate) fn insert(&mut self, cell: Cell) {
-        if let Some((address, value)) = cell.address.as_constant().zip(cell.value.as_constant()) {
-            Rc::make_mut(&mut self.constants).insert(address, (cell.ty, value));
-            return;
-        }
-        if self.cells.len() >= MAX_CELLS {
-            self.cells.remove(
-                self.cells.iter().position(|cell| cell.value.as_constant().is_none()).unwrap_or(0),
-            );
-        }
-        self.cells.push(cell);
-    }
-
-    /// The value of a cell at exactly this address, or else one assembled from constant bytes.
-    pub(crate) fn get(&self, address: &Linear, ty: IntTy) -> Option<Linear> {
-        if let Some(cell) =
-            self.cells.iter().find(|cell| cell.ty.bits == ty.bits && cell.address == *address)
-        {
-            return Some(cell.value.clone());
-        }
-        let at = address.offset();
-        let absolute =
-            if address.terms().is_empty() { at - MAX_BYTES..at + bytes(ty) } else { 0..0 };
-        let fixed = self.constants.range(absolute);
-        let relative = self.cells.iter().filter(|cell| cell.address.terms() == address.terms());
-        let relative = relative
-            .filter_map(|cell| Some((cell.address.offset(), (cell.ty, cell.value.as_constant()?))));
-        let near = fixed.map(|(&start, &cell)| (start, cell)).chain(relative);
-        let value = (at..at + bytes(ty)).rev().try_fold(0, |sum, at| {
-            let (start, (_, value)) =
-                near.clone().find(|&(start, (ty, _))| (start..start + bytes(ty)).contains(&at))?;
-            Some(sum << 8 | value >> (8 * (at - start)) & 0xff)
-        })?;
-        Some(Linear::constant(ty.wrap(value)))
+impl Access {
+    pub(crate) fn places(&self, bytes: i64) -> Option<Places> {
+        places(&self.offset, self.range, bytes)
     }
 }
 
 impl State<'_> {
-    fn contents(&mut self, region: RegionId) -> &mut Contents {
-        Rc::make_mut(self.memory.entry(region).or_default())
+    /// The contents of an object; `None` if it does not exist.
+    pub(crate) fn contents(&self, object: Object) -> Option<Rc<Contents>> {
+        if let Some(known) = self.context.constant(object).or_else(|| self.memory.get(object)) {
+            return Some(Rc::clone(known));
+        }
+        let declared = self.context.declared(object);
+        let is_foreign = self.is_open || declared?.scope == cfa::Scope::Global;
+        let referenced = if is_foreign { Targets::ALL } else { Targets::default() };
+        Some(Rc::new(Contents { is_many: declared.is_none(), ..Contents::arbitrary(referenced) }))
     }
 
-    pub(crate) fn retain_cells(&mut self, keep: impl Fn(RegionId, &Cell) -> bool) {
-        for (&region, contents) in &mut self.memory {
-            if !contents.cells.iter().all(|cell| keep(region, cell)) {
-                Rc::make_mut(contents).cells.retain(|cell| keep(region, cell));
+    /// Takes the contents of an object out of the state, to be changed and put back.
+    pub(crate) fn take_contents(&mut self, object: Object) -> Option<Rc<Contents>> {
+        match self.memory.get_mut(object) {
+            Some(contents) => {
+                Some(std::mem::replace(contents, Rc::clone(&self.context.no_contents)))
             }
+            None if self.context.constant(object).is_some() => None,
+            None => self.contents(object),
         }
     }
 
-    /// The address of a new object.
-    pub(crate) fn allocate(&mut self, size: &Linear) -> Result<Linear, Infeasible> {
-        let program = self.context.program;
-        let heap = Interval::new(
-            program.heap_start().into(),
-            program.machine.size_type().max() - cfa::MARGIN,
-        );
-        let base = self.unknown(heap);
-        self.objects.extend(base.symbols().map(|symbol| (symbol, size.clone())));
-        // The object does not wrap around; this must not exclude any size.
-        if self.constraints.entails(size, Interval::at_most(heap.high - heap.low)) {
-            self.constraints
-                .restrict(&base.minus(&size.negated()), Interval::at_most(heap.high))?;
-        }
-        Ok(base)
-    }
-
-    /// The object of a valid access, if it is evident: a dynamic one, or `None` for any fixed one.
-    fn owner(&self, address: &Linear) -> Option<Option<Symbol>> {
-        let fixed = Interval::new(0, i128::from(self.context.program.heap_start()) - 1);
-        match *address.part(|symbol, _| self.objects.contains_key(&symbol)).terms() {
-            [(object, 1)] => {
-                // Any address can be written as that of this object plus some offset.
-                let offset = address.minus(&Linear::symbol(object));
-                let entails = |form: &Linear, least| {
-                    self.constraints.entails(form, Interval::at_least(least))
-                };
-                let is_inside = offset.as_constant() == Some(0)
-                    || entails(&offset, 0) && entails(&self.objects[&object].minus(&offset), 1);
-                is_inside.then_some(Some(object))
-            }
-            [] => self.constraints.entails(address, fixed).then_some(None),
-            _ => None,
-        }
-    }
-
-    /// The value at an address, if anything is known about it.
-    pub(crate) fn peek(&mut self, region: RegionId, address: &Linear, ty: IntTy) -> Option<Linear> {
-        let contents = self.memory.get(&region)?;
-        if let Some(value) = contents.get(address, ty) {
-            return Some(value);
-        }
-        let range = self.join_constants(contents, address, ty).or(contents.summary)?;
-        Some(self.unknown(range.wrap(ty)))
-    }
-
-    /// The hull of the constants at all addresses that a form may have.
-    fn join_constants(&self, contents: &Contents, address: &Linear, ty: IntTy) -> Option<Interval> {
-        contents.constants.first_key_value()?;
-        let (range, stride) = (self.constraints.bounds(address), address.content().max(1));
-        let count = Some((range.upper()?.checked_sub(range.lower()?)?) / stride)
-            .filter(|&count| count < MAX_CONSTANTS)?;
-        let mut values = (0..=count).map(|index| {
-            let (_, value) = contents
-                .constants
-                .get(&(range.low + index * stride))
-                .filter(|cell| cell.0.bits == ty.bits)?;
-            Some(Interval::constant(ty.wrap(*value)))
-        });
-        let first = values.next()??;
-        values.try_fold(first, |all, value| Some(all.join(value?)))
-    }
-
-    pub(crate) fn load(&mut self, region: RegionId, address: Linear, ty: IntTy) -> Linear {
-        if let Some(value) =
-            self.memory.get(&region).and_then(|contents| contents.get(&address, ty))
-        {
-            return value;
-        }
-        let value =
-            self.peek(region, &address, ty).unwrap_or_else(|| self.unknown(Interval::of_type(ty)));
-        self.contents(region).insert(Cell { address, ty, value: value.clone() });
-        value
-    }
-
-    /// Forgets the cells that `length` bytes at an address may overlap.
-    fn invalidate(&mut self, region: RegionId, address: &Linear, length: i128) {
-        let word = self.context.program.machine.size_type();
-        let owner = self.owner(address);
-        let mut cells = std::mem::take(&mut self.contents(region).cells);
-        cells.retain(|cell| {
-            let distance = cell.address.minus(address);
-            let above = Interval::new(length, word.max() + 1 - bytes(cell.ty));
-            owner.is_some() && self.owner(&cell.address).is_some_and(|other| Some(other) != owner)
-                || self.constraints.entails(&distance, above)
-                || self.constraints.entails(&distance.shifted(word.max() + 1), above)
-        });
-        self.contents(region).cells = cells;
-        if owner.flatten().is_none() && !self.contents(region).constants.is_empty() {
-            let written =
-                (self.constraints.bounds(address) + Interval::new(0, length.max(1) - 1)).wrap(word);
-            let constants = Rc::make_mut(&mut self.contents(region).constants);
-            let overlaps =
-                |start: &i128, cell: &mut (IntTy, i128)| start + bytes(cell.0) > written.low;
-            constants.extract_if(written.low - MAX_BYTES..=written.high, overlaps).for_each(drop);
-        }
-    }
-
-    pub(crate) fn store(&mut self, region: RegionId, cell: Cell) {
-        self.invalidate(region, &cell.address, bytes(cell.ty));
-        let is_uniform = self.context.program.region(region).width.is_some();
-        let summary = self
-            .contents(region)
-            .summary
-            .map(|old| old.join(self.constraints.bounds(&cell.value).wrap(cell.ty)));
-        let contents = self.contents(region);
-        contents.summary = summary.filter(|all| is_uniform || all.as_constant() == Some(0));
-        contents.insert(cell);
-    }
-
-    pub(crate) fn zero(&mut self, region: RegionId, address: &Linear, size: &Linear) {
-        let program = self.context.program;
-        let sizes = self.constraints.interval(size).wrap(program.machine.size_type());
-        self.invalidate(region, address, sizes.high);
-        let ty = IntTy { bits: program.region(region).width.unwrap_or(8), signed: true };
-        let most = if address.terms().is_empty() { MAX_CONSTANTS } else { MAX_CELLS as i128 / 2 };
-        let contents = self.contents(region);
-        contents.summary = contents.summary.map(|old| old.join(Interval::constant(0)));
-        // The last element matters most, as the terminator of a string.
-        let first =
-            (0..most.min(sizes.low / bytes(ty))).map(|index| address.shifted(index * bytes(ty)));
-        let last =
-            if ty.bits == 8 && sizes.low > 0 { address.plus(1, &size.shifted(-1)) } else { None };
-        for address in first.chain(last) {
-            contents.insert(Cell { address, ty, value: Linear::constant(0) });
-        }
-    }
-
-    /// Makes the cells constant whose value is a form that has been found to be zero.
-    pub(crate) fn note_terminators(&mut self, zero: &Linear) {
-        let first_free = self.context.pinned.get();
-        let is_zero = |cell: &Cell| {
-            !zero.is_older(first_free)
-                && !cell.address.terms().is_empty()
-                && (cell.value == *zero || cell.value == zero.negated())
+    /// The one live object that a pointer certainly has.
+    pub(crate) fn only_object(&self, pointer: &Value) -> Option<Object> {
+        let base = match pointer.base {
+            Base::None => return None,
+            Base::Declared(object) => return Some(object),
+            Base::Symbol(base) => base,
         };
-        for contents in
-            self.memory.values_mut().filter(|contents| contents.cells.iter().any(is_zero))
-        {
-            let cells = Rc::make_mut(contents).cells.iter_mut().filter(|cell| is_zero(cell));
-            cells.for_each(|cell| cell.value = Linear::constant(0));
+        let Pointee { targets, flags } = &self.referents.get(base)?.pointee;
+        let &[object] = targets.objects() else { return None };
+        if !Flags::CONSTANT.contains(*flags) {
+            return None;
+        }
+        // That there is only one is a fact about the object.
+        self.context.note_use(object, 0..0, false);
+        self.contents(object).is_some_and(|contents| !contents.is_many).then_some(object)
+    }
+
+    pub(crate) fn access(&mut self, pointer: &Value) -> Access {
+        let (word, Pointee { mut targets, flags }) =
+            (self.context.signed_word(), self.referent(pointer).pointee);
+        let mut offset = pointer.form;
+        if self.may_be_forged(pointer, &Pointee { targets: targets.clone(), flags }) {
+            targets = targets.union(&self.exposed);
+            offset = self.any_number(word).form;
+        }
+        let offset = self.exact(offset, word);
+        let range = self.constraints.bounds(&offset);
+        Access { targets, offset, range, only: self.only_object(pointer) }
+    }
+
+    /// Records a use for the summary of the current function.
+    pub(crate) fn note_use(
+        &self,
+        object: Object,
+        contents: &Contents,
+        places: Places,
+        writes: bool,
+    ) {
+        if self.context.constant(object).is_none() {
+            let is_plain =
+                places.is_one() && contents.segments.is_empty() && contents.terminator.is_none();
+            self.context.note_use(object, if is_plain { places.extent() } else { 0..END }, writes);
         }
     }
 
-    /// After a condition on `tested`, concludes that cells with different values have different
-    /// addresses. This keeps a scan of a string before its terminator.
-    pub(crate) fn separate_cells(&mut self, tested: &Linear) -> Result<(), Infeasible> {
-        let equalities =
-            self.constraints.relations.iter().filter(|(_, range)| range.low == range.high);
-        let linked =
-            equalities.filter(|(form, _)| form.symbols().any(|s| tested.coefficient(s) != 0));
-        let tested =
-            Vec::from_iter(tested.symbols().chain(linked.flat_map(|(form, _)| form.symbols())));
-        let is_tested = |cell: &&Cell| cell.value.symbols().any(|symbol| tested.contains(&symbol));
-        let bases = |cell: &Cell| cell.address.part(|symbol, _| self.objects.contains_key(&symbol));
-        let mut distances = Vec::new();
-        for contents in self.memory.values() {
-            for cell in contents.cells.iter().filter(is_tested) {
-                let range = self.constraints.interval(&cell.address);
-                let next = contents
-                    .constants
-                    .range(range.high..)
-                    .take(MAX_CONSTANTS as usize)
-                    .find(|entry| entry.1.1 == 0);
-                let next = next.map(|(&at, &(ty, _))| Cell {
-                    address: Linear::constant(at),
-                    ty,
-                    value: Linear::constant(0),
-                });
-                for other in contents
-                    .cells
-                    .iter()
-                    .chain(&next)
-                    .filter(|other| other.value.as_constant().is_some() || is_tested(other))
-                {
-                    let difference = cell.value.minus(&other.value);
-                    let most = (1 << cell.ty.bits) - 1;
-                    if other.ty.bits == cell.ty.bits
-                        && bases(other) == bases(cell)
-                        && self.constraints.entails(&difference, Interval::new(-most, most))
-                        && self.constraints.excludes_zero(&difference)
-                    {
-                        distances.push(cell.address.minus(&other.address));
+    /// The hull of the values at some places, if facts cover them all. Those from `offset` on need
+    /// no cover, where that is given as the offset of the access.
+    pub(crate) fn read_hull(
+        &self,
+        contents: &Contents,
+        places: Places,
+        offset: Option<&Form>,
+    ) -> Option<Hull> {
+        let Grid { stride, bytes, .. } = places.grid;
+        let (mut at, mut hull) = (places.grid.start, None::<Hull>);
+        for _ in 0..MAX_FACTS {
+            if at > places.last {
+                return hull;
+            }
+            self.context.charge(1);
+            let here = Grid { start: at, stride, bytes };
+            let zeros = contents
+                .zeros_at(at)
+                .filter(|it| at + bytes <= it.end && it.has(here, !places.is_one()));
+            let (values, end) = if let Some(value) = contents.cell(at, bytes) {
+                (self.hull(value), at + 1)
+            } else if let Some(zeros) = zeros {
+                (Hull::numbers(Interval::constant(0)), zeros.end - bytes + 1)
+            } else if let Some(found) =
+                self.read_segment(contents, Places { grid: here, ..places }, offset)
+            {
+                found
+            } else {
+                (Hull::numbers(Interval::constant(contents.constant(at, bytes)?)), at + 1)
+            };
+            hull = Some(hull.map_or_else(|| values.clone(), |hull| hull.join(&values)));
+            at = if end > places.last { END + 1 } else { places.grid.next(end) };
+        }
+        None
+    }
+
+    /// The values of a segment that has the first of some places, and where it stops covering them.
+    fn read_segment(
+        &self,
+        contents: &Contents,
+        places: Places,
+        offset: Option<&Form>,
+    ) -> Option<(Hull, i64)> {
+        let at = places.grid.start;
+        let covers = |segment: &Segment| {
+            if segment.grid.bytes != places.grid.bytes || !segment.grid.has(at) {
+                return None;
+            }
+            let mut end = clamped(self.constraints.bounds(&segment.end).low);
+            if !places.is_one() && places.grid.stride % segment.grid.stride != 0 {
+                end = end.min(at + 1);
+            } else if let Some(offset) = offset.filter(|_| end <= places.last) {
+                offset.minus(&segment.end).iter().for_each(|it| self.context.note_comparison(it));
+                if self.constraints.is_at_most(&offset.shifted(1), &segment.end) {
+                    end = END + 1;
+                }
+            }
+            Some((segment.values.clone()?, end)).filter(|_| end > at)
+        };
+        contents.segments.iter().filter_map(covers).max_by_key(|found| found.1)
+    }
+
+    /// The hull of the values that an access may read in an object.
+    pub(crate) fn read_object(
+        &self,
+        object: Object,
+        contents: &Contents,
+        places: Places,
+        offset: &Form,
+    ) -> Option<Hull> {
+        let Some(declared) = self.context.constant(object).and(self.context.declared(object))
+        else {
+            return self.read_hull(contents, places, Some(offset));
+        };
+        if places.is_one() || !self.context.checks_accesses {
+            return self.read_hull(contents, places, None);
+        }
+        // The access may have other objects, which are larger.
+        let places =
+            Places { last: places.last.min(declared.size as i64 - places.grid.bytes), ..places };
+        let mut known = self.context.constant_hulls.borrow_mut();
+        known
+            .entry((object, places))
+            .or_insert_with(|| self.read_hull(contents, places, None))
+            .clone()
+    }
+
+    /// A value about which nothing is known but the objects that it may point to.
+    fn unknown_contents(&mut self, referenced: &Targets, ty: IntTy, is_pointer: bool) -> Value {
+        if is_pointer {
+            let listed = Pointee { targets: referenced.clone(), flags: Flags::all() };
+            return self.any_pointer(if referenced.is_all { Pointee::ANY } else { listed }, ty);
+        }
+        self.expose(referenced);
+        self.any_number(ty)
+    }
+
+    /// The value at a valid pointer.
+    pub(crate) fn load(
+        &mut self,
+        pointer: Value,
+        ty: IntTy,
+        is_pointer: bool,
+        region: RegionId,
+    ) -> Value {
+        let (access, bytes) = (self.access(&pointer), i64::from(ty.bits / 8));
+        let Some(places) = access.places(bytes).filter(|_| !access.targets.is_empty()) else {
+            return self.unknown_contents(&Targets::ALL, ty, is_pointer);
+        };
+        let is_same = |view: &&View| {
+            view.base == pointer.base && view.offset == access.offset && view.value.bytes() == bytes
+        };
+        let viewed = self
+            .views
+            .iter()
+            .find(is_same)
+            .filter(|_| pointer.base != Base::None)
+            .map(|view| view.value);
+        let (mut referenced, mut hull) = (Targets::default(), None::<Hull>);
+        let mut is_known = !access.targets.is_all && viewed.is_none();
+        for &object in access.targets.objects() {
+            let Some(contents) = self.contents(object) else {
+                self.context.note_use(object, 0..0, false);
+                continue;
+            };
+            self.note_use(object, &contents, places, false);
+            if access.only.is_some()
+                && places.is_one()
+                && let Some(&value) = contents.cell(places.last, bytes)
+            {
+                return self.retyped(value, ty, is_pointer);
+            }
+            referenced = referenced.union(&contents.referenced);
+            if is_known {
+                match self.read_object(object, &contents, places, &access.offset) {
+                    Some(values) => {
+                        hull = Some(hull.map_or_else(|| values.clone(), |it| it.join(&values)))
                     }
+                    None => is_known = false,
                 }
             }
         }
-        distances.iter().for_each(|distance| self.context.note_comparison(distance));
-        distances.iter().try_for_each(|distance| self.constraints.exclude_zero(distance))
+        if let Some(value) = viewed {
+            return self.retyped(value, ty, is_pointer);
+        }
+        let value = match hull.filter(|_| is_known) {
+            Some(hull) => self.instance(&hull, ty),
+            None if access.targets.is_all => self.unknown_contents(&Targets::ALL, ty, is_pointer),
+            None => self.unknown_contents(&referenced, ty, is_pointer),
+        };
+        let value = self.retyped(value, ty, is_pointer);
+        if value.as_constant().is_some() {
+            return value;
+        }
+        let cached = access
+            .only
+            .filter(|&object| places.is_one() && self.context.constant(object).is_none());
+        if let Some(object) = cached
+            && let Some(mut contents) = self.take_contents(object)
+        {
+            if contents.cells_in(places.extent()).is_empty() {
+                Rc::make_mut(&mut contents).set(places.last, value);
+            }
+            self.memory.insert(object, contents);
+        }
+        if cached.is_none() || bytes == 1 {
+            self.add_view(&pointer, access.offset, region, value);
+        }
+        value
     }
+
+    /// A stored value as it is read. What may be a number, and is read as one, becomes one.
+    fn retyped(&mut self, value: Value, ty: IntTy, is_pointer: bool) -> Value {
+        let value = self.resolved(value);
+        if value.base == Base::None && value.ty != ty {
+            Value { form: self.simplified(value.form, ty), ty, ..value }
+        } else if !is_pointer
+            && self.flags(&value).contains(Flags::NUMBER)
+            && !self.referent(&value).pointee.has_objects()
+        {
+            self.any_number(ty)
+        } else {
+            Value { ty, ..value }
+        }
+    }
+
+    fn add_view(&mut self, pointer: &Value, offset: Form, region: RegionId, value: Value) {
+        if pointer.base != Base::None && !self.flags(pointer).intersects(Flags::NO_OBJECT) {
+            let views = Rc::make_mut(&mut self.views);
+            if views.len() == MAX_VIEWS {
+                // Terminators stay the longest.
+                views.remove(
+                    views.iter().position(|view| view.value.as_constant() != Some(0)).unwrap_or(0),
+                );
+            }
+            let is_pending = value.bytes() == 1 && value.as_constant().is_none();
+            views.push(View { base: pointer.base, offset, region, value, is_pending });
+        }
+    }
+
+    /// Forgets the views that a write may change. Accesses through different regions are disjoint.
+    pub(crate) fn forget_views(
+        &mut self,
+        base: Base,
+        access: &Access,
+        bytes: i64,
+        region: Option<RegionId>,
+    ) {
+        let survives = |view: &&View| {
+            if region.is_some_and(|region| region != view.region) {
+                return true;
+            }
+            if view.base == base && base != Base::None && !access.targets.is_empty() {
+                let is_before = |a: &Form, length: i64, b: &Form| {
+                    self.constraints.is_at_most(&a.shifted(length.into()), b)
+                };
+                return is_before(&view.offset, view.value.bytes(), &access.offset)
+                    || is_before(&access.offset, bytes, &view.offset);
+            }
+            let pointer = Value::pointer(view.base, view.offset, self.context.word);
+            !self.referent(&pointer).pointee.targets.intersects(&access.targets)
+        };
+        let kept = Vec::from_iter(self.views.iter().filter(survives).copied());
+        if kept.len() < self.views.len() {
+            self.views = kept.into();
+        }
+    }
+
+    /// Prepares a write to any object: only the views survive, for [`State::forget_views`] to judge.
+    pub(crate) fn forget_objects(&mut self) {
+        let (globals, views) = (self.scopes[0].clone(), Rc::clone(&self.views));
+        self.clobber();
+        (self.scopes[0], self.views) = (globals, views);
+    }
+
+    /// Writes a value at a valid pointer.
+    pub(crate) fn store(&mut self, pointer: Value, value: Value, region: Option<RegionId>) {
+        let access = self.access(&pointer);
+        let Some(places) = access.places(value.bytes()) else { return };
+        self.forget_views(pointer.base, &access, value.bytes(), region);
+        if access.targets.is_all {
+            self.forget_objects();
+        }
+        for &object in access.targets.objects() {
+            let Some(mut contents) = self.take_contents(object) else {
+                self.context.note_use(object, 0..0, false);
+                continue;
+            };
+            self.note_use(object, &contents, places, true);
+            self.write(object, Rc::make_mut(&mut contents), &access, places, value);
+            // The write may have made a segment.
+            self.note_use(object, &contents, places, true);
+            self.memory.insert(object, contents);
+        }
+        if let Some(region) = region
+            && (access.only.is_none()
+                || !places.is_one()
+                || value.bytes() == 1 && value.as_constant().is_none())
+        {
+            self.add_view(&pointer, access.offset, region, value);
+        }
+    }
+
+    fn write(
+        &mut self,
+        object: Object,
+        contents: &mut Contents,
+        access: &Access,
+        places: Places,
+        value: Value,
+    ) {
+        let (is_strong, is_zero) = (access.only.is_some(), value.as_constant() == Some(0));
+        if value.base != Base::None {
+            let targets = self.referent(&value).pointee.targets;
+            if !targets.is_subset(&contents.referenced) {
+                contents.referenced =
+                    contents.referenced.union(&self.context.whole_sites(&targets));
+            }
+        }
+        let is_exact = is_strong && places.is_one();
+        let has_segment = contents
+            .segments
+            .iter()
+            .any(|it| it.grid.has(places.grid.start) && places.is_aligned_with(it.grid));
+        let may_straddle = places.grid.bytes > places.grid.stride;
+        let before = if is_exact || may_straddle || self.context.is_coarse {
+            None
+        } else {
+            self.read_hull(contents, places, None)
+        };
+        if !is_zero {
+            self.forget_terminator(contents, &access.offset, &Form::constant(value.bytes().into()));
+            contents.forget_zeros(places);
+        } else if is_strong && !is_exact && value.bytes() == 1 && contents.terminator.is_none() {
+            contents.terminator = Some(access.offset);
+        }
+        if !contents.segments.is_empty() || before.is_some() {
+            let hull = self.hull(&value);
+            self.update_segments(contents, access, places, Some(&hull));
+            if let Some(before) = before {
+                let values = before.join(&hull);
+                self.add_segment(contents, places, values);
+            }
+        }
+        if is_exact {
+            contents.set(places.last, value);
+            return;
+        }
+        contents.forget_cells(places);
+        if is_strong && !has_segment && !may_straddle {
+            self.context.note_grid(object, places.grid);
+        }
+    }
+
+    /// Adds the fact that all places have values in a hull, unless it says nothing or nothing new.
+    pub(crate) fn add_segment(&self, contents: &mut Contents, places: Places, values: Hull) {
+        let (grid, end) =
+            (places.grid, Form::constant((places.last + places.grid.stride).min(END).into()));
+        let is_implied = |segment: &Segment| {
+            segment.grid.has(grid.start)
+                && places.is_aligned_with(segment.grid)
+                && (places.is_one() || grid.stride % segment.grid.stride == 0)
+                && self.constraints.interval(&segment.end).low > places.last.into()
+                && (!places.is_one() || segment.grid == grid)
+        };
+        if !self.context.is_coarse
+            && !is_trivial(&values, grid)
+            && !contents.segments.iter().any(is_implied)
+        {
+            contents.segments.retain(|segment| segment.grid != grid);
+            contents.segments.push(Segment { grid, end, values: Some(values) });
+        }
+    }
+
+    pub(crate) fn forget_terminator(&self, contents: &mut Contents, offset: &Form, bytes: &Form) {
+        if let Some(terminator) = contents.terminator {
+            offset.minus(&terminator).iter().for_each(|it| self.context.note_comparison(it));
+            let is_before = offset
+                .plus(1, bytes)
+                .is_some_and(|end| self.constraints.is_at_most(&end, &terminator));
+            if !is_before && !self.constraints.is_at_most(&terminator.shifted(1), offset) {
+                contents.terminator = None;
+            }
+        }
+    }
+
+    /// Adapts the segments to a write of values in a hull, or of arbitrary bytes.
+    pub(crate) fn update_segments(
+        &self,
+        contents: &mut Contents,
+        access: &Access,
+        places: Places,
+        values: Option<&Hull>,
+    ) {
+        let (constraints, offset) = (&self.constraints, &access.offset);
+        contents.segments.retain_mut(|segment| {
+            let Segment { grid, end, .. } = *segment;
+            if places.misses(grid) {
+                return true;
+            }
+            let values =
+                values.filter(|_| places.grid.bytes <= MAX_BYTES && places.is_aligned_with(grid));
+            let Some(values) = values else {
+                // The elements that end before the write are unchanged.
+                let untouched = offset.shifted((1 - grid.bytes).into());
+                if constraints.is_at_most(&end.shifted((grid.bytes - 1).into()), offset)
+                    || constraints.is_at_most(&end, offset) && is_on_grid(&end, grid)
+                {
+                    return true;
+                }
+                let least =
+                    constraints.bounds(&end).low.min(access.range.low + 1 - i128::from(grid.bytes));
+                segment.end = if constraints.is_at_most(&untouched, &end) {
+                    untouched
+                } else {
+                    Form::constant(least.max(grid.start.into()))
+                };
+                return true;
+            };
+            if access.only.is_some() {
+                offset.minus(&end).iter().for_each(|it| self.context.note_comparison(it));
+            }
+            let is_inside = constraints.is_at_most(&offset.shifted(1), &end);
+            let extends = !is_inside
+                && access.only.is_some()
+                && is_on_grid(offset, grid)
+                && constraints.is_at_most(offset, &end)
+                && (places.grid.start >= grid.start || constraints.is_at_most(&end, offset));
+            // A neighbour of an array that is all covered is not part of it.
+            let is_neighbour = places.is_one()
+                && end.as_constant().is_some()
+                && !self.context.has_grid(access.only, grid);
+            if extends && !is_neighbour {
+                segment.end = offset.shifted(grid.stride.into());
+            } else if constraints.is_at_most(&end, offset) {
+                return true;
+            }
+            let is_replaced = access.only.is_some()
+                && places.is_one()
+                && places.last == grid.start
+                && constraints
+                    .is_at_most(&segment.end, &Form::constant((grid.start + grid.stride).into()));
+            let old = segment.values.as_ref().filter(|_| !is_replaced);
+            let joined = old.map_or_else(|| values.clone(), |old| old.join(values));
+            let is_useful = !is_trivial(&joined, grid);
+            segment.values = Some(joined);
+            is_useful
+        });
+    }
+
+    /// The offset of a zero byte in the object of a pointer, if possible one that is not before it.
+    fn terminator(&self, pointer: &Value) -> Option<Form> {
+        let last = clamped(self.constraints.interval(&pointer.form).high);
+        if let Some(object) = self.only_object(pointer) {
+            let contents = self.contents(object)?;
+            if self.context.constant(object).is_none() {
+                self.context.note_use(object, 0..END, false);
+            }
+            let last = last.min(clamped(self.constraints.bounds(&pointer.form).high));
+            return contents
+                .terminator
+                .or_else(|| Some(Form::constant(contents.next_zero(last)?.into())));
+        }
+        let referent = self.referent(pointer);
+        let ends_with_zero = |&object: &Object| {
+            let size = self.context.declared(object).map_or(0, |it| it.size as i64);
+            size > 0
+                && self
+                    .context
+                    .constant(object)
+                    .is_some_and(|it| it.constant(size - 1, 1) == Some(0))
+        };
+        let targets = &referent.pointee.targets;
+        (!targets.is_all && targets.objects().iter().all(ends_with_zero))
+            .then(|| referent.size.shifted(-1))
+    }
+
+    /// Draws the conclusions from characters that have been found to be zero or not: the first is a
+    /// terminator, and the second is none. This keeps the scan of a string within it.
+    pub(crate) fn locate_terminators(&mut self) -> Result<(), Infeasible> {
+        for at in 0..self.views.len() {
+            let View { base, offset, value, is_pending: true, .. } = self.views[at] else {
+                continue;
+            };
+            let range = self.constraints.interval(&value.form);
+            let is_nonzero =
+                range.leq(Interval::new(-255, 255)) && self.constraints.excludes_zero(&value.form);
+            if !is_nonzero && range != Interval::constant(0) {
+                continue;
+            }
+            Rc::make_mut(&mut self.views)[at].is_pending = false;
+            let pointer = self.resolved(Value::pointer(base, offset, self.context.word));
+            let terminator = self.terminator(&pointer);
+            if is_nonzero {
+                let is_terminator =
+                    |view: &&View| view.base == base && view.value.as_constant() == Some(0);
+                let found =
+                    Vec::from_iter(self.views.iter().filter(is_terminator).map(|view| view.offset));
+                for distance in found.iter().chain(&terminator).filter_map(|it| offset.minus(it)) {
+                    self.context.note_comparison(&distance);
+                    self.constraints.assume_nonzero(&distance)?;
+                }
+            } else {
+                Rc::make_mut(&mut self.views)[at].value.form = Form::ZERO;
+                if let Some(object) = self.only_object(&pointer).filter(|_| terminator.is_none())
+                    && let Some(contents) = self.memory.get_mut(object)
+                {
+                    Rc::make_mut(contents).terminator = Some(offset);
+                }
+            }
+        }
+        Ok(())
+    }
+}
+
+/// Whether all values of a form are congruent to the start of a grid.
+pub(crate) fn is_on_grid(form: &Form, grid: Grid) -> bool {
+    form.shifted((-grid.start).into()).divided(grid.stride.into()).is_some()
+}
+
+/// Whether a hull has all numbers of the size of an element.
+pub(crate) fn is_trivial(values: &Hull, grid: Grid) -> bool {
+    values.pointer.is_none()
+        && values.stride == 1
+        && values.range.high.saturating_sub(values.range.low) >= (1 << (8 * grid.bytes)) - 1
 }

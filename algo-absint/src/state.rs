@@ -1,204 +1,440 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Abstract states.
 
-use std::cell::{Cell, RefCell};
-use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 
-use cfa::{BinOp, IntTy, Program, RegionId, Scope, VarId};
-use cfa_analysis::Effects;
-use indexmap::IndexMap;
+use cfa::{BinOp, IntTy, RegionId, VarId};
 use numeric::Interval;
+use rustc_hash::FxHashSet;
 
-use crate::constraints::Constraints;
-use crate::linear::{Linear, Symbol};
-use crate::memory::Contents;
+use crate::constraints::{Constraints, INFINITY};
+use crate::contents::Contents;
+use crate::context::Context;
+use crate::form::{Form, Symbol};
+use crate::value::{Base, Flags, Hull, Object, Pointee, PointerHull, Referent, Targets, Value};
 
-/// The most relations, disequalities and memoised operations that survive garbage collection.
-const MAX_FACTS: usize = 48;
+/// The most relations that survive garbage collection.
+const MAX_RELATIONS: usize = 160;
 
-/// What all states of one analysis share.
-pub(crate) struct Context<'p> {
-    pub(crate) program: &'p Program,
-    pub(crate) next_symbol: Cell<Symbol>,
-    /// Older symbols occur at an enclosing loop head and are never collected.
-    pub(crate) pinned: Cell<Symbol>,
-    /// The forms over pinned symbols that were compared with zero; they suggest invariants.
-    pub(crate) comparisons: RefCell<BTreeSet<Linear>>,
+/// A map as a sorted vector that is copied on write. States are small, and mostly share their parts.
+#[derive(Clone, PartialEq, Debug)]
+pub(crate) struct Map<K, V>(pub(crate) Rc<Vec<(K, V)>>);
+
+impl<K, V> Default for Map<K, V> {
+    fn default() -> Self {
+        Self(Rc::default())
+    }
 }
 
-impl<'p> Context<'p> {
-    pub(crate) fn new(program: &'p Program) -> Self {
-        Self {
-            program,
-            next_symbol: Cell::new(0),
-            pinned: Cell::new(0),
-            comparisons: RefCell::default(),
+impl<K: Ord + Copy, V: Clone> Map<K, V> {
+    fn search(&self, key: K) -> Result<usize, usize> {
+        self.0.binary_search_by_key(&key, |entry| entry.0)
+    }
+
+    pub(crate) fn get(&self, key: K) -> Option<&V> {
+        self.search(key).ok().map(|at| &self.0[at].1)
+    }
+
+    pub(crate) fn get_mut(&mut self, key: K) -> Option<&mut V> {
+        let at = self.search(key).ok()?;
+        Some(&mut self.entries_mut()[at].1)
+    }
+
+    pub(crate) fn entries_mut(&mut self) -> &mut Vec<(K, V)> {
+        Rc::make_mut(&mut self.0)
+    }
+
+    pub(crate) fn insert(&mut self, key: K, value: V) {
+        match self.search(key) {
+            Ok(at) => self.entries_mut()[at].1 = value,
+            Err(at) => self.entries_mut().insert(at, (key, value)),
         }
     }
 
-    /// Whether the fixpoint iteration of a loop or a recursion is under way.
-    pub(crate) fn is_in_fixpoint(&self) -> bool {
-        self.pinned.get() > 0
+    pub(crate) fn remove(&mut self, key: K) -> Option<V> {
+        let at = self.search(key).ok()?;
+        Some(self.entries_mut().remove(at).1)
     }
 
-    pub(crate) fn fresh(&self) -> Symbol {
-        self.next_symbol.replace(self.next_symbol.get() + 1)
+    pub(crate) fn iter(&self) -> std::slice::Iter<'_, (K, V)> {
+        self.0.iter()
     }
 
-    pub(crate) fn note_comparison(&self, form: &Linear) {
-        if form.as_constant().is_none() && form.is_older(self.pinned.get()) {
-            self.comparisons.borrow_mut().insert(form.clone());
+    pub(crate) fn retain(&mut self, keep: impl Fn(K, &V) -> bool) {
+        if !self.iter().all(|entry| keep(entry.0, &entry.1)) {
+            self.entries_mut().retain(|entry| keep(entry.0, &entry.1));
         }
+    }
+
+    pub(crate) fn is_same(&self, other: &Self) -> bool {
+        Rc::ptr_eq(&self.0, &other.0)
+    }
+
+    /// The keys of either map in ascending order, with the values that they have.
+    pub(crate) fn zip<'a>(
+        &'a self,
+        other: &'a Self,
+    ) -> impl Iterator<Item = (K, [Option<&'a V>; 2])> {
+        itertools::merge_join_by(self.iter(), other.iter(), |a, b| a.0.cmp(&b.0)).map(|pair| {
+            let (ours, theirs) = pair.left_and_right();
+            let key = ours.or(theirs).expect("one map has the key").0;
+            (key, [ours, theirs].map(|entry| entry.map(|entry| &entry.1)))
+        })
+    }
+}
+
+/// The fact that the bytes at a pointer hold a value, where a cell cannot state it.
+#[derive(Clone, Copy, PartialEq, Debug)]
+pub(crate) struct View {
+    pub(crate) base: Base,
+    pub(crate) offset: Form,
+    pub(crate) region: RegionId,
+    pub(crate) value: Value,
+    /// Whether it is a character of which it is not yet known if it ends a string.
+    pub(crate) is_pending: bool,
+}
+
+impl View {
+    /// Whether all symbols were created before `first`.
+    pub(crate) fn is_older(&self, first: Symbol) -> bool {
+        self.value.is_older(first)
+            && Value::pointer(self.base, self.offset, self.value.ty).is_older(first)
+    }
+
+    /// Whether the bytes have the same place and value in both.
+    pub(crate) fn is_same(&self, other: &Self) -> bool {
+        *self == Self { is_pending: self.is_pending, ..*other }
     }
 }
 
 /// A nonlinear operation whose result has been given a symbol.
-#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+#[derive(Clone, Copy, PartialEq, Debug)]
 pub(crate) struct Operation {
     /// `None` for the reduction of the first operand into the type.
     pub(crate) op: Option<BinOp>,
     pub(crate) ty: IntTy,
-    pub(crate) operands: [Linear; 2],
+    pub(crate) operands: [Form; 2],
+    pub(crate) result: Form,
 }
 
-/// The concrete states in which, for some solution of the constraints, each variable and cell of `w`
-/// bits is congruent to its form modulo `2^w`.
+/// What has happened since the entry of the function that is being summarised, and concerns the
+/// pointers of its callers.
+#[derive(Clone, PartialEq, Default, Debug)]
+pub(crate) struct Effects {
+    /// The most recent objects that may have been succeeded by others.
+    pub(crate) aged: Targets,
+    pub(crate) freed: Targets,
+    pub(crate) out_of_scope: Targets,
+    /// Whether any memory and any global variable may have been written.
+    pub(crate) clobbers: bool,
+}
+
+/// The concrete states that agree with all facts for some solution of the constraints.
 #[derive(Clone)]
 pub(crate) struct State<'c> {
     pub(crate) context: &'c Context<'c>,
-    /// Absent variables are unconstrained.
-    pub(crate) vars: BTreeMap<VarId, Linear>,
-    pub(crate) memory: BTreeMap<RegionId, Rc<Contents>>,
+    /// The global variables, and then the live ones of each active function. An absent variable is
+    /// uninitialised, or holds any number.
+    pub(crate) scopes: Vec<Map<VarId, Value>>,
+    /// An absent declared object has arbitrary contents. An absent allocated one does not exist.
+    pub(crate) memory: Map<Object, Rc<Contents>>,
+    pub(crate) referents: Map<Symbol, Referent>,
     pub(crate) constraints: Constraints,
-    /// The symbols that are the addresses of distinct dynamic objects, with their sizes.
-    pub(crate) objects: BTreeMap<Symbol, Linear>,
-    pub(crate) operations: IndexMap<Operation, Linear>,
+    /// The latest ones come last.
+    pub(crate) views: Rc<Vec<View>>,
+    pub(crate) operations: Rc<Vec<Operation>>,
+    /// The objects whose address a number may be (the model PNVI-ae of ISO/IEC TS 6010).
+    pub(crate) exposed: Targets,
+    /// Whether code has run that was not analysed, so that whatever is absent may be anything.
+    pub(crate) is_open: bool,
+    pub(crate) effects: Effects,
     /// The size after the last garbage collection.
-    collected: usize,
+    pub(crate) collected: usize,
 }
 
 impl<'c> State<'c> {
-    pub(crate) fn top(context: &'c Context<'c>) -> Self {
+    /// The state at the start of the program.
+    pub(crate) fn initial(context: &'c Context<'c>) -> Self {
         Self {
             context,
-            vars: BTreeMap::new(),
-            memory: BTreeMap::new(),
+            scopes: vec![Map::default(); 2],
+            memory: Map::default(),
+            referents: Map::default(),
             constraints: Constraints::default(),
-            objects: BTreeMap::new(),
-            operations: IndexMap::new(),
+            views: Rc::default(),
+            operations: Rc::default(),
+            exposed: Targets::default(),
+            is_open: false,
+            effects: Effects::default(),
             collected: 0,
         }
     }
 
+    /// Any state with so many scopes, after any effects.
+    pub(crate) fn top(context: &'c Context<'c>, scopes: usize) -> Self {
+        let mut state = Self { scopes: vec![Map::default(); scopes], ..Self::initial(context) };
+        state.clobber();
+        state.end_lifetimes(&Targets::ALL, Flags::DEAD);
+        state
+    }
+
+    /// Forgets all memory and all global variables.
+    pub(crate) fn clobber(&mut self) {
+        (self.scopes[0], self.memory, self.views) = Default::default();
+        (self.is_open, self.effects.clobbers, self.exposed) = (true, true, Targets::ALL);
+    }
+
+    /// The variables of the innermost function.
+    pub(crate) fn frame(&self) -> &Map<VarId, Value> {
+        &self.scopes[self.scopes.len() - 1]
+    }
+
+    pub(crate) fn frame_mut(&mut self) -> &mut Map<VarId, Value> {
+        self.scopes.last_mut().expect("a function is active")
+    }
+
+    fn scope_of(&self, var: VarId, writes: bool) -> usize {
+        if !self.context.is_global(var) {
+            return self.scopes.len() - 1;
+        }
+        *self.context.footprint.borrow_mut().globals.entry(var).or_default() |= writes;
+        0
+    }
+
+    pub(crate) fn assign(&mut self, var: VarId, value: Value) {
+        let (scope, ty) = (self.scope_of(var, true), self.context.module.vars[var.index()].ty);
+        self.scopes[scope].insert(var, Value { ty, ..value });
+    }
+
+    pub(crate) fn read(&mut self, var: VarId) -> Value {
+        let scope = self.scope_of(var, false);
+        if let Some(&value) = self.scopes[scope].get(var) {
+            return self.resolved(value);
+        }
+        let value = self.absent_value(var);
+        self.scopes[scope].insert(var, value);
+        value
+    }
+
+    /// The value of a variable that the state does not list.
+    pub(crate) fn absent_value(&mut self, var: VarId) -> Value {
+        if self.is_open { self.foreign_value(var) } else { self.uninitialised_value(var) }
+    }
+
+    pub(crate) fn uninitialised_value(&mut self, var: VarId) -> Value {
+        let ty = self.context.module.vars[var.index()].ty;
+        if self.context.is_pointer(var) {
+            self.any_pointer(Pointee::nothing(Flags::INVALID), ty)
+        } else {
+            self.any_number(ty)
+        }
+    }
+
+    /// Any value that the environment can give a variable.
+    pub(crate) fn foreign_value(&mut self, var: VarId) -> Value {
+        let ty = self.context.module.vars[var.index()].ty;
+        if self.context.is_pointer(var) {
+            return self.any_pointer(Pointee::ANY, ty);
+        }
+        self.exposed = Targets::ALL;
+        self.any_number(ty)
+    }
+
     /// Any value of an interval.
-    pub(crate) fn unknown(&mut self, range: Interval) -> Linear {
-        if let Some(value) = range.as_constant()
-            && value.abs() < 1 << 100
-        {
-            return Linear::constant(value);
+    pub(crate) fn unknown(&mut self, range: Interval) -> Form {
+        if let Some(value) = range.as_constant().filter(|value| value.abs() < 1 << 70) {
+            return Form::constant(value);
         }
         let symbol = self.context.fresh();
-        self.constraints.symbols.insert(symbol, range);
-        Linear::symbol(symbol)
+        self.constraints.declare(symbol, range);
+        Form::symbol(symbol)
     }
 
-    pub(crate) fn havoc(&mut self, var: VarId) {
-        let value = self.unknown(Interval::of_type(self.context.program.var(var).ty));
-        self.vars.insert(var, value);
+    pub(crate) fn any_number(&mut self, ty: IntTy) -> Value {
+        Value::number(self.unknown(Interval::of_type(ty)), ty)
     }
 
-    /// States are joined only with those that have made the same allocations and agree on constant
-    /// temporaries, such as results, truth values and the metadata of pointers.
-    pub(crate) fn partition(&self) -> (BTreeSet<Symbol>, Vec<(VarId, i128)>) {
-        let program = self.context.program;
-        let is_key = |var: VarId| {
-            program.var(var).temporary && program.var(var).scope != Scope::Global
-                || program.heap_counter == Some(var)
+    /// A pointer with any offset into an object of any size.
+    pub(crate) fn any_pointer(&mut self, pointee: Pointee, ty: IntTy) -> Value {
+        if !pointee.has_objects() {
+            return Value::pointer(self.new_base(pointee, Form::ZERO), Form::ZERO, ty);
+        }
+        let size = self.unknown(Interval::of_type(self.context.word));
+        let offset = self.unknown(Interval::of_type(self.context.signed_word()));
+        Value::pointer(self.new_base(pointee, size), offset, ty)
+    }
+
+    pub(crate) fn new_base(&mut self, pointee: Pointee, size: Form) -> Base {
+        let symbol = self.context.fresh();
+        self.referents.entries_mut().push((symbol, Referent::new(pointee, size)));
+        Base::Symbol(symbol)
+    }
+
+    /// What is known about the object of a value; a number has none.
+    pub(crate) fn referent(&self, value: &Value) -> Referent {
+        let pointee = match value.base {
+            Base::Symbol(base) => return self.referents.get(base).expect("a base is live").clone(),
+            Base::Declared(object) => {
+                let size = Form::constant(self.context.module.objects[object as usize].size.into());
+                return Referent::new(self.context.pointee_of_declared(object), size);
+            }
+            Base::None => match self.constraints.interval(&value.form).as_constant() {
+                Some(number) if value.ty.wrap(number) == 0 => Pointee::nothing(Flags::NULL),
+                _ => Pointee::nothing(Flags::NULL | Flags::NUMBER),
+            },
         };
-        let keys = self.vars.iter().filter(|(var, _)| is_key(**var));
-        (
-            self.objects.keys().copied().collect(),
-            keys.filter_map(|(&var, value)| Some((var, value.as_constant()?))).collect(),
-        )
+        Referent::new(pointee, Form::ZERO)
     }
 
-    fn size(&self) -> usize {
-        let Constraints { symbols, relations, non_zero } = &self.constraints;
-        symbols.len() + relations.len() + non_zero.len()
+    /// The value with a simpler base, if its referent has become a null pointer or a declared object.
+    pub(crate) fn resolved(&self, value: Value) -> Value {
+        let Base::Symbol(base) = value.base else { return value };
+        let Pointee { targets, flags } = &self.referents.get(base).expect("a base is live").pointee;
+        let is_displaced = value.is_displaced && flags.contains(Flags::NULL);
+        match *targets.objects() {
+            [] if *flags == Flags::NULL && !targets.is_all && !is_displaced => {
+                Value::constant(0, value.ty)
+            }
+            [object]
+                if Flags::CONSTANT.contains(*flags) && self.context.declared(object).is_some() =>
+            {
+                Value::pointer(Base::Declared(object), value.form, value.ty)
+            }
+            _ => Value { is_displaced, ..value },
+        }
+    }
+
+    pub(crate) fn expose(&mut self, targets: &Targets) {
+        if !targets.is_subset(&self.exposed) {
+            self.exposed = self.exposed.union(&self.context.whole_sites(targets));
+        }
+    }
+
+    /// A form that is congruent to a value. For a pointer that is any address.
+    pub(crate) fn as_number(&mut self, value: Value) -> Form {
+        if value.base == Base::None {
+            return value.form;
+        }
+        self.expose(&self.referent(&value).pointee.targets);
+        self.any_number(value.ty).form
+    }
+
+    /// The least hull of a value that is found.
+    pub(crate) fn hull(&self, value: &Value) -> Hull {
+        let value = self.resolved(*value);
+        let bounds = self.constraints.bounds(&value.form);
+        let (range, content) = (bounds.wrap(value.form_type()), value.form.content().max(1));
+        let mut hull = Hull::numbers(range);
+        if hull.stride == 1 && range == bounds && (range.low - value.form.constant) % content == 0 {
+            hull.stride = content;
+        }
+        if value.base != Base::None {
+            let Referent { mut pointee, size, .. } = self.referent(&value);
+            if value.is_displaced {
+                pointee.flags |= Flags::NUMBER;
+            }
+            let room = size.minus(&value.form).filter(|_| range == bounds);
+            let room = room.map_or(-INFINITY, |room| self.constraints.bounds(&room).low);
+            hull.pointer =
+                Some(PointerHull { pointee, size: self.constraints.bounds(&size), room });
+        }
+        hull
+    }
+
+    /// Any value of a hull.
+    pub(crate) fn instance(&mut self, hull: &Hull, ty: IntTy) -> Value {
+        let form_type = IntTy { signed: ty.signed || hull.pointer.is_some(), ..ty };
+        let Interval { low, high } = hull.range;
+        let form = if (2..1 << 20).contains(&hull.stride) && hull.range.fits(form_type) {
+            let index = self.unknown(Interval::new(0, (high - low) / hull.stride));
+            Form::constant(low).plus(hull.stride, &index).expect("the numbers are small")
+        } else {
+            self.unknown(hull.range.wrap(form_type))
+        };
+        let Some(PointerHull { pointee, size, room }) = &hull.pointer else {
+            return Value::number(form, ty);
+        };
+        let size = self.unknown(size.meet(Interval::of_type(self.context.word)));
+        if *room > -INFINITY && hull.range.fits(form_type) {
+            // It has a solution, namely a value from which the hull was made.
+            _ = self.constraints.assume_at_most(&form.shifted(*room), &size);
+        }
+        self.resolved_pointer(pointee.clone(), size, form, ty)
+    }
+
+    fn resolved_pointer(&mut self, pointee: Pointee, size: Form, offset: Form, ty: IntTy) -> Value {
+        let base = self.new_base(pointee, size);
+        self.resolved(Value::pointer(base, offset, ty))
+    }
+
+    /// The values of all variables, cells and views.
+    pub(crate) fn values(&self) -> impl Iterator<Item = &Value> {
+        let vars = self.scopes.iter().flat_map(|scope| scope.iter().map(|entry| &entry.1));
+        let cells = self.memory.iter().flat_map(|entry| &entry.1.cells).map(|cell| &cell.value);
+        vars.chain(cells).chain(self.views.iter().map(|view| &view.value))
+    }
+
+    /// The symbols and bases that are not pinned but in use. Removes the referents, views and
+    /// operations that are of no further use.
+    pub(crate) fn sweep(&mut self) -> FxHashSet<Symbol> {
+        let (pinned, mut live) = (self.context.pinned.get(), FxHashSet::default());
+        let mark = |live: &mut FxHashSet<Symbol>, value: &Value| {
+            live.extend(value.form.symbols().filter(|&symbol| symbol >= pinned));
+            if let Base::Symbol(base) = value.base {
+                live.insert(base);
+            }
+        };
+        let views = std::mem::take(&mut self.views);
+        self.values()
+            .filter(|value| !value.is_older(pinned))
+            .for_each(|value| mark(&mut live, value));
+        live.extend(self.memory.iter().flat_map(|entry| entry.1.bounds()).flat_map(Form::symbols));
+        let is_live = |live: &FxHashSet<Symbol>, symbol| symbol < pinned || live.contains(&symbol);
+        let sizes = self
+            .referents
+            .iter()
+            .filter(|entry| is_live(&live, entry.0))
+            .flat_map(|entry| entry.1.size.symbols());
+        live.extend(Vec::from_iter(sizes));
+        let mut kept = Vec::new();
+        for view in views.iter() {
+            let has_base = !matches!(view.base, Base::Symbol(base) if !is_live(&live, base));
+            if has_base && view.offset.symbols().all(|symbol| is_live(&live, symbol)) {
+                mark(&mut live, &view.value);
+                kept.push(*view);
+            }
+        }
+        self.views = if kept.len() == views.len() { views } else { kept.into() };
+        self.referents.retain(|base, _| is_live(&live, base));
+        live.extend(self.referents.iter().flat_map(|entry| entry.1.size.symbols()));
+        let is_useful = |operation: &&Operation| {
+            operation.operands.iter().flat_map(Form::symbols).all(|symbol| is_live(&live, symbol))
+        };
+        if !self.operations.iter().all(|operation| is_useful(&operation)) {
+            self.operations = Rc::new(self.operations.iter().filter(is_useful).copied().collect());
+        }
+        live.extend(self.operations.iter().flat_map(|operation| operation.result.symbols()));
+        live
+    }
+
+    pub(crate) fn size(&self) -> usize {
+        self.constraints.ranges.len() + self.constraints.relations.len() + self.referents.0.len()
     }
 
     pub(crate) fn collect_if_grown(&mut self) {
-        if self.size() > self.collected + self.collected / 4 + 16 {
+        if self.size() > self.collected + self.collected / 4 + 24 {
             self.collect();
         }
     }
 
-    /// Removes the symbols and cells that can no longer be read, and the oldest surplus facts.
+    /// Eliminates the symbols that can no longer be read, and the oldest surplus relations.
     pub(crate) fn collect(&mut self) {
-        let pinned =
-            self.constraints.symbols.range(..self.context.pinned.get()).map(|entry| *entry.0);
-        let mut live: BTreeSet<Symbol> =
-            self.vars.values().flat_map(Linear::symbols).chain(pinned).collect();
-        self.operations.drain(..self.operations.len().saturating_sub(MAX_FACTS / 2));
-        let mut known = usize::MAX;
-        while std::mem::replace(&mut known, live.len()) != live.len() {
-            for cell in self.memory.values().flat_map(|contents| &contents.cells) {
-                // A zero may terminate a string, whether or not its index is still known.
-                let is_terminator = |symbol| {
-                    cell.value.as_constant() == Some(0) && !self.objects.contains_key(&symbol)
-                };
-                if cell
-                    .address
-                    .symbols()
-                    .all(|symbol| live.contains(&symbol) || is_terminator(symbol))
-                {
-                    live.extend(cell.address.symbols().chain(cell.value.symbols()));
-                }
-            }
-            for (operation, result) in &self.operations {
-                if operation
-                    .operands
-                    .iter()
-                    .flat_map(Linear::symbols)
-                    .all(|symbol| live.contains(&symbol))
-                {
-                    live.extend(result.symbols());
-                }
-            }
-        }
-        self.objects.retain(|object, _| live.contains(object));
-        live.extend(self.objects.values().flat_map(Linear::symbols));
-        // A dead symbol that is related to a live one may link it to another.
-        let relations = &self.constraints.relations;
-        if relations.len() <= MAX_FACTS {
-            let linked = relations.keys().filter(|form| form.symbols().any(|s| live.contains(&s)));
-            live.extend(Vec::from_iter(linked.flat_map(Linear::symbols)));
-        }
-        self.retain(|symbol| live.contains(&symbol));
-        while self.constraints.relations.len() > 2 * MAX_FACTS {
-            self.constraints.relations.pop_first();
-        }
-        while self.constraints.non_zero.len() > MAX_FACTS / 4 {
-            self.constraints.non_zero.pop_first();
+        let (pinned, live) = (self.context.pinned.get(), self.sweep());
+        self.constraints.project(|symbol| symbol < pinned || live.contains(&symbol));
+        if let Some(surplus @ 1..) = self.constraints.relations.len().checked_sub(MAX_RELATIONS) {
+            Rc::make_mut(&mut self.constraints.relations).drain(..surplus);
         }
         self.collected = self.size();
-    }
-
-    /// Forgets the facts and cells that mention other than the selected symbols.
-    pub(crate) fn retain(&mut self, keep: impl Fn(Symbol) -> bool) {
-        self.constraints.retain(&keep);
-        self.operations.retain(|operation, result| {
-            operation.operands.iter().chain([&*result]).flat_map(Linear::symbols).all(&keep)
-        });
-        self.retain_cells(|_, cell| cell.address.symbols().chain(cell.value.symbols()).all(&keep));
-    }
-
-    /// Forgets the global variables and the memory that a call with these effects may write.
-    pub(crate) fn forget_written(&mut self, effects: &Effects) {
-        let is_global = |var| self.context.program.var(var).scope == Scope::Global;
-        let is_written = |var| effects.unsupported || effects.writes.contains(&var);
-        self.vars.retain(|&var, _| !(is_global(var) && is_written(var)));
-        self.memory.retain(|region, _| !(effects.unsupported || effects.stores.contains(region)));
+        self.context.charge(self.collected / 4);
     }
 }

@@ -53,6 +53,14 @@ impl<'a> Entry<'a> {
         };
         let harness = match options.entry.as_str() {
             "main" => None,
+            // Without checks of memory, a pointer can be any pointer, also one to a global.
+            name if name != FUZZ_TARGET
+                && !options.faults.contains(&cfa::Fault::OutOfBoundsRead)
+                && args.write_harness.is_none()
+                && args.max_len.is_none() =>
+            {
+                None
+            }
             _ => c_harness::generate(&sources, &options, bounds)
                 .map_err(|error| Failure::Input(error.to_string()))?,
         };

@@ -57,10 +57,11 @@ mod search;
 mod task;
 mod vacuity;
 
+pub use algo_absint::{Alarm, Cause as AlarmCause};
 pub use config::Config;
 pub use error::Error;
 pub use observer::{Activity, Observer, QueryLog};
 pub use portfolio::Preemption;
-pub use results::{Alarm, AlarmCause, SearchReport, StageReport, Verification};
+pub use results::{SearchReport, StageReport, Verification};
 pub use run::{Until, Verifier};
 pub use task::Task;

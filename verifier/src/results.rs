@@ -4,6 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use algo_absint::Alarm;
 use cfa::NodeId;
 use cpa_core::{CheckId, Invariants, Outcome, Statistics};
 
@@ -40,35 +41,6 @@ impl Verification {
         let found_by = finder(&search).or(search.found_by);
         SearchReport { outcome: self.outcome, found_by, ..search }
     }
-}
-
-/// A check that abstract interpretation could not prove.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Alarm {
-    /// Why the proof failed.
-    pub cause: AlarmCause,
-    /// What holds at the check, as a phrase such as "offset in [0, 67], 4 bytes, object `out` of 64
-    /// bytes". Empty if nothing is known.
-    pub known: String,
-}
-
-/// Why abstract interpretation could not prove a check.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub enum AlarmCause {
-    /// An index, offset or operand is not bounded tightly enough.
-    Range,
-    /// A pointer may be null or uninitialised.
-    Null,
-    /// The object may be freed or out of scope.
-    Lifetime,
-    /// The pointer, or the two pointers, may have different objects.
-    SeveralObjects,
-    /// The object of the pointer is not known.
-    UnknownObject,
-    /// An assertion or a call of an error function is not excluded.
-    Reachable,
-    /// A limit was reached before the check was analysed.
-    NotAnalysed,
 }
 
 /// One run of the portfolio on a set of targets.

@@ -8,12 +8,12 @@ use std::time::Duration;
 use cfa::{NodeId, Program, Slice};
 use cpa_core::{CancelToken, Check, Cx, Invariants, Outcome, Verdict};
 
-use crate::decisions::{Decisions, under_assumptions};
+use crate::decisions::Decisions;
 use crate::features::features;
 use crate::resources::Meter;
 use crate::schedule::Schedule;
 use crate::search::Run;
-use crate::{Config, Error, Observer, Preemption, SearchReport, Verification, discharge};
+use crate::{Config, Error, Observer, Preemption, SearchReport, Verification};
 
 /// Timeout for finding invariants after a proof.
 const INVARIANT_TIMEOUT: Duration = Duration::from_secs(2);
@@ -80,38 +80,23 @@ impl Verifier {
             meter,
             decisions: Decisions::new(program, checks, &*self.observer),
             searches: Vec::new(),
+            discharged: Vec::new(),
+            unreachable: BTreeSet::new(),
+            alarms: Default::default(),
         };
         let all = Vec::from_iter(checks);
-        let mut unreachable = BTreeSet::new();
-        if self.config.discharge
-            && program.checks_run_time_errors()
-            && let Some(feasible) = discharge::analyse(&cx, program, checks)
-        {
-            let (proved, open): (Vec<_>, Vec<_>) =
-                checks.iter().partition(|check| discharge::is_proved(program, &feasible, check));
-            let is_dead =
-                |check: &&&Check| !check.tests.iter().any(|&node| feasible.reaches(program, node));
-            unreachable.extend(proved.iter().filter(is_dead).map(|check| check.id));
-            let proof = under_assumptions(program, Outcome::proof());
-            run.decisions.proved(&proved, &proof);
-            self.observer.interpreted(&unreachable, &Default::default());
-            let mut report = SearchReport::new(targets(&proved), proof);
-            report.found_by = Some(discharge::NAME.into());
-            let event =
-                format!("Abstract interpretation proves {} of {} checks", proved.len(), all.len());
-            report.log.push((run.meter.start.elapsed(), event));
-            if open.is_empty() {
-                report.invariants = self.numerical_invariants(&cx, program);
-            }
-            run.searches.push(report);
-            if !open.is_empty() {
-                let residual = program.without_proved_guards(|edge| feasible.contains(edge));
-                run.decide(&cx, &residual.into(), &open)?;
-            }
+        if self.config.discharge && program.checks_run_time_errors() {
+            run.discharge(&cx, program, &all)?;
         } else {
             run.decide(&cx, program, &all)?;
         }
-        let (outcomes, mut searches) = (run.decisions.outcomes, run.searches);
+        let Run {
+            decisions: Decisions { outcomes, .. },
+            mut searches,
+            mut unreachable,
+            alarms,
+            ..
+        } = run;
         unreachable.retain(|id| *outcomes[id].verdict() == Verdict::True);
         let outcome = match searches.last() {
             Some(search) if checks.is_empty() => search.outcome.clone(),
@@ -123,7 +108,7 @@ impl Verifier {
         Ok(Verification {
             checks: outcomes,
             unreachable,
-            alarms: Default::default(),
+            alarms,
             outcome,
             searches,
             cpu_time: cx.elapsed(),
@@ -143,11 +128,13 @@ impl Verifier {
 
     /// Loop invariants by abstract interpretation, for a proof that has none which C can express,
     /// such as one by exhaustive execution or by shapes. Empty if none are wanted.
-    pub(crate) fn numerical_invariants(&self, cx: &Cx, program: &Program) -> Invariants {
+    pub(crate) fn numerical_invariants(&self, cx: &Cx, program: &Arc<Program>) -> Invariants {
         if !self.invariants || program.loops.heads.is_empty() {
             return Invariants::new();
         }
-        algo_absint::loop_invariants(&cx.share(INVARIANT_TIMEOUT), program).unwrap_or_default()
+        let cx = cx.share(INVARIANT_TIMEOUT);
+        let analyser = algo_absint::Analyser::new(program);
+        analyser.and_then(|mut analyser| analyser.loop_invariants(&cx).ok()).unwrap_or_default()
     }
 
     /// The slice to analyse, if slicing is enabled and removes something.

@@ -6,12 +6,12 @@
 //! Mordan, Mutilin, Stahlbauer, 2016). Leaks start in a group of their own, and limitations get one
 //! as soon as a search is inconclusive.
 
-use std::collections::VecDeque;
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
-use cfa::{Category, Program, Slice};
-use cpa_core::{Check, Cx, Outcome, Reason, Stop, Verdict};
+use cfa::{Category, NodeId, Program, Slice};
+use cpa_core::{Check, CheckId, Cx, Outcome, Reason, Stop, Verdict};
 use itertools::Itertools;
 
 use crate::decisions::{Decisions, under_assumptions};
@@ -20,7 +20,7 @@ use crate::portfolio::{Ending, Portfolio, Problem};
 use crate::resources::Meter;
 use crate::run::targets;
 use crate::schedule::Schedule;
-use crate::{Activity, Error, SearchReport, Until, Verifier};
+use crate::{Activity, Alarm, Error, SearchReport, Until, Verifier};
 
 /// The least and the greatest time for the first search of one of several groups.
 const MIN_SHARE: Duration = Duration::from_millis(250);
@@ -57,6 +57,11 @@ pub(crate) struct Run<'a> {
     pub(crate) meter: Arc<Meter>,
     pub(crate) decisions: Decisions<'a>,
     pub(crate) searches: Vec<SearchReport>,
+    /// The checks that abstract interpretation has proved: those that may be reached, with the
+    /// locations of their tests, and the others.
+    pub(crate) discharged: Vec<(CheckId, Vec<NodeId>)>,
+    pub(crate) unreachable: BTreeSet<CheckId>,
+    pub(crate) alarms: BTreeMap<CheckId, Alarm>,
 }
 
 impl Run<'_> {
@@ -191,8 +196,10 @@ impl Run<'_> {
         Ok((outcome, ending))
     }
 
-    fn log(&mut self, text: &str) {
-        let search = self.searches.last_mut().expect("an attempt has ended");
-        search.log.push((self.meter.start.elapsed(), text.into()));
+    /// Adds an event to the latest search, if there is one.
+    pub(crate) fn log(&mut self, text: &str) {
+        if let Some(search) = self.searches.last_mut() {
+            search.log.push((self.meter.start.elapsed(), text.into()));
+        }
     }
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Idioms that are proved for any length, and their faulty twins that are not.
 
-use algo_absint::{PRECISIONS, feasible_edges};
+use algo_absint::{Analyser, PRECISIONS};
 use cfa::{Category, MachineModel, Property};
 use cpa_core::Cx;
 
@@ -14,7 +14,12 @@ fn check(functions: &str, body: &str, safe: &str, faulty: &str) {
     for machine in [MachineModel::Ilp32, MachineModel::Lp64] {
         let is_proved = |hole| {
             let program = crate::load(&text.replace('@', hole), &Category::DEFAULT, machine);
-            let feasible = feasible_edges(&Cx::unlimited(), &program, PRECISIONS[0]).unwrap();
+            let program = std::sync::Arc::new(program);
+            let mut analyser = Analyser::new(&program).unwrap();
+            for &precision in &PRECISIONS[..7] {
+                analyser.refine(&Cx::unlimited(), precision).unwrap();
+            }
+            let feasible = analyser.feasible();
             !program
                 .targets(&Property::of(&Category::DEFAULT))
                 .iter()

@@ -120,6 +120,19 @@ impl Instrumenter<'_> {
         escaping
     }
 
+    /// Whether an edge lies on a cycle of its function that avoids some others.
+    fn may_repeat(&self, edge: usize, avoided: &[usize]) -> bool {
+        let edges = &self.module.graph.edges;
+        let (mut open, mut seen) = (vec![edges[edge].dst], FxHashSet::default());
+        while let Some(node) = open.pop() {
+            if seen.insert(node) {
+                let leaving = self.leaving.of(node.index()).iter().map(|&at| at as usize);
+                open.extend(leaving.filter(|at| !avoided.contains(at)).map(|at| edges[at].dst));
+            }
+        }
+        seen.contains(&edges[edge].src)
+    }
+
     /// Records in the tables when objects are freed or leave their scope.
     pub(super) fn end_lifetimes(&mut self, escaping: &[usize]) {
         let mut ends: FxHashMap<ExprId, Vec<usize>> = FxHashMap::default();
@@ -153,10 +166,12 @@ impl Instrumenter<'_> {
             let reset = Op::Assign { var: latest, value: self.module.word(0) };
             let entry = self.module.funcs[func.index()].body.expect("it has edges").entry;
             self.at_nodes.entry(entry).or_default().push(reset.clone());
-            // Only the latest object of a site is remembered.
-            let construct = "repeated stack allocation whose address escapes".into();
-            self.before(site, ObjectOp::When(base, Op::Unsupported { construct }).into());
             let address = self.module.read(self.op(site).written().expect("it allocates"));
+            // Only the latest object of a site is remembered.
+            if self.may_repeat(site, ends.get(&address).map_or(&[], Vec::as_slice)) {
+                let construct = "repeated stack allocation whose address escapes".into();
+                self.before(site, ObjectOp::When(base, Op::Unsupported { construct }).into());
+            }
             self.after(site, Op::Assign { var: latest, value: address });
             for &at in ends.get(&address).into_iter().chain(returns.get(&func)).flatten() {
                 self.after(at, expire.clone());

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use algo_absint::{PRECISIONS, feasible_edges};
+use algo_absint::{Analyser, PRECISIONS, Precision};
 use cfa::{Category, EdgeId, IntTy, MachineModel, Options, Program, Property};
 use cfa_interp::{Code, InputRequest, Inputs, Interpreter, Setup, Storage};
 use cpa_core::{Cx, Engine, Reason, Stop, Verdict};
@@ -162,9 +162,14 @@ fn describe(seed: usize, program: &Program, edge: EdgeId) -> String {
 fn abstract_interpretation_contains_executions() {
     let mut infeasible = 0;
     for Sample { seed, program, covered } in samples() {
-        let precision = algo_absint::Precision { unrolling_steps: 300, ..PRECISIONS[seed % 3] };
-        let feasible = feasible_edges(&Cx::unlimited(), &program, precision)
-            .unwrap_or_else(|stop| panic!("{stop} for seed {seed}"));
+        let mut analyser = Analyser::new(&program).unwrap();
+        for precision in &PRECISIONS[..7] {
+            // Every other program has its calls summarised, however small the functions are.
+            let inlined = if seed % 4 < 2 { 0 } else { precision.inlined };
+            let precision = Precision { unrolling_steps: 300, inlined, ..*precision };
+            analyser.refine(&Cx::unlimited(), precision).unwrap();
+        }
+        let feasible = analyser.feasible();
         infeasible += program.edge_ids().filter(|&edge| !feasible.contains(edge)).count();
         for edge in covered {
             assert!(feasible.contains(edge), "{}", describe(seed, &program, edge));

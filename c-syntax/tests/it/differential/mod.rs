@@ -183,6 +183,8 @@ proptest! {
     fn random_expressions(exprs in prop::collection::vec(expression(), 1..4)) {
         let statements: String = exprs.iter().map(|expr| format!("a = ({expr}); ")).collect();
         let text = format!("typedef int T; typedef char byte; int f(); int main(void) {{ int a, b, *p; {statements} }}");
+        // `sizeof (T) --x` is no C, and lang-c reads two signs there.
+        prop_assume!(!(text.contains("sizeof") && [") --", ") ++"].iter().any(|it| text.contains(it))));
         // Not all of them are C; the parsers need not be equally strict.
         if c_syntax::notation(&Source { name: String::new(), text: text.clone() }).is_ok() && let Ok(Some((own, other))) = difference(&text) {
             prop_assert!(false, "{text}\nown:    {own}\nlang-c: {other}");

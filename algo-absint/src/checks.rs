@@ -1,0 +1,468 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Run-time checks. One that may fail raises an alarm, and the state goes on as if it had held.
+
+use cfa::objects::{Check, Query};
+use cfa::{ExprId, Fault, IntTy, Operands};
+use numeric::Interval;
+
+use crate::assume::Branches;
+use crate::constraints::Infeasible;
+use crate::context::Kind;
+use crate::findings::{Cause, Known};
+use crate::form::Form;
+use crate::state::State;
+use crate::value::{Base, Flags, Object, Pointee, Referent, Value};
+
+/// The faults of a pointer without an object; the program's guards tell them apart by its value.
+const NO_OBJECT: [Fault; 3] =
+    [Fault::NullDereference, Fault::InvalidPointer, Fault::UnknownPointer];
+
+/// Receives the faults that may occur at the current edge.
+pub(crate) trait Alarms {
+    /// Whether the program has a guard for the fault here.
+    fn is_guarded(&self, fault: Fault) -> bool;
+
+    fn raise(&mut self, fault: Fault, cause: Cause, known: Known);
+}
+
+impl<'c> State<'c> {
+    /// The states after a check.
+    pub(crate) fn check(mut self, check: Check, alarms: &mut impl Alarms, next: &mut Vec<Self>) {
+        let result = match check {
+            Check::Guard { fault, cond, operands, .. } => {
+                return self.guard(fault, cond, operands, alarms, next);
+            }
+            Check::Access { pointer, bytes, write } => {
+                let (pointer, bytes) = (self.evaluate(pointer), self.exact_value(bytes));
+                self.check_access(pointer, bytes, write, alarms).map(drop)
+            }
+            Check::Disjoint { pointers, bytes } => {
+                self.check_overlap(pointers, bytes, alarms);
+                Ok(())
+            }
+            Check::Freeable(pointer) => {
+                let pointer = self.evaluate(pointer);
+                self.check_free(pointer, alarms)
+            }
+            Check::Stream(pointer) => {
+                let pointer = self.evaluate(pointer);
+                if !self.has_only(&self.referent(&pointer).pointee, Kind::Stream) {
+                    alarms.raise(Fault::Precondition, Cause::SeveralObjects, Known::Nothing);
+                }
+                Ok(())
+            }
+            Check::SameObject(pointers) => return self.check_relation(pointers, alarms, next),
+            Check::NoWrap(pointer) => {
+                let pointer = self.evaluate(pointer);
+                self.check_wraparound(pointer, alarms)
+            }
+            Check::InBounds(pointer) => {
+                let pointer = self.evaluate(pointer);
+                let pointee = self.referent(&pointer).pointee;
+                if pointee.flags.intersects(Flags::INVALID | Flags::NUMBER)
+                    || pointer.is_displaced
+                    || !self.is_in_bounds(&pointer)
+                {
+                    let known = self.position(&pointer, Form::ZERO);
+                    alarms.raise(Fault::PointerLeavesObject, Cause::Range, known);
+                    Self::raise_without_object(&pointee, &[Fault::UnknownPointer], alarms);
+                }
+                Ok(())
+            }
+            Check::Initialised(_) | Check::NoLeaks(_) => Ok(()),
+        };
+        next.extend(result.ok().map(|()| self));
+    }
+
+    fn guard(
+        mut self,
+        fault: Fault,
+        cond: ExprId,
+        operands: Operands,
+        alarms: &mut impl Alarms,
+        next: &mut Vec<Self>,
+    ) {
+        let exprs = &self.context.module.exprs;
+        // The mathematical result is a better test of overflow than the condition on machine words.
+        if let (Fault::SignedOverflow, Operands::Binary(op @ ("+" | "-"), left, right)) =
+            (fault, operands)
+        {
+            let (a, b) = (self.exact_value(left), self.exact_value(right));
+            if let Some(result) = a.plus(if op == "+" { 1 } else { -1 }, &b) {
+                let limits = Interval::of_type(exprs.ty(left));
+                if !self.constraints.is_within(&result, limits) {
+                    alarms.raise(fault, Cause::Range, self.known_operands(operands));
+                    if self.constraints.assume_within(&result, limits).is_err() {
+                        return;
+                    }
+                }
+                return next.push(self);
+            }
+        }
+        let (before, mut branches) =
+            ((!fault.is_fatal()).then(|| self.clone()), Branches::default());
+        self.branch(cond, &mut branches);
+        let [passing, mut failing] = branches;
+        if let Some(state) = failing.first_mut() {
+            let state = &mut passing.iter().fold(state.clone(), |all, it| {
+                if alarms.is_guarded(fault) && passing.len() == 1 {
+                    all.with_ranges_of(it)
+                } else {
+                    all
+                }
+            });
+            let cause = if operands == Operands::None { Cause::Reachable } else { Cause::Range };
+            alarms.raise(fault, cause, state.known_operands(operands));
+        }
+        match before {
+            Some(before) => next.push(before),
+            None => next.extend(State::at_most(passing, 2)),
+        }
+    }
+
+    /// The state with the intervals of another case of it added, for a description.
+    fn with_ranges_of(mut self, other: &Self) -> Self {
+        self.constraints.relations = Default::default();
+        for range in std::rc::Rc::make_mut(&mut self.constraints.ranges) {
+            range.interval = other
+                .constraints
+                .range(range.symbol)
+                .map_or(range.interval, |it| it.interval.join(range.interval));
+        }
+        self
+    }
+
+    fn known_operands(&mut self, operands: Operands) -> Known {
+        let mut state = self.clone();
+        let mut bounds = |id| {
+            let value = state.evaluate(id);
+            let form = state.as_number(value);
+            state.constraints.interval(&form).wrap(value.ty)
+        };
+        match operands {
+            Operands::Value(value) | Operands::Conversion { value, format: None, .. } => {
+                Known::Value(bounds(value))
+            }
+            Operands::Binary(op, left, right) => Known::Operands(op, [bounds(left), bounds(right)]),
+            Operands::Index { index, length } => {
+                Known::Index { index: bounds(index), length: bounds(length) }
+            }
+            _ => Known::Nothing,
+        }
+    }
+
+    fn position(&self, pointer: &Value, bytes: Form) -> Known {
+        let Referent { pointee, size, .. } = self.referent(pointer);
+        let [offset, bytes, size] =
+            [pointer.form, bytes, size].map(|form| self.constraints.bounds(&form));
+        let object = pointee
+            .targets
+            .objects()
+            .first()
+            .copied()
+            .filter(|_| pointee.targets.objects().len() <= 2);
+        Known::Access { offset: offset.wrap(self.context.signed_word()), bytes, size, object }
+    }
+
+    fn raise_without_object(pointee: &Pointee, faults: &[Fault], alarms: &mut impl Alarms) {
+        if pointee.flags.intersects(Flags::NO_OBJECT) {
+            let cause = if pointee.is_unknown() { Cause::UnknownObject } else { Cause::Null };
+            faults.iter().for_each(|&fault| alarms.raise(fault, cause, Known::Nothing));
+        }
+    }
+
+    /// Whether a pointer has no object of another kind.
+    fn has_only(&self, pointee: &Pointee, kind: Kind) -> bool {
+        let is_of_kind = |&object: &Object| self.context.kind(object) == kind;
+        !pointee.flags.intersects(Flags::NUMBER | Flags::DEAD)
+            && !pointee.targets.is_all
+            && pointee.targets.objects().iter().all(is_of_kind)
+    }
+
+    fn is_closed_stream(&self, pointee: &Pointee) -> bool {
+        let is_stream = |&object: &Object| {
+            self.context.declared(object).is_some() && self.context.kind(object) == Kind::Stream
+        };
+        self.context.hints.borrow().closes_standard_stream
+            && (pointee.targets.is_all || pointee.targets.objects().iter().any(is_stream))
+    }
+
+    /// Whether a pointer may be a number that is the address of an object, so that nothing follows
+    /// from its valid use.
+    pub(crate) fn may_be_forged(&self, pointer: &Value, pointee: &Pointee) -> bool {
+        let is_number = pointee.flags.contains(Flags::NUMBER)
+            || pointer.is_displaced && !pointee.targets.is_all && !self.is_near(pointer);
+        is_number && !self.exposed.is_empty()
+    }
+
+    /// Restricts the base of a pointer to live objects that satisfy a condition.
+    fn restrict(
+        &mut self,
+        pointer: &Value,
+        removed: Flags,
+        keep: impl Fn(Object) -> bool,
+    ) -> Result<Value, Infeasible> {
+        match pointer.base {
+            Base::None => return Err(Infeasible),
+            Base::Declared(object) => {
+                return if keep(object) { Ok(*pointer) } else { Err(Infeasible) };
+            }
+            Base::Symbol(base) => {
+                let old = &self.referents.get(base).expect("a base is live").pointee;
+                let new = Pointee { targets: old.targets.filter(keep), flags: old.flags - removed };
+                if new != *old {
+                    self.referents.get_mut(base).expect("a base is live").pointee = new;
+                }
+            }
+        }
+        if self.is_impossible(pointer) { Err(Infeasible) } else { Ok(self.resolved(*pointer)) }
+    }
+
+    /// Checks an access, and returns the pointer as it is known to be if that is valid.
+    pub(crate) fn check_access(
+        &mut self,
+        pointer: Value,
+        bytes: Form,
+        write: bool,
+        alarms: &mut impl Alarms,
+    ) -> Result<Value, Infeasible> {
+        let context = self.context;
+        if !context.checks_accesses {
+            return Ok(pointer);
+        }
+        if let (Base::Declared(object), Some(offset), Some(bytes)) =
+            (pointer.base, pointer.form.as_constant(), bytes.as_constant())
+            && let declared = &context.module.objects[object as usize]
+            && offset >= 0
+            && offset + bytes <= declared.size.into()
+            && !(write && declared.constant)
+            && context.kind(object) == Kind::Declared
+        {
+            return Ok(pointer);
+        }
+        if self.referent(&pointer).least_size.is_some() {
+            if self.split_off_null(&pointer).is_some() {
+                Self::raise_without_object(&Pointee::nothing(Flags::NULL), &NO_OBJECT, alarms);
+            }
+            if self.is_impossible(&pointer) {
+                return Err(Infeasible);
+            }
+        }
+        let Referent { pointee, size, .. } = self.referent(&pointer);
+        let bounds_fault = if write { Fault::OutOfBoundsWrite } else { Fault::OutOfBoundsRead };
+        Self::raise_without_object(&pointee, &NO_OBJECT, alarms);
+        if self.may_be_forged(&pointer, &pointee) {
+            let faults =
+                [bounds_fault, Fault::UseAfterFree, Fault::UseAfterScope, Fault::WriteToConstant];
+            faults
+                .into_iter()
+                .for_each(|fault| alarms.raise(fault, Cause::UnknownObject, Known::Nothing));
+            return Ok(pointer);
+        }
+        let cause = |cause| {
+            if pointee.flags.contains(Flags::NUMBER) || pointee.targets.is_all {
+                Cause::UnknownObject
+            } else {
+                cause
+            }
+        };
+        if pointee.flags.contains(Flags::FREED) || self.is_closed_stream(&pointee) {
+            alarms.raise(Fault::UseAfterFree, cause(Cause::Lifetime), Known::Nothing);
+        }
+        if pointee.flags.contains(Flags::OUT_OF_SCOPE) {
+            alarms.raise(Fault::UseAfterScope, cause(Cause::Lifetime), Known::Nothing);
+        }
+        if write && pointee.flags.contains(Flags::CONSTANT) {
+            alarms.raise(Fault::WriteToConstant, cause(Cause::SeveralObjects), Known::Nothing);
+        }
+        let offset = self.exact(pointer.form, context.signed_word());
+        let pointer = Value { form: offset, ..pointer };
+        let excess = offset.plus(1, &bytes).and_then(|end| end.minus(&size));
+        let conditions = [Some(offset.negated()), excess];
+        [Some(offset.negated()), offset.minus(&size)]
+            .iter()
+            .flatten()
+            .for_each(|form| context.note_comparison(form));
+        let is_inside =
+            conditions.iter().all(|form| form.is_some_and(|form| self.constraints.entails(&form)));
+        if !is_inside && pointee.has_objects() {
+            alarms.raise(bounds_fault, cause(Cause::Range), self.position(&pointer, bytes));
+        }
+        let mut removed = Flags::NO_OBJECT | Flags::DEAD;
+        removed.set(Flags::CONSTANT, write);
+        let least_end =
+            self.constraints.interval(&offset).low.max(0) + self.constraints.interval(&bytes).low;
+        let fits = |object| {
+            context
+                .declared(object)
+                .is_none_or(|it| !(write && it.constant) && least_end <= it.size.into())
+        };
+        let pointer = self.restrict(&pointer, removed, fits)?;
+        if !is_inside {
+            conditions.iter().flatten().try_for_each(|form| self.constraints.assume(form))?;
+        }
+        Ok(Value { is_displaced: false, ..pointer })
+    }
+
+    pub(crate) fn check_free(
+        &mut self,
+        pointer: Value,
+        alarms: &mut impl Alarms,
+    ) -> Result<(), Infeasible> {
+        let (context, pointee) = (self.context, self.referent(&pointer).pointee);
+        let is_forged = self.may_be_forged(&pointer, &pointee);
+        let is_at_start = !pointee.has_objects()
+            || self.constraints.is_within(&pointer.form, Interval::constant(0));
+        let flags = if pointer.is_displaced {
+            pointee.flags | Flags::NUMBER
+        } else {
+            pointee.flags - Flags::NULL
+        };
+        Self::raise_without_object(
+            &Pointee { flags, ..pointee.clone() },
+            &[Fault::UnknownPointer, Fault::InvalidFree],
+            alarms,
+        );
+        if flags.contains(Flags::FREED) || is_forged {
+            alarms.raise(Fault::DoubleFree, Cause::Lifetime, Known::Nothing);
+        }
+        // A freed object may have been a stream.
+        let live = Pointee { flags: flags - Flags::FREED, ..pointee.clone() };
+        if !self.has_only(&live, Kind::Heap)
+            || flags.contains(Flags::FREED) && context.module.stream_allocator.is_some()
+        {
+            alarms.raise(Fault::InvalidFree, Cause::SeveralObjects, Known::Nothing);
+        } else if !is_at_start {
+            alarms.raise(Fault::InvalidFree, Cause::Range, self.position(&pointer, Form::ZERO));
+        }
+        if is_forged
+            || !alarms.is_guarded(Fault::InvalidFree)
+            || pointer.base == Base::None
+            || !context.checks_accesses
+        {
+            return Ok(());
+        }
+        self.restrict(&pointer, Flags::DEAD, |object| context.kind(object) == Kind::Heap).map(drop)
+    }
+
+    fn check_overlap(
+        &mut self,
+        pointers: [ExprId; 2],
+        bytes: [ExprId; 2],
+        alarms: &mut impl Alarms,
+    ) {
+        let ([a, b], [x, y]) =
+            (pointers.map(|it| self.evaluate(it)), bytes.map(|it| self.exact_value(it)));
+        let [ours, theirs] = [a, b].map(|pointer| self.access(&pointer));
+        let are_dead = (self.flags(&a) & self.flags(&b)).intersects(Flags::DEAD);
+        let is_before = |start: &Form, bytes: &Form, other: &Form| {
+            start.plus(1, bytes).is_some_and(|end| self.constraints.is_at_most(&end, other))
+        };
+        let are_apart = is_before(&ours.offset, &x, &theirs.offset)
+            || is_before(&theirs.offset, &y, &ours.offset);
+        if (ours.targets.intersects(&theirs.targets) || are_dead) && !are_apart {
+            alarms.raise(Fault::OverlappingCopy, Cause::Range, Known::Nothing);
+        }
+    }
+
+    fn check_relation(
+        mut self,
+        pointers: [ExprId; 2],
+        alarms: &mut impl Alarms,
+        next: &mut Vec<Self>,
+    ) {
+        let [left, right] = pointers.map(|pointer| self.evaluate(pointer));
+        let [a, b] = [left, right].map(|pointer| self.referent(&pointer).pointee);
+        let are_numbers = a.is_unknown() || b.is_unknown();
+        if are_numbers || left.is_displaced || right.is_displaced {
+            alarms.raise(Fault::UnknownPointer, Cause::UnknownObject, Known::Nothing);
+        }
+        let is_forged = self.may_be_forged(&left, &a) || self.may_be_forged(&right, &b);
+        let is_same = left.base == right.base
+            || self.have_same_object(&left, &right)
+            || !a.has_objects() && !b.has_objects();
+        if !is_same
+            || is_forged
+            || are_numbers && !self.exposed.is_empty() && left.base != right.base
+        {
+            let cause = if are_numbers { Cause::UnknownObject } else { Cause::SeveralObjects };
+            alarms.raise(Fault::UnrelatedPointers, cause, Known::Nothing);
+        }
+        // What follows can relate the offsets only where the pointers are not null.
+        if left.base == right.base && !are_numbers && self.flags(&left).contains(Flags::NULL) {
+            next.extend(self.split_off_null(&left));
+            if self.is_impossible(&left) {
+                return;
+            }
+        }
+        next.push(self);
+    }
+
+    fn check_wraparound(
+        &mut self,
+        pointer: Value,
+        alarms: &mut impl Alarms,
+    ) -> Result<(), Infeasible> {
+        let pointee = self.referent(&pointer).pointee;
+        if self.may_be_forged(&pointer, &pointee)
+            || pointee.has_objects() && !self.is_near(&pointer)
+        {
+            alarms.raise(
+                Fault::PointerWraparound,
+                Cause::Range,
+                self.position(&pointer, Form::ZERO),
+            );
+            let is_exact = self
+                .constraints
+                .is_within(&pointer.form, Interval::of_type(self.context.signed_word()));
+            if is_exact
+                && self.context.word.bits == 64
+                && !pointee.flags.intersects(Flags::NO_OBJECT)
+                && alarms.is_guarded(Fault::PointerWraparound)
+            {
+                return self
+                    .constraints
+                    .assume_within(&pointer.form, Interval::new(-1 << 16, 1 << 62));
+            }
+        }
+        Ok(())
+    }
+
+    /// The answer to a question about a pointer.
+    pub(crate) fn answer(&mut self, pointer: Value, query: Query, ty: IntTy) -> Value {
+        let Referent { pointee, size, .. } = self.referent(&pointer);
+        let is_known = !pointee.flags.intersects(Flags::NO_OBJECT);
+        let is_null = pointee == Pointee::nothing(Flags::NULL) && !pointer.is_displaced;
+        let form = match query {
+            Query::Offset | Query::Size | Query::DynamicSize | Query::Object if is_null => {
+                Form::ZERO
+            }
+            Query::Offset if is_known => pointer.form,
+            Query::Size if is_known => size,
+            Query::DynamicSize
+                if is_known
+                    && [Kind::Heap, Kind::Stack].iter().any(|&it| self.has_only(&pointee, it)) =>
+            {
+                size
+            }
+            Query::DynamicSize if is_known && self.has_only(&pointee, Kind::Declared) => Form::ZERO,
+            Query::IsUnknown if is_known && !pointee.targets.is_all => Form::ZERO,
+            Query::IsUnknown => self.unknown(Interval::BOOL),
+            Query::Accessible { bytes, write } => {
+                let end = pointer.form.plus(1, &self.exact_value(bytes));
+                let is_valid = (pointee.flags
+                    - if write { Flags::empty() } else { Flags::CONSTANT })
+                .is_empty()
+                    && !self.is_closed_stream(&pointee)
+                    && self.constraints.entails(&pointer.form.negated())
+                    && end.is_some_and(|end| self.constraints.is_at_most(&end, &size));
+                if is_valid { Form::constant(1) } else { self.any_number(ty).form }
+            }
+            _ => {
+                self.as_number(pointer);
+                self.any_number(ty).form
+            }
+        };
+        Value::number(form, ty)
+    }
+}

@@ -1,0 +1,247 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The inclusion test: a state is included in a general one if it is an instance of it.
+
+use std::rc::Rc;
+
+use cfa::IntTy;
+use numeric::Interval;
+
+use crate::bits::Bits;
+use crate::constraints::Relation;
+use crate::contents::{Contents, Segment};
+use crate::context::Footprint;
+use crate::form::{Form, Symbol};
+use crate::generalisation::witness;
+use crate::join::{BaseInstance, Substitution};
+use crate::state::{State, View};
+use crate::value::{Base, Flags, Value};
+
+struct Matching<'s, 'c> {
+    general: &'s State<'c>,
+    specific: &'s mut State<'c>,
+    first_own: Symbol,
+    /// Forms of the general state that must equal forms of the specific one.
+    equations: Vec<[Form; 2]>,
+    values: Substitution,
+}
+
+fn require(holds: bool) -> Option<()> {
+    holds.then_some(())
+}
+
+impl<'c> State<'c> {
+    /// Values of the symbols from `first_own` on with which this state includes `specific`. That only
+    /// gets names for some of its values. With a footprint, nothing outside it is compared.
+    pub(crate) fn includes(
+        &self,
+        specific: &mut Self,
+        first_own: Symbol,
+        footprint: Option<&Footprint>,
+    ) -> Option<Substitution> {
+        self.context.charge(4 + self.size() / 4);
+        require(self.is_open >= specific.is_open && specific.exposed.is_subset(&self.exposed))?;
+        require(first_own == 0 || specific.effects.leq(&self.effects))?;
+        let used = self.context.footprint.take();
+        let mut matching = Matching {
+            general: self,
+            specific,
+            first_own,
+            equations: Vec::new(),
+            values: Substitution::default(),
+        };
+        let result = matching
+            .locations(footprint)
+            .and_then(|()| matching.solve())
+            .and_then(|()| matching.constraints());
+        self.context.footprint.replace(used);
+        result.map(|()| matching.values)
+    }
+}
+
+impl Matching<'_, '_> {
+    fn locations(&mut self, footprint: Option<&Footprint>) -> Option<()> {
+        let (general, context) = (self.general, self.general.context);
+        for (depth, ours) in general.scopes.iter().enumerate().rev() {
+            for (var, values) in ours.zip(&self.specific.scopes[depth].clone()) {
+                match values {
+                    [Some(ours), Some(theirs)] => self.value(ours, theirs)?,
+                    [Some(ours), None] => {
+                        let theirs = self.specific.absent_value(var);
+                        self.value(ours, &theirs)?;
+                    }
+                    _ if general.is_open
+                        || depth == 0
+                            && footprint.is_some_and(|it| !it.globals.contains_key(&var)) => {}
+                    [None, theirs] => {
+                        require(!context.is_pointer(var) && theirs?.base == Base::None)?
+                    }
+                }
+            }
+        }
+        for (object, both) in general.memory.zip(&self.specific.memory.clone()) {
+            match both {
+                [Some(a), Some(b)] if Rc::ptr_eq(a, b) && a.is_older(self.first_own) => {}
+                [None, _] if footprint.is_some_and(|it| !it.objects.contains_key(&object)) => {}
+                _ => {
+                    if let Some(theirs) = self.specific.contents(object) {
+                        self.contents(&*general.contents(object)?, &theirs)?;
+                    }
+                }
+            }
+        }
+        let has_view = |view: &View| {
+            view.is_older(self.first_own) && self.specific.views.iter().any(|it| it.is_same(view))
+        };
+        require(general.views.iter().all(has_view))?;
+        for (base, ours) in general.referents.iter().take_while(|entry| entry.0 < self.first_own) {
+            require(self.specific.referents.get(*base)?.pointee.leq(&ours.pointee))?;
+        }
+        Some(())
+    }
+
+    fn contents(&mut self, ours: &Contents, theirs: &Contents) -> Option<()> {
+        require(ours.is_many >= theirs.is_many && theirs.referenced.is_subset(&ours.referenced))?;
+        require(
+            ours.zeros == theirs.zeros || ours.zeros.iter().all(|&zeros| theirs.implies(zeros)),
+        )?;
+        let word = self.general.context.signed_word();
+        for cell in &ours.cells {
+            let value = self.specific.peek(theirs, cell.offset, cell.value.ty)?;
+            self.value(&cell.value, &value)?;
+        }
+        for segment in &ours.segments {
+            let Segment { end, values, .. } = self.specific.peek_segment(theirs, segment)?;
+            require(
+                values.is_none_or(|values| {
+                    segment.values.as_ref().is_some_and(|all| values.leq(all))
+                }),
+            )?;
+            let is_longer = segment.end.as_constant().is_some()
+                && self.specific.constraints.is_at_most(&segment.end, &end);
+            if !is_longer {
+                self.form(&segment.end, &end, word)?;
+            }
+        }
+        ours.terminator.map_or(Some(()), |offset| self.form(&offset, &theirs.terminator?, word))
+    }
+
+    fn value(&mut self, ours: &Value, theirs: &Value) -> Option<()> {
+        if ours == theirs && ours.is_older(self.first_own) {
+            return Some(());
+        }
+        let is_shared = ours.base == theirs.base
+            && matches!(ours.base, Base::Symbol(base) if base < self.first_own);
+        let theirs = self.specific.resolved(*theirs);
+        let ours = if is_shared { *ours } else { self.general.resolved(*ours) };
+        if ours.base == Base::None {
+            require(theirs.base == Base::None)?;
+            return self.form(&ours.form, &theirs.form, ours.ty);
+        }
+        let referent = self.specific.referent(&theirs);
+        require(ours.is_displaced >= theirs.is_displaced)?;
+        match ours.base {
+            Base::Symbol(base) if base >= self.first_own => {
+                let instance = self.specific.base_instance(&theirs);
+                if let Some(known) = self.values.bases.insert(base, instance) {
+                    require(known == instance)?;
+                } else {
+                    let general = self.general.referents.get(base)?;
+                    require(referent.pointee.leq(&general.pointee))?;
+                    if let Some(least) = general.least_size
+                        && referent.pointee.has_objects()
+                    {
+                        let is_null = referent.pointee.flags.contains(Flags::NULL);
+                        let own = if is_null {
+                            referent.least_size?
+                        } else {
+                            self.specific.constraints.interval(&referent.size).low
+                        };
+                        require(own.max(0) >= least)?;
+                    }
+                    if referent.pointee.has_objects() || general.least_size.is_some() {
+                        let size =
+                            if referent.pointee.has_objects() { referent.size } else { Form::ZERO };
+                        self.form(&general.size, &size, self.general.context.word)?;
+                    }
+                }
+            }
+            base => require(is_shared || base == theirs.base)?,
+        }
+        if referent.pointee.has_objects() {
+            self.form(&ours.form, &theirs.form, ours.form_type())
+        } else {
+            Some(())
+        }
+    }
+
+    fn form(&mut self, ours: &Form, theirs: &Form, ty: IntTy) -> Option<()> {
+        if ours == theirs && ours.is_older(self.first_own) {
+            return Some(());
+        }
+        let theirs = self.specific.exact(*theirs, ty);
+        if let Some(constant) = ours.as_constant() {
+            return require(
+                self.specific.constraints.is_within(&theirs, Interval::constant(ty.wrap(constant))),
+            );
+        }
+        self.equations.push([*ours, theirs]);
+        Some(())
+    }
+
+    /// Finds the values of the own symbols, and checks all equations.
+    fn solve(&mut self) -> Option<()> {
+        let (first_own, values) = (self.first_own, &mut self.values);
+        let (mut open, mut before) = (std::mem::take(&mut self.equations), usize::MAX);
+        while !open.is_empty() {
+            let is_stuck = std::mem::replace(&mut before, open.len()) == open.len();
+            for [ours, theirs] in std::mem::take(&mut open) {
+                let unknown = ours
+                    .part(|symbol, _| symbol >= first_own && !values.forms.contains_key(&symbol));
+                let rest = theirs.minus(&values.apply(&ours.minus(&unknown)?)?)?;
+                match *unknown.terms() {
+                    [] => {
+                        require(self.specific.constraints.is_within(&rest, Interval::constant(0)))?
+                    }
+                    [(symbol, factor)] => {
+                        let folded =
+                            || self.specific.constraints.folded(&rest).divided(factor.into());
+                        values.forms.insert(symbol, rest.divided(factor.into()).or_else(folded)?);
+                    }
+                    _ if is_stuck => return None,
+                    _ => open.push([ours, theirs]),
+                }
+            }
+        }
+        for range in
+            self.general.constraints.ranges.iter().filter(|range| range.symbol >= first_own)
+        {
+            values.forms.entry(range.symbol).or_insert(Form::constant(witness(range.interval)));
+        }
+        for (base, _) in self.general.referents.iter().filter(|entry| entry.0 >= first_own) {
+            values.bases.entry(*base).or_insert(BaseInstance::Absent);
+        }
+        Some(())
+    }
+
+    fn constraints(&mut self) -> Option<()> {
+        let theirs = &self.specific.constraints;
+        for range in self.general.constraints.ranges.iter() {
+            require(range.symbol >= self.first_own || theirs.has(range.symbol))?;
+            let form = self.values.apply(&Form::symbol(range.symbol))?;
+            require(theirs.is_within(&form, range.interval))?;
+            require(range.bits == Bits::default() || theirs.bits(&form).leq(range.bits))?;
+            require(
+                !range.excludes_zero || !range.interval.contains(0) || theirs.excludes_zero(&form),
+            )?;
+        }
+        for relation in self.general.constraints.relations.iter() {
+            let is_same = |other: &Relation| {
+                other.signature == relation.signature && other.form == relation.form
+            };
+            if !(relation.form.is_older(self.first_own) && theirs.relations.iter().any(is_same)) {
+                require(theirs.entails(&self.values.apply(&relation.form)?))?;
+            }
+        }
+        Some(())
+    }
+}

@@ -1,0 +1,448 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Function summaries: the states at the exit over the symbols of a state at the entry.
+//!
+//! As in block-abstraction memoization (Wonisch and Wehrheim, 2012), the entry state is reduced to
+//! what the function uses, and the exit states are expanded with the rest of the caller's state.
+
+use std::rc::Rc;
+
+use numeric::Interval;
+use rustc_hash::{FxHashMap, FxHashSet};
+
+use crate::calls::Return;
+use crate::constraints::Infeasible;
+use crate::contents::{Cell, Contents, Places, Segment};
+use crate::context::{Footprint, Use};
+use crate::findings::Log;
+use crate::form::{Form, Symbol};
+use crate::join::{BaseInstance, Substitution};
+use crate::memory::Access;
+use crate::state::State;
+use crate::value::{Base, Flags, Object, Pointee, Targets, Value};
+
+pub(crate) struct Summary<'c> {
+    pub(crate) entry: State<'c>,
+    /// The symbols from this one on arise within the function.
+    first_local: Symbol,
+    exits: Vec<Exit<'c>>,
+    pub(crate) footprint: Footprint,
+    /// What the function compares, over the symbols of the entry.
+    pub(crate) comparisons: Vec<Form>,
+    /// `None` while the summary is only assumed.
+    pub(crate) log: Option<Rc<Log<'c>>>,
+    pub(crate) number: usize,
+    /// The position of the first active function whose assumed summary this one relies on.
+    pub(crate) assumes: Option<usize>,
+}
+
+struct Exit<'c> {
+    /// It has only what may have changed.
+    state: State<'c>,
+    changed: Vec<Object>,
+}
+
+impl<'c> Summary<'c> {
+    pub(crate) fn new(
+        entry: State<'c>,
+        first_local: Symbol,
+        exits: Vec<State<'c>>,
+        footprint: Footprint,
+    ) -> Self {
+        let exit = |mut state: State<'c>| {
+            // Equal facts do not show that nothing was written, since the caller may know more.
+            let is_changed = |(object, used): &(&Object, &Use)| {
+                let both = entry.memory.get(**object).zip(state.memory.get(**object));
+                !used.written.0.is_empty() && !both.is_some_and(|(old, new)| Rc::ptr_eq(old, new))
+            };
+            let changed =
+                Vec::from_iter(footprint.objects.iter().filter(is_changed).map(|entry| *entry.0));
+            state.memory.retain(|object, _| changed.contains(&object));
+            state.scopes[0].retain(|var, _| footprint.globals.get(&var) == Some(&true));
+            (state.views, state.operations) = Default::default();
+            let pinned = state.context.pinned.replace(first_local);
+            state.collect();
+            state.context.pinned.set(pinned);
+            Exit { state, changed }
+        };
+        let exits = exits.into_iter().map(exit).collect();
+        Self {
+            entry,
+            first_local,
+            exits,
+            footprint,
+            comparisons: Vec::new(),
+            log: None,
+            number: 0,
+            assumes: None,
+        }
+    }
+
+    /// Removes from the entry state what is outside the footprint and independent of what is inside.
+    pub(crate) fn reduce(&mut self) {
+        let (entry, footprint) = (&mut self.entry, &self.footprint);
+        let is_accessed = |object, cell: &Cell| {
+            footprint.objects.get(&object).is_some_and(|it| {
+                it.accessed.overlaps(cell.offset..cell.offset + cell.value.bytes())
+            })
+        };
+        let is_whole =
+            |object| footprint.objects.get(&object).is_some_and(|it| it.accessed.is_whole());
+        let globals = entry.scopes[0]
+            .iter()
+            .map(|(var, value)| (footprint.globals.contains_key(var), *value));
+        let mut values =
+            Vec::from_iter(globals.chain(entry.scopes[1].iter().map(|entry| (true, entry.1))));
+        for (object, contents) in entry.memory.iter() {
+            let cells = contents.cells.iter().filter(|cell| !cell.value.is_older(0));
+            values.extend(cells.map(|cell| (is_accessed(*object, cell), cell.value)));
+            values.extend(
+                contents
+                    .bounds()
+                    .map(|&form| (is_whole(*object), Value::number(form, entry.context.word))),
+            );
+        }
+        let Dependences { needed, defined } = Dependences::of(entry, &values);
+        let defines = |value: &Value| {
+            symbols_of(entry, value).any(|it| needed.contains(&it) && !defined.contains(&it))
+        };
+        let (mut globals, mut memory) = (entry.scopes[0].clone(), Vec::new());
+        globals.retain(|var, value| footprint.globals.contains_key(&var) || defines(value));
+        for (object, contents) in entry.memory.iter() {
+            let used = footprint.objects.get(object);
+            let defines_bound = |form: &Form| defines(&Value::number(*form, entry.context.word));
+            if is_whole(*object)
+                || contents.bounds().any(defines_bound) && contents.cells.is_empty()
+            {
+                memory.push((*object, Rc::clone(contents)));
+                continue;
+            }
+            let ranges = used.iter().flat_map(|used| &used.accessed.0);
+            let is_read =
+                used.is_some_and(|used| used.accessed.0.iter().any(|range| !range.is_empty()));
+            let reduced = Contents {
+                cells: contents
+                    .cells
+                    .iter()
+                    .filter(|cell| is_accessed(*object, cell) || defines(&cell.value))
+                    .copied()
+                    .collect(),
+                segments: contents
+                    .segments
+                    .iter()
+                    .filter(|it| defines_bound(&it.end))
+                    .cloned()
+                    .collect(),
+                zeros: ranges
+                    .flat_map(|range| {
+                        contents.zeros.iter().filter_map(|it| it.within(range.clone()))
+                    })
+                    .collect(),
+                terminator: contents.terminator.filter(defines_bound),
+                referenced: if is_read { contents.referenced.clone() } else { Targets::ALL },
+                is_many: contents.is_many,
+            };
+            if used.is_some() || !reduced.cells.is_empty() || reduced.bounds().next().is_some() {
+                memory.push((*object, reduced.into()));
+            }
+        }
+        (entry.scopes[0], entry.memory.0) = (globals, memory.into());
+        let bases: FxHashSet<Base> = entry.values().map(|value| value.base).collect();
+        entry.referents.retain(|base, _| bases.contains(&Base::Symbol(base)));
+        entry.constraints.project(|symbol| needed.contains(&symbol));
+    }
+
+    /// The states after a call, given the values with which the entry state includes the caller's.
+    pub(crate) fn apply(&self, caller: &State<'c>, values: &Substitution) -> Vec<Return<'c>> {
+        let context = caller.context;
+        context.footprint.borrow_mut().add(&self.footprint);
+        for form in self
+            .comparisons
+            .iter()
+            .filter_map(|form| form.substituted(|it| values.forms.get(&it).copied()))
+        {
+            context.note_comparison(&form);
+        }
+        let expand = |exit: &Exit<'c>| {
+            context.charge(10 + exit.state.size() / 2);
+            let mut expansion = Expansion {
+                summary: self,
+                exit: &exit.state,
+                state: caller.clone(),
+                values: values.clone(),
+                bases: FxHashMap::default(),
+            };
+            expansion.constraints().ok()?;
+            expansion.effects().ok()?;
+            expansion.globals();
+            exit.changed.iter().for_each(|&object| expansion.object(object));
+            let value = exit.state.frame().iter().next().map(|entry| expansion.value(&entry.1));
+            Some(Return { state: expansion.state, value })
+        };
+        self.exits.iter().filter_map(expand).collect()
+    }
+}
+
+/// The symbols of a value, and those of the size of its object.
+fn symbols_of(state: &State<'_>, value: &Value) -> impl Iterator<Item = Symbol> + use<> {
+    let size =
+        if let Base::Symbol(_) = value.base { state.referent(value).size } else { Form::ZERO };
+    value.form.symbols().chain(size.symbols())
+}
+
+/// The symbols that some values of a state depend on.
+struct Dependences {
+    needed: FxHashSet<Symbol>,
+    /// Those that one of the values determines alone.
+    defined: FxHashSet<Symbol>,
+}
+
+impl Dependences {
+    /// The closure under relations, and under the other values that determine a needed symbol.
+    fn of(state: &State<'_>, values: &[(bool, Value)]) -> Self {
+        let (mut needed, mut defined) = (FxHashSet::default(), FxHashSet::default());
+        for (_, value) in values.iter().filter(|value| value.0) {
+            needed.extend(symbols_of(state, value));
+            let forms = [value.form, state.referent(value).size];
+            defined.extend(
+                forms.iter().filter(|form| form.terms().len() == 1).flat_map(Form::symbols),
+            );
+        }
+        let mut count = 0;
+        while std::mem::replace(&mut count, needed.len()) != needed.len() {
+            for relation in state.constraints.relations.iter() {
+                if relation.form.symbols().any(|symbol| needed.contains(&symbol)) {
+                    needed.extend(relation.form.symbols());
+                }
+            }
+            for (_, value) in values.iter().filter(|value| !value.0) {
+                if symbols_of(state, value)
+                    .any(|symbol| needed.contains(&symbol) && !defined.contains(&symbol))
+                {
+                    needed.extend(symbols_of(state, value));
+                }
+            }
+        }
+        Self { needed, defined }
+    }
+}
+
+/// The transfer of an exit state to a caller.
+struct Expansion<'s, 'c> {
+    summary: &'s Summary<'c>,
+    exit: &'s State<'c>,
+    state: State<'c>,
+    /// The caller's values of the symbols of the exit state.
+    values: Substitution,
+    /// The caller's bases for those that arise in the function.
+    bases: FxHashMap<Symbol, Base>,
+}
+
+impl Expansion<'_, '_> {
+    fn form(&self, form: &Form) -> Option<Form> {
+        form.substituted(|symbol| self.values.forms.get(&symbol).copied())
+    }
+
+    fn constraints(&mut self) -> Result<(), Infeasible> {
+        let entry = &self.summary.entry.constraints;
+        for range in self.exit.constraints.ranges.iter() {
+            let form = if range.symbol >= self.summary.first_local {
+                let form = self.state.unknown(range.interval);
+                self.values.forms.insert(range.symbol, form);
+                form
+            } else if let Some(&form) = self.values.forms.get(&range.symbol)
+                && entry.range(range.symbol).is_some_and(|old| old != range)
+            {
+                self.state.constraints.assume_within(&form, range.interval)?;
+                form
+            } else {
+                continue;
+            };
+            if range.excludes_zero && range.interval.contains(0) {
+                self.state.constraints.assume_nonzero(&form)?;
+            }
+        }
+        for relation in self.exit.constraints.relations.iter() {
+            let is_old = relation.form.is_older(self.summary.first_local);
+            let Some(form) = self
+                .form(&relation.form)
+                .filter(|_| !(is_old && entry.relations.contains(relation)))
+            else {
+                continue;
+            };
+            if is_old && self.state.constraints.entails(&form.negated().shifted(1)) {
+                return Err(Infeasible);
+            }
+            self.state.constraints.assume(&form)?;
+        }
+        Ok(())
+    }
+
+    /// Updates what the caller's pointers may point to.
+    fn effects(&mut self) -> Result<(), Infeasible> {
+        let (state, effects) = (&mut self.state, &self.exit.effects);
+        if effects.clobbers || self.exit.is_open && !state.is_open {
+            state.clobber();
+        }
+        state.expose(&self.exit.exposed);
+        for &recent in effects.aged.objects() {
+            let older = Targets::from_iter([recent + 1]);
+            state.update_pointees(&Targets::from_iter([recent]), |pointee| {
+                pointee.targets = pointee.targets.union(&older)
+            });
+        }
+        state.effects.aged = state.effects.aged.union(&effects.aged);
+        state.end_lifetimes(&effects.freed, Flags::FREED);
+        state.end_lifetimes(&effects.out_of_scope, Flags::OUT_OF_SCOPE);
+        for (base, known) in self
+            .exit
+            .referents
+            .iter()
+            .filter(|entry| self.summary.entry.referents.get(entry.0).is_some())
+        {
+            let Pointee { targets, flags } = &known.pointee;
+            match self.values.bases.get(base) {
+                Some(BaseInstance::Null) if !flags.intersects(Flags::NULL | Flags::NUMBER) => {
+                    return Err(Infeasible);
+                }
+                Some(&BaseInstance::Base(Base::Declared(object)))
+                    if !targets.contains(object) && !flags.contains(Flags::NUMBER) =>
+                {
+                    return Err(Infeasible);
+                }
+                Some(&BaseInstance::Base(base @ Base::Symbol(symbol))) => {
+                    let old = &state.referents.get(symbol).expect("a base is live").pointee;
+                    let new = Pointee {
+                        targets: old.targets.intersection(targets),
+                        flags: old.flags & *flags,
+                    };
+                    if new != *old {
+                        state.referents.get_mut(symbol).expect("a base is live").pointee = new;
+                        if state.is_impossible(&Value::pointer(
+                            base,
+                            Form::ZERO,
+                            state.context.word,
+                        )) {
+                            return Err(Infeasible);
+                        }
+                    }
+                }
+                _ => {}
+            }
+        }
+        Ok(())
+    }
+
+    fn value(&mut self, value: &Value) -> Value {
+        let value = self.exit.resolved(*value);
+        let form = match self.form(&value.form) {
+            Some(form) => self.state.simplified(form, value.form_type()),
+            None => self
+                .state
+                .unknown(self.exit.constraints.interval(&value.form).wrap(value.form_type())),
+        };
+        let Base::Symbol(symbol) = value.base else { return Value { form, ..value } };
+        let base =
+            match self.values.bases.get(&symbol).filter(|_| symbol < self.summary.first_local) {
+                Some(&BaseInstance::Base(base)) => base,
+                Some(BaseInstance::Null) if !value.is_displaced => {
+                    return Value::constant(0, value.ty);
+                }
+                _ if self.bases.contains_key(&symbol) => self.bases[&symbol],
+                _ => {
+                    let referent = self.exit.referent(&value);
+                    let size = self
+                        .form(&referent.size)
+                        .filter(|it| it.terms().len() <= crate::eval::MAX_TERMS);
+                    let size = size.unwrap_or_else(|| {
+                        self.state.unknown(Interval::of_type(self.exit.context.word))
+                    });
+                    let base = self.state.new_base(referent.pointee, size);
+                    if Some(size) == self.form(&referent.size)
+                        && let Some((_, new)) = self.state.referents.entries_mut().last_mut()
+                    {
+                        new.least_size = referent.least_size;
+                    }
+                    self.bases.insert(symbol, base);
+                    base
+                }
+            };
+        Value { base, form, ..value }
+    }
+
+    fn globals(&mut self) {
+        for (&var, _) in self.summary.footprint.globals.iter().filter(|entry| *entry.1) {
+            match self.exit.scopes[0].get(var) {
+                Some(value) => {
+                    let value = self.value(value);
+                    self.state.scopes[0].insert(var, value);
+                }
+                None => _ = self.state.scopes[0].remove(var),
+            }
+        }
+    }
+
+    fn object(&mut self, object: Object) {
+        let used = &self.summary.footprint.objects[&object];
+        self.state.forget_views_of(&Targets::from_iter([object]));
+        let is_new = self.exit.effects.aged.contains(object)
+            || object > 0 && self.exit.effects.aged.contains(object - 1);
+        if !is_new && self.state.contents(object).is_none() {
+            return;
+        }
+        let Some(theirs) = self.exit.contents(object) else {
+            self.state.memory.remove(object);
+            return;
+        };
+        if used.written.is_whole() {
+            let cells = theirs
+                .cells
+                .iter()
+                .map(|cell| Cell { value: self.value(&cell.value), ..*cell })
+                .collect();
+            let segments = theirs
+                .segments
+                .iter()
+                .filter_map(|it| Some(Segment { end: self.form(&it.end)?, ..it.clone() }));
+            let terminator = theirs.terminator.and_then(|offset| self.form(&offset));
+            let contents = Contents {
+                cells,
+                segments: segments.collect(),
+                terminator,
+                zeros: theirs.zeros.clone(),
+                referenced: theirs.referenced.clone(),
+                is_many: theirs.is_many,
+            };
+            return self.state.memory.insert(object, contents.into());
+        }
+        let Some(mut shared) = self.state.take_contents(object) else { return };
+        let ours = Rc::make_mut(&mut shared);
+        ours.referenced = ours.referenced.union(&theirs.referenced);
+        for range in &used.written.0 {
+            let (places, offset) = (
+                Places::one(range.start, range.end - range.start),
+                Form::constant(range.start.into()),
+            );
+            ours.forget_cells(places);
+            ours.forget_zeros(places);
+            let access = Access {
+                targets: Targets::default(),
+                offset,
+                range: Interval::constant(offset.constant),
+                only: None,
+            };
+            self.state.update_segments(ours, &access, places, None);
+            self.state.forget_terminator(ours, &offset, &Form::constant(places.grid.bytes.into()));
+            if !ours.is_many {
+                for cell in &theirs.cells[theirs.cells_in(range.clone())] {
+                    ours.set(cell.offset, self.value(&cell.value));
+                }
+            }
+            theirs
+                .zeros
+                .iter()
+                .filter_map(|zeros| zeros.within(range.clone()))
+                .for_each(|zeros| ours.add_zeros(zeros));
+        }
+        self.state.memory.insert(object, shared);
+    }
+}
