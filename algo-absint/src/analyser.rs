@@ -46,6 +46,8 @@ pub struct Precision {
     pub is_coarse: bool,
     /// Whether an outermost loop gets two invariants, for the cases of a condition on its entry state.
     pub unswitches: bool,
+    /// The steps after which a pass over the whole program gives up.
+    pub max_steps: u64,
     /// The joins before the first widening.
     pub delay: u32,
 }
@@ -64,6 +66,7 @@ const MODULAR: Precision = Precision {
     nests_loops: false,
     is_coarse: false,
     unswitches: false,
+    max_steps: u64::MAX,
     delay: 1,
 };
 const COARSE: Precision =
@@ -72,8 +75,10 @@ const WHOLE: Precision =
     Precision { is_modular: false, inlined: 400, contexts: 4, partitions: 4, ..MODULAR };
 const MODES: Precision =
     Precision { inlined: 2_000, contexts: 8, partitions: 8, has_modes: true, ..WHOLE };
-const CONDITIONS: Precision = Precision { has_conditions: true, unswitches: true, ..MODES };
+const CASES: Precision = Precision { nests_loops: true, unswitches: true, paths: 2, ..MODES };
+const CONDITIONS: Precision = Precision { has_conditions: true, ..MODES };
 const PEELED: Precision = Precision {
+    max_steps: 20_000_000,
     nests_loops: true,
     peeled: 1,
     unrolled: 33,
@@ -93,11 +98,12 @@ const PATHS: Precision = Precision {
 };
 
 /// Precisions of increasing cost. A later one does not always prove what an earlier one does.
-pub const PRECISIONS: [Precision; 8] = [
+pub const PRECISIONS: [Precision; 9] = [
     MODULAR,
     COARSE,
     WHOLE,
     MODES,
+    CASES,
     CONDITIONS,
     PEELED,
     PATHS,
@@ -161,7 +167,7 @@ impl Analyser {
     /// Runs a pass.
     ///
     /// # Errors
-    /// If the budget of `cx` is exhausted. The results of earlier passes remain.
+    /// If the budget of `cx` or the steps are exhausted. The results of earlier passes remain.
     pub fn refine(&mut self, cx: &Cx, precision: Precision) -> Result<(), Stop> {
         self.pass(cx, precision, &FxHashSet::default()).map(drop)
     }
@@ -215,7 +221,7 @@ impl Analyser {
             owners: Vec::new(),
             summaries: Default::default(),
             next_poll: 0,
-            last_step: u64::MAX,
+            last_step: precision.max_steps,
         };
         let result = if precision.is_modular {
             pass.each_function(&self.start)

@@ -316,10 +316,9 @@ fn writes(module: &Module, edges: &[usize], calls: &CallGraph) -> Vec<Writes> {
     for &at in edges {
         let (own, op) = (&mut all[module.func_of(at).index()], &module.graph.edges[at].op);
         let is_local = |addr| {
-            module
-                .exprs
-                .as_address(addr)
-                .is_some_and(|(it, _)| module.objects[it.index()].scope != Scope::Global)
+            module.exprs.as_address(addr).is_some_and(|(it, _)| {
+                module.objects[it.index()].scope == Scope::Local(module.func_of(at))
+            })
         };
         own.globals |=
             op.written().is_some_and(|var| module.vars[var.index()].scope == Scope::Global);

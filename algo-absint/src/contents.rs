@@ -3,6 +3,7 @@
 
 use std::ops::Range;
 
+use cfa::IntTy;
 use numeric::Interval;
 
 use crate::form::{Form, Symbol};
@@ -201,14 +202,35 @@ impl Contents {
         Some(&self.cells[at].value).filter(|value| value.bytes() == bytes)
     }
 
-    /// Adds a cell in place of those that it overlaps.
+    /// Adds a cell in place of those that it overlaps. The other bytes of constants stay known.
     pub(crate) fn set(&mut self, offset: i64, value: Value) {
-        let overlapped = self.cells_in(offset..offset + value.bytes());
-        if overlapped.len() == 1 {
-            self.cells[overlapped.start] = Cell { offset, value };
-        } else {
-            self.cells.splice(overlapped, [Cell { offset, value }]);
+        let (end, new) = (offset + value.bytes(), Cell { offset, value });
+        let overlapped = self.cells_in(offset..end);
+        let old = &mut self.cells[overlapped.clone()];
+        if let [same] = old
+            && same.offset == offset
+            && same.value.bytes() == value.bytes()
+        {
+            *same = new;
+            return;
         }
+        let bytes = |cell: &Cell, range: Range<i64>| {
+            let (start, constant) = (cell.offset, cell.value.as_constant());
+            range.filter_map(move |offset| {
+                let byte = constant? >> (8 * (offset - start)) & 0xff;
+                Some(Cell {
+                    offset,
+                    value: Value::constant(byte, IntTy { bits: 8, signed: false }),
+                })
+            })
+        };
+        let before = old.first().into_iter().flat_map(|cell| bytes(cell, cell.offset..offset));
+        let after = old
+            .last()
+            .into_iter()
+            .flat_map(|cell| bytes(cell, end..cell.offset + cell.value.bytes()));
+        let cells = Vec::from_iter(before.chain([new]).chain(after));
+        self.cells.splice(overlapped, cells);
     }
 
     pub(crate) fn zeros_at(&self, offset: i64) -> Option<Zeros> {

@@ -108,6 +108,10 @@ pub(crate) struct Footprint {
 }
 
 impl Footprint {
+    pub(crate) fn is_written(&self, object: Object) -> bool {
+        self.objects.get(&object).is_some_and(|used| !used.written.0.is_empty())
+    }
+
     pub(crate) fn add(&mut self, other: &Self) {
         for (&object, theirs) in &other.objects {
             let ours = self.objects.entry(object).or_default();

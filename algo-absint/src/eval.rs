@@ -122,7 +122,9 @@ impl State<'_> {
         let exprs = &self.context.module.exprs;
         match exprs.get(id).kind {
             ExprKind::Binary(BinOp::BitOr, left, right) => {
-                exprs.as_const(right).is_some() || self.packs(left)
+                let is_masked = matches!(exprs.get(left).kind, ExprKind::Binary(BinOp::BitAnd, kept, mask)
+                    if exprs.as_const(mask).is_some() && exprs.converted_var(kept).is_some());
+                is_masked || exprs.as_const(right).is_some() || self.packs(left)
             }
             ExprKind::Binary(BinOp::BitAnd, _, mask) => exprs.as_const(mask).is_some_and(|mask| {
                 let mask = IntTy { signed: false, ..exprs.ty(id) }.wrap(mask);
@@ -241,7 +243,7 @@ impl State<'_> {
         Value::number(self.arithmetic(op, ty, a, b), ty)
     }
 
-    fn arithmetic(&mut self, op: BinOp, ty: IntTy, a: Form, b: Form) -> Form {
+    pub(crate) fn arithmetic(&mut self, op: BinOp, ty: IntTy, a: Form, b: Form) -> Form {
         let signed = IntTy { signed: true, ..ty };
         let [x, y] = [&a, &b].map(|form| self.constraints.interval(form).as_constant());
         let small =
@@ -307,6 +309,10 @@ impl State<'_> {
             bits.binary(BinOp::Shr, Bits::constant(stride.trailing_zeros().into())),
         );
         let result = Form::constant(residue).plus(stride, &index).expect("the numbers are small");
+        if range.low >= 0 {
+            // Truncation does not increase a number.
+            self.learn(form.minus(&result), Interval::NATURAL);
+        }
         let is_equal = |value: &Value| value.form == form && value.form_type() == ty;
         if self.frame().iter().any(|entry| is_equal(&entry.1)) {
             let equal =

@@ -86,7 +86,7 @@ impl<'c> Pass<'c> {
             .map(|&call| module.graph.edges[call].span)
     }
 
-    /// The constants of the selector cells.
+    /// The constants of the selector cells. A condition counts as 0 or 1.
     pub(crate) fn modes(
         &self,
         state: &State<'c>,
@@ -94,13 +94,21 @@ impl<'c> Pass<'c> {
     ) -> Key {
         let mode = |(index, &Selector { object, places, is_condition }): (usize, &Selector)| {
             let contents = state.memory.get(object).filter(|_| is_wanted(object, places))?;
-            let constant = match contents.cell(places.last, places.grid.bytes) {
-                Some(value) if state.resolved(*value).base != Base::None => None,
-                Some(value) if state.flags(value) == Flags::NULL => Some(0),
-                Some(value) => state.constraints.interval(&value.form).as_constant(),
-                None => contents.constant(places.last, places.grid.bytes),
-            };
-            Some((usize::MAX - index, constant.filter(|&it| it == 0 || !is_condition)?))
+            let constant =
+                match contents.cell(places.last, places.grid.bytes).map(|it| state.resolved(*it)) {
+                    Some(value) if value.base != Base::None => {
+                        (!state.flags(&value).contains(Flags::NULL)).then_some(1)
+                    }
+                    Some(value) if is_condition && state.constraints.excludes_zero(&value.form) => {
+                        Some(1)
+                    }
+                    Some(value) => state.constraints.interval(&value.form).as_constant(),
+                    None => contents.constant(places.last, places.grid.bytes),
+                };
+            Some((
+                usize::MAX - index,
+                if is_condition { (constant? != 0).into() } else { constant? },
+            ))
         };
         self.selectors.iter().enumerate().filter_map(mode).collect()
     }

@@ -333,7 +333,12 @@ impl<'c> Join<'_, 'c> {
         let mut end = 0;
         for pair in a.cells.iter().merge_join_by(&b.cells, |a, b| a.offset.cmp(&b.offset)) {
             let (ours, theirs) = pair.left_and_right();
-            let Cell { offset, value } = *ours.or(theirs).expect("one side has the cell");
+            let Cell { offset, value } = *ours
+                .into_iter()
+                .chain(theirs)
+                .rev()
+                .max_by_key(|cell| cell.value.bytes())
+                .expect("one side has the cell");
             let value = if offset < end {
                 continue;
             } else if ours == theirs && value.is_older(self.first_own) {

@@ -234,6 +234,11 @@ impl State<'_> {
             {
                 return self.retyped(value, ty, is_pointer);
             }
+            if access.only.is_some()
+                && let Some(value) = self.part_of_cell(&contents, places, ty)
+            {
+                return value;
+            }
             referenced = referenced.union(&contents.referenced);
             if is_known {
                 match self.read_object(object, &contents, places, &access.offset) {
@@ -271,6 +276,21 @@ impl State<'_> {
             self.add_view(&pointer, access.offset, region, value);
         }
         value
+    }
+
+    /// The value at one place, if that lies within a wider number.
+    fn part_of_cell(&mut self, contents: &Contents, places: Places, ty: IntTy) -> Option<Value> {
+        let extent = Some(places.extent()).filter(|_| places.is_one())?;
+        let cell = contents.cells[contents.cells_in(extent.clone())].first()?;
+        if cell.value.base != Base::None
+            || extent.start < cell.offset
+            || cell.offset + cell.value.bytes() < extent.end
+        {
+            return None;
+        }
+        let count = Form::constant((8 * (extent.start - cell.offset)).into());
+        let form = self.arithmetic(cfa::BinOp::Shr, cell.value.ty, cell.value.form, count);
+        Some(self.converted(Value { form, ..cell.value }, ty))
     }
 
     /// A stored value as it is read. What may be a number, and is read as one, becomes one.

@@ -12,7 +12,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use crate::calls::Return;
 use crate::constraints::Infeasible;
 use crate::contents::{Cell, Contents, Places, Segment};
-use crate::context::{Footprint, Use};
+use crate::context::Footprint;
 use crate::findings::Log;
 use crate::form::{Form, Symbol};
 use crate::join::{BaseInstance, Substitution};
@@ -24,7 +24,8 @@ pub(crate) struct Summary<'c> {
     pub(crate) entry: State<'c>,
     /// The symbols from this one on arise within the function.
     first_local: Symbol,
-    exits: Vec<Exit<'c>>,
+    /// They have only what may have been written.
+    exits: Vec<State<'c>>,
     pub(crate) footprint: Footprint,
     /// What the function compares, over the symbols of the entry.
     pub(crate) comparisons: Vec<Form>,
@@ -35,12 +36,6 @@ pub(crate) struct Summary<'c> {
     pub(crate) assumes: Option<usize>,
 }
 
-struct Exit<'c> {
-    /// It has only what may have changed.
-    state: State<'c>,
-    changed: Vec<Object>,
-}
-
 impl<'c> Summary<'c> {
     pub(crate) fn new(
         entry: State<'c>,
@@ -49,20 +44,13 @@ impl<'c> Summary<'c> {
         footprint: Footprint,
     ) -> Self {
         let exit = |mut state: State<'c>| {
-            // Equal facts do not show that nothing was written, since the caller may know more.
-            let is_changed = |(object, used): &(&Object, &Use)| {
-                let both = entry.memory.get(**object).zip(state.memory.get(**object));
-                !used.written.0.is_empty() && !both.is_some_and(|(old, new)| Rc::ptr_eq(old, new))
-            };
-            let changed =
-                Vec::from_iter(footprint.objects.iter().filter(is_changed).map(|entry| *entry.0));
-            state.memory.retain(|object, _| changed.contains(&object));
+            state.memory.retain(|object, _| footprint.is_written(object));
             state.scopes[0].retain(|var, _| footprint.globals.get(&var) == Some(&true));
             (state.views, state.operations) = Default::default();
             let pinned = state.context.pinned.replace(first_local);
             state.collect();
             state.context.pinned.set(pinned);
-            Exit { state, changed }
+            state
         };
         let exits = exits.into_iter().map(exit).collect();
         Self {
@@ -162,11 +150,11 @@ impl<'c> Summary<'c> {
         {
             context.note_comparison(&form);
         }
-        let expand = |exit: &Exit<'c>| {
-            context.charge(10 + exit.state.size() / 2);
+        let expand = |exit: &State<'c>| {
+            context.charge(10 + exit.size() / 2);
             let mut expansion = Expansion {
                 summary: self,
-                exit: &exit.state,
+                exit,
                 state: caller.clone(),
                 values: values.clone(),
                 bases: FxHashMap::default(),
@@ -174,8 +162,9 @@ impl<'c> Summary<'c> {
             expansion.constraints().ok()?;
             expansion.effects().ok()?;
             expansion.globals();
-            exit.changed.iter().for_each(|&object| expansion.object(object));
-            let value = exit.state.frame().iter().next().map(|entry| expansion.value(&entry.1));
+            let objects = self.footprint.objects.keys().copied();
+            objects.filter(|&it| self.footprint.is_written(it)).for_each(|it| expansion.object(it));
+            let value = exit.frame().iter().next().map(|entry| expansion.value(&entry.1));
             Some(Return { state: expansion.state, value })
         };
         self.exits.iter().filter_map(expand).collect()

@@ -189,6 +189,10 @@ impl Join<'_, '_> {
             }
         }
         result.relations = relations.into();
+        // Simple templates come first, and make many of the others redundant.
+        let weight =
+            |form: &Form| form.terms().iter().map(|term| term.1.unsigned_abs().min(2)).sum::<u32>();
+        templates.0.sort_by_cached_key(|form, _| weight(form));
         for (form, &template) in &templates.0 {
             let is_new = form.symbols().any(|symbol| new.contains(&symbol));
             if !form.symbols().all(|symbol| result.has(symbol))
@@ -204,7 +208,10 @@ impl Join<'_, '_> {
                 && (self.is_value(form)
                     || is_informative(&form.shifted(-bound), implied.saturating_sub(bound)))
             {
-                result.insert(&form.shifted(-bound));
+                let relation = form.shifted(-bound);
+                if weight(form) <= 2 || !result.entails(&relation) {
+                    result.insert(&relation);
+                }
             }
         }
         state.context.charge(4 * templates.0.len());

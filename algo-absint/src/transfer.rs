@@ -281,6 +281,7 @@ impl<'c> Pass<'c> {
                 let pointer = state.evaluate(pointer);
                 // The size of an old object is asked for when it is resized.
                 if query == Query::Size
+                    && !pointer.is_displaced
                     && let Some(null) = state.split_off_null(&pointer)
                 {
                     self.object_operation(edge, op, null, next);

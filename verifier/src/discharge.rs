@@ -25,7 +25,7 @@ use crate::{Activity, Alarm, AlarmCause, Error, SearchReport, Until};
 const NAME: &str = "abstract interpretation";
 
 /// The number of precisions that run here. The portfolio has a stage for the others.
-const PASSES: usize = 6;
+const PASSES: usize = 7;
 /// The time of which the parts below are taken, if there is more.
 const MAX_TIME: Duration = Duration::from_secs(600);
 /// The part of the remaining time for the modular pass, and for the passes before the first search.

@@ -104,3 +104,94 @@ fn buffer_that_grows() {
         if (used @ n) a = malloc((n *= 2) * sizeof *a); a[used] = 0; }";
     check("", body, "==", ">");
 }
+
+/// Makes a function too large to be inlined.
+const LOOPS: &str = "while (nondet_int()) while (nondet_int()) while (nondet_int())
+    while (nondet_int()) while (nondet_int()) while (nondet_int()) {}";
+
+/// Like `check`, where `LOOPS` in the functions stands for nested loops.
+fn check_summarised(functions: &str, body: &str, safe: &str, faulty: &str) {
+    check(&functions.replace("LOOPS", LOOPS), body, safe, faulty);
+}
+
+#[test]
+fn summary_relates_its_result_to_its_arguments() {
+    let functions = "int last(int n) { LOOPS return n - @; }";
+    check_summarised(functions, "a[last(n)] = 0; last(7); s[last(n)] = 0;", "1", "0");
+}
+
+#[test]
+fn summary_keeps_what_it_does_not_write() {
+    let functions = "void set(int *p) { LOOPS *p = 1 << 20; }";
+    let body = "int v[2] = {0, 0}; set(v + @); set(v + 1); a[v[0]] = 0;";
+    check_summarised(functions, body, "1", "0");
+}
+
+#[test]
+fn write_within_a_loop_of_a_summary() {
+    let functions = "void scribble(char *s, int n) { LOOPS while (nondet_int()) s[n - 1] = @; }";
+    let body = "char t[4]; t[3] = nondet_int(); scribble(t, 4); scribble(s, n); while (*s) s++;";
+    check_summarised(functions, body, "0", "nondet_int()");
+}
+
+#[test]
+fn undefined_function_writes_a_local_of_a_caller() {
+    let functions = "void unknown(int *); void pass(int *p) { LOOPS unknown(p); }";
+    check_summarised(functions, "int i = 0, j = 0; pass(&@); a[i] = 0;", "j", "i");
+}
+
+#[test]
+fn summary_that_frees() {
+    let functions = "void release(void *p) { LOOPS free(p); }";
+    check_summarised(functions, "release(@); a[0] = 0;", "s", "a");
+}
+
+#[test]
+fn older_object_of_an_allocation_site() {
+    let body = "int *old = a; while (nondet_int()) { free(old); old = a = malloc(4); @ } *a = 0;";
+    check("", body, "", "free(old); old = 0;");
+}
+
+#[test]
+fn initialised_part_of_an_array() {
+    let body = "int **t = malloc(n * sizeof *t); for (int i = 0; i < n @; i++) t[i] = malloc(8);
+        int k = nondet_int(); if (0 <= k && k < n) t[k][1] = 0;";
+    check("", body, "", "- 1");
+}
+
+#[test]
+fn buffer_that_is_allocated_on_demand() {
+    let body = "char *b = 0; unsigned long size = 0, used = 0; while (nondet_int()) {
+        if (nondet_int() && !size) b = malloc(size = 16); if (used < size @) b[used++] = 0; }";
+    check("", body, "", "+ 1");
+}
+
+#[test]
+fn state_machine() {
+    let body =
+        "struct { int state, at, end; } m = {0}, *p = &m; while (nondet_int()) switch (p->state) {
+        case 0: p->at = 0; p->end = nondet_int(); p->state = 1; break;
+        case 1: p->state = 0 < p->end && p->end <= n ? 2 : @; break;
+        case 2: a[p->at++] = 0; if (p->at == p->end) p->state = 3; break;
+        case 3: p->state = 0; }";
+    check("", body, "3", "2");
+}
+
+#[test]
+fn bit_field_beside_one_that_changes() {
+    let body = "struct { unsigned index : 4, count : 12, flag : 1; } b = {0}, *p = &b;
+        while (nondet_int()) p->@ = nondet_int(); a[p->index] = 0;";
+    check("", body, "count", "index");
+}
+
+#[test]
+fn length_of_a_string() {
+    let functions = "unsigned long strlen(const char *); char *strcpy(char *, const char *);";
+    check(functions, "strcpy(malloc(strlen(s) @), s);", "+ 1", "");
+}
+
+#[test]
+fn quotient_of_a_guarded_float() {
+    let functions = "float nondet_float(void);";
+    check(functions, "float x = nondet_float(); if (x > @) n = 1000 / x;", "0.001f", "0");
+}

@@ -90,7 +90,7 @@ options! {
     /// Analyse a backward slice of the program. If a counterexample cannot be reproduced on the
     /// original, the analysis restarts there. Ignored with loop abstraction.
     "cfa.slice" slice: bool = "false";
-    /// The first precision of relational abstract interpretation, from 0 to 7.
+    /// The first precision of relational abstract interpretation, from 0 to 8.
     "absint.precision" absint_precision: u32 = "0";
     /// If run-time errors are checked, first prove as many checks as possible by abstract
     /// interpretation, and analyse only the others.
