@@ -14,6 +14,8 @@ use crate::value::{Base, Flags, Pointee, Referent, Value};
 /// Conditions within an expression split the state only while it has fewer cases.
 const MAX_CASES: usize = 6;
 
+/// The operands of larger conditions do not split the state.
+const LARGE_CONDITION: u32 = 64;
 /// The most steps of the search for the values that satisfy a floating-point comparison.
 const MAX_BISECTIONS: usize = 300;
 
@@ -24,7 +26,7 @@ impl<'c> State<'c> {
     /// Splits the state by a condition. It is copied only if the condition is undecided.
     pub(crate) fn branch(mut self, cond: ExprId, branches: &mut Branches<'c>) {
         let exprs = &self.context.module.exprs;
-        let is_small = self.context.tables.tree_sizes[cond.index()] < LARGE_EXPRESSION;
+        let is_small = self.context.tables.tree_sizes[cond.index()] < LARGE_CONDITION;
         match exprs.get(cond).kind {
             ExprKind::Not(operand) => {
                 branches.reverse();
@@ -36,9 +38,14 @@ impl<'c> State<'c> {
                 let undecided = usize::from(matches!(exprs.get(cond).kind, ExprKind::And(..)));
                 let mut first = Branches::default();
                 self.branch(left, &mut first);
-                branches[1 - undecided].append(&mut first[1 - undecided]);
-                for state in State::at_most(std::mem::take(&mut first[undecided]), MAX_CASES) {
-                    state.branch(right, branches);
+                let decided = std::mem::take(&mut first[1 - undecided]);
+                branches[1 - undecided].extend(State::at_most(decided, MAX_CASES));
+                let mut second = Branches::default();
+                for state in State::at_most(std::mem::take(&mut first[undecided]), 2) {
+                    state.branch(right, &mut second);
+                }
+                for (all, new) in branches.iter_mut().zip(second) {
+                    all.extend(State::at_most(new, MAX_CASES));
                 }
             }
             ExprKind::Cmp(op, left, right) => {
@@ -209,8 +216,9 @@ impl<'c> State<'c> {
                 && op != CmpOp::Ne
                 && (left.base == Base::None) != (right.base == Base::None)
         {
-            self.as_number(left);
-            self.as_number(right);
+            for value in [left, right] {
+                self.expose(&self.referent(&value).pointee.targets);
+            }
         }
     }
 
@@ -333,6 +341,7 @@ impl<'c> State<'c> {
     }
 
     fn split_blindly(self, branches: &mut Branches<'c>) {
+        self.context.charge(4);
         branches[0].push(self.clone());
         branches[1].push(self);
     }

@@ -23,6 +23,7 @@ pub(crate) struct Block {
     /// The edges of its straight-line part. A call is the last one.
     pub(crate) edges: Vec<usize>,
     /// The condition that selects the second successor if it holds, and otherwise the first.
+    /// Without one, each successor is possible.
     pub(crate) condition: Option<ExprId>,
     pub(crate) successors: Vec<Position>,
     pub(crate) is_join: bool,
@@ -161,7 +162,14 @@ impl Functions {
                         let Op::Assume { cond, truth } = a.op else {
                             unreachable!("only assumptions branch")
                         };
-                        condition = Some(cond);
+                        // The test of a foreign target only concerns counterexamples.
+                        let is_foreign = |&at: &usize| {
+                            matches!(
+                                module.graph.edges[at].op,
+                                Op::Havoc { origin: cfa::HavocOrigin::ForeignTarget, .. }
+                            )
+                        };
+                        condition = (!edges.last().is_some_and(is_foreign)).then_some(cond);
                         break if truth { vec![b.dst, a.dst] } else { vec![a.dst, b.dst] };
                     }
                 }

@@ -68,6 +68,7 @@ impl State<'_> {
     }
 
     fn operator(&mut self, id: ExprId, memo: &mut Memo) -> Value {
+        self.context.charge(1);
         let exprs = &self.context.module.exprs;
         let (expr, ty) = (exprs.get(id), exprs.ty(id));
         let form = match expr.kind {

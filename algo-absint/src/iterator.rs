@@ -313,10 +313,12 @@ impl<'c> Pass<'c> {
                 Op::Skip => {}
                 Op::Call { .. } => states = self.call(edge, states)?,
                 op => {
+                    let before = states.len();
                     states.drain(..).for_each(|state| self.transfer(edge, op, state, &mut next));
                     std::mem::swap(&mut states, &mut next);
-                    if states.len() > next.capacity().max(4 * self.precision.partitions) {
+                    if states.len() > before.max(4 * self.precision.partitions) {
                         states = self.merge(states);
+                        self.poll()?;
                     }
                 }
             }
@@ -346,7 +348,8 @@ impl<'c> Pass<'c> {
             for (&successor, states) in block.successors.iter().zip(branches) {
                 self.arrive(body, successor, states, frontier);
             }
-        } else if let Some(&successor) = block.successors.first() {
+        } else if let Some((&successor, others)) = block.successors.split_last() {
+            others.iter().for_each(|&other| self.arrive(body, other, states.clone(), frontier));
             self.arrive(body, successor, states, frontier);
         } else if Some(position) == body.exit {
             frontier.entry(RETURN).or_default().extend(states);

@@ -16,7 +16,9 @@ use crate::value::Hull;
 
 /// The steps that the pass may take for a function, beyond some for each of its edges.
 const STEPS_PER_FUNCTION: u64 = 100_000;
-const STEPS_PER_EDGE: u64 = 400;
+const STEPS_PER_EDGE: u64 = 600;
+/// The most steps for any function.
+const MAX_STEPS: u64 = 4_000_000;
 /// After so many analyses of a function, an argument that still grows becomes arbitrary.
 const MAX_ANALYSES: u32 = 2;
 
@@ -66,6 +68,9 @@ impl<'c> Pass<'c> {
         let mut open = BTreeSet::from([(0, 0, None)]);
         while let Some((round, rank, func)) = open.pop_first() {
             let root = roots.entry(func).or_default();
+            if !root.log.incomplete.is_empty() {
+                continue;
+            }
             let own = result
                 .clone()
                 .and_then(|()| self.analyse_root(start, func, root.arguments.as_ref()));
@@ -117,7 +122,8 @@ impl<'c> Pass<'c> {
         let context = self.context;
         let body = root.map_or(start, |func| self.functions.body(context.module, func));
         let edges: usize = body.blocks.iter().map(|block| block.edges.len() + 1).sum();
-        self.last_step = context.steps.get() + STEPS_PER_FUNCTION + STEPS_PER_EDGE * edges as u64;
+        self.last_step = context.steps.get()
+            + (STEPS_PER_FUNCTION + STEPS_PER_EDGE * edges as u64).min(MAX_STEPS);
         (self.calls, self.owners, self.summaries.active) = Default::default();
         let Some((func, arguments)) = root.zip(arguments) else { return self.program(start) };
         let mut state = State::top(context, 2);
