@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use cfa::objects::Uninstrumented;
-use cfa::{NodeId, Program};
+use cfa::{Fault, NodeId, Program};
 use cpa_core::{Cx, Invariants, Stop};
 use fixedbitset::FixedBitSet;
 use rustc_hash::FxHashSet;
@@ -201,7 +201,7 @@ impl Analyser {
                 |it| if it.is_condition { precision.has_conditions } else { precision.has_modes },
             )
             .collect();
-        let checks_accesses = self.program.options.faults.contains(&cfa::Fault::OutOfBoundsRead);
+        let checks_accesses = self.program.options.faults.contains(&Fault::OutOfBoundsRead);
         let context = Context {
             is_coarse: precision.is_coarse,
             ..Context::new(&self.ir.module, &self.tables, hints, checks_accesses)

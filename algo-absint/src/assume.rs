@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Conditions. Disjunctions, null pointers and wrap-around split a state into cases.
 
-use cfa::{CmpOp, ExprId, ExprKind, IntTy, MARGIN};
+use cfa::{BinOp, CmpOp, ExprId, ExprKind, Exprs, IntTy, MARGIN};
 use cpa_core::evaluator::{Evaluator, Intervals};
 use numeric::{Interval, ValueInterval};
 
@@ -443,12 +443,12 @@ impl<'c> State<'c> {
 }
 
 /// The condition of the first conditional among the operands of arithmetic.
-fn inner_condition(exprs: &cfa::Exprs, id: ExprId) -> Option<ExprId> {
+fn inner_condition(exprs: &Exprs, id: ExprId) -> Option<ExprId> {
     match exprs.get(id).kind {
         ExprKind::Ite(cond, ..) => Some(cond),
         ExprKind::Cast(_)
         | ExprKind::Pointer(_)
-        | ExprKind::Binary(cfa::BinOp::Add | cfa::BinOp::Sub, ..) => {
+        | ExprKind::Binary(BinOp::Add | BinOp::Sub, ..) => {
             exprs.operands(id).find_map(|operand| inner_condition(exprs, operand))
         }
         _ => None,

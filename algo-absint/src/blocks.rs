@@ -5,7 +5,10 @@
 use std::cell::OnceCell;
 
 use cfa::builder::Adjacency;
-use cfa::{CmpOp, ExprId, ExprKind, FuncId, Module, NodeId, ObjectOp, Op, Scope, VarId};
+use cfa::{
+    AllocKind, CmpOp, ExprId, ExprKind, FuncId, HavocOrigin, Module, NodeId, ObjectOp, Op, Scope,
+    VarId,
+};
 use cfa_analysis::CallGraph;
 use itertools::Itertools;
 use petgraph::graph::DiGraph;
@@ -166,7 +169,7 @@ impl Functions {
                         let is_foreign = |&at: &usize| {
                             matches!(
                                 module.graph.edges[at].op,
-                                Op::Havoc { origin: cfa::HavocOrigin::ForeignTarget, .. }
+                                Op::Havoc { origin: HavocOrigin::ForeignTarget, .. }
                             )
                         };
                         condition = (!edges.last().is_some_and(is_foreign)).then_some(cond);
@@ -197,9 +200,7 @@ impl Functions {
             });
         }
         let is_stack = |&at: &usize| match module.graph.edges[at].op {
-            Op::Alloc {
-                var, kind: cfa::AllocKind::Stack | cfa::AllocKind::VariableLength, ..
-            } => Some(var),
+            Op::Alloc { var, kind: AllocKind::Stack | AllocKind::VariableLength, .. } => Some(var),
             _ => None,
         };
         let stack_pointers =

@@ -5,12 +5,13 @@
 
 use std::rc::Rc;
 
-use cfa::{FuncId, Op, Span, VarId};
+use cfa::{FuncId, Op, Scope, Span, VarId};
 use cpa_core::Stop;
 use indexmap::IndexMap;
 use rustc_hash::{FxBuildHasher, FxHashMap};
 
-use crate::candidate::Candidate;
+use crate::candidate::{Candidate, MAX_COMPARISONS};
+use crate::contents::Places;
 use crate::context::{Comparisons, Footprint};
 use crate::findings::Log;
 use crate::iterator::{Key, Level, Pass};
@@ -263,7 +264,7 @@ impl<'c> Pass<'c> {
             }
             context.constants.extend(value.as_constant().map(|constant| (var.index(), constant)));
         }
-        let is_used = |object, places: crate::contents::Places| {
+        let is_used = |object, places: Places| {
             known
                 .and_then(|it| it.footprint.objects.get(&object))
                 .is_some_and(|it| it.accessed.overlaps(places.extent()))
@@ -358,8 +359,7 @@ impl<'c> Pass<'c> {
         self.summaries.count += 1;
         (summary.number, summary.log, summary.assumes) =
             (self.summaries.count, Some(own_log.into()), assumes);
-        summary.comparisons =
-            own_comparisons.into_iter().take(crate::candidate::MAX_COMPARISONS).collect();
+        summary.comparisons = own_comparisons.into_iter().take(MAX_COMPARISONS).collect();
         summary.reduce();
         Ok(summary)
     }
@@ -437,8 +437,7 @@ impl<'c> Pass<'c> {
     /// Whether an object is a local of the function that is being summarised, or of one of its callees.
     fn is_dead_local(&self, object: u32) -> bool {
         let module = self.context.module;
-        let Some(cfa::Scope::Local(owner)) = self.context.declared(object).map(|it| it.scope)
-        else {
+        let Some(Scope::Local(owner)) = self.context.declared(object).map(|it| it.scope) else {
             return false;
         };
         self.calls.iter().all(|&call| module.func_of(call) != owner)

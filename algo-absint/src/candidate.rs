@@ -13,6 +13,7 @@ use crate::form::{Form, Symbol};
 use crate::join::Substitution;
 use crate::state::State;
 use crate::templates::Widening;
+use crate::value::Targets;
 
 /// The rounds of widening after which thresholds, equalities, relations and all else are given up.
 const LAST_THRESHOLDS: u32 = 10;
@@ -92,7 +93,7 @@ impl<'c> Candidate<'c> {
     fn extend(&mut self, state: &mut State<'c>, widens_bounds: bool) -> Substitution {
         if self.rounds >= LAST_ROUND {
             self.state = State::top(state.context, state.scopes.len());
-            self.state.effects.aged = crate::value::Targets::ALL;
+            self.state.effects.aged = Targets::ALL;
             return Substitution::default();
         }
         // A coarse pass skips most of the rounds in which a candidate is refined.

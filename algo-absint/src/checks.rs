@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Run-time checks. One that may fail raises an alarm, and the state goes on as if it had held.
 
+use std::rc::Rc;
+
 use cfa::objects::{Check, Query};
 use cfa::{ExprId, Fault, IntTy, Operands};
 use numeric::Interval;
@@ -102,15 +104,11 @@ impl<'c> State<'c> {
         let (before, mut branches) =
             ((!fault.is_fatal()).then(|| self.clone()), Branches::default());
         self.branch(cond, &mut branches);
-        let [passing, mut failing] = branches;
-        if let Some(state) = failing.first_mut() {
-            let state = &mut passing.iter().fold(state.clone(), |all, it| {
-                if alarms.is_guarded(fault) && passing.len() == 1 {
-                    all.with_ranges_of(it)
-                } else {
-                    all
-                }
-            });
+        let [passing, failing] = branches;
+        if let Some(mut state) = failing.into_iter().next() {
+            if let [other] = &passing[..] {
+                state = state.with_ranges_of(other);
+            }
             let cause = if operands == Operands::None { Cause::Reachable } else { Cause::Range };
             alarms.raise(fault, cause, state.known_operands(operands));
         }
@@ -123,7 +121,7 @@ impl<'c> State<'c> {
     /// The state with the intervals of another case of it added, for a description.
     fn with_ranges_of(mut self, other: &Self) -> Self {
         self.constraints.relations = Default::default();
-        for range in std::rc::Rc::make_mut(&mut self.constraints.ranges) {
+        for range in Rc::make_mut(&mut self.constraints.ranges) {
             range.interval = other
                 .constraints
                 .range(range.symbol)

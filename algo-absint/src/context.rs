@@ -5,7 +5,7 @@ use std::cell::{Cell, OnceCell, RefCell};
 use std::ops::Range;
 use std::rc::Rc;
 
-use cfa::{ExprKind, IntTy, Module, Scope, VarId};
+use cfa::{ExprKind, IntTy, Module, Op, Scope, VarId};
 use indexmap::{IndexMap, IndexSet};
 use rustc_hash::{FxBuildHasher, FxHashMap, FxHashSet};
 
@@ -156,14 +156,14 @@ impl Tables {
                 (is_pointer[a.index()], is_pointer[b.index()]) = (either, either);
             };
             match edge.op {
-                cfa::Op::Assign { var, value } => match exprs.get(value).kind {
+                Op::Assign { var, value } => match exprs.get(value).kind {
                     ExprKind::Var(source) => link(var, source),
                     _ => {
                         is_pointer[var.index()] |=
                             module.pointers.contains(&value) && exprs.as_const(value).is_none()
                     }
                 },
-                cfa::Op::Call { callee, result: Some(result), .. } => {
+                Op::Call { callee, result: Some(result), .. } => {
                     module.funcs[callee.index()].ret.into_iter().for_each(|ret| link(result, ret));
                 }
                 _ => {}

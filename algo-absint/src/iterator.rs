@@ -16,8 +16,8 @@ use crate::Precision;
 use crate::assume::Branches;
 use crate::blocks::{Body, Functions, Position, Role};
 use crate::calls::Summaries;
-use crate::contents::Places;
-use crate::context::{Context, Selector};
+use crate::contents::{Contents, Places};
+use crate::context::{Context, Owner, Selector};
 use crate::findings::{Findings, Log};
 use crate::form::Form;
 use crate::state::State;
@@ -66,7 +66,7 @@ pub(crate) struct Pass<'c> {
     /// The edges of the active calls.
     pub(crate) calls: Vec<usize>,
     /// For each of them, where its first pointer argument points if that is certain.
-    pub(crate) owners: Vec<Option<crate::context::Owner>>,
+    pub(crate) owners: Vec<Option<Owner>>,
     pub(crate) summaries: Summaries<'c>,
     pub(crate) next_poll: u64,
     /// The step at which the analysis gives up.
@@ -159,7 +159,7 @@ impl<'c> Pass<'c> {
     }
 
     /// Joins states with equal keys, at ever coarser levels until few enough are left.
-    pub(crate) fn merge(&self, mut states: Vec<State<'c>>) -> Vec<State<'c>> {
+    pub(crate) fn merge(&self, states: Vec<State<'c>>) -> Vec<State<'c>> {
         if states.len() <= self.precision.paths {
             return states;
         }
@@ -175,8 +175,7 @@ impl<'c> Pass<'c> {
                 };
             }
         }
-        states = State::at_most(states, 1);
-        states
+        State::at_most(states, 1)
     }
 
     /// The states after the initialisers of static objects, and the block that follows.
@@ -455,7 +454,7 @@ impl State<'_> {
     /// Moves the read-only objects out of the state, once they are initialised.
     pub(crate) fn freeze_constants(&mut self) {
         let context = self.context;
-        let is_fixed = |object, contents: &Rc<crate::contents::Contents>| {
+        let is_fixed = |object, contents: &Rc<Contents>| {
             context.declared(object).is_some_and(|it| it.constant) && contents.is_older(0)
         };
         let constants =

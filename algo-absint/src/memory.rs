@@ -5,7 +5,7 @@
 
 use std::rc::Rc;
 
-use cfa::{IntTy, RegionId};
+use cfa::{BinOp, IntTy, RegionId, Scope};
 use numeric::Interval;
 
 use crate::constraints::Infeasible;
@@ -41,7 +41,7 @@ impl State<'_> {
             return Some(Rc::clone(known));
         }
         let declared = self.context.declared(object);
-        let is_foreign = self.is_open || declared?.scope == cfa::Scope::Global;
+        let is_foreign = self.is_open || declared?.scope == Scope::Global;
         let referenced = if is_foreign { Targets::ALL } else { Targets::default() };
         Some(Rc::new(Contents { is_many: declared.is_none(), ..Contents::arbitrary(referenced) }))
     }
@@ -289,7 +289,7 @@ impl State<'_> {
             return None;
         }
         let count = Form::constant((8 * (extent.start - cell.offset)).into());
-        let form = self.arithmetic(cfa::BinOp::Shr, cell.value.ty, cell.value.form, count);
+        let form = self.arithmetic(BinOp::Shr, cell.value.ty, cell.value.form, count);
         Some(self.converted(Value { form, ..cell.value }, ty))
     }
 

@@ -3,14 +3,14 @@
 
 use std::rc::Rc;
 
-use cfa::IntTy;
+use cfa::{IntTy, VarId};
 use numeric::Interval;
 
 use crate::contents::{Cell, Contents, END, Grid, Places, Segment, Zeros, clamped};
 use crate::context::Kind;
 use crate::form::Form;
-use crate::memory::Access;
-use crate::state::State;
+use crate::memory::{Access, is_on_grid};
+use crate::state::{State, View};
 use crate::value::{Base, Flags, Hull, Object, Pointee, Targets, Value};
 
 /// Larger ranges at variable offsets are not written member by member.
@@ -195,7 +195,7 @@ impl State<'_> {
     }
 
     /// Ends the lifetimes of the objects on the stack whose addresses a variable has held.
-    pub(crate) fn leave_scope(&mut self, var: cfa::VarId, is_recursive: bool) {
+    pub(crate) fn leave_scope(&mut self, var: VarId, is_recursive: bool) {
         let Some(&pointer) = self.frame().get(var) else { return };
         let targets = self.referent(&pointer).pointee.targets;
         if !targets.is_empty() {
@@ -435,9 +435,8 @@ impl State<'_> {
     ) -> Contents {
         let mut facts = Contents::default();
         if let (Some(_), [contents]) = (source.only, sources) {
-            let is_terminator = |view: &&crate::state::View| {
-                view.base == base && view.value.as_constant() == Some(0)
-            };
+            let is_terminator =
+                |view: &&View| view.base == base && view.value.as_constant() == Some(0);
             let found = self.views.iter().rfind(is_terminator).map(|view| view.offset);
             let terminator = found.or(contents.terminator).or_else(|| {
                 let last = source.offset.plus(1, bytes)?.as_constant().map(clamped)? - 1;
@@ -468,7 +467,7 @@ impl State<'_> {
                     let room = bytes.shifted((1 - segment.grid.bytes).into());
                     let fits = self.constraints.is_at_most(&segment.end, &room)
                         || self.constraints.is_at_most(&segment.end, bytes)
-                            && crate::memory::is_on_grid(&segment.end, segment.grid);
+                            && is_on_grid(&segment.end, segment.grid);
                     let end = if fits {
                         segment.end
                     } else if self.constraints.is_at_most(&room, &segment.end) {

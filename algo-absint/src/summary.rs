@@ -13,6 +13,7 @@ use crate::calls::Return;
 use crate::constraints::Infeasible;
 use crate::contents::{Cell, Contents, Places, Segment};
 use crate::context::Footprint;
+use crate::eval::MAX_TERMS;
 use crate::findings::Log;
 use crate::form::{Form, Symbol};
 use crate::join::{BaseInstance, Substitution};
@@ -339,9 +340,7 @@ impl Expansion<'_, '_> {
                 _ if self.bases.contains_key(&symbol) => self.bases[&symbol],
                 _ => {
                     let referent = self.exit.referent(&value);
-                    let size = self
-                        .form(&referent.size)
-                        .filter(|it| it.terms().len() <= crate::eval::MAX_TERMS);
+                    let size = self.form(&referent.size).filter(|it| it.terms().len() <= MAX_TERMS);
                     let size = size.unwrap_or_else(|| {
                         self.state.unknown(Interval::of_type(self.exit.context.word))
                     });

@@ -2,7 +2,7 @@
 //! The successors of a state along one edge, other than a branch or a call.
 
 use cfa::objects::Query;
-use cfa::{AllocKind, ExprId, HavocOrigin, ObjectOp, Op, VarId};
+use cfa::{AllocKind, ExprId, HavocOrigin, IntTy, ObjectOp, Op, VarId};
 
 use crate::assume::Branches;
 use crate::blocks::Role;
@@ -133,11 +133,7 @@ impl<'c> Pass<'c> {
                 if self.startup.contains(edge) {
                     pointer = self.defined(state, pointer);
                 }
-                state.fill(
-                    pointer,
-                    Value::constant(0, cfa::IntTy { bits: 8, signed: false }),
-                    size,
-                );
+                state.fill(pointer, Value::constant(0, IntTy { bits: 8, signed: false }), size);
             }
             Op::Alloc { var, size, kind, .. } => {
                 let kind = match kind {

@@ -6,6 +6,7 @@
 
 use std::cell::Cell;
 use std::collections::BTreeMap;
+use std::rc::Rc;
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::thread;
@@ -33,10 +34,12 @@ const MODULAR_PART: f64 = 0.8;
 const FIRST_PART: f64 = 0.06;
 /// The part for that search, if it is to decide all checks and if it is to find one violation.
 const SEARCH_PARTS: [f64; 2] = [0.12, 0.7];
-/// The part for the other passes, while none has covered the whole program and afterwards.
+/// The part for the first three passes, which decide the most, and then for the others.
 const LATER_PARTS: [f64; 2] = [0.95, 0.6];
+const MAIN_PASSES: usize = 3;
 /// A search is not started with less time than this for each edge, which its set-up would take.
 const TIME_PER_EDGE: Duration = Duration::from_micros(30);
+/// That does not apply up to this many edges.
 const SMALL_PROGRAM: usize = 100_000;
 
 /// The results of the passes so far.
@@ -64,7 +67,8 @@ impl Suspending {
     }
 }
 
-struct Shared(std::rc::Rc<Suspending>);
+/// The budget as a context holds it, while the thread also waits on it between passes.
+struct Shared(Rc<Suspending>);
 
 impl Budget for Shared {
     fn check(&self) -> Result<(), Stop> {
@@ -83,7 +87,7 @@ impl Budget for Shared {
 
 /// The work of the thread.
 fn run_passes(program: &Arc<Program>, budget: Suspending, cancel: CancelToken) {
-    let budget = std::rc::Rc::new(budget);
+    let budget = Rc::new(budget);
     let cx = Cx::new(Box::new(Shared(budget.clone())), cancel);
     let mut analyser = None;
     for &precision in &PRECISIONS[..PASSES] {
@@ -194,8 +198,8 @@ impl Run<'_> {
         self.search_rest(&cx.share(time), program, passes.feasible.as_ref(), &passes.open)?;
         passes.open.retain(|check| !self.decisions.is_settled(check));
         self.verifier.observer.begins(Activity::AbstractInterpretation);
-        self.interpret(cx, program, passes, part(cx, LATER_PARTS[0]), 2);
-        if passes.completed >= 2 {
+        self.interpret(cx, program, passes, part(cx, LATER_PARTS[0]), MAIN_PASSES);
+        if passes.completed >= MAIN_PASSES {
             self.interpret(cx, program, passes, part(cx, LATER_PARTS[1]), PASSES);
         }
         Ok(())
