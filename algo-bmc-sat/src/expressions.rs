@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Expressions as words.
 
-use cfa::{BinOp, CmpOp, ExprId, ExprKind, IntTy, UnOp};
+use cfa::{BinOp, ExprId, ExprKind, UnOp};
 use smt_sat::{Op, Word};
 
 use crate::executor::Executor;
@@ -69,11 +69,11 @@ impl Executor<'_> {
                 if matches!(op, BinOp::Mul | BinOp::MulOverflows | BinOp::Div | BinOp::Rem) {
                     [a, b] = [a, b].map(|word| state.path.narrow(self.circuit, word));
                 }
-                self.binary(op, ty, a, b)
+                self.circuit.binary(op, ty.signed, a, b)
             }
             ExprKind::Cmp(op, left, right) => {
                 let (a, b) = (self.value(state, left), self.value(state, right));
-                self.compare(op, exprs.ty(left), a, b)
+                self.circuit.compare(op, exprs.ty(left).signed, a, b)
             }
             ExprKind::Not(a) => {
                 let a = self.condition(state, a);
@@ -127,7 +127,7 @@ impl Executor<'_> {
                 )
             });
             let ordered = self.circuit.and(x, y);
-            let holds = self.compare(op, IntTy { signed: true, ..format.bits() }, a, b);
+            let holds = self.circuit.compare(op, true, a, b);
             return self.circuit.and(ordered, holds);
         }
         let value = cfa::eval(exprs, id, &mut |var| {
@@ -142,33 +142,5 @@ impl Executor<'_> {
                 self.fresh(exprs.ty(id).bits)
             }
         }
-    }
-
-    fn compare(&mut self, op: CmpOp, ty: IntTy, a: Word, b: Word) -> Word {
-        let (a, b) = if op == CmpOp::Le { (b, a) } else { (a, b) };
-        let is_order = matches!(op, CmpOp::Lt | CmpOp::Le);
-        let strict = self.apply(if is_order { Op::Ult } else { Op::Eq }, ty, a, b);
-        if matches!(op, CmpOp::Le | CmpOp::Ne) { self.circuit.not(strict) } else { strict }
-    }
-
-    fn apply(&mut self, op: Op, ty: IntTy, a: Word, b: Word) -> Word {
-        if ty.signed { self.circuit.apply_signed(op, a, b) } else { self.circuit.apply(op, a, b) }
-    }
-
-    fn binary(&mut self, op: BinOp, ty: IntTy, a: Word, b: Word) -> Word {
-        let op = match op {
-            BinOp::Add => Op::Add,
-            BinOp::Sub => Op::Sub,
-            BinOp::Mul => Op::Mul,
-            BinOp::MulOverflows => Op::Umulo,
-            BinOp::Div => Op::Udiv,
-            BinOp::Rem => Op::Urem,
-            BinOp::Shl => Op::Shl,
-            BinOp::Shr => Op::Lshr,
-            BinOp::BitAnd => Op::And,
-            BinOp::BitOr => Op::Or,
-            BinOp::BitXor => Op::Xor,
-        };
-        self.apply(op, ty, a, b)
     }
 }

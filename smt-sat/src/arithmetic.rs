@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Binary operators and their rewrite rules.
 
+use numeric::machine::{BinOp, CmpOp};
+
 use crate::circuit::mask;
 use crate::{Circuit, Kind, Op, Word};
 
@@ -21,6 +23,36 @@ impl Circuit {
             return self.constant(value, width);
         }
         self.build(kind, width)
+    }
+
+    /// An operator of machine arithmetic on signed or unsigned words of one width.
+    /// [`BinOp::MulOverflows`] yields one bit.
+    pub fn binary(&mut self, op: BinOp, signed: bool, a: Word, b: Word) -> Word {
+        let op = match op {
+            BinOp::Add => Op::Add,
+            BinOp::Sub => Op::Sub,
+            BinOp::Mul => Op::Mul,
+            BinOp::MulOverflows => Op::Umulo,
+            BinOp::Div => Op::Udiv,
+            BinOp::Rem => Op::Urem,
+            BinOp::Shl => Op::Shl,
+            BinOp::Shr => Op::Lshr,
+            BinOp::BitAnd => Op::And,
+            BinOp::BitOr => Op::Or,
+            BinOp::BitXor => Op::Xor,
+        };
+        if signed { self.apply_signed(op, a, b) } else { self.apply(op, a, b) }
+    }
+
+    /// The bit that tells whether a comparison of signed or unsigned words of one width holds.
+    pub fn compare(&mut self, op: CmpOp, signed: bool, a: Word, b: Word) -> Word {
+        let (a, b) = if op == CmpOp::Le { (b, a) } else { (a, b) };
+        let strict = match op {
+            CmpOp::Eq | CmpOp::Ne => self.apply(Op::Eq, a, b),
+            CmpOp::Lt | CmpOp::Le if signed => self.apply_signed(Op::Ult, a, b),
+            CmpOp::Lt | CmpOp::Le => self.apply(Op::Ult, a, b),
+        };
+        if matches!(op, CmpOp::Le | CmpOp::Ne) { self.not(strict) } else { strict }
     }
 
     /// A binary operator with a constant on the right.

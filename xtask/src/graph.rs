@@ -10,7 +10,7 @@ use crate::{Finding, manifests::Workspace};
 const ALLOWED: &[(&str, &[&str])] = &[
     ("numeric", &[]),
     ("smt", &["numeric"]),
-    ("smt-sat", &[]),
+    ("smt-sat", &["numeric"]),
     ("smt-z3", &["smt"]),
     ("smt-algebra", &["numeric", "smt"]),
     ("smt-bv", &["smt", "smt-sat", "smt-z3", "smt-algebra"]),

@@ -7,7 +7,7 @@
 
 use std::collections::BTreeSet;
 
-use cfa::{BinOp, CmpOp};
+use cfa::CmpOp;
 use cfa_interp::{Decision, TermId, TermKind, Trace};
 use cpa_core::{Cx, Stop};
 use rustc_hash::{FxHashMap, FxHashSet};
@@ -223,11 +223,6 @@ impl<'t> Query<'t> {
         if self.trace.terms[condition].value == 0 { fails } else { self.circuit.not(fails) }
     }
 
-    fn apply(&mut self, op: Op, signed: bool, operands: [TermId; 2]) -> Word {
-        let [a, b] = operands.map(|term| self.word(term));
-        if signed { self.circuit.apply_signed(op, a, b) } else { self.circuit.apply(op, a, b) }
-    }
-
     fn translate(&mut self, term: TermId) -> Word {
         let (word, signed) = match self.trace.terms[term].kind {
             TermKind::Constant => (self.word(term), false),
@@ -240,15 +235,13 @@ impl<'t> Query<'t> {
                 let wide = self.word(a);
                 (self.circuit.resize(wide, ty.bits, false), ty.signed)
             }
-            TermKind::Binary(op, signed, a, b) => (self.apply(operator(op), signed, [a, b]), false),
+            TermKind::Binary(op, signed, a, b) => {
+                let (a, b) = (self.word(a), self.word(b));
+                (self.circuit.binary(op, signed, a, b), false)
+            }
             TermKind::Compare(op, signed, a, b) => {
-                let strict = match op {
-                    CmpOp::Eq | CmpOp::Ne => self.apply(Op::Eq, signed, [a, b]),
-                    CmpOp::Lt => self.apply(Op::Ult, signed, [a, b]),
-                    CmpOp::Le => self.apply(Op::Ult, signed, [b, a]),
-                };
-                let is_negated = matches!(op, CmpOp::Ne | CmpOp::Le);
-                (if is_negated { self.circuit.not(strict) } else { strict }, false)
+                let (a, b) = (self.word(a), self.word(b));
+                (self.circuit.compare(op, signed, a, b), false)
             }
             TermKind::Lookup(table, address) => {
                 let (address, mut entry) = (self.word(address), self.circuit.constant(0, 64));
@@ -265,21 +258,5 @@ impl<'t> Query<'t> {
             }
         };
         self.circuit.resize(word, 64, signed)
-    }
-}
-
-fn operator(op: BinOp) -> Op {
-    match op {
-        BinOp::Add => Op::Add,
-        BinOp::Sub => Op::Sub,
-        BinOp::Mul => Op::Mul,
-        BinOp::MulOverflows => Op::Umulo,
-        BinOp::Div => Op::Udiv,
-        BinOp::Rem => Op::Urem,
-        BinOp::Shl => Op::Shl,
-        BinOp::Shr => Op::Lshr,
-        BinOp::BitAnd => Op::And,
-        BinOp::BitOr => Op::Or,
-        BinOp::BitXor => Op::Xor,
     }
 }
