@@ -5,15 +5,16 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use cfa::objects::Uninstrumented;
-use cfa::{Fault, NodeId, Program};
+use cfa::{Fault, FuncId, NodeId, Program};
 use cpa_core::{Cx, Invariants, Stop};
 use fixedbitset::FixedBitSet;
-use rustc_hash::FxHashSet;
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::blocks::{Body, Functions};
+use crate::bounds::{Bounds, Point};
 use crate::context::{Context, Hints, Tables};
 use crate::findings::{Alarm, Feasible, Findings, Log};
-use crate::iterator::Pass;
+use crate::iterator::{Pass, Watched};
 
 /// The effort of a pass.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -117,6 +118,12 @@ pub const PRECISIONS: [Precision; 9] = [
     },
 ];
 
+/// What a pass has found at the places that are watched.
+struct Exports {
+    invariants: Invariants,
+    bounds: FxHashMap<Point, Bounds>,
+}
+
 /// The abstract interpretation of one program. At first nothing is proved.
 pub struct Analyser {
     program: Arc<Program>,
@@ -169,7 +176,7 @@ impl Analyser {
     /// # Errors
     /// If the budget of `cx` or the steps are exhausted. The results of earlier passes remain.
     pub fn refine(&mut self, cx: &Cx, precision: Precision) -> Result<(), Stop> {
-        self.pass(cx, precision, &FxHashSet::default()).map(drop)
+        self.pass(cx, precision, &Watched::default()).map(drop)
     }
 
     /// Runs a pass, and returns the bounds of variables that it finds at loop heads.
@@ -181,15 +188,31 @@ impl Analyser {
             self.ir.nodes[*node].is_some_and(|image| self.program.loops.is_head(image))
         };
         let heads = (0..self.ir.nodes.len()).filter(is_head).map(NodeId::new).collect();
-        self.pass(cx, Precision { nests_loops: true, ..WHOLE }, &heads)
+        let watched = Watched { nodes: heads, ..Watched::default() };
+        Ok(self.pass(cx, Precision { nests_loops: true, ..WHOLE }, &watched)?.invariants)
     }
 
-    fn pass(
+    /// What the passes so far have found out about the program's data structures.
+    pub fn hints(&self) -> &Hints {
+        &self.hints
+    }
+
+    /// Runs a pass with the `hints` of another analyser of the same program, and returns what it
+    /// finds at the points of some functions.
+    ///
+    /// # Errors
+    /// As for [`Analyser::refine`].
+    pub fn bounds(
         &mut self,
         cx: &Cx,
-        precision: Precision,
-        watched: &FxHashSet<NodeId>,
-    ) -> Result<Invariants, Stop> {
+        hints: Hints,
+        functions: FxHashSet<FuncId>,
+    ) -> Result<FxHashMap<Point, Bounds>, Stop> {
+        self.hints = hints;
+        Ok(self.pass(cx, WHOLE, &Watched { functions, ..Watched::default() })?.bounds)
+    }
+
+    fn pass(&mut self, cx: &Cx, precision: Precision, watched: &Watched) -> Result<Exports, Stop> {
         let mut hints = self.hints.clone();
         hints.closes_standard_stream |= precision.is_modular && self.functions.closes_streams;
         let assumes_open_streams = !hints.closes_standard_stream;
@@ -230,6 +253,7 @@ impl Analyser {
         };
         let mut findings = None;
         let (mut log, mut invariants) = (std::mem::take(&mut pass.log), Invariants::new());
+        let mut bounds = FxHashMap::default();
         let closes_stream = assumes_open_streams && context.hints.borrow().closes_standard_stream;
         if (result.is_ok() || precision.is_modular) && !closes_stream && !pass.writes_constant {
             log.flatten();
@@ -241,6 +265,13 @@ impl Analyser {
                     invariants.add_case(head, facts);
                 }
             }
+            bounds = std::mem::take(&mut log.bounds);
+            bounds.retain(|point, _| {
+                !unanalysed.contains(&match *point {
+                    Point::At(node) => self.ir.module.graph.func(node),
+                    Point::After(edge) => self.ir.module.func_of(edge),
+                })
+            });
             let mut all = self.findings.clone();
             all.add(&self.program, &self.ir, &self.functions, &context.hints.borrow(), &log);
             findings = Some(all);
@@ -254,6 +285,10 @@ impl Analyser {
             self.findings = findings;
         }
         result?;
-        if closes_stream { self.pass(cx, precision, watched) } else { Ok(invariants) }
+        if closes_stream {
+            self.pass(cx, precision, watched)
+        } else {
+            Ok(Exports { invariants, bounds })
+        }
     }
 }

@@ -5,7 +5,7 @@ use std::cell::{Cell, OnceCell, RefCell};
 use std::ops::Range;
 use std::rc::Rc;
 
-use cfa::{ExprKind, IntTy, Module, Op, Scope, VarId};
+use cfa::{ExprKind, IntTy, Module, Scope, VarId};
 use indexmap::{IndexMap, IndexSet};
 use rustc_hash::{FxBuildHasher, FxHashMap, FxHashSet};
 
@@ -55,7 +55,7 @@ pub(crate) struct Selector {
 
 /// What one pass finds out for the next. It affects precision, but not soundness.
 #[derive(Clone, Default, Debug)]
-pub(crate) struct Hints {
+pub struct Hints {
     pub(crate) sites: IndexMap<Site, Kind, FxBuildHasher>,
     /// The grids of each object that are written at a variable index.
     pub(crate) grids: FxHashMap<Object, Vec<Grid>>,
@@ -138,36 +138,11 @@ pub(crate) struct Tables {
 
 impl Tables {
     pub(crate) fn new(module: &Module) -> Self {
-        let (exprs, mut is_pointer) = (&module.exprs, vec![false; module.vars.len()]);
-        for &id in &module.pointers {
-            if let ExprKind::Var(var) = exprs.get(id).kind {
-                is_pointer[var.index()] = true;
-            }
-        }
+        let (exprs, is_pointer) = (&module.exprs, module.pointer_variables());
         let mut is_arithmetic: Vec<bool> = Vec::with_capacity(exprs.len());
         for id in exprs.ids() {
             let is_own = !matches!(exprs.get(id).kind, ExprKind::Pointer(_));
             is_arithmetic.push(is_own && exprs.operands(id).all(|it| is_arithmetic[it.index()]));
-        }
-        // A variable that is copied from or to a pointer is one too.
-        for edge in module.graph.edges.iter().rev().chain(&module.graph.edges) {
-            let mut link = |a: VarId, b: VarId| {
-                let either = is_pointer[a.index()] || is_pointer[b.index()];
-                (is_pointer[a.index()], is_pointer[b.index()]) = (either, either);
-            };
-            match edge.op {
-                Op::Assign { var, value } => match exprs.get(value).kind {
-                    ExprKind::Var(source) => link(var, source),
-                    _ => {
-                        is_pointer[var.index()] |=
-                            module.pointers.contains(&value) && exprs.as_const(value).is_none()
-                    }
-                },
-                Op::Call { callee, result: Some(result), .. } => {
-                    module.funcs[callee.index()].ret.into_iter().for_each(|ret| link(result, ret));
-                }
-                _ => {}
-            }
         }
         let mut is_read = vec![false; module.vars.len()];
         let operands: FxHashSet<_> =

@@ -15,6 +15,7 @@ use rustc_hash::{FxBuildHasher, FxHashSet};
 use crate::Precision;
 use crate::assume::Branches;
 use crate::blocks::{Body, Functions, Position, Role};
+use crate::bounds::Point;
 use crate::calls::Summaries;
 use crate::contents::{Contents, Places};
 use crate::context::{Context, Owner, Selector};
@@ -47,6 +48,15 @@ pub(crate) enum Level {
     Modes,
 }
 
+/// What a pass records besides its alarms.
+#[derive(Default)]
+pub(crate) struct Watched {
+    /// The nodes whose states are logged.
+    pub(crate) nodes: FxHashSet<NodeId>,
+    /// The functions whose bounds are logged.
+    pub(crate) functions: FxHashSet<FuncId>,
+}
+
 /// One analysis of a program at one precision.
 pub(crate) struct Pass<'c> {
     pub(crate) cx: &'c Cx,
@@ -60,8 +70,7 @@ pub(crate) struct Pass<'c> {
     pub(crate) writes_constant: bool,
     /// The cells whose constants partition states.
     pub(crate) selectors: Vec<Selector>,
-    /// The nodes whose states are logged.
-    pub(crate) watched: &'c FxHashSet<NodeId>,
+    pub(crate) watched: &'c Watched,
     pub(crate) log: Log<'c>,
     /// The edges of the active calls.
     pub(crate) calls: Vec<usize>,
@@ -302,8 +311,14 @@ impl<'c> Pass<'c> {
     ) -> Result<Vec<State<'c>>, Stop> {
         let (block, module) = (&body.blocks[position], self.context.module);
         self.poll()?;
-        if self.watched.contains(&block.node) {
+        if self.watched.nodes.contains(&block.node) {
             self.log.states.extend(states.iter().map(|state| (block.node, state.clone())));
+        }
+        let logs_bounds = self.watched.functions.contains(&module.graph.func(block.node));
+        if logs_bounds && (position == 0 || block.loop_end.is_some()) {
+            for state in &states {
+                self.log.add_bounds(Point::At(block.node), &state.bounds(None));
+            }
         }
         let (mut next, mut taken) = (Vec::new(), 0);
         for &edge in &block.edges {
@@ -323,6 +338,14 @@ impl<'c> Pass<'c> {
             }
             if states.is_empty() {
                 break;
+            }
+            if let Op::Load { var, .. } | Op::Call { result: Some(var), .. } =
+                module.graph.edges[edge].op
+                && logs_bounds
+            {
+                for state in &states {
+                    self.log.add_bounds(Point::After(edge), &state.bounds(Some(var)));
+                }
             }
             taken += 1;
         }

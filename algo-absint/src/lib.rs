@@ -32,13 +32,14 @@
 //! | `join`, `generalisation`, `templates`, `inclusion`, `candidate` | anti-unification; its constraints; the order; widening |
 //! | `blocks`, `iterator`, `fixpoint` | control flow; trace partitioning; loops and state machines |
 //! | `calls`, `summary`, `modular` | inlining and recursion; function summaries; the first pass |
-//! | `analyser`, `findings`, `invariants` | the passes; their results; states as conditions, for witnesses |
+//! | `analyser`, `findings`, `invariants`, `bounds` | the passes; their results; states as conditions, for witnesses and for solvers |
 //! | `engine` | [`AbstractInterpreter`], the analysis as a stage of a portfolio |
 
 mod analyser;
 mod assume;
 mod bits;
 mod blocks;
+mod bounds;
 mod calls;
 mod candidate;
 mod checks;
@@ -65,5 +66,7 @@ mod transfer;
 mod value;
 
 pub use analyser::{Analyser, PRECISIONS, Precision};
+pub use bounds::{Bounds, Point, Quantity, Term};
+pub use context::Hints;
 pub use engine::AbstractInterpreter;
 pub use findings::{Alarm, Cause, Feasible};

@@ -389,7 +389,7 @@ impl Op {
 }
 
 /// A half-open byte range of a source file.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Debug)]
 pub struct Span {
     /// The index into [`crate::Program::sources`].
     pub file: u32,

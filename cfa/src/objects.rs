@@ -16,7 +16,7 @@ use crate::builder::RawGraph;
 use crate::checks::{Fault, Guard, Operands};
 use crate::exprs::Exprs;
 use crate::ids::{EdgeId, ExprId, FuncId, NodeId, ObjectId, RegionId, VarId};
-use crate::ir::{Function, IntTy, Object, Op, Roots, Scope, Span, Var};
+use crate::ir::{ExprKind, Function, IntTy, Object, Op, Roots, Scope, Span, Var};
 use crate::machine_model::MachineModel;
 
 /// An expression that creates, moves or relates pointers. All have the width of a pointer.
@@ -311,6 +311,36 @@ impl Module {
     /// Whether a function is a library model.
     pub fn is_model(&self, func: FuncId) -> bool {
         self.funcs[func.index()].span.file as usize >= self.library
+    }
+
+    /// Whether each variable occurs with pointer type, or is copied from or to one that does.
+    pub fn pointer_variables(&self) -> Vec<bool> {
+        let (exprs, mut is_pointer) = (&self.exprs, vec![false; self.vars.len()]);
+        for &id in &self.pointers {
+            if let ExprKind::Var(var) = exprs.get(id).kind {
+                is_pointer[var.index()] = true;
+            }
+        }
+        for edge in self.graph.edges.iter().rev().chain(&self.graph.edges) {
+            let mut link = |a: VarId, b: VarId| {
+                let either = is_pointer[a.index()] || is_pointer[b.index()];
+                (is_pointer[a.index()], is_pointer[b.index()]) = (either, either);
+            };
+            match edge.op {
+                Op::Assign { var, value } => match exprs.get(value).kind {
+                    ExprKind::Var(source) => link(var, source),
+                    _ => {
+                        is_pointer[var.index()] |=
+                            self.pointers.contains(&value) && exprs.as_const(value).is_none()
+                    }
+                },
+                Op::Call { callee, result: Some(result), .. } => {
+                    self.funcs[callee.index()].ret.into_iter().for_each(|ret| link(result, ret));
+                }
+                _ => {}
+            }
+        }
+        is_pointer
     }
 
     /// The edges that are reachable from the start, in ascending order.

@@ -2,28 +2,31 @@
 //! Abstract interpretation of all checks at once, in turns with the searches for those that it leaves.
 //!
 //! Its passes run on a thread of their own, which is suspended when its time is up and continues
-//! after a search, so no work is lost. Each pass that ends settles more checks.
+//! after a search, so no work is lost. Each pass that ends settles more checks. A solver then takes
+//! the rest function by function, before the last search of the whole program.
 
 use std::cell::Cell;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::thread;
 use std::time::Duration;
 
-use algo_absint::{Analyser, Feasible, PRECISIONS};
+use algo_absint::{Analyser, Feasible, Hints, PRECISIONS};
+use algo_local::Prover;
 use cfa::{NodeId, Program};
-use cpa_core::{Budget, CancelToken, Check, CheckKind, Cx, Outcome, Reason, Stop, Verdict};
+use cpa_core::{Budget, CancelToken, Check, CheckKind, Cx, Engine, Outcome, Reason, Stop, Verdict};
 
 use crate::decisions::under_assumptions;
 use crate::resources::{Meter, RunBudget, stack_size, thread_time, trim_heap};
 use crate::run::targets;
 use crate::search::Run;
-use crate::{Activity, Alarm, AlarmCause, Error, SearchReport, Until};
+use crate::{Activity, Alarm, AlarmCause, Config, Error, SearchReport, Task, Until, engines};
 
 /// The name under which the passes are reported.
 const NAME: &str = "abstract interpretation";
+const LOCAL_NAME: &str = "local proofs";
 
 /// The number of precisions that run here. The portfolio has a stage for the others.
 const PASSES: usize = 7;
@@ -37,6 +40,8 @@ const SEARCH_PARTS: [f64; 2] = [0.12, 0.7];
 /// The part for the first three passes, which decide the most, and then for the others.
 const LATER_PARTS: [f64; 2] = [0.95, 0.6];
 const MAIN_PASSES: usize = 3;
+/// The part for local proofs, which follow the passes.
+const LOCAL_PART: f64 = 0.4;
 /// A search is not started with less time than this for each edge, which its set-up would take.
 const TIME_PER_EDGE: Duration = Duration::from_micros(30);
 /// That does not apply up to this many edges.
@@ -46,6 +51,7 @@ const SMALL_PROGRAM: usize = 100_000;
 struct Findings {
     feasible: Feasible,
     alarms: BTreeMap<NodeId, Alarm>,
+    hints: Hints,
 }
 
 /// The budget of the thread of the passes. It blocks when the granted time is used up.
@@ -99,7 +105,11 @@ fn run_passes(program: &Arc<Program>, budget: Suspending, cancel: CancelToken) {
         let result = analyser.refine(&cx, precision);
         if result.is_ok() || precision.is_modular {
             let alarms = analyser.alarms().into_iter().map(|(node, alarm)| (node, alarm.clone()));
-            let findings = Findings { feasible: analyser.feasible(), alarms: alarms.collect() };
+            let findings = Findings {
+                feasible: analyser.feasible(),
+                alarms: alarms.collect(),
+                hints: analyser.hints().clone(),
+            };
             _ = budget.answers.send(Some(findings));
         }
         if result.is_err() {
@@ -115,6 +125,8 @@ struct Passes<'c> {
     completed: usize,
     is_over: bool,
     feasible: Option<Feasible>,
+    /// The hints of the last pass, if it was one of the main passes or later.
+    hints: Option<Hints>,
     /// The checks that are not settled.
     open: Vec<&'c Check>,
 }
@@ -138,6 +150,7 @@ impl Run<'_> {
             completed: 0,
             is_over: false,
             feasible: None,
+            hints: None,
             open: checks.to_vec(),
         };
         let (meter, cancel): (Arc<Meter>, _) = (Arc::clone(&self.meter), cx.cancel_token().clone());
@@ -190,11 +203,11 @@ impl Run<'_> {
             return Ok(());
         }
         self.interpret(cx, program, passes, part(cx, FIRST_PART), PASSES);
-        if passes.is_over || self.is_finished(&passes.open) {
+        let decides_all = self.verifier.until == Until::AllDecided;
+        if passes.is_over && !decides_all || self.is_finished(&passes.open) {
             return Ok(());
         }
-        let time =
-            part(cx, SEARCH_PARTS[usize::from(self.verifier.until == Until::FirstViolation)]);
+        let time = part(cx, SEARCH_PARTS[usize::from(!decides_all)]);
         self.search_rest(&cx.share(time), program, passes.feasible.as_ref(), &passes.open)?;
         passes.open.retain(|check| !self.decisions.is_settled(check));
         self.verifier.observer.begins(Activity::AbstractInterpretation);
@@ -202,7 +215,57 @@ impl Run<'_> {
         if passes.completed >= MAIN_PASSES {
             self.interpret(cx, program, passes, part(cx, LATER_PARTS[1]), PASSES);
         }
+        if decides_all && !self.is_finished(&passes.open) {
+            self.prove_locally(&cx.share(part(cx, LOCAL_PART)), program, passes)?;
+        }
         Ok(())
+    }
+
+    /// Settles the checks that a solver proves within their functions.
+    fn prove_locally(
+        &mut self,
+        cx: &Cx,
+        program: &Arc<Program>,
+        passes: &mut Passes<'_>,
+    ) -> Result<(), Error> {
+        let Some(feasible) = &passes.feasible else { return Ok(()) };
+        let mut open = targets(&passes.open);
+        open.retain(|&target| feasible.reaches(program, target));
+        let induction = Config::single_analysis("kinduction")?;
+        let engine = |local: Arc<Program>, targets: BTreeSet<NodeId>| -> Box<dyn Engine> {
+            let task = Task::new(local, targets, induction.clone());
+            let inductive = (!task.program.loops.loops.is_empty()).then(|| engines::build(&task));
+            match inductive {
+                Some(Ok(engine)) => engine,
+                _ => Box::new(algo_bmc_sat::SatBmc::new(task.program, task.targets)),
+            }
+        };
+        let prover = Prover { program, feasible, hints: passes.hints.as_ref(), engine: &engine };
+        let open = &open - &prover.prove(cx, &open);
+        let is_proved = |check: &mut &Check| !check.targets.iter().any(|it| open.contains(it));
+        let proved = Vec::from_iter(passes.open.extract_if(.., is_proved));
+        self.meter.poll();
+        if !proved.is_empty() {
+            self.report_proofs(program, &proved, LOCAL_NAME);
+        }
+        self.log(&format!("Local proofs leave {} checks open", passes.open.len()));
+        Ok(())
+    }
+
+    /// Reports checks as proved by the technique with the given name.
+    fn report_proofs(&mut self, program: &Program, proved: &[&Check], name: &str) {
+        let proof = under_assumptions(program, Outcome::proof());
+        self.decisions.proved(proved, &proof);
+        if self
+            .searches
+            .last()
+            .is_none_or(|last| last.found_by.as_deref() != Some(name) || !last.stages.is_empty())
+        {
+            let report = SearchReport::new(Default::default(), proof);
+            self.searches.push(SearchReport { found_by: Some(name.into()), ..report });
+        }
+        let report = self.searches.last_mut().expect("there is one for the technique");
+        report.targets.extend(targets(proved));
     }
 
     /// Lets the passes run for some time, until so many are completed or nothing is left to do.
@@ -238,6 +301,7 @@ impl Run<'_> {
         passes.is_over |= passes.completed == PASSES;
         self.settle(program, &mut passes.open, &findings);
         passes.feasible = Some(findings.feasible);
+        passes.hints = Some(findings.hints).filter(|_| passes.completed >= MAIN_PASSES);
         true
     }
 
@@ -246,8 +310,7 @@ impl Run<'_> {
         let reaches = |node: &NodeId| findings.feasible.reaches(program, *node);
         let proved =
             Vec::from_iter(open.extract_if(.., |check| !check.targets.iter().any(reaches)));
-        let proof = under_assumptions(program, Outcome::proof());
-        self.decisions.proved(&proved, &proof);
+        self.report_proofs(program, &proved, NAME);
         self.discharged.extend(proved.iter().map(|check| (check.id, check.tests.clone())));
         let dead = self.discharged.extract_if(.., |(_, tests)| !tests.iter().any(reaches));
         self.unreachable.extend(dead.map(|(id, _)| id));
@@ -266,17 +329,6 @@ impl Run<'_> {
         };
         self.alarms = open.iter().map(alarm).collect();
         self.verifier.observer.interpreted(&self.unreachable, &self.alarms);
-
-        if self
-            .searches
-            .last()
-            .is_none_or(|last| last.found_by.as_deref() != Some(NAME) || !last.stages.is_empty())
-        {
-            let report = SearchReport::new(Default::default(), proof);
-            self.searches.push(SearchReport { found_by: Some(NAME.into()), ..report });
-        }
-        let report = self.searches.last_mut().expect("there is one for the passes");
-        report.targets.extend(targets(&proved));
         let all = self.decisions.outcomes.len();
         self.log(&format!("Abstract interpretation leaves {} of {all} checks open", open.len()));
     }

@@ -50,6 +50,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("cpa-octagon", &["numeric", "cfa", "cfa-analysis", "cpa-core"]),
     ("cpa-shape", &["numeric", "cfa", "cpa-core"]),
     ("algo-absint", &["numeric", "cfa", "cfa-analysis", "cpa-core"]),
+    ("algo-local", &["numeric", "cfa", "cfa-analysis", "cpa-core", "algo-absint"]),
     ("algo-cegar", &["cfa", "cpa-core", "cfa-interp"]),
     ("algo-bam", &["cfa", "cfa-analysis", "cpa-core", "cfa-interp"]),
     (
@@ -112,6 +113,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "cpa-octagon",
             "cpa-shape",
             "algo-absint",
+            "algo-local",
             "algo-cegar",
             "algo-bam",
             "algo-bmc",

@@ -30,7 +30,7 @@ const MAX_PROLONGATION: Duration = Duration::from_secs(1);
 /// Fewer bytes are not worth freeing.
 pub(super) const SMALL_MEMORY: u64 = 8 * MIB;
 /// The allowance for all stages together: bytes at the start, and per squared second of CPU time.
-const ALLOWANCE: (u64, u64) = (64 * MIB, 2 * MIB);
+const ALLOWANCE: (u64, u64) = (64 * MIB, MIB / 2);
 /// A stage is minor if it gets less than this fraction of the time of one that is not converging.
 const MINOR: f64 = 0.3;
 /// The time and memory to expect after an eviction, as a multiple of what was lost.
