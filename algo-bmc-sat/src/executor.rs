@@ -110,7 +110,7 @@ impl<'e> Executor<'e> {
         limit: usize,
     ) -> Self {
         let object = |object: &cfa::Object| {
-            let size = circuit.constant(object.size, program.machine.long_bits());
+            let size = circuit.constant(object.size, program.machine.pointer_bits);
             (
                 object.addr,
                 Object {

@@ -13,7 +13,7 @@ const SHALLOW: u32 = 4;
 impl Executor<'_> {
     /// A constant of the width of pointers.
     pub(crate) fn word(&mut self, value: u64) -> Word {
-        self.circuit.constant(value, self.program.machine.long_bits())
+        self.circuit.constant(value, self.program.machine.pointer_bits)
     }
 
     pub(crate) fn evaluate(&mut self, state: &State, id: ExprId) -> Word {
@@ -48,7 +48,7 @@ impl Executor<'_> {
         }
         let word = match exprs.get(id).kind {
             ExprKind::Const(value) => {
-                let may_be_address = ty.bits == self.program.machine.long_bits()
+                let may_be_address = ty.bits == self.program.machine.pointer_bits
                     && (0..self.program.heap_start().into()).contains(&value);
                 may_be_address
                     .then(|| self.as_address(value as u64))

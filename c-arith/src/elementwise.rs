@@ -23,7 +23,7 @@ pub(crate) fn elements(out: &mut impl Emitter, value: Val) -> Vec<Val> {
 /// A complex number or vector of the converted values, followed by zeros.
 pub fn value_of_elements(out: &mut impl Emitter, mut values: Vec<Val>, ty: &Type) -> Val {
     let (element, count) = ty.elements().expect("a complex or vector type");
-    values.resize(count as usize, out.constant(0, Type::INT));
+    values.resize(count as usize, out.int_constant(0));
     let mut words = Vec::new();
     for value in values {
         let value = out.convert(value, element);

@@ -4,7 +4,7 @@
 //! The conditions are linear wherever the operation is, so that numeric domains can decide them.
 
 use c_emit::{Emitter, Val};
-use c_sema::types::{Type, common};
+use c_sema::types::{Type, common_promoted};
 use c_syntax::ast::Binary;
 use cfa::exprs::contains;
 use cfa::{BinOp, CmpOp, ExprId, Exprs, Fault, FloatTy, IntTy, Operands};
@@ -53,7 +53,7 @@ pub fn check_operator(out: &mut impl Emitter, op: Binary, left: ExprId, right: E
     if matches!(op, Binary::Shl | Binary::Shr) {
         return check_shift(out, op == Binary::Shl, left, right);
     }
-    let ty = common(out.exprs().ty(left), out.exprs().ty(right));
+    let ty = common_promoted(out.exprs().ty(left), out.exprs().ty(right));
     let [a, b] = [left, right].map(|operand| {
         check_narrowing(out, operand, ty);
         out.exprs().cast(operand, ty)

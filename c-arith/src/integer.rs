@@ -34,7 +34,8 @@ pub(crate) fn int128_arithmetic(
         }
         .words()
     });
-    out.value_of_words(&words, if op.is_comparison() { &Type::INT } else { &ty })
+    let result = if op.is_comparison() { Type::int(out.machine()) } else { ty };
+    out.value_of_words(&words, &result)
 }
 
 /// A shift of which an operand has 128 bits.

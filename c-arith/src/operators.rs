@@ -42,7 +42,8 @@ pub fn convert(out: &mut impl Emitter, value: Val, to: &Type) -> Val {
         (.., value) if from == *to => Some(value),
         (Type::Vector(..), _, value) | (_, Type::Vector(..), value) => out.reinterpret(value, to),
         (_, Type::Bool, value) => {
-            let truth = Val::Int(out.condition(value), Type::INT);
+            let truth = out.condition(value);
+            let truth = Val::Int(truth, Type::Int(out.exprs().ty(truth)));
             Some(out.convert(truth, to))
         }
         (_, Type::Complex(_), value) => {
@@ -54,7 +55,7 @@ pub fn convert(out: &mut impl Emitter, value: Val, to: &Type) -> Val {
             Some(out.convert(real, to))
         }
         (Type::Pointer(_), _, value) | (_, Type::Pointer(_), value) => {
-            let address = out.convert(value, &int(out.machine().long_bits(), true));
+            let address = out.convert(value, &int(out.machine().pointer_bits, true));
             Some(out.convert(address, to))
         }
         (.., value) => (from.is_real() && to.is_real()).then(|| convert_real(out, value, to)),
@@ -67,7 +68,7 @@ pub fn convert(out: &mut impl Emitter, value: Val, to: &Type) -> Val {
 /// A binary operator with a multiword operand, with its guards.
 pub fn arithmetic(out: &mut impl Emitter, op: Binary, left: Val, right: Val) -> Val {
     let types = [left.ty(), right.ty()];
-    let result = match common_arithmetic(&types[0], &types[1]) {
+    let result = match common_arithmetic(&types[0], &types[1], out.machine()) {
         Some(Type::Int128 { .. }) if matches!(op, Binary::Shl | Binary::Shr) => {
             Some(int128_shift(out, op, left, right))
         }
@@ -96,7 +97,7 @@ pub(crate) fn negation(out: &mut impl Emitter, value: Val) -> Val {
         return value_of_elements(out, negated, &ty);
     }
     if !ty.is_float() {
-        let zero = out.constant(0, Type::INT);
+        let zero = out.int_constant(0);
         return out.arithmetic(Binary::Sub, zero, value);
     }
     let mut words = out.words(value);

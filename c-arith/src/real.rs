@@ -63,7 +63,7 @@ pub(crate) fn soft_arithmetic(
             let [a, b] = operands.map(|words| Float::unpack(circuit, &words, format));
             relation(op, a, b, Float::compare).id
         });
-        return Some(Val::Int(holds, Type::INT));
+        return Some(out.int_value(holds));
     }
     let op = float_operator(op)?;
     let mode = mode_for(out, &operands.concat());
@@ -101,7 +101,7 @@ pub(crate) fn convert_real(out: &mut impl Emitter, value: Val, to: &Type) -> Val
 pub fn narrow_for_predicate(out: &mut impl Emitter, values: &mut [Val]) {
     let (extended, double) =
         (Type::long_double(out.machine()), Type::of_format(FloatTy::F64, out.machine()));
-    if values.iter().all(|value| value.ty() != extended) {
+    if !extended.is_multiword() || values.iter().all(|value| value.ty() != extended) {
         return;
     }
     let first = if values.len() == 2 { 0 } else { values.len() - 1 };

@@ -2,12 +2,16 @@
 //! Operators on single words. `float` and `double` are the bits of IEEE 754 numbers, evaluated in the
 //! format of their type (`FLT_EVAL_METHOD` is 0). Directed rounding is in `real`.
 
-use c_emit::{Emitter, Val};
-use c_sema::types::{Type, common};
+use c_emit::{Assumption, Emitter, Val};
+use c_sema::types::{Type, common_promoted};
 use c_syntax::ast::Binary;
 use cfa::{BinOp, CmpOp, ExprId, Exprs, FloatTy, IntTy};
 
 use crate::real::{convert_real, float_operator, rounds_dynamically, soft_arithmetic};
+
+/// What is unsupported where `FLT_EVAL_METHOD` is not 0.
+const EXCESS_PRECISION: &str =
+    "floating-point arithmetic with excess precision (x87); compile with -msse2 -mfpmath=sse";
 
 /// An arithmetic, bit, shift or comparison operator on promoted integers, without its guards.
 pub fn integer_operator(exprs: &mut Exprs, op: Binary, left: ExprId, right: ExprId) -> ExprId {
@@ -17,7 +21,7 @@ pub fn integer_operator(exprs: &mut Exprs, op: Binary, left: ExprId, right: Expr
         let op = if op == Binary::Shl { BinOp::Shl } else { BinOp::Shr };
         return exprs.binary(op, left, right);
     }
-    let ty = common(left_ty, right_ty);
+    let ty = common_promoted(left_ty, right_ty);
     let left = exprs.cast(left, ty);
     let right = exprs.cast(right, ty);
     let comparison = match op {
@@ -84,8 +88,14 @@ pub fn float_arithmetic(
     left: Val,
     right: Val,
 ) -> Option<Val> {
+    if out.machine().excess_precision {
+        out.unsupported(EXCESS_PRECISION.into());
+    }
     let left = in_format(out, left, format);
     let right = in_format(out, right, format);
+    if op == Binary::Mul && out.machine().fuses {
+        out.rely_on(Assumption::NoFusion);
+    }
     if !op.is_comparison() && rounds_dynamically(out, &[left, right]) {
         let ty = Type::of_format(format, out.machine());
         let operands = [left, right].map(|bits| Val::Int(bits, ty.clone()));
@@ -107,7 +117,7 @@ pub fn float_arithmetic(
         }
         _ => return None,
     };
-    Some(Val::Int(expr, Type::INT))
+    Some(out.int_value(expr))
 }
 
 /// Flips the sign bit, even of a NaN.

@@ -18,6 +18,8 @@ pub enum Assumption {
     EnumeratorIsInt,
     /// A static assertion that cannot be evaluated holds.
     StaticAssertion,
+    /// Floating-point products are rounded.
+    NoFusion,
     /// The named weak symbol is null.
     UndefinedWeak(String),
     /// Calls of the named function ignore its inline definition.
@@ -51,6 +53,7 @@ impl fmt::Display for Assumption {
                 "an enumeration constant that fits into int has type int even if others of \
                  its enumeration do not, as in gcc 12 and unlike C23 and gcc 14",
             ),
+            Self::NoFusion => f.write_str("no floating-point multiplication is fused with an addition, as with -ffp-contract=off"),
             Self::StaticAssertion => f.write_str("static assertions that cannot be evaluated hold"),
             Self::Library(text) => f.write_str(text),
             Self::NoModel(name) => write!(

@@ -55,6 +55,9 @@ pub trait Emitter {
     /// Any value of an arithmetic type; no counterexample may depend on it.
     fn unmodelled(&mut self, what: &str, ty: &Type) -> Val;
 
+    /// Reports an assumption if the construct is reachable.
+    fn rely_on(&mut self, assumption: Assumption);
+
     /// Whether the construct is the user's, is executed, and is checked for a fault.
     fn is_checked(&self, fault: Fault) -> bool;
     /// Appends a check, if it is selected and `cond`, the condition of the fault, can hold.
@@ -81,6 +84,17 @@ pub trait Emitter {
     fn constant(&mut self, value: i128, ty: Type) -> Val {
         let storage = ty.storage(self.machine()).expect("a scalar type");
         Val::Int(self.exprs().constant(storage, value), ty)
+    }
+
+    /// A value of type `int`, such as a truth value, whose expression may have another width.
+    fn int_value(&mut self, value: ExprId) -> Val {
+        let ty = self.machine().int();
+        Val::Int(self.exprs().cast(value, ty), Type::Int(ty))
+    }
+
+    /// A constant of type `int`.
+    fn int_constant(&mut self, value: i128) -> Val {
+        self.constant(value, Type::int(self.machine()))
     }
 
     /// A constant of type `size_t`.

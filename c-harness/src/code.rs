@@ -73,6 +73,8 @@ impl<'u, 'a> Code<'u, 'a> {
             (8, false) => ("uchar", "unsigned char"),
             (16, true) => ("short", "short"),
             (16, false) => ("ushort", "unsigned short"),
+            (32, true) if self.unit.size_type().bits < 32 => ("long", "long"),
+            (32, false) if self.unit.size_type().bits < 32 => ("ulong", "unsigned long"),
             (32, true) => ("int", "int"),
             (32, false) => ("uint", "unsigned int"),
             (_, true) => ("longlong", "long long"),
@@ -153,7 +155,7 @@ impl<'u, 'a> Code<'u, 'a> {
     pub(crate) fn finish(self) -> String {
         let mut text = String::new();
         if !self.unit.names.contains("size_t") {
-            let width = if self.unit.size_type().bits == 32 { "int" } else { "long" };
+            let width = if self.unit.size_type().bits <= 32 { "int" } else { "long" };
             text += &format!("typedef unsigned {width} size_t;\n");
         }
         text.extend(self.prototypes);

@@ -151,7 +151,7 @@ impl<'a> Unit<'a> {
                 let mut kind = basic(sema::keyword_type(words, machine));
                 if let (Kind::Integer(integer), ["char"]) = (&mut kind, &words[..]) {
                     integer.is_character = true;
-                    integer.ty.signed = !self.options.unsigned_char;
+                    integer.ty.signed = !self.options.machine.unsigned_char;
                 }
                 Type { name: Some(words.join(" ")), ..Type::unnamed(kind) }
             }

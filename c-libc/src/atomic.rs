@@ -2,7 +2,7 @@
 //! The `__sync_*` and `__atomic_*` builtins, which are plain accesses in a sequential program.
 
 use c_emit::Val;
-use c_sema::types::{Type, int, promote};
+use c_sema::types::{Type, int};
 use cfa::{BinOp, CmpOp, ExprId, Exprs, IntTy, UnOp};
 
 use crate::caller::or_unsupported;
@@ -164,7 +164,11 @@ fn perform(out: &mut impl Caller, name: &str, access: &Access, values: &[Val]) -
             let expected = out.scalar(values[1].clone(), ty);
             let expected = out.saved(expected);
             let (old, equal) = swap(out, object, ty, expected, values[2].clone());
-            if *truth_wanted { out.convert(Val::Int(equal, Type::INT), &Type::Bool) } else { old }
+            if *truth_wanted {
+                out.convert(Val::Int(equal, Type::Int(IntTy::INT)), &Type::Bool)
+            } else {
+                old
+            }
         }
         Access::SwapBy(by_pointer) => {
             let target = pointer(1)?;
@@ -174,7 +178,7 @@ fn perform(out: &mut impl Caller, name: &str, access: &Access, values: &[Val]) -
             let (old, equal) = swap(out, object, ty, expected, new);
             let fails = out.exprs().not(equal);
             out.when(fails, |out| out.write(target, ty, old));
-            out.convert(Val::Int(equal, Type::INT), &Type::Bool)
+            out.convert(Val::Int(equal, Type::Int(IntTy::INT)), &Type::Bool)
         }
     })
 }
@@ -196,7 +200,7 @@ fn swap(
 }
 
 fn updated(exprs: &mut Exprs, update: Update, old: ExprId, by: ExprId, ty: IntTy) -> ExprId {
-    let wide = IntTy { signed: false, ..promote(ty) };
+    let wide = IntTy { signed: false, bits: ty.bits.max(32) };
     let (old, by) = (exprs.cast(old, wide), exprs.cast(by, wide));
     let new = match update {
         Update::Plain(op) => exprs.binary(op, old, by),

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! What the expansion of a library call needs from the lowering.
 
-use c_emit::{Assumption, Emitter, Val};
+use c_emit::{Emitter, Val};
 use c_sema::types::{FunctionType, Type};
 use c_syntax::ast::{Ast, ExprRef};
 use cfa::objects::{Check, Query};
@@ -46,8 +46,6 @@ pub trait Caller: Emitter + Sized {
     fn is_linked(&self, model: &str) -> bool;
     /// Calls a model in C; `None` if it is not linked.
     fn call_model(&mut self, model: &str, values: Vec<Val>) -> Option<Val>;
-    /// Reports an assumption if the call is reachable.
-    fn rely_on(&mut self, assumption: Assumption);
     /// Global variables of these types that start as 0. Calls of one function share them.
     fn state(&mut self, types: Vec<IntTy>) -> Vec<VarId>;
     /// Any value of a scalar type.

@@ -37,7 +37,8 @@ fn predicate(out: &mut impl Caller, name: &str, call: &Call<'_>) -> Option<Val> 
     };
     let values = is_known.then(|| out.values(&[]))?;
     let args = Vec::from_iter(values.iter().map(|value| out.promoted(value.clone())));
-    let ty = operator.map_or(word, |_| common(out.exprs().ty(args[0]), out.exprs().ty(args[1])));
+    let ty = operator
+        .map_or(word, |_| common(out.exprs().ty(args[0]), out.exprs().ty(args[1]), out.machine()));
     let args = Vec::from_iter(args.into_iter().map(|arg| out.exprs().cast(arg, ty)));
     let truth = match (name, operator) {
         (_, Some((_, op))) => c_arith::overflows(out.exprs(), op, args[0], args[1]),
@@ -59,7 +60,8 @@ fn predicate(out: &mut impl Caller, name: &str, call: &Call<'_>) -> Option<Val> 
             out.query(Query::Accessible { bytes, write: name != "r_ok" }, args[0])
         }
     };
-    Some(Val::Int(out.exprs().truth(truth), Type::Int(IntTy::INT)))
+    let truth = out.exprs().truth(truth);
+    Some(out.int_value(truth))
 }
 
 /// Ackermann's reduction over the latest applications. Once older ones are forgotten, new results are

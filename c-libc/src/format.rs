@@ -36,7 +36,7 @@ pub fn format_of(name: &str) -> Option<usize> {
 /// The bytes of a format argument, if it is a literal.
 pub fn literal_format(ast: &Ast<'_>, arg: ExprRef) -> Option<Vec<u8>> {
     let Expr::Str(text) = ast.expr(arg) else { return None };
-    let (units, IntTy { bits: 8, .. }) = strings::string(text)? else { return None };
+    let (units, IntTy { bits: 8, .. }) = strings::string(text, IntTy::INT)? else { return None };
     Some(units.into_iter().map(|unit| unit as u8).take_while(|unit| *unit != 0).collect())
 }
 
@@ -88,6 +88,8 @@ pub(crate) enum Size {
     Char,
     Short,
     Int,
+    /// `size_t` and `ptrdiff_t`.
+    Word,
     Long,
     LongLong,
 }
@@ -99,7 +101,8 @@ impl Size {
             b"hh" => Size::Char,
             b"h" => Size::Short,
             b"" => Size::Int,
-            b"l" | b"z" | b"t" => Size::Long,
+            b"z" | b"t" => Size::Word,
+            b"l" => Size::Long,
             b"ll" | b"j" | b"q" => Size::LongLong,
             _ => return None,
         })
@@ -109,8 +112,9 @@ impl Size {
         match self {
             Size::Char => 8,
             Size::Short => 16,
-            Size::Int => 32,
-            Size::Long => machine.long_bits(),
+            Size::Int => machine.int_bits,
+            Size::Word => machine.pointer_bits,
+            Size::Long => machine.long_bits,
             Size::LongLong => 64,
         }
     }
@@ -127,7 +131,7 @@ pub fn may_use_percent_n(
 ) -> bool {
     let Some(format) = args.get(at) else { return false };
     if let Expr::Str(literal) = ast.expr(*format)
-        && let Some((units, _)) = strings::string(literal)
+        && let Some((units, _)) = strings::string(literal, IntTy::INT)
     {
         // Zeros are the upper halves of wide characters that are spelled as bytes.
         let text: String = units

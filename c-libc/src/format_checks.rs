@@ -35,17 +35,17 @@ fn arguments(mut format: &[u8], machine: MachineModel) -> Option<Vec<Argument>> 
         let Specification { width, precision, length, conversion, .. } =
             Specification::take(&mut format)?;
         let counts = [width, precision].into_iter().filter(|&count| count == Count::Argument);
-        found.extend(counts.map(|_| Argument::Integer(32)));
+        found.extend(counts.map(|_| Argument::Integer(machine.int_bits)));
         found.push(match conversion {
             b'%' | b'm' => continue,
             b's' | b'S' => {
                 Argument::String { wide: conversion == b'S' || length == b"l", precision }
             }
-            b'c' | b'C' => Argument::Integer(32),
-            b'p' => Argument::Integer(machine.long_bits()),
+            b'c' | b'C' => Argument::Integer(machine.int_bits),
+            b'p' => Argument::Integer(machine.pointer_bits),
             b'd' | b'i' | b'o' | b'u' | b'x' | b'X' => {
                 let size = if length == b"L" { Size::LongLong } else { Size::of(length)? };
-                Argument::Integer(size.bits(machine).max(32))
+                Argument::Integer(size.bits(machine).max(machine.int_bits))
             }
             _ if b"aAeEfFgG".contains(&conversion) => Argument::Float { long: length == b"L" },
             _ => return None,
@@ -82,7 +82,7 @@ pub(crate) fn check_format(out: &mut impl Caller, call: &Call<'_>, values: &[Val
         return Some(());
     };
     // Wide characters may be spelled as bytes, whose upper halves are zeros.
-    let (units, ty) = strings::string(literal)?;
+    let (units, ty) = strings::string(literal, out.machine().wchar)?;
     let units = units.into_iter().filter(|&unit| unit != 0 || !is_wide || ty.bits > 8);
     let text: Vec<u8> = (units.take_while(|&unit| unit != 0))
         .map(|unit| u8::try_from(unit).unwrap_or(b'?'))
@@ -102,7 +102,7 @@ pub(crate) fn check_format(out: &mut impl Caller, call: &Call<'_>, values: &[Val
             (Argument::String { wide: false, .. }, Some(Val::Void)) => {}
             (Argument::String { .. }, Some(Val::Void)) => {
                 let Expr::Str(literal) = call.ast.expr(call.args[at]) else { return None };
-                strings::string(literal).filter(|(_, ty)| ty.bits > 8)?;
+                strings::string(literal, out.machine().wchar).filter(|(_, ty)| ty.bits > 8)?;
             }
             (Argument::String { wide, precision }, Some(value)) => {
                 let word = out.machine().size_type();
@@ -112,7 +112,8 @@ pub(crate) fn check_format(out: &mut impl Caller, call: &Call<'_>, values: &[Val
                     // A negative precision becomes larger than any object.
                     Count::Argument => {
                         let most = word_argument(out, values, at - 1)?;
-                        let most = out.exprs().cast(most, IntTy::INT);
+                        let int = out.machine().int();
+                        let most = out.exprs().cast(most, int);
                         Some(out.exprs().cast(most, word))
                     }
                 };
@@ -147,12 +148,13 @@ fn has_class(out: &mut impl Caller, value: &Val, argument: Argument) -> bool {
             | Val::Aggregate(_, Type::Float(size, _)),
             _,
         ) => {
-            matches!(argument, Argument::Float { long } if long == (*size > 8))
+            let is_ambiguous = out.machine().long_double.size <= 8;
+            matches!(argument, Argument::Float { long } if is_ambiguous || long == (*size > 8))
         }
         (Val::Int(value, _), Argument::Integer(bits)) => {
-            out.exprs().ty(*value).bits.max(32) == bits
+            out.exprs().ty(*value).bits.max(out.machine().int_bits) == bits
         }
-        (Val::Void, Argument::Integer(bits)) => bits == out.machine().long_bits(),
+        (Val::Void, Argument::Integer(bits)) => bits == out.machine().pointer_bits,
         _ => matches!(value, Val::Opaque(..)),
     }
 }

@@ -6,9 +6,9 @@
 
 use c_arith::in_format;
 use c_emit::Val;
-use c_sema::types::{Type, int};
+use c_sema::types::{Type, double_format, int};
 use c_syntax::ast::{Binary, Expr};
-use cfa::{BinOp, CmpOp, ExprId, FloatFn, FloatOp, FloatTy, IntTy, Op};
+use cfa::{BinOp, CmpOp, ExprId, FloatFn, FloatOp, FloatTy, IntTy, MachineModel, Op};
 
 use crate::caller::{any_result, clobber_errno, or_unsupported};
 use crate::{Call, Caller, Usage};
@@ -91,9 +91,10 @@ pub(crate) fn functions() -> impl Iterator<Item = String> {
 }
 
 /// Looks up the model of a bodyless function by name and arity.
-fn known(name: &str, args: usize) -> Option<Math> {
+fn known(name: &str, args: usize, machine: MachineModel) -> Option<Math> {
     let plain = name.strip_prefix("__builtin_").or_else(|| name.strip_prefix("__")).unwrap_or(name);
-    let formats = [(plain, FloatTy::F64), (plain.strip_suffix('f').unwrap_or(""), FloatTy::F32)];
+    let formats =
+        [(plain, double_format(machine)), (plain.strip_suffix('f').unwrap_or(""), FloatTy::F32)];
     for (stem, format) in formats {
         if let Some((exact, _)) =
             EXACT.iter().find(|(exact, count)| *exact == stem && *count == args)
@@ -132,7 +133,7 @@ fn known(name: &str, args: usize) -> Option<Math> {
 /// Expands a call of a mathematical function; `None` for other functions.
 pub(crate) fn math(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
     let Call { name, args, usage, .. } = *call;
-    let math = known(name, args.len()).filter(|math| is_declared_as(call, *math))?;
+    let math = known(name, args.len(), out.machine()).filter(|math| is_declared_as(call, *math))?;
     let mut values = out.values(call.declared.as_ref().map_or(&[], |ty| &ty.params));
     let signbit = match values.first().map(Val::ty) {
         Some(Type::Float(4, _)) => "signbitf",
@@ -172,7 +173,7 @@ fn math_errors(out: &mut impl Caller, math: Math, values: &[Val]) {
             let (x, zero) =
                 (in_format(out, value.clone(), format), out.exprs().constant(format.bits(), 0));
             let negative = out.exprs().float_cmp(CmpOp::Lt, format, x, zero);
-            let code = out.constant(EDOM, Type::INT);
+            let code = out.int_constant(EDOM);
             out.when(negative, |out| out.call_model("__errno_set", vec![code]));
         }
         (Math::Number("fdim", _) | Math::Inexact(_) | Math::ToInteger(..), _) => clobber_errno(out),
@@ -223,7 +224,7 @@ fn math_value(out: &mut impl Caller, call: &Call<'_>, math: Math, values: Vec<Va
                 FloatFn::RoundEven => c_arith::rint(out, expr, format),
                 _ => out.exprs().float_fn(function, format, expr),
             };
-            let ty = int(if bits == 0 { out.machine().long_bits() } else { bits }, true);
+            let ty = int(if bits == 0 { out.machine().long_bits } else { bits }, true);
             let storage = ty.storage(out.machine()).expect("an integer type");
             // Out of range the result is unspecified, not undefined; on x86 it is the minimum.
             let least = out.exprs().constant(storage, storage.min());
@@ -346,7 +347,7 @@ fn predicate(out: &mut impl Caller, function: &str, mut values: Vec<Val>) -> Opt
             let ordered = out.exprs().or(either, equal);
             out.exprs().not(ordered)
         };
-        return Some(Val::Int(expr, Type::INT));
+        return Some(out.int_value(expr));
     }
     let Val::Int(expr, ty) = values.pop()? else { return None };
     let format = ty.format()?;
@@ -366,7 +367,7 @@ fn predicate(out: &mut impl Caller, function: &str, mut values: Vec<Val>) -> Opt
     } else {
         class_of(out, function, expr, format)
     };
-    Some(Val::Int(expr, Type::INT))
+    Some(out.int_value(expr))
 }
 
 /// 1 if the value is in the class, else 0; the signed variant yields -1 for negative infinity.

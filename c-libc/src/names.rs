@@ -142,23 +142,27 @@ pub const GLOBALS: [(&str, Initial); 21] = [
 
 /// The type of an input function that is not declared.
 pub fn nondet_type(suffix: &str, machine: MachineModel) -> Option<Type> {
-    let long = machine.long_bits();
+    let long = machine.long_bits;
     Some(match suffix {
         "bool" | "_Bool" => Type::Bool,
-        "char" | "schar" | "s8" => int(8, true),
+        "char" => Type::Int(machine.plain_char()),
+        "schar" | "s8" => int(8, true),
         "uchar" | "unsigned_char" | "u8" => int(8, false),
         "short" | "s16" => int(16, true),
         "ushort" | "unsigned_short" | "u16" => int(16, false),
-        "int" | "s32" => int(32, true),
-        "uint" | "unsigned" | "unsigned_int" | "u32" => int(32, false),
+        "int" => Type::int(machine),
+        "s32" => int(32, true),
+        "uint" | "unsigned" | "unsigned_int" => int(machine.int_bits, false),
+        "u32" => int(32, false),
         "long" => int(long, true),
-        "ulong" | "unsigned_long" | "size_t" => int(long, false),
+        "ulong" | "unsigned_long" => int(long, false),
+        "size_t" => Type::Int(machine.size_type()),
         "longlong" | "s64" | "loff_t" => int(64, true),
         "ulonglong" | "u64" => int(64, false),
         "int128" => int(128, true),
         "uint128" => int(128, false),
         "float" => Type::of_format(FloatTy::F32, machine),
-        "double" => Type::of_format(FloatTy::F64, machine),
+        "double" => Type::double(machine),
         "pointer" | "pchar" | "charp" | "const_char_pointer" => Type::Pointer(Type::Void.into()),
         _ => return None,
     })

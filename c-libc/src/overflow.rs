@@ -25,8 +25,8 @@ fn known(name: &str, machine: MachineModel) -> Option<(BinOp, Option<IntTy>)> {
         return Some((op, None));
     }
     let bits = match stem.get(4..)? {
-        "" => 32,
-        "l" => machine.long_bits(),
+        "" => machine.int_bits,
+        "l" => machine.long_bits,
         "ll" => 64,
         _ => return None,
     };
@@ -58,8 +58,8 @@ pub(crate) fn overflow(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
         out.write(address, &ty, value);
         Some(overflows)
     });
-    let result =
-        overflows.map(|overflows| out.convert(Val::Int(overflows, Type::INT), &Type::Bool));
+    let result = overflows
+        .map(|overflows| out.convert(Val::Int(overflows, Type::Int(IntTy::INT)), &Type::Bool));
     Some(or_unsupported(out, name, result))
 }
 

@@ -175,7 +175,7 @@ pub fn printing(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
         check_room(out, room, bytes, Fault::OutOfBoundsWrite);
     }
     print(out, "__print_end", &target, end.clone(), Vec::new());
-    Some(out.convert(end, &Type::INT))
+    Some(out.convert(end, &Type::int(out.machine())))
 }
 
 /// Calls a library helper that appends to the output; returns the new length.
@@ -232,7 +232,7 @@ fn print_argument(
 fn printable(out: &mut impl Caller, kind: Conversion, value: &Val) -> Option<Printable> {
     let Val::Int(expr, ty) = value else { return None };
     let storage = ty.storage(out.machine()).filter(|_| ty.format().is_none())?;
-    let promoted = if storage.bits < 32 { IntTy::INT } else { storage };
+    let promoted = c_sema::types::promote(storage, out.machine());
     match kind {
         Conversion::Any => None,
         Conversion::Text { most } => {
@@ -240,12 +240,12 @@ fn printable(out: &mut impl Caller, kind: Conversion, value: &Val) -> Option<Pri
             let most = most.map_or(out.machine().size_type().max(), i128::from);
             is_text.then(|| Printable::Text(value.clone(), most))
         }
-        Conversion::Character if promoted.bits == 32 => {
+        Conversion::Character if promoted.bits == out.machine().int_bits => {
             Some(Printable::Character(out.convert(value.clone(), &int(8, true))))
         }
         Conversion::Number { size, signed, hexadecimal } => {
             let bits = size.bits(out.machine());
-            if promoted.bits != bits.max(32) || matches!(ty, Type::Pointer(_)) {
+            if promoted.bits != bits.max(out.machine().int_bits) || matches!(ty, Type::Pointer(_)) {
                 return None;
             }
             let number = out.exprs().cast(*expr, IntTy { bits, signed });

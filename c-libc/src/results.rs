@@ -3,7 +3,7 @@
 
 use c_emit::Assumption;
 use c_sema::types::Type;
-use cfa::{CmpOp, ExprId, IntTy};
+use cfa::{CmpOp, ExprId};
 
 use crate::{Call, Caller, Usage};
 
@@ -45,8 +45,10 @@ pub fn unspecified_result(out: &mut impl Caller, call: &Call<'_>, glibc: ExprId)
     if call.usage < Usage::Value || !may_return_sign(name) {
         return glibc;
     }
-    let [zero, minus_one] = [0, -1].map(|value| out.exprs().constant(IntTy::INT, value));
+    let ty = out.exprs().ty(glibc);
+    let [zero, minus_one] = [0, -1].map(|value| out.exprs().constant(ty, value));
     let (negative, non_zero) = (out.exprs().cmp(CmpOp::Lt, glibc, zero), out.exprs().truth(glibc));
+    let non_zero = out.exprs().cast(non_zero, ty);
     let sign = out.exprs().ite(negative, minus_one, non_zero);
     let is_builtin = out.implementation_choice(name, &Type::Bool);
     let is_builtin = out.exprs().truth(is_builtin);

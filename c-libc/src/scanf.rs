@@ -257,7 +257,7 @@ pub(crate) fn scanning(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
         return Some(out.unsupported(format!("call of '{name}' with too few arguments")));
     }
     let is_followed = !scan.from_text && !format.unclear;
-    let (count, after) = (out.temporary(&Type::INT), out.fresh());
+    let (count, after) = (out.temporary(&Type::Int(IntTy::INT)), out.fresh());
     out.unsequenced_writes(|out| {
         for (number, (at, (stored, any))) in (0..).zip(scan.targets()) {
             let (succeeds, fails) = success(out, name, is_followed);
@@ -301,7 +301,8 @@ pub(crate) fn scanning(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
         out.flow_to(after);
     });
     clobber_errno(out);
-    Some(Val::Int(out.exprs().var(count, IntTy::INT), Type::INT))
+    let count = out.exprs().var(count, IntTy::INT);
+    Some(out.int_value(count))
 }
 
 /// Where the result of a conversion goes.

@@ -54,7 +54,8 @@ pub trait BitFields<'a>: Evaluator<'a> {
         }
         match self.ast().expr(at) {
             Expr::Member { .. } => self.bit_field(at).is_some_and(|(width, ty)| {
-                width > 32 && ty.storage(self.machine()).is_some_and(|storage| width < storage.bits)
+                width > self.machine().int_bits
+                    && ty.storage(self.machine()).is_some_and(|storage| width < storage.bits)
             }),
             Expr::Comma(parts) => parts.last().is_some_and(|last| self.is_wide_field(*last)),
             Expr::Cond(cond, yes, no) => {

@@ -37,15 +37,20 @@ pub fn are_compatible(
         _ if left != right => Some(false),
         (Type::Int(ty), _) => {
             let (ours, theirs) = ranks.filter(|&(a, b)| a.min(b) > Rank::NonInteger)?;
-            let distinct = match (ty.bits, machine.long_bits()) {
+            let distinct = match (ty.bits, machine.long_bits) {
                 (8, _) => Rank::PlainChar,
+                // `short` and `int` have the same rank here.
+                (16, _) if machine.int_bits == 16 => return None,
+                (32, _) if machine.int_bits == 16 => return Some(true),
                 (32, 32) => Rank::Long,
                 (64, 64) => Rank::LongLong,
                 _ => return Some(true),
             };
             Some((ours == distinct) == (theirs == distinct))
         }
-        // `_Float32` is not `float`.
+        // Two floating types may have one format, and `_Float32` is not `float`.
+        (Type::Float(..), _) if *left == Type::long_double(machine) && !left.is_multiword() => None,
+        (Type::Float(..), _) if machine.double_bits == 32 => None,
         (Type::Float(..), _) => ranks.map(|_| true),
         // The ranks of their elements are not tracked.
         (Type::Complex(_) | Type::Vector(..), _) => None,
@@ -194,8 +199,8 @@ impl CallSite<'_> {
 /// The default argument promotions (C17 6.5.2.2p6).
 fn promoted(ty: &Type, machine: MachineModel) -> Type {
     match ty.integer() {
-        Some(integer) if integer.bits < 32 => Type::INT,
-        _ if ty.format() == Some(FloatTy::F32) => Type::of_format(FloatTy::F64, machine),
+        Some(integer) if integer.bits < machine.int_bits => Type::int(machine),
+        _ if ty.format() == Some(FloatTy::F32) => Type::double(machine),
         _ => ty.clone(),
     }
 }

@@ -2,8 +2,8 @@
 //! The types that specifiers and declarators denote (C17 6.7).
 
 use c_syntax::ast::{Alignment, Decl, Declarator, Item, Storage, TypeSpec};
-use c_syntax::attributes::{LayoutAttribute, Mode};
-use cfa::IntTy;
+use c_syntax::attributes::{GREATEST, LayoutAttribute, Mode};
+use cfa::Architecture;
 
 use crate::environment::Evaluator;
 use crate::initialisers::completed_by;
@@ -20,9 +20,9 @@ pub trait Declarations<'a>: Evaluator<'a> {
             (TypeSpec::Name("__auto_type"), [(_, Some(init), _)]) => self.type_of(*init).decayed(),
             // A bare `auto` is implicit `int`, but infers the type since C23.
             (TypeSpec::Name("auto"), [(_, Some(init), _)])
-                if self.type_of(*init).decayed() == Type::INT =>
+                if self.type_of(*init).decayed() == Type::int(self.machine()) =>
             {
-                Type::INT
+                Type::int(self.machine())
             }
             (TypeSpec::Name("auto"), _) => Type::Unknown("value of a type that 'auto' leaves open"),
             // `struct s;` hides a tag of an outer scope (C17 6.7.2.3p7).
@@ -38,9 +38,7 @@ pub trait Declarations<'a>: Evaluator<'a> {
     /// Resolves a type specifier, declaring any records and enumerations in it.
     fn spec_type(&mut self, spec: &'a TypeSpec<'a>) -> Type {
         match spec {
-            TypeSpec::Words(words) if words == &["char"] => {
-                Type::Int(IntTy { bits: 8, signed: !self.options().unsigned_char })
-            }
+            TypeSpec::Words(words) if words == &["char"] => Type::Int(self.machine().plain_char()),
             TypeSpec::Words(words) => keyword_type(words, self.machine())
                 .unwrap_or(Type::Unknown("value of an unknown type")),
             TypeSpec::Name(name) => {
@@ -145,6 +143,7 @@ pub trait Declarations<'a>: Evaluator<'a> {
     /// The value of a requested alignment, if it is a constant power of two.
     fn alignment_in_bytes(&mut self, request: Alignment) -> Option<u64> {
         let bytes = match request {
+            Alignment::Bytes(GREATEST) => self.machine().greatest_align.into(),
             Alignment::Bytes(bytes) => bytes,
             Alignment::Operand(at) => u32::try_from(self.constant_value(at)?).ok()?.into(),
         };
@@ -176,10 +175,15 @@ fn attributed<'a>(cx: &impl Evaluator<'a>, ty: Type, attribute: LayoutAttribute)
     let ty = match (attribute.mode, ty) {
         (None, ty) => ty,
         (Some(Mode::Bits(bits)), Type::Int(ty)) => int(bits, ty.signed),
-        (Some(Mode::Word), Type::Int(ty)) => int(cx.machine().long_bits(), ty.signed),
+        (Some(Mode::Word), Type::Int(ty)) if cx.machine().architecture == Architecture::Avr => {
+            int(8, ty.signed)
+        }
+        (Some(Mode::Word | Mode::Pointer), Type::Int(ty)) => {
+            int(cx.machine().pointer_bits, ty.signed)
+        }
         (Some(Mode::Complex), ty) if ty.is_real() => Type::Complex(ty.into()),
         // On i386 and beyond 16 bytes, the alignment depends on the instruction set.
-        (Some(Mode::Vector(bytes)), ty) if ty.is_real() && cx.machine().long_bits() == 64 => {
+        (Some(Mode::Vector(bytes)), ty) if ty.is_real() && cx.machine().pointer_bits == 64 => {
             match ty.storage(cx.machine()).map(|storage| 8 * bytes / u64::from(storage.bits)) {
                 Some(count @ 1..) if bytes <= 16 => Type::Vector(ty.into(), count),
                 _ => return changed,
@@ -187,7 +191,7 @@ fn attributed<'a>(cx: &impl Evaluator<'a>, ty: Type, attribute: LayoutAttribute)
         }
         _ => return changed,
     };
-    match attribute.aligned {
+    match attribute.alignment(cx.machine()) {
         Some(align)
             if size_align(&ty, cx.records(), cx.machine()).is_none_or(|(_, own)| own != align) =>
         {

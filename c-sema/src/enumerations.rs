@@ -13,13 +13,11 @@ use rustc_hash::FxHashSet;
 use crate::environment::{Evaluator, Tag};
 use crate::types::{Type, int};
 
-const UNSIGNED: Type = int(32, false);
-
 /// An enumeration constant with its explicit value.
 type Enumerator<'a> = (&'a str, Option<ExprRef>);
 
-/// Defines an enumeration. Its type is unsigned unless a value is negative, and has 32 bits if they
-/// suffice. With `packed` it has the fewest bits that do; other attributes make it unknown.
+/// Defines an enumeration. Its type is unsigned unless a value is negative, and is as wide as `int`
+/// if that suffices. With `packed` or short enumerations it has the fewest bits that do; other attributes make it unknown.
 pub(crate) fn define<'a>(
     cx: &mut impl Evaluator<'a>,
     tag: Option<&'a str>,
@@ -29,16 +27,17 @@ pub(crate) fn define<'a>(
     let values = values(cx, items);
     let holds_all =
         |ty: &IntTy| values.as_ref().is_some_and(|all| all.iter().all(|value| fits(*value, *ty)));
-    let widths = if attribute.packed { &[8, 16, 32, 64][..] } else { &[32, 64] };
-    let mut candidates =
-        widths.iter().flat_map(|&bits| [false, true].map(|signed| IntTy { bits, signed }));
+    let machine = cx.machine();
+    let least = if attribute.packed || machine.short_enums { 8 } else { machine.int_bits };
+    let widths = [8, 16, 32, 64].into_iter().filter(|&bits| bits >= least);
+    let mut candidates = widths.flat_map(|bits| [false, true].map(|signed| IntTy { bits, signed }));
     let mut ty = candidates.find(holds_all).map_or(Type::Unknown("enumeration"), Type::Int);
-    let wide = !holds_all(&IntTy::INT);
+    let wide = !holds_all(&machine.int());
     for (at, (name, _)) in items.iter().enumerate() {
         match (&ty, &values) {
-            (Type::Int(_), Some(values)) if fits(values[at], IntTy::INT) => {
+            (Type::Int(_), Some(values)) if fits(values[at], machine.int()) => {
                 cx.innermost().retyped_in_c23.extend(wide.then_some(*name));
-                cx.bind_enumerator(name, Some(values[at]), Type::INT);
+                cx.bind_enumerator(name, Some(values[at]), Type::int(machine));
             }
             (Type::Int(_), Some(values)) => cx.bind_enumerator(name, Some(values[at]), ty.clone()),
             _ => cx.bind_enumerator(name, None, ty.clone()),
@@ -50,7 +49,7 @@ pub(crate) fn define<'a>(
     if let Some(tag) = tag
         && let Some(Tag::ForwardEnum(first)) =
             cx.innermost().tags.insert(tag, Tag::Enum(ty.clone()))
-        && ty != UNSIGNED
+        && ty != int(machine.int_bits, false)
     {
         cx.tables_mut().forward_enums.insert(first, ty.clone());
     }
@@ -60,7 +59,8 @@ pub(crate) fn define<'a>(
 /// The type of `enum tag` at an offset. Before its definition (a GNU extension) it is `unsigned`,
 /// unless an earlier pass has left its type in the tables.
 pub(crate) fn refer<'a>(cx: &mut impl Evaluator<'a>, tag: Option<&'a str>, at: u32) -> Type {
-    let Some(tag) = tag else { return UNSIGNED };
+    let unsigned = int(cx.machine().int_bits, false);
+    let Some(tag) = tag else { return unsigned };
     let first = match cx.find_tag(tag) {
         Some(Tag::Enum(ty)) => return ty.clone(),
         Some(Tag::ForwardEnum(first)) => *first,
@@ -70,19 +70,19 @@ pub(crate) fn refer<'a>(cx: &mut impl Evaluator<'a>, tag: Option<&'a str>, at: u
             first
         }
     };
-    cx.tables().forward_enums.get(&first).cloned().unwrap_or(UNSIGNED)
+    cx.tables().forward_enums.get(&first).cloned().unwrap_or(unsigned)
 }
 
 /// The values of the enumerators; `None` if one is not constant or overflows. Within the list, a
 /// constant outside the range of `int` has the type of its expression.
 fn values<'a>(cx: &mut impl Evaluator<'a>, items: &[Enumerator<'a>]) -> Option<Vec<i128>> {
-    let (mut value, mut ty) = (0, IntTy::INT);
+    let (mut value, mut ty) = (0, cx.machine().int());
     let mut values = Vec::new();
     for (name, explicit) in items {
         if let Some(explicit) = explicit {
             (value, ty) = cx.typed_constant(*explicit)?;
         }
-        ty = [IntTy::INT, ty].into_iter().find(|ty| fits(value, *ty))?;
+        ty = [cx.machine().int(), ty].into_iter().find(|ty| fits(value, *ty))?;
         cx.bind_enumerator(name, Some(value), Type::Int(ty));
         values.push(value);
         value += 1;

@@ -16,7 +16,7 @@ use crate::types::{FunctionType, Type};
 
 /// The advice for errors that may stem from the sizes of types.
 pub const CHECK_THE_MODEL: &str =
-    "correct it, or choose the program's data model with --32 or --64 and -f[un]signed-char";
+    "correct it, or choose the program's target with --cc, --target, --32 or --64";
 
 /// Identifies a construct by its translation unit and its offset there.
 pub type Position = (usize, u32);
@@ -86,7 +86,7 @@ pub struct Tables {
     /// The types of the enumerations that are used before their definitions and are not `unsigned`.
     /// If a pass finds any, it must be repeated with them.
     pub forward_enums: FxHashMap<Position, Type>,
-    /// Whether there is a bit-field with more than 32 bits.
+    /// Whether there is a bit-field that is wider than `int`.
     pub wide_fields: bool,
     /// Whether there is a packed bit-field, whose storage unit may extend beyond its structure.
     pub packed_fields: bool,

@@ -119,9 +119,11 @@ impl<'a, C: Evaluator<'a>> Walk<'_, C> {
             }
         }
         match (ty, ast.expr(init)) {
-            (Type::Array(element, length), Expr::Str(text)) if is_text_of(element, text) => {
+            (Type::Array(element, length), Expr::Str(text))
+                if is_text_of(element, text, self.cx.machine()) =>
+            {
                 self.step(target, Step::Clear, init);
-                let Some((units, _)) = string(text) else {
+                let Some((units, _)) = string(text, self.cx.machine().wchar) else {
                     return self.unresolved(
                         target,
                         "string literal with unknown characters".into(),
@@ -137,7 +139,7 @@ impl<'a, C: Evaluator<'a>> Walk<'_, C> {
             (Type::Array(..) | Type::Record(_), Expr::Init(items)) => {
                 if let ([item], Type::Array(element, _)) = (items.as_slice(), ty)
                     && item.path.is_empty()
-                    && matches!(ast.expr(item.value), Expr::Str(text) if is_text_of(element, text))
+                    && matches!(ast.expr(item.value), Expr::Str(text) if is_text_of(element, text, self.cx.machine()))
                 {
                     return self.fill(target, item.value);
                 }
@@ -245,7 +247,9 @@ impl<'a, C: Evaluator<'a>> Walk<'_, C> {
     fn takes_whole(&mut self, ty: &Type, value: ExprRef) -> bool {
         match (ty, self.cx.ast().expr(value)) {
             (_, Expr::Init(_)) => true,
-            (Type::Array(element, _), Expr::Str(text)) => is_text_of(element, text),
+            (Type::Array(element, _), Expr::Str(text)) => {
+                is_text_of(element, text, self.cx.machine())
+            }
             (Type::Array(..), _) => false,
             (Type::Record(_), _) => self.cx.type_of(value) == *ty,
             _ => true,
@@ -332,8 +336,8 @@ impl<'a, C: Evaluator<'a>> Walk<'_, C> {
 }
 
 /// Whether a string literal can initialise an array of `element`.
-fn is_text_of(element: &Type, text: &str) -> bool {
-    match (element, string(text)) {
+fn is_text_of(element: &Type, text: &str, machine: cfa::MachineModel) -> bool {
+    match (element, string(text, machine.wchar)) {
         (Type::Int(ty), Some((_, of_text))) => ty.bits == of_text.bits,
         (Type::Int(ty), None) => ty.bits == 8,
         _ => false,

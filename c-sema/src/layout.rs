@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Sizes, alignments and the layout of structures and unions, by the rules of the System V ABI for
-//! i386 and x86-64 (section 3.1 of both supplements), including bit-fields. Unsupported attributes
-//! make a layout unknown.
+//! Sizes, alignments and the layout of structures and unions, including bit-fields, by the rules of
+//! the System V ABIs (section 3.1 of the supplement for x86-64) as gcc varies them for a target.
+//! Unsupported attributes make a layout unknown.
 
-use cfa::MachineModel;
 use cfa::ir::{FloatTy, IntTy};
+use cfa::{BitFields, MachineModel, Packing};
 
 use crate::qualifiers::Qualification;
-use crate::types::Type;
+use crate::types::{Type, WIDE_LONG_DOUBLE};
 
 /// A structure or union.
 #[derive(Clone, Debug)]
@@ -72,18 +72,25 @@ pub fn alignment(
     let (size, required) = size_align(element, records, machine)?;
     let preferred = match element {
         // gcc aligns an array like one of non-atomic elements, but exempts it from the i386 limit.
-        _ if atomic && element == ty && matches!(size, 2 | 4 | 8 | 16) => size,
+        _ if atomic && element == ty && matches!(size, 2 | 4 | 8 | 16) => {
+            size.min(machine.greatest_align.into()).max(required)
+        }
         Type::Record(index) => records[*index].layout?.preferred,
         Type::Complex(part) => alignment(part, false, records, machine)?.preferred,
-        _ if size == 8 => size,
+        _ if size == 8 && limits_members(machine) && *element != Type::VaList => size,
         _ => required,
     };
     Some(Alignment { required: if atomic { preferred } else { required }, preferred })
 }
 
+/// Whether 8-byte scalars are less aligned within structures than outside, as on i386.
+fn limits_members(machine: MachineModel) -> bool {
+    machine.scalar_align == 4
+}
+
 /// Whether gcc for i386 gives a type a scalar machine mode, or ignores it for being empty.
 fn has_scalar_mode(ty: &Type, records: &[Record]) -> bool {
-    match (size_align(ty, records, MachineModel::Ilp32), ty) {
+    match (size_align(ty, records, MachineModel::ILP32), ty) {
         (Some((1 | 2 | 4 | 8, _)), Type::Array(element, _)) => has_scalar_mode(element, records),
         (Some((1 | 2 | 4 | 8, _)), Type::Record(index)) => records[*index]
             .members
@@ -107,13 +114,76 @@ pub struct Leaf {
     pub path: String,
 }
 
-/// Assigns member offsets and returns the layout of a record, if known. `pack` caps the alignment
-/// of members without an explicit one; `least` is the record's minimum alignment. Both are in
-/// bytes.
+/// What the definition of a record says about all its members.
+#[derive(Clone, Copy)]
+pub struct Attributes {
+    /// Whether it is a union.
+    pub union: bool,
+    /// The greatest alignment of a member in bytes, as by `#pragma pack`.
+    pub limit: Option<u64>,
+    /// The least alignment of the record in bytes.
+    pub least: Option<u64>,
+}
+
+/// Where a member may start, and what it demands of its record. All are in bits.
+struct Placement {
+    /// Its offset is a multiple of this.
+    align: u64,
+    /// A bit-field does not span more units of this size than its type does.
+    unit: Option<u64>,
+    /// The least alignment of the record.
+    record_align: u64,
+}
+
+impl Placement {
+    /// The placement of a member with a `natural` alignment that would start at the bit `end`.
+    fn of(
+        member: &Member,
+        natural: u64,
+        end: u64,
+        limit: Option<u64>,
+        machine: MachineModel,
+    ) -> Self {
+        let capped =
+            |bytes: u64, limit: Option<u64>| 8 * limit.map_or(bytes, |most| bytes.min(most));
+        let asked = member.aligned.unwrap_or(1);
+        let Some(width) = member.width else {
+            let align = capped(if member.packed { asked } else { asked.max(natural) }, limit);
+            return Self { align, unit: None, record_align: align };
+        };
+        let counts = member.name.is_some() || machine.bit_fields == BitFields::Aapcs;
+        if width == 0 {
+            // Only the packing of the command line applies to it.
+            let limit = match machine.packing {
+                Packing::Limit(bytes) => Some(bytes.into()),
+                Packing::Natural | Packing::Packed => None,
+            };
+            let align = capped(asked.max(natural), limit);
+            return Self { align, unit: None, record_align: if counts { align } else { 8 } };
+        }
+        let align = member.aligned.map_or(1, |asked| capped(asked, limit));
+        let of_type = capped(if member.packed && limit.is_none() { 1 } else { natural }, limit);
+        let has_unit =
+            !member.packed && limit.is_none() && machine.bit_fields != BitFields::Contiguous;
+        // An aligned field of 64 bits is an ordinary member, which an attribute exempts from i386's limit.
+        let is_whole = width == 64 && end.is_multiple_of(64) && !member.packed;
+        let own = if is_whole && member.aligned.is_some() && limits_members(machine) {
+            capped(8, limit).max(align)
+        } else {
+            align
+        };
+        Self {
+            align,
+            unit: has_unit.then_some(8 * natural),
+            record_align: if counts { own.max(of_type) } else { 8 },
+        }
+    }
+}
+
+/// Assigns member offsets and returns the layout of a record, if known.
 pub fn lay_out(
     members: &mut [Member],
-    union: bool,
-    (pack, least): (Option<u64>, Option<u64>),
+    Attributes { union, limit, least }: Attributes,
     records: &[Record],
     machine: MachineModel,
 ) -> Option<Layout> {
@@ -123,55 +193,32 @@ pub fn lay_out(
         let size = match &member.ty {
             // A flexible array member has no size.
             Type::Array(_, None) => 0,
-            ty => size_align(ty, records, machine)?.0,
+            ty => size_align(ty, records, machine)?.0.checked_mul(8)?,
         };
         let natural = alignment(&member.ty, member.qualification.top().atomic, records, machine)?;
-        let member_align = natural.required;
-        user_aligned |= member
-            .aligned
-            .is_some_and(|asked| asked >= natural.preferred || member.packed || pack.is_some());
+        let is_exact = member.packed || member.width.is_some_and(|width| width > 0);
+        user_aligned |= member.aligned.is_some_and(|asked| asked >= natural.preferred || is_exact);
         if let Type::Record(index) = member.ty.innermost_element() {
             user_aligned |= records[*index].layout?.user_aligned;
         }
-        if member.width.is_some() && (member.aligned.is_some() || member.packed && pack > Some(1)) {
-            return None;
-        }
-        // Packing does not apply to a bit-field of width 0.
-        let pack = if member.packed { Some(1) } else { pack }.filter(|_| member.width != Some(0));
-        let limited = pack.map_or(member_align, |pack| member_align.min(pack));
-        let limited = limited.max(member.aligned.unwrap_or(1));
-        let (size, member_align) = (size.checked_mul(8)?, limited * 8);
         if union {
             end = 0;
         }
-        match member.width {
-            Some(0) => end = end.next_multiple_of(member_align),
-            Some(width) => {
-                let width = u64::from(width);
-                // Unless it is packed, a bit-field lies within one unit of its type.
-                let within = (end % member_align + width).next_multiple_of(member_align)
-                    <= size.max(member_align);
-                if !within && pack.is_none() {
-                    end = end.next_multiple_of(member_align);
-                }
-                member.bit = end;
-                end += width;
-                if member.name.is_some() {
-                    align = align.max(member_align);
-                }
-            }
-            None => {
-                end = end.checked_next_multiple_of(member_align)?;
-                member.bit = end;
-                end = end.checked_add(size)?;
-                align = align.max(member_align);
-            }
+        let placement = Placement::of(member, natural.required, end, limit, machine);
+        let width = member.width.map_or(size, u64::from);
+        end = end.checked_next_multiple_of(placement.align)?;
+        if let Some(unit) = placement.unit
+            && (end % unit + width).next_multiple_of(unit) > size.max(unit)
+        {
+            end = end.checked_next_multiple_of(unit)?;
         }
-        largest = largest.max(end);
+        member.bit = end;
+        end = end.checked_add(width)?;
+        (align, largest) = (align.max(placement.record_align), largest.max(end));
     }
     let (size, preferred) = (largest.checked_next_multiple_of(align.max(8))? / 8, align.max(8) / 8);
     // The i386 limit also applies to records that gcc treats as 8-byte scalars.
-    let limited = machine == MachineModel::Ilp32
+    let limited = limits_members(machine)
         && size == 8
         && !user_aligned
         && members.iter().all(|member| has_scalar_mode(&member.ty, records));
@@ -190,8 +237,7 @@ pub fn size_align(ty: &Type, records: &[Record], machine: MachineModel) -> Optio
         Type::Void | Type::Function(_) | Type::Bool => (1, 1),
         Type::Int(ty) => {
             let size = u64::from(ty.bits / 8);
-            // i386 aligns 64-bit members to 4 bytes.
-            (size, if machine == MachineModel::Ilp32 { size.min(4) } else { size })
+            (size, machine.align_of(size))
         }
         Type::Float(size, align) => (*size, *align),
         Type::Int128 { .. } => (16, 16),
@@ -203,7 +249,8 @@ pub fn size_align(ty: &Type, records: &[Record], machine: MachineModel) -> Optio
             (size, size)
         }
         Type::Pointer(_) => {
-            (u64::from(machine.long_bits() / 8), u64::from(machine.long_bits() / 8))
+            let size = u64::from(machine.pointer_bits / 8);
+            (size, machine.align_of(size))
         }
         Type::Array(element, length) => {
             let (size, align) = size_align(element, records, machine)?;
@@ -214,8 +261,10 @@ pub fn size_align(ty: &Type, records: &[Record], machine: MachineModel) -> Optio
             (layout.size, layout.align)
         }
         // The model of a `va_list` uses only its first word.
-        Type::VaList if machine == MachineModel::Lp64 => (24, 8),
-        Type::VaList => (4, 4),
+        Type::VaList => (machine.va_list.size.into(), machine.va_list.align.into()),
+        Type::Unknown(WIDE_LONG_DOUBLE) => {
+            (machine.long_double.size.into(), machine.long_double.align.into())
+        }
         Type::Vla(..) | Type::Unknown(_) => return None,
     })
 }

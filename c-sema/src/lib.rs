@@ -5,8 +5,8 @@
 //! use c_sema::{layout, types};
 //! use cfa::MachineModel;
 //!
-//! let ty = types::keyword_type(&["long", "long"], MachineModel::Ilp32).unwrap();
-//! assert_eq!(layout::size_align(&ty, &[], MachineModel::Ilp32), Some((8, 4)));
+//! let ty = types::keyword_type(&["long", "long"], MachineModel::ILP32).unwrap();
+//! assert_eq!(layout::size_align(&ty, &[], MachineModel::ILP32), Some((8, 4)));
 //! ```
 //!
 //! # Modules

@@ -54,8 +54,8 @@ pub fn number(text: &str, machine: MachineModel) -> Option<Number> {
         _ => return None,
     };
     let widths = match longs {
-        0 => vec![32, machine.long_bits(), 64],
-        1 => vec![machine.long_bits(), 64],
+        0 => vec![machine.int_bits, machine.long_bits, 64],
+        1 => vec![machine.long_bits, 64],
         _ => vec![64],
     };
     for bits in widths {
@@ -84,23 +84,29 @@ fn float(text: &str, machine: MachineModel) -> Option<Number> {
     if !body.ends_with(|c: char| c.is_ascii_digit() || c == '.') {
         return None;
     }
-    let (bits, ty) = match &text[body.len()..] {
-        "f" => (parse::<Single>(body), Type::of_format(FloatTy::F32, machine)),
-        "" => (parse::<Double>(body), Type::of_format(FloatTy::F64, machine)),
-        "l" => (parse::<X87DoubleExtended>(body), Type::long_double(machine)),
+    let ty = match &text[body.len()..] {
+        "f" => Type::of_format(FloatTy::F32, machine),
+        "" => Type::double(machine),
+        "l" => Type::long_double(machine),
         _ => return None,
+    };
+    let bits = match ty {
+        Type::Float(4, _) => parse::<Single>(body),
+        Type::Float(8, _) => parse::<Double>(body),
+        Type::Float(..) => parse::<X87DoubleExtended>(body),
+        _ => None,
     };
     Some(Number::Float(bits?.cast_signed(), ty))
 }
 
 /// The value and type of a character constant: `int`, unless it has an encoding prefix.
-pub fn character(text: &str, plain_char: IntTy) -> Option<(i128, Type)> {
+pub fn character(text: &str, machine: MachineModel) -> Option<(i128, Type)> {
     let text = spliced(text);
     let open = text.find('\'')?;
     let body = text.get(open + 1..text.len().checked_sub(1)?)?;
     let ty = match &text[..open] {
-        "" => Type::INT,
-        "L" => Type::INT,
+        "" => Type::int(machine),
+        "L" => Type::Int(machine.wchar),
         "u" => int(16, false),
         "U" => int(32, false),
         _ => return None,
@@ -117,28 +123,26 @@ pub fn character(text: &str, plain_char: IntTy) -> Option<(i128, Type)> {
             _ => return None,
         },
         // A plain character constant has the value of a `char` converted to `int`.
-        ([unit], false) => plain_char.wrap(*unit),
+        ([unit], false) => machine.plain_char().wrap(*unit),
         // gcc concatenates the bytes of a multi-character constant such as 'ab'.
-        (units, false) if units.len() <= 4 && !units.is_empty() => {
-            IntTy::INT.wrap(units.iter().fold(0, |value, unit| value * 256 + (unit & 255)))
+        (units, false) if units.len() as u32 <= machine.int_bits / 8 && !units.is_empty() => {
+            machine.int().wrap(units.iter().fold(0, |value, unit| value * 256 + (unit & 255)))
         }
         _ => return None,
     };
     Some((value, ty))
 }
 
-/// Like [`string`], for a given representation of plain `char`.
-pub fn string_of(text: &str, plain_char: IntTy) -> Option<(Vec<i128>, IntTy)> {
-    let (units, ty) = string(text)?;
-    let ty = if ty.bits == 8 { plain_char } else { ty };
+/// Like [`string`], with the target's plain `char` and `wchar_t`.
+pub fn string_of(text: &str, machine: MachineModel) -> Option<(Vec<i128>, IntTy)> {
+    let (units, ty) = string(text, machine.wchar)?;
+    let ty = if ty.bits == 8 { machine.plain_char() } else { ty };
     Some((units.into_iter().map(|unit| ty.wrap(unit)).collect(), ty))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    const SIGNED_CHAR: IntTy = IntTy { bits: 8, signed: true };
 
     fn shown(text: &str, machine: MachineModel) -> String {
         match number(text, machine) {
@@ -184,14 +188,14 @@ mod tests {
             ("9223372036854775808", "None", "None"),
         ];
         for (text, ilp32, lp64) in table {
-            assert_eq!(shown(text, MachineModel::Ilp32), ilp32, "{text} on ILP32");
-            assert_eq!(shown(text, MachineModel::Lp64), lp64, "{text} on LP64");
+            assert_eq!(shown(text, MachineModel::ILP32), ilp32, "{text} on ILP32");
+            assert_eq!(shown(text, MachineModel::LP64), lp64, "{text} on LP64");
         }
     }
 
     #[test]
     fn floating_point_constants_are_rounded_once() {
-        let bits = |text: &str| match number(text, MachineModel::Lp64) {
+        let bits = |text: &str| match number(text, MachineModel::LP64) {
             Some(Number::Float(bits, _)) => bits,
             other => panic!("{text}: {other:?}"),
         };
@@ -227,7 +231,7 @@ mod tests {
             assert_eq!(bits(text), value, "{text}");
         }
         for text in ["1.0ff", "1e", "0x1.8", "1.0df", "1.2.3"] {
-            assert_eq!(number(text, MachineModel::Lp64), None, "{text}");
+            assert_eq!(number(text, MachineModel::LP64), None, "{text}");
         }
     }
 
@@ -244,14 +248,18 @@ mod tests {
             ("L'a'", 97),
         ];
         for (text, value) in table {
-            assert_eq!(character(text, SIGNED_CHAR).map(|found| found.0), Some(value), "{text}");
+            assert_eq!(
+                character(text, MachineModel::LP64).map(|found| found.0),
+                Some(value),
+                "{text}"
+            );
         }
-        assert_eq!(character("''", SIGNED_CHAR), None);
+        assert_eq!(character("''", MachineModel::LP64), None);
     }
 
     #[test]
     fn universal_character_names() {
-        let value = |text: &str| character(text, SIGNED_CHAR).map(|found| found.0);
+        let value = |text: &str| character(text, MachineModel::LP64).map(|found| found.0);
         assert_eq!(value("u'\\u00e4'"), Some(228));
         assert_eq!(value("U'\\U0001F600'"), Some(0x1f600));
         assert_eq!(value("L'\\xffffffff'"), Some(-1));
@@ -263,7 +271,7 @@ mod tests {
 
     #[test]
     fn strings_have_characters() {
-        let shown = |text: &str| string(text).map(|(units, ty)| (units, ty.bits));
+        let shown = |text: &str| string(text, IntTy::INT).map(|(units, ty)| (units, ty.bits));
         assert_eq!(shown("\"abc\""), Some((vec![97, 98, 99], 8)));
         assert_eq!(shown("\"a\\n\" /* \" */ \"b\""), Some((vec![97, 10, 98], 8)));
         assert_eq!(shown("\"\\x1\" \"2\\\\\""), Some((vec![1, 50, 92], 8)));

@@ -2,11 +2,12 @@
 //! Declarations and definitions of structures and unions (C17 6.7.2.1, 6.7.2.3).
 
 use c_syntax::ast::{Decl, ExprRef, Field, Item, TypeSpec};
+use cfa::{BitFields, IntTy, Packing};
 use itertools::Itertools;
 
 use crate::declarations::Declarations;
 use crate::environment::{CHECK_THE_MODEL, Evaluator, Tag};
-use crate::layout::{Member, Record, lay_out};
+use crate::layout::{Attributes, Member, Record, lay_out};
 use crate::qualification::Qualifications;
 use crate::types::Type;
 
@@ -20,7 +21,7 @@ pub(crate) fn declare<'a>(cx: &mut impl Evaluator<'a>, union: bool, tag: Option<
 
 /// The type of a specifier `struct` or `union`, which it declares or defines.
 pub(crate) fn resolve<'a>(cx: &mut impl Evaluator<'a>, spec: &'a TypeSpec<'a>) -> Type {
-    let &TypeSpec::Record { at, union, tag, ref fields, pack, align } = spec else {
+    let &TypeSpec::Record { at, union, tag, ref fields, pack, packed, align } = spec else {
         unreachable!("callers pass the specifier of a record")
     };
     if let Some(index) = cx.tables().completed.get(&(cx.file(), at)) {
@@ -54,11 +55,21 @@ pub(crate) fn resolve<'a>(cx: &mut impl Evaluator<'a>, spec: &'a TypeSpec<'a>) -
         {
             cx.reject(at, format!("a second member '{name}'"), "rename one of them");
         }
-        cx.tables_mut().packed_fields |= members
-            .iter()
-            .any(|member| member.width.is_some() && (member.packed || pack.is_some()));
-        let limits = (pack, requested.flatten());
-        let layout = lay_out(&mut members, union, limits, cx.records(), cx.machine());
+        let machine = cx.machine();
+        let limit = match machine.packing {
+            Packing::Natural => pack,
+            // gcc ignores the pragma then.
+            Packing::Packed => None,
+            Packing::Limit(bytes) => pack.or(Some(bytes.into())),
+        };
+        for member in &mut members {
+            member.packed |= packed || machine.packing == Packing::Packed;
+        }
+        let is_dense = limit.is_some() || machine.bit_fields == BitFields::Contiguous;
+        cx.tables_mut().packed_fields |=
+            members.iter().any(|member| member.width.is_some() && (member.packed || is_dense));
+        let attributes = Attributes { union, limit, least: requested.flatten() };
+        let layout = lay_out(&mut members, attributes, cx.records(), machine);
         let layout = if known { layout } else { None };
         cx.records_mut()[index] = Record { union, members: Some(members), layout };
     }
@@ -99,7 +110,16 @@ fn add_members<'a>(
         return known;
     }
     for (at, (declarator, width)) in field.declarators.iter().enumerate() {
-        let ty = cx.declarator_type(base.clone(), declarator);
+        let mut ty = cx.declarator_type(base.clone(), declarator);
+        if let Type::Int(IntTy { signed, .. }) = &mut ty
+            && width.is_some()
+            && cx.machine().unsigned_bit_fields
+        {
+            match says_signed(cx, &field.spec) {
+                Some(says_signed) => *signed &= says_signed,
+                None => known = false,
+            }
+        }
         if !cx.require_complete(&ty, declarator) {
             continue;
         }
@@ -113,10 +133,32 @@ fn add_members<'a>(
             width: width.map(|bits| bits.unwrap_or(1)),
             bit: 0,
             packed: attribute.packed,
-            aligned: attribute.aligned.max(alignas),
+            aligned: attribute.alignment(cx.machine()).max(alignas),
         });
     }
     known
+}
+
+/// Whether an integer type is spelt with `signed`, also through typedefs at file scope, or is an
+/// enumeration; `None` if that is unknown.
+fn says_signed<'a>(cx: &impl Evaluator<'a>, spec: &TypeSpec<'a>) -> Option<bool> {
+    match spec.unqualified() {
+        TypeSpec::Words(words) => Some(words.contains(&"signed")),
+        TypeSpec::Enum { .. } => Some(true),
+        TypeSpec::Attributed(spec, _) => says_signed(cx, spec),
+        TypeSpec::Name(name) => {
+            let declares = |decl: &Decl<'_>| {
+                decl.items
+                    .iter()
+                    .any(|(declarator, ..)| declarator.name().is_some_and(|it| it.0 == *name))
+            };
+            cx.ast().items.iter().find_map(|item| match item {
+                Item::Decl(decl) if declares(decl) => Some(says_signed(cx, &decl.spec)),
+                _ => None,
+            })?
+        }
+        _ => None,
+    }
 }
 
 /// The width of a bit-field, if it is a valid constant and the type is modelled.
@@ -128,7 +170,7 @@ fn bit_width<'a>(cx: &mut impl Evaluator<'a>, width: ExprRef, ty: &Type) -> Opti
         cx.reject(cx.ast().expr_range(width).0, construct, CHECK_THE_MODEL);
         return None;
     };
-    cx.tables_mut().wide_fields |= bits > 32 && bits < room;
+    cx.tables_mut().wide_fields |= bits > cx.machine().int_bits && bits < room;
     Some(bits)
 }
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! C types and conversions (C11 6.3.1) for ILP32 and LP64.
+//! C types and conversions (C11 6.3.1).
 //!
 //! The CFA represents pointers and floating-point values as unsigned integers of the same width.
 //! Aggregates are laid out by `layout`.
@@ -72,9 +72,19 @@ pub const fn int(bits: u32, signed: bool) -> Type {
     if bits == 128 { Type::Int128 { signed } } else { Type::Int(IntTy { bits, signed }) }
 }
 
+/// The name of the [`Type::Unknown`] of a `long double` that has a size, but no arithmetic.
+pub(crate) const WIDE_LONG_DOUBLE: &str = "128-bit long double value";
+
+/// The format of `double`.
+pub fn double_format(machine: MachineModel) -> FloatTy {
+    if machine.double_bits == 32 { FloatTy::F32 } else { FloatTy::F64 }
+}
+
 impl Type {
     /// `int`.
-    pub const INT: Type = Type::Int(IntTy::INT);
+    pub fn int(machine: MachineModel) -> Type {
+        Type::Int(machine.int())
+    }
 
     /// The type of the variable that holds such a value.
     pub fn storage(&self, machine: MachineModel) -> Option<IntTy> {
@@ -147,12 +157,18 @@ impl Type {
         }
     }
 
-    /// `long double`.
+    /// `long double`. Of the formats that are wider than `double`, only that of x87 is modelled.
     pub fn long_double(machine: MachineModel) -> Type {
-        match machine {
-            MachineModel::Ilp32 => Type::Float(12, 4),
-            MachineModel::Lp64 => Type::Float(16, 16),
+        let cfa::Extent { size, align } = machine.long_double;
+        match machine.long_double_digits {
+            ..=64 => Type::Float(size.into(), align.into()),
+            _ => Type::Unknown(WIDE_LONG_DOUBLE),
         }
+    }
+
+    /// `double`.
+    pub fn double(machine: MachineModel) -> Type {
+        Type::of_format(double_format(machine), machine)
     }
 
     /// The format of `float` and `double`; the CFA has none for `long double`.
@@ -166,11 +182,8 @@ impl Type {
 
     /// The C type of a floating-point format.
     pub fn of_format(format: FloatTy, machine: MachineModel) -> Type {
-        match (format, machine) {
-            (FloatTy::F32, _) => Type::Float(4, 4),
-            (FloatTy::F64, MachineModel::Ilp32) => Type::Float(8, 4),
-            (FloatTy::F64, MachineModel::Lp64) => Type::Float(8, 8),
-        }
+        let size = u64::from(format.bits().bits / 8);
+        Type::Float(size, machine.align_of(size))
     }
 
     /// Whether the type is derived from a variable-length array.
@@ -208,14 +221,18 @@ impl Type {
 }
 
 /// The integer promotions (C11 6.3.1.1).
-pub fn promote(ty: IntTy) -> IntTy {
-    if ty.bits < 32 { IntTy::INT } else { ty }
+pub fn promote(ty: IntTy, machine: MachineModel) -> IntTy {
+    if ty.bits < machine.int_bits { machine.int() } else { ty }
 }
 
 /// The common type of the usual arithmetic conversions (C11 6.3.1.8). Types of equal width and
 /// signedness, such as `long` and `long long` on LP64, behave alike, so ranks are widths.
-pub fn common(left: IntTy, right: IntTy) -> IntTy {
-    let (left, right) = (promote(left), promote(right));
+pub fn common(left: IntTy, right: IntTy, machine: MachineModel) -> IntTy {
+    common_promoted(promote(left, machine), promote(right, machine))
+}
+
+/// [`common`] for types that are already promoted.
+pub fn common_promoted(left: IntTy, right: IntTy) -> IntTy {
     if left.bits == right.bits {
         IntTy { bits: left.bits, signed: left.signed && right.signed }
     } else if left.bits > right.bits {
@@ -227,24 +244,24 @@ pub fn common(left: IntTy, right: IntTy) -> IntTy {
 
 /// The usual arithmetic conversions for all arithmetic and vector types. Returns `None` for other
 /// types, and where GNU C does not document the result.
-pub fn common_arithmetic(left: &Type, right: &Type) -> Option<Type> {
+pub fn common_arithmetic(left: &Type, right: &Type, machine: MachineModel) -> Option<Type> {
     Some(match (left, right) {
         _ if left == right && left.is_multiword() => left.clone(),
         (vector @ Type::Vector(..), other) | (other, vector @ Type::Vector(..)) => {
             other.is_real().then(|| vector.clone())?
         }
-        (Type::Complex(a), Type::Complex(b)) => {
-            Type::Complex(common_arithmetic(a, b).filter(|ty| ty == &**a || ty == &**b)?.into())
-        }
+        (Type::Complex(a), Type::Complex(b)) => Type::Complex(
+            common_arithmetic(a, b, machine).filter(|ty| ty == &**a || ty == &**b)?.into(),
+        ),
         (Type::Complex(part), real) | (real, Type::Complex(part)) => {
-            Type::Complex(common_arithmetic(part, real)?.into())
+            Type::Complex(common_arithmetic(part, real, machine)?.into())
         }
         (Type::Float(a, _), Type::Float(b, _)) => if a < b { right } else { left }.clone(),
         (float @ Type::Float(..), other) | (other, float @ Type::Float(..)) => {
             other.is_real().then(|| float.clone())?
         }
         _ => {
-            let ty = common(left.integer()?, right.integer()?);
+            let ty = common(left.integer()?, right.integer()?, machine);
             int(ty.bits, ty.signed)
         }
     })
@@ -265,11 +282,7 @@ pub fn keyword_type(words: &[&str], machine: MachineModel) -> Option<Type> {
         return Some(Type::of_format(FloatTy::F32, machine));
     }
     if has("double") {
-        return Some(if has("long") {
-            Type::long_double(machine)
-        } else {
-            Type::of_format(FloatTy::F64, machine)
-        });
+        return Some(if has("long") { Type::long_double(machine) } else { Type::double(machine) });
     }
     if has("__int128") {
         return Some(int(128, signed));
@@ -283,8 +296,8 @@ pub fn keyword_type(words: &[&str], machine: MachineModel) -> Option<Type> {
     let bits = match (has("char"), has("short"), count("long")) {
         (true, false, 0) => 8,
         (false, true, 0) => 16,
-        (false, false, 0) => 32,
-        (false, false, 1) => machine.long_bits(),
+        (false, false, 0) => machine.int_bits,
+        (false, false, 1) => machine.long_bits,
         (false, false, 2) => 64,
         _ => return None,
     };
@@ -293,13 +306,13 @@ pub fn keyword_type(words: &[&str], machine: MachineModel) -> Option<Type> {
 
 /// Builtin type names, which a typedef may override.
 pub fn named_type(name: &str, machine: MachineModel) -> Option<Type> {
-    let long = machine.long_bits();
+    let word = machine.pointer_bits;
     Some(match name {
         "bool" => Type::Bool,
         "__CPROVER_bool" => Type::Bool,
-        "__CPROVER_ssize_t" => int(long, true),
-        "size_t" | "uintptr_t" | "__CPROVER_size_t" => int(long, false),
-        "ssize_t" | "ptrdiff_t" | "intptr_t" => int(long, true),
+        "__CPROVER_ssize_t" => int(word, true),
+        "size_t" | "uintptr_t" | "__CPROVER_size_t" => int(word, false),
+        "ssize_t" | "ptrdiff_t" | "intptr_t" => int(word, true),
         "int8_t" => int(8, true),
         "int16_t" => int(16, true),
         "int32_t" => int(32, true),
@@ -310,7 +323,7 @@ pub fn named_type(name: &str, machine: MachineModel) -> Option<Type> {
         "uint64_t" => int(64, false),
         "__int128" | "__int128_t" => int(128, true),
         "__uint128_t" => int(128, false),
-        "_Float64x" | "__float80" => Type::long_double(machine),
+        "_Float64x" | "__float80" if machine.long_double_digits == 64 => Type::long_double(machine),
         "_Float32" => Type::of_format(FloatTy::F32, machine),
         "_Float64" | "_Float32x" => Type::of_format(FloatTy::F64, machine),
         "__builtin_va_list" => Type::VaList,

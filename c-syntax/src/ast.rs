@@ -165,8 +165,10 @@ pub enum TypeSpec<'a> {
         union: bool,
         tag: Option<&'a str>,
         fields: Option<Vec<Field<'a>>>,
-        /// The maximum member alignment in bytes, if any.
+        /// The limit of `#pragma pack` in bytes, if any.
         pack: Option<u64>,
+        /// Whether it has the attribute `packed`.
+        packed: bool,
         /// The minimum alignment of the record, as set by an attribute.
         align: Option<Alignment>,
     },

@@ -22,6 +22,8 @@ pub enum Mode {
     /// An integer of this many bits.
     Bits(u32),
     /// As wide as a pointer.
+    Pointer,
+    /// As wide as a register.
     Word,
     /// `_Complex`.
     Complex,
@@ -33,8 +35,8 @@ pub enum Mode {
 const OTHERS: [&str; 4] =
     ["copy", "transparent_union", "scalar_storage_order", "warn_if_not_aligned"];
 
-/// The alignment of a bare `aligned` on i386 and x86-64, in bytes.
-const GREATEST: u64 = 16;
+/// Stands for the alignment of a bare `aligned`, which depends on the target.
+pub const GREATEST: u64 = 1 << 63;
 
 impl LayoutAttribute {
     /// Parses the parenthesised operand of `__attribute__`; `None` if it does not affect layout.
@@ -78,13 +80,20 @@ impl LayoutAttribute {
                     Some("SI") => found.mode = Some(Mode::Bits(32)),
                     Some("DI") => found.mode = Some(Mode::Bits(64)),
                     Some("TI") => found.mode = Some(Mode::Bits(128)),
-                    Some("word" | "pointer") => found.mode = Some(Mode::Word),
+                    Some("word") => found.mode = Some(Mode::Word),
+                    Some("pointer") => found.mode = Some(Mode::Pointer),
                     _ => found.other = true,
                 },
                 (name, _) => found.other |= OTHERS.contains(&name),
             }
         }
         (found != LayoutAttribute::default()).then_some(found)
+    }
+
+    /// The minimum alignment in bytes on a target.
+    pub fn alignment(self, machine: cfa::MachineModel) -> Option<u64> {
+        self.aligned
+            .map(|bytes| if bytes == GREATEST { machine.greatest_align.into() } else { bytes })
     }
 
     /// Combines two attributes.
@@ -226,7 +235,7 @@ mod tests {
             read("(( __packed__ , __aligned__( 4 ), unused))"),
             Some(LayoutAttribute { packed: true, aligned: Some(4), ..none })
         );
-        assert_eq!(read("((aligned))"), Some(LayoutAttribute { aligned: Some(16), ..none }));
+        assert_eq!(read("((aligned))"), Some(LayoutAttribute { aligned: Some(GREATEST), ..none }));
         assert_eq!(
             read("((__aligned__((1 << (6)))))"),
             Some(LayoutAttribute { aligned: Some(64), ..none })

@@ -33,7 +33,7 @@ fn escape(text: &[u8]) -> Option<(i128, usize)> {
 
 /// The code units and element type of a possibly concatenated string literal, without the
 /// terminator. Returns `None` for mixed encodings and unknown escape sequences.
-pub fn string(text: &str) -> Option<(Vec<i128>, IntTy)> {
+pub fn string(text: &str, wchar: IntTy) -> Option<(Vec<i128>, IntTy)> {
     let text = spliced(text);
     let mut parts = Vec::new();
     let mut kind = "";
@@ -60,7 +60,7 @@ pub fn string(text: &str) -> Option<(Vec<i128>, IntTy)> {
     }
     let ty = match kind {
         "" | "u8" => IntTy { bits: 8, signed: true },
-        "L" => IntTy::INT,
+        "L" => wchar,
         "u" => IntTy { bits: 16, signed: false },
         _ => IntTy { bits: 32, signed: false },
     };

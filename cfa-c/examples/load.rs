@@ -12,7 +12,7 @@ use cfa::{FuncId, MachineModel, Op, Options, Program, Property, Source};
 
 fn main() {
     let mut files: Vec<PathBuf> = Vec::new();
-    let mut machine = MachineModel::Ilp32;
+    let mut machine = MachineModel::ILP32;
     let (mut dump, mut dot, mut quick, mut slice) = (false, false, false, false);
     let mut args = std::env::args().skip(1);
     while let Some(arg) = args.next() {
@@ -21,7 +21,7 @@ fn main() {
             "--dot" => dot = true,
             "--quick" => quick = true,
             "--slice" => slice = true,
-            "--64" => machine = MachineModel::Lp64,
+            "--64" => machine = MachineModel::LP64,
             "--set" => {
                 let set = PathBuf::from(args.next().expect("--set needs a file"));
                 let folder = set.parent().expect("a file has a folder").to_owned();
@@ -120,7 +120,7 @@ fn resolve(file: &Path, machine: MachineModel) -> (PathBuf, MachineModel) {
         line.trim().trim_matches(['\'', '"', '[', ']']).to_owned()
     };
     let machine =
-        if value("data_model:") == "LP64" { MachineModel::Lp64 } else { MachineModel::Ilp32 };
+        if value("data_model:") == "LP64" { MachineModel::LP64 } else { MachineModel::ILP32 };
     (file.parent().expect("a file has a folder").join(value("input_files:")), machine)
 }
 

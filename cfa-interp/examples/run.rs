@@ -19,12 +19,12 @@ use cfa_interp::{Code, End, InputRequest, Inputs, Interpreter, NoInputs, Setup, 
 const FUEL: u64 = 1 << 32;
 
 fn main() {
-    let mut machine = MachineModel::Ilp32;
+    let mut machine = MachineModel::ILP32;
     let mut plain = false;
     let mut rest = Vec::new();
     for arg in std::env::args().skip(1) {
         match arg.as_str() {
-            "--64" => machine = MachineModel::Lp64,
+            "--64" => machine = MachineModel::LP64,
             "--plain" => plain = true,
             _ => rest.push(arg),
         }

@@ -17,6 +17,7 @@
 //! | `tail_recursion` | turns tail calls into loops |
 //! | `lifetimes` | marks the ends of blocks; allocates escaping locals dynamically |
 //! | `copies` | expands copies and fills into loads and stores |
+//! | `byte_order` | reverses the bytes of accesses on a big-endian target, where that can be observed |
 //! | `stubs` | generates the writes of undefined functions. Replay starts from the module at this point |
 //! | `placement` | over-approximates what depends on the addresses of objects |
 //! | `regions` | assigns regions and removes dead stores |
@@ -27,6 +28,7 @@
 
 mod addresses;
 mod builder;
+mod byte_order;
 mod checks;
 mod copies;
 mod havoc;
@@ -184,6 +186,9 @@ fn flatten(
     let (reachable, has_memory) = (module.reachable_edges(), has_memory(&module));
     let mut partition =
         memory::partition(&module, &annotations.environment(options)).ok_or(Restart::Externals)?;
+    if module.machine.big_endian {
+        byte_order::reverse(&mut module, first_generated, &partition, &expansions);
+    }
     stubs::define(&mut module, &annotations.stubs, &partition);
     let mut valid = FxHashSet::from_iter(first_generated..module.graph.edges.len());
     let mut origin = (has_memory || !module.objects.is_empty()).then(|| module.clone());

@@ -63,7 +63,7 @@ impl Encoder {
     }
 
     fn pointer_bits(&self) -> u32 {
-        self.program.machine.long_bits()
+        self.program.machine.pointer_bits
     }
 
     pub(super) fn cells(&mut self, terms: &mut Terms, region: RegionId) -> Cells {

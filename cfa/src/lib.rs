@@ -61,7 +61,9 @@ pub use ir::{
 pub use libc::{Choice, VERSIONS, plain_name};
 pub use location::Location;
 pub use loops::{Loop, Loops};
-pub use machine_model::{MARGIN, MachineModel};
+pub use machine_model::{
+    Architecture, BitFields, Compiler, Dialect, Extent, MARGIN, MachineModel, Packing,
+};
 pub use numeric::floats;
 pub use objects::{Module, ObjectOp, PointerExpr, removed_by_passes};
 pub use program::{Allocation, MAX_ARGC, Options, Program, Source, UndefinedFunctions, Unwinding};

@@ -1,48 +1,344 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Data models and the reference placement: the addresses that objects have in the automaton.
+//! Targets, and the reference placement: the addresses that objects have in the automaton.
 //!
-//! As in a Linux process, LP64 addresses exceed 32 bits; they also have bit 31 set and differ in
+//! As in a Linux process, 64-bit addresses exceed 32 bits; they also have bit 31 set and differ in
 //! their upper halves. A program that truncates a pointer therefore fails here as it does when
 //! compiled. The low bits of the base addresses are zero, which keeps bit-blasted address arithmetic
 //! small. Proofs cover other placements through [`crate::HavocOrigin::Placement`].
 
+use std::fmt;
+
 use crate::ir::IntTy;
 
-/// The sizes of the basic types.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
-pub enum MachineModel {
-    /// 32-bit `int`, `long` and pointers, as on i386 Linux.
-    Ilp32,
-    /// 32-bit `int`, 64-bit `long` and pointers, as on x86-64 Linux.
-    Lp64,
+/// A family of processors.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub enum Architecture {
+    /// i386 and x86-64.
+    X86,
+    /// 32-bit Arm.
+    Arm,
+    /// 64-bit Arm.
+    AArch64,
+    /// RISC-V of either width.
+    RiscV,
+    /// 8-bit AVR.
+    Avr,
+    /// 32-bit PowerPC.
+    PowerPc,
 }
 
-impl std::fmt::Display for MachineModel {
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        f.write_str(match self {
-            MachineModel::Ilp32 => "ILP32",
-            MachineModel::Lp64 => "LP64",
+/// The size and the alignment of a type, in bytes.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub struct Extent {
+    /// With padding.
+    pub size: u8,
+    /// As a member of a structure.
+    pub align: u8,
+}
+
+/// How bit-fields are laid out.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub enum BitFields {
+    /// Each lies within an aligned unit of its type, and only named ones align their structure.
+    SystemV,
+    /// Likewise, but unnamed ones align it too (Procedure Call Standard for the Arm Architecture).
+    Aapcs,
+    /// Their types do not matter, as on AVR.
+    Contiguous,
+}
+
+/// The packing of all structures and unions.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub enum Packing {
+    /// None but what the source asks for.
+    Natural,
+    /// As with the attribute `packed`: gcc's `-fpack-struct`.
+    Packed,
+    /// No member is aligned to more than so many bytes: `-fpack-struct=N`.
+    Limit(u8),
+}
+
+/// What a compiler with its options decides about the representation of C's types.
+///
+/// `char` has 8 bits, `short` 16, `long long` 64 and `float` 32; `size_t` is as wide as a pointer.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub struct MachineModel {
+    /// The processor.
+    pub architecture: Architecture,
+    /// Whether programs run under Linux. Otherwise there is no operating system.
+    pub is_linux: bool,
+    /// The width of `int`.
+    pub int_bits: u32,
+    /// The width of `long`.
+    pub long_bits: u32,
+    /// The width of pointers.
+    pub pointer_bits: u32,
+    /// The width of `double`, which has an IEEE 754 format.
+    pub double_bits: u32,
+    /// The storage of `long double`.
+    pub long_double: Extent,
+    /// Its `LDBL_MANT_DIG`: 24, 53, 64 for x87, 106 for a pair of `double`s, or 113.
+    pub long_double_digits: u8,
+    /// `wchar_t`.
+    pub wchar: IntTy,
+    /// The storage of `va_list`.
+    pub va_list: Extent,
+    /// Whether plain `char` is unsigned.
+    pub unsigned_char: bool,
+    /// Whether the most significant byte, and the first bit-field's, comes first.
+    pub big_endian: bool,
+    /// The greatest alignment in bytes of a member that is an integer, a pointer or a `double`.
+    pub scalar_align: u8,
+    /// The alignment in bytes of the attribute `aligned` without an operand.
+    pub greatest_align: u8,
+    /// Whether an enumeration has the narrowest type that holds its values.
+    pub short_enums: bool,
+    /// The layout of bit-fields.
+    pub bit_fields: BitFields,
+    /// Whether a bit-field is unsigned unless it is declared `signed`.
+    pub unsigned_bit_fields: bool,
+    /// The packing of structures.
+    pub packing: Packing,
+    /// Whether `FLT_EVAL_METHOD` is not 0, so that intermediate results have more precision.
+    pub excess_precision: bool,
+    /// Whether the compiler may fuse a floating-point multiplication with an addition.
+    pub fuses: bool,
+}
+
+/// The name of the data model, such as `LP64`.
+impl fmt::Display for MachineModel {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self.pointer_bits {
+            16 => "IP16",
+            32 => "ILP32",
+            _ => "LP64",
         })
     }
 }
 
 impl MachineModel {
-    /// The data model of the machine that the tools run on.
-    pub const fn host() -> Self {
-        if usize::BITS == 32 { MachineModel::Ilp32 } else { MachineModel::Lp64 }
+    /// x86-64 Linux.
+    pub const LP64: Self = Self {
+        architecture: Architecture::X86,
+        is_linux: true,
+        int_bits: 32,
+        long_bits: 64,
+        pointer_bits: 64,
+        double_bits: 64,
+        long_double: Extent { size: 16, align: 16 },
+        long_double_digits: 64,
+        wchar: IntTy::INT,
+        va_list: Extent { size: 24, align: 8 },
+        unsigned_char: false,
+        big_endian: false,
+        scalar_align: 8,
+        greatest_align: 16,
+        short_enums: false,
+        bit_fields: BitFields::SystemV,
+        unsigned_bit_fields: false,
+        packing: Packing::Natural,
+        excess_precision: false,
+        fuses: false,
+    };
+
+    /// i386 Linux with SSE arithmetic.
+    pub const ILP32: Self = Self {
+        long_bits: 32,
+        pointer_bits: 32,
+        long_double: Extent { size: 12, align: 4 },
+        va_list: Extent { size: 4, align: 4 },
+        scalar_align: 4,
+        ..Self::LP64
+    };
+
+    const ARM: Self = Self {
+        architecture: Architecture::Arm,
+        long_double: Extent { size: 8, align: 8 },
+        long_double_digits: 53,
+        wchar: IntTy { bits: 32, signed: false },
+        unsigned_char: true,
+        scalar_align: 8,
+        greatest_align: 8,
+        bit_fields: BitFields::Aapcs,
+        ..Self::ILP32
+    };
+
+    const RISCV64: Self = Self {
+        architecture: Architecture::RiscV,
+        is_linux: false,
+        long_double_digits: 113,
+        va_list: Extent { size: 8, align: 8 },
+        unsigned_char: true,
+        fuses: true,
+        ..Self::LP64
+    };
+
+    const RISCV32: Self =
+        Self { long_bits: 32, pointer_bits: 32, va_list: Self::ILP32.va_list, ..Self::RISCV64 };
+
+    /// The targets that have a name, as gcc compiles for them by default.
+    pub const NAMED: [(&'static str, Self); 10] = [
+        ("x86_64-linux-gnu", Self::LP64),
+        ("i686-linux-gnu", Self { excess_precision: true, ..Self::ILP32 }),
+        ("arm-none-eabi", Self { is_linux: false, short_enums: true, ..Self::ARM }),
+        ("arm-linux-gnueabihf", Self::ARM),
+        (
+            "aarch64-linux-gnu",
+            Self {
+                architecture: Architecture::AArch64,
+                is_linux: true,
+                wchar: Self::ARM.wchar,
+                va_list: Extent { size: 32, align: 8 },
+                bit_fields: BitFields::Aapcs,
+                ..Self::RISCV64
+            },
+        ),
+        ("riscv32-unknown-elf", Self::RISCV32),
+        ("riscv64-unknown-elf", Self::RISCV64),
+        ("riscv64-linux-gnu", Self { is_linux: true, ..Self::RISCV64 }),
+        (
+            "powerpc-linux-gnu",
+            Self {
+                architecture: Architecture::PowerPc,
+                is_linux: true,
+                long_double_digits: 106,
+                va_list: Extent { size: 12, align: 4 },
+                big_endian: true,
+                ..Self::RISCV32
+            },
+        ),
+        (
+            "avr",
+            Self {
+                architecture: Architecture::Avr,
+                is_linux: false,
+                int_bits: 16,
+                pointer_bits: 16,
+                double_bits: 32,
+                long_double: Extent { size: 4, align: 1 },
+                long_double_digits: 24,
+                wchar: IntTy { bits: 16, signed: true },
+                va_list: Extent { size: 2, align: 1 },
+                scalar_align: 1,
+                greatest_align: 1,
+                bit_fields: BitFields::Contiguous,
+                ..Self::ILP32
+            },
+        ),
+    ];
+
+    /// The target of [`Self::NAMED`] with this triple.
+    pub fn named(triple: &str) -> Option<Self> {
+        Self::NAMED.iter().find(|(name, _)| *name == triple).map(|(_, machine)| *machine)
     }
 
-    /// Width of `long` and of pointers in bits.
-    pub fn long_bits(self) -> u32 {
-        match self {
-            MachineModel::Ilp32 => 32,
-            MachineModel::Lp64 => 64,
-        }
+    /// `int`.
+    pub fn int(self) -> IntTy {
+        IntTy { bits: self.int_bits, signed: true }
+    }
+
+    /// Plain `char`.
+    pub fn plain_char(self) -> IntTy {
+        IntTy { bits: 8, signed: !self.unsigned_char }
     }
 
     /// The type of `sizeof`.
     pub fn size_type(self) -> IntTy {
-        IntTy { bits: self.long_bits(), signed: false }
+        IntTy { bits: self.pointer_bits, signed: false }
+    }
+
+    /// The alignment in bytes of a member that is a scalar of `size` bytes.
+    pub fn align_of(self, size: u64) -> u64 {
+        size.min(self.scalar_align.into())
+    }
+
+    /// The name of the processor, as in a triple.
+    pub fn processor(self) -> &'static str {
+        match (self.architecture, self.long_bits) {
+            (Architecture::X86, _) if self.va_list.size == 4 => "i386",
+            (Architecture::X86, _) => "x86_64",
+            (Architecture::Arm, _) => "arm",
+            (Architecture::AArch64, _) => "aarch64",
+            (Architecture::RiscV, 32) => "riscv32",
+            (Architecture::RiscV, _) => "riscv64",
+            (Architecture::Avr, _) => "avr",
+            (Architecture::PowerPc, _) => "powerpc",
+        }
+    }
+
+    /// The processor, the data model, and how else it differs from x86 Linux.
+    pub fn properties(self) -> Vec<String> {
+        let packing = match self.packing {
+            Packing::Limit(bytes) => format!("members aligned to at most {bytes}"),
+            _ => "packed structures".to_owned(),
+        };
+        let special = [
+            (self.big_endian, "big-endian".to_owned()),
+            (self.unsigned_char, "unsigned char".into()),
+            (self.double_bits != 64, format!("{}-bit double", self.double_bits)),
+            (self.wchar.bits != self.int_bits, format!("{}-bit wchar_t", self.wchar.bits)),
+            (self.short_enums, "short enumerations".into()),
+            (self.unsigned_bit_fields, "unsigned bit-fields".into()),
+            (self.packing != Packing::Natural, packing),
+            (self.excess_precision, "excess precision".into()),
+            (self.processor() == "i386" && !self.excess_precision, "SSE arithmetic".into()),
+        ];
+        let special = special.into_iter().filter(|(holds, _)| *holds).map(|(_, text)| text);
+        [self.processor().to_owned(), self.to_string()].into_iter().chain(special).collect()
+    }
+}
+
+/// A family of C compilers.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub enum Compiler {
+    /// GCC.
+    Gcc,
+    /// Clang.
+    Clang,
+}
+
+/// What decides the meaning of a program besides its target.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub struct Dialect {
+    /// The compiler.
+    pub compiler: Compiler,
+    /// Its major version.
+    pub version: u32,
+    /// The value of `__STDC_VERSION__`; 0 for C90.
+    pub standard: u32,
+}
+
+impl Dialect {
+    /// Whether the standard is C23, a draft of it, or a later one.
+    pub fn is_c23(self) -> bool {
+        self.standard > 201_710
+    }
+
+    /// The name of the standard, such as `C17`.
+    pub fn standard_name(self) -> &'static str {
+        match self.standard {
+            ..199_901 => "C90",
+            199_901..201_112 => "C99",
+            201_112..201_710 => "C11",
+            201_710 => "C17",
+            201_711..=202_311 => "C23",
+            _ => "C2y",
+        }
+    }
+}
+
+/// That of gcc 12.
+impl Default for Dialect {
+    fn default() -> Self {
+        Self { compiler: Compiler::Gcc, version: 12, standard: 201_710 }
+    }
+}
+
+/// Such as `gcc 12, C17`.
+impl fmt::Display for Dialect {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let name = if self.compiler == Compiler::Gcc { "gcc" } else { "clang" };
+        write!(f, "{name} {}, {}", self.version, self.standard_name())
     }
 }
 
@@ -57,18 +353,12 @@ impl MachineModel {
     /// The greatest size in bytes for which an allocator that can fail may succeed: `PTRDIFF_MAX`, or
     /// the 52 bits that 64-bit systems map at most.
     pub fn largest_object(self) -> u64 {
-        match self {
-            MachineModel::Ilp32 => (1 << 31) - 1,
-            MachineModel::Lp64 => (1 << 52) - 1,
-        }
+        (1 << (self.pointer_bits - 1).min(52)) - 1
     }
 
     /// The lowest address of an object.
     pub fn first_address(self) -> u64 {
-        match self {
-            MachineModel::Ilp32 => 0x2000_0000,
-            MachineModel::Lp64 => 0x2b47_a000_0000,
-        }
+        if self.pointer_bits == 64 { 0x2b47_a000_0000 } else { 1 << (self.pointer_bits - 3) }
     }
 
     /// The addresses at which the reference placement may put objects.
@@ -80,12 +370,10 @@ impl MachineModel {
     ///
     /// Returns its address, or `None` if the space for fixed objects is exhausted.
     pub fn place(self, previous_end: Option<u64>, size: u64, align: u64) -> Option<u64> {
-        let (gap, limit) = match self {
-            MachineModel::Ilp32 => (GRANULE, 0xa000_0000),
-            MachineModel::Lp64 if previous_end < Some(0x5000 << 32) => {
-                (GRANULE + (1 << 32), 0x5500 << 32)
-            }
-            MachineModel::Lp64 => (GRANULE, 0x5500 << 32),
+        let (gap, limit) = match self.pointer_bits {
+            64 if previous_end < Some(0x5000 << 32) => (GRANULE + (1 << 32), 0x5500 << 32),
+            64 => (GRANULE, 0x5500 << 32),
+            _ => (GRANULE, 5 * self.first_address()),
         };
         let start = previous_end.map_or(self.first_address(), |end| end + gap);
         let addr = start.checked_next_multiple_of(align.max(GRANULE))?;
@@ -94,11 +382,9 @@ impl MachineModel {
 
     /// The address of the first dynamic allocation, given where the fixed objects end.
     pub fn heap_start(self, fixed_end: Option<u64>) -> u64 {
-        match self {
-            MachineModel::Ilp32 => {
-                fixed_end.map_or(self.first_address(), |end| end + GRANULE).next_multiple_of(4096)
-            }
-            MachineModel::Lp64 => 0x55d3_c000_0000,
+        if self.pointer_bits == 64 {
+            return 0x55d3_c000_0000;
         }
+        fixed_end.map_or(self.first_address(), |end| end + GRANULE).next_multiple_of(4096)
     }
 }

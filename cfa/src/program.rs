@@ -12,7 +12,7 @@ use crate::ir::{
 };
 use crate::location::{LineTable, Location};
 use crate::loops::Loops;
-use crate::machine_model::MachineModel;
+use crate::machine_model::{Dialect, MachineModel};
 use crate::names::{Declaration, LoopStatement};
 use crate::objects::{Origin, Uninstrumented};
 use crate::sites::LoopSites;
@@ -69,8 +69,8 @@ pub struct Unwinding {
 pub struct Options {
     /// The sizes of the basic types.
     pub machine: MachineModel,
-    /// Whether plain `char` is unsigned.
-    pub unsigned_char: bool,
+    /// The compiler and the standard.
+    pub dialect: Dialect,
     /// The function where the program starts.
     pub entry: String,
     /// What a call of a function without body means.
@@ -97,8 +97,8 @@ pub struct Options {
 impl Default for Options {
     fn default() -> Self {
         Self {
-            machine: MachineModel::Ilp32,
-            unsigned_char: false,
+            machine: MachineModel::ILP32,
+            dialect: Dialect::default(),
             entry: "main".to_owned(),
             undefined_functions: UndefinedFunctions::default(),
             allocation: Allocation::default(),
@@ -243,7 +243,7 @@ impl Program {
     /// What a proof assumes about allocation.
     pub fn allocation_assumptions(&self) -> impl Iterator<Item = String> + use<> {
         let ops = || self.edges.iter().map(|edge| &edge.op);
-        let small = 1 << (self.machine.long_bits() - 32).min(16);
+        let small = 1 << self.machine.pointer_bits.saturating_sub(32).min(16);
         let is_large = |size| self.exprs.as_const(size).is_none_or(|size| size > small);
         // Addresses are never reused, so the model can run out of them although the program does not.
         let may_wrap = ops().any(|op| matches!(op, Op::Free { .. }))

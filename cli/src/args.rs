@@ -226,21 +226,6 @@ pub(crate) fn expand_preset(argument: String) -> String {
         .unwrap_or(argument)
 }
 
-/// The supported `-f` options of GCC and Clang.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, ValueEnum)]
-pub(crate) enum CompilerFlag {
-    /// Signed addition, subtraction, multiplication and left shift wrap around.
-    Wrapv,
-    /// Signed overflow is undefined; the default.
-    NoWrapv,
-    /// Plain char is unsigned.
-    #[value(alias = "no-signed-char")]
-    UnsignedChar,
-    /// Plain char is signed; the default.
-    #[value(alias = "no-unsigned-char")]
-    SignedChar,
-}
-
 fn replacement(text: &str) -> Result<(Selector, Selector), &'static str> {
     text.split_once('=').map(|(old, new)| (old.into(), new.into())).ok_or("expected OLD=NEW")
 }
@@ -277,10 +262,11 @@ pub(crate) struct InputArgs {
     pub(crate) checks: Vec<BTreeSet<Category>>,
     #[command(flatten)]
     pub(crate) preprocessor: PreprocessorArgs,
-    /// The language standard, gnu11 by default; also written -std=STANDARD.
+    /// The language standard, by default the compiler's; also written -std=STANDARD.
     #[arg(long, value_name = "STANDARD", overrides_with = "std", help_heading = "Compiling")]
     pub(crate) std: Option<String>,
-    /// The C compiler that preprocesses, and compiles counterexamples and emitted programs.
+    /// The C compiler of the build, also a cross compiler. It decides the target, preprocesses, and
+    /// compiles counterexamples and emitted programs.
     #[arg(long, value_name = "COMPILER", help_heading = "Compiling")]
     pub(crate) cc: Option<String>,
     /// Take compilers and flags from compile_commands.json, or from that file in a build directory.
@@ -303,10 +289,19 @@ pub(crate) struct InputArgs {
     /// Use the function NEW wherever the program uses OLD, except in the bodies of these two.
     #[arg(long, value_name = "OLD=NEW", value_parser = replacement, help_heading = "Environment")]
     pub(crate) replace_function: Vec<(Selector, Selector)>,
-    /// A compiler option that defines behaviour, such as -fwrapv or -funsigned-char.
+    /// A compiler option such as -fwrapv, -funsigned-char, -fshort-enums, -fshort-wchar or
+    /// -fpack-struct.
     #[arg(short = 'f', value_name = "FLAG", help_heading = "Compiling")]
-    pub(crate) flags: Vec<CompilerFlag>,
-    /// Use the ILP32 data model. The default is the host's data model.
+    pub(crate) flags: Vec<String>,
+    /// A compiler option for the target, such as -mcpu=cortex-m4 or -mmcu=atmega328p.
+    #[arg(short = 'm', value_name = "FLAG", help_heading = "Compiling")]
+    pub(crate) machine_flags: Vec<String>,
+    /// The target of a preprocessed program, such as arm-none-eabi, aarch64-linux-gnu,
+    /// riscv32-unknown-elf, powerpc-linux-gnu or avr. Any other program is read by TRIPLE-gcc, or by
+    /// clang with --cc.
+    #[arg(long, value_name = "TRIPLE", conflicts_with_all = ["ilp32", "lp64"], help_heading = "Compiling")]
+    pub(crate) target: Option<String>,
+    /// Verify for i386 Linux (ILP32) with SSE arithmetic. By default the compiler decides the target.
     #[arg(long = "32", conflicts_with = "lp64", help_heading = "Compiling")]
     pub(crate) ilp32: bool,
     /// Consider only the executions that visit each loop head at most N times in a row. If there are
@@ -316,7 +311,7 @@ pub(crate) struct InputArgs {
     /// The same for single loops, numbered as by CBMC and separated by commas.
     #[arg(long, value_name = "FUNCTION.LOOP:N", value_delimiter = ',', value_parser = loop_bound, help_heading = "What to check")]
     pub(crate) unwindset: Vec<(String, u32, u32)>,
-    /// Use the LP64 data model.
+    /// Verify for x86-64 Linux (LP64).
     #[arg(long = "64", help_heading = "Compiling")]
     pub(crate) lp64: bool,
     /// The entry function; by default main, or else LLVMFuzzerTestOneInput. cpa-verify builds its

@@ -1,22 +1,29 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Runs the system's C compiler as a preprocessor and syntax checker.
+//! Runs the system's C compiler as a preprocessor and syntax checker, and to measure its target.
 
 use std::fs::{self, File};
 use std::io;
 use std::path::Path;
 use std::process::{Command, Stdio};
 
-use cfa::MachineModel;
 use cfa::encoding::{decode, encode};
 
 /// The text of `<cpa.h>`.
 pub(crate) const HEADER: &str = include_str!("cpa.h");
+
+/// Headers that come before newlib's, and make its macros call the functions that are modelled.
+const NEWLIB: [(&str, &str); 3] = [
+    ("ctype.h", include_str!("newlib/ctype.h")),
+    ("errno.h", include_str!("newlib/errno.h")),
+    ("stdio.h", include_str!("newlib/stdio.h")),
+];
 
 /// What the compiler is asked to do.
 #[derive(Clone, Copy)]
 pub(crate) enum Mode {
     Preprocess,
     CheckSyntax,
+    Compile,
 }
 
 /// How one translation unit is compiled.
@@ -28,56 +35,18 @@ pub(crate) struct Compiler {
     pub(crate) preprocessor: Vec<String>,
     /// The value of `-std`.
     pub(crate) standard: Option<String>,
-    pub(crate) semantics: Semantics,
-}
-
-/// The options on which all units must agree.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) struct Semantics {
-    pub(crate) machine: MachineModel,
-    pub(crate) unsigned_char: bool,
+    /// The options that select the target and its ABI. Their effect is measured.
+    pub(crate) target: Vec<String>,
+    /// Whether signed overflow wraps around.
     pub(crate) wrapv: bool,
-}
-
-impl Default for Semantics {
-    fn default() -> Self {
-        Self { machine: MachineModel::host(), unsigned_char: false, wrapv: false }
-    }
-}
-
-impl Semantics {
-    /// The data model, the signedness of `char` and the meaning of overflow, as gcc spells them.
-    pub(crate) fn flags(self) -> [&'static str; 3] {
-        [
-            if self.machine == MachineModel::Lp64 { "-m64" } else { "-m32" },
-            if self.unsigned_char { "-funsigned-char" } else { "-fsigned-char" },
-            if self.wrapv { "-fwrapv" } else { "-fno-wrapv" },
-        ]
-    }
+    /// Whether the target has no operating system, once that is known.
+    pub(crate) is_bare_metal: bool,
 }
 
 /// Whether a command is on the search path.
 pub(crate) fn is_installed(name: &str) -> bool {
     let path = std::env::var_os("PATH").unwrap_or_default();
     std::env::split_paths(&path).any(|directory| directory.join(name).is_file())
-}
-
-/// Fails unless a compiler targets the ABI that the front end models.
-pub(crate) fn check_target(executable: &str) -> Result<(), String> {
-    let output = Command::new(executable).arg("-dumpmachine").output().map_err(|error| {
-        format!("cannot run {executable}: {error}; name a C compiler with --cc")
-    })?;
-    let target = String::from_utf8_lossy(&output.stdout);
-    let is_x86 =
-        ["x86_64", "i386", "i486", "i586", "i686"].iter().any(|cpu| target.starts_with(cpu));
-    if is_x86 && !["mingw", "windows", "cygwin"].iter().any(|system| target.contains(system)) {
-        return Ok(());
-    }
-    Err(format!(
-        "{executable} compiles for '{}', but only the System V ABIs of x86 are modelled; \
-         approximate the target with --cc cc, --32 or --64, and -funsigned-char",
-        target.trim()
-    ))
 }
 
 impl Compiler {
@@ -87,15 +56,17 @@ impl Compiler {
         Ok(found.ok_or("there is no C compiler (cc, gcc or clang); name one with --cc")?)
     }
 
-    pub(crate) fn standard_flag(&self) -> String {
-        format!("-std={}", self.standard.as_deref().unwrap_or("gnu11"))
+    /// The options that decide the meaning of a preprocessed file.
+    pub(crate) fn flags(&self) -> Vec<String> {
+        let standard = self.standard.iter().map(|standard| format!("-std={standard}"));
+        standard.chain(self.target.iter().cloned()).collect()
     }
 
     /// The preprocessed text of a file, or the first error with advice.
     pub(crate) fn preprocess(&self, path: &Path) -> Result<String, String> {
         self.run(Mode::Preprocess, path, None).map_err(|error| {
             let mut wide = self.clone();
-            wide.semantics.machine = MachineModel::Lp64;
+            wide.target.retain(|flag| flag != "-m32");
             let advice = if wide != *self && wide.run(Mode::Preprocess, path, None).is_ok() {
                 "; install the 32-bit headers (gcc-multilib), or pass --64 if that is the machine"
             } else if error.contains("No such file") || error.contains("file not found") {
@@ -115,11 +86,13 @@ impl Compiler {
         text: Option<&str>,
     ) -> Result<String, String> {
         let executable = self.executable()?;
-        let failed = |error: io::Error| format!("cannot run {executable}: {error}");
+        let failed = |error: io::Error| {
+            format!("cannot run {executable}: {error}; name a C compiler with --cc")
+        };
         let scratch = tempfile::tempdir().map_err(failed)?;
         let mut command = Command::new(executable);
         command.env("LC_ALL", "C").stdin(Stdio::null());
-        command.args(["-w", "-x", "c", &self.standard_flag()]).args(self.semantics.flags());
+        command.args(["-w", "-x", "c"]).args(self.flags());
         if let Some(text) = text {
             let copy = scratch.path().join("<text>");
             fs::write(&copy, encode(&format!("#line 1 {path:?}\n{text}"))).map_err(failed)?;
@@ -131,18 +104,27 @@ impl Compiler {
         } else {
             command.arg(path);
         }
-        let header = scratch.path().join("cpa.h");
         match mode {
             Mode::CheckSyntax => command.arg("-fsyntax-only"),
+            Mode::Compile => command.args(["-S", "-o", "-"]),
             Mode::Preprocess => {
-                fs::write(&header, HEADER).map_err(failed)?;
+                fs::write(scratch.path().join("cpa.h"), HEADER).map_err(failed)?;
+                if self.is_bare_metal {
+                    let directory = scratch.path().join("newlib");
+                    fs::create_dir(&directory).map_err(failed)?;
+                    for (name, text) in NEWLIB {
+                        fs::write(directory.join(name), text).map_err(failed)?;
+                    }
+                    command.arg("-isystem").arg(directory);
+                }
                 // `__NO_CTYPE` avoids glibc's character tables, which exist only in its binary.
                 command.args(["-E", "-D__NO_CTYPE"]).args(&self.preprocessor);
                 command.arg("-I").arg(scratch.path())
             }
         };
         let output = command.output().map_err(failed)?;
-        let read = |bytes| decode(bytes).replace(&*header.to_string_lossy(), "cpa.h");
+        let prefix = format!("{}/", scratch.path().display());
+        let read = |bytes| decode(bytes).replace(&prefix, "");
         if output.status.success() {
             return Ok(read(&output.stdout));
         }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Confirms a counterexample by executing it: the program and its harness are compiled with the
-//! system's C compiler and run. A run-time error counts only if a sanitizer reports its kind.
+//! target's C compiler and run, for another processor under qemu-user. A run-time error counts only if a sanitizer reports its kind.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
@@ -10,7 +10,7 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use cfa::ir::Linkage;
-use cfa::{Fault, MachineModel, Program, Property};
+use cfa::{Architecture, Fault, MachineModel, Program, Property};
 use cpa_core::Counterexample;
 use report::harness::{EXHAUSTED, Harness, LABEL_REACHED, REACHED, ZERO_LOCALS};
 use report::sanitizers;
@@ -20,7 +20,7 @@ use crate::input::{Input, Unit};
 
 /// The wall-time limit of the compiler and of the compiled program.
 const LIMIT: Duration = Duration::from_secs(20);
-/// A minimal runtime for 32-bit programs on hosts without a 32-bit C library.
+/// A minimal runtime for bare-metal targets, and for hosts without a 32-bit C library.
 const FREESTANDING: &str = include_str!("freestanding.c");
 
 /// Compiles and runs the program with the harness. Returns what was observed, or why the error was
@@ -31,11 +31,16 @@ pub(crate) fn confirm(
     counterexample: &Counterexample,
     harness: &Harness,
 ) -> Result<String, String> {
-    let folder = WorkDir::new()?;
+    let (emulator, folder) = (emulator(program.machine)?, WorkDir::new()?);
     let sources = sources(program, &input.property, counterexample, harness, &folder)?;
     let executable = folder.0.path().join("run");
-    let how = compile(&input.units, harness, &sources, &folder, &executable)?;
+    let mut how = compile(&input.units, program.machine, harness, &sources, &folder, &executable)?;
     let mut command = Command::new(&executable);
+    if let Some(emulator) = emulator {
+        command = Command::new(&emulator);
+        command.arg(&executable);
+        how += &format!(", under {emulator}");
+    }
     command.current_dir(&folder.0);
     command.args((0..harness.arguments).map(|_| "")).env("MALLOC_PERTURB_", "255");
     command
@@ -62,6 +67,26 @@ pub(crate) fn confirm(
     Err(why + &caveat())
 }
 
+/// Whether this machine executes the programs of a target.
+fn is_native(machine: MachineModel) -> bool {
+    let host = std::env::consts::ARCH;
+    machine.processor() == host
+        || machine.architecture == Architecture::X86 && host.starts_with("x86")
+}
+
+/// The command of qemu-user for a target, unless it is native.
+fn emulator(machine: MachineModel) -> Result<Option<String>, String> {
+    let name = match machine.architecture {
+        _ if is_native(machine) => return Ok(None),
+        Architecture::Avr => return Err("qemu-user cannot run programs for AVR".into()),
+        Architecture::PowerPc => "qemu-ppc".into(),
+        Architecture::Arm if machine.big_endian => "qemu-armeb".into(),
+        _ => format!("qemu-{}", machine.processor()),
+    };
+    let found = [name.clone(), format!("{name}-static")].into_iter().find(|it| is_installed(it));
+    found.map(Some).ok_or(format!("it takes {name} to run the program; install qemu-user"))
+}
+
 /// Comments for a harness on what else it takes to compile the program by hand.
 pub(crate) fn build_notes(program: &Program, input: &Input) -> String {
     let mut notes = String::new();
@@ -69,8 +94,7 @@ pub(crate) fn build_notes(program: &Program, input: &Input) -> String {
         input.units.iter().zip(&input.sources).zip(&program.sources)
     {
         let mut flags = compiler.preprocessor.clone();
-        flags.extend(compiler.standard.is_some().then(|| compiler.standard_flag()));
-        flags.extend(compiler.semantics.unsigned_char.then(|| "-funsigned-char".into()));
+        flags.extend(compiler.flags().into_iter().filter(|flag| flag != "-m64"));
         if !flags.is_empty() {
             notes += &format!("// Compile {:?} with {:?}.\n", read.name, flags.join(" "));
         }
@@ -160,20 +184,22 @@ fn with_visible_label(text: &str, label: &str) -> String {
 /// Compiles the files and returns a description of the compiler.
 fn compile(
     units: &[Unit],
+    machine: MachineModel,
     harness: &Harness,
     sources: &[PathBuf],
     folder: &WorkDir,
     executable: &Path,
 ) -> Result<String, String> {
-    let semantics = units[0].compiler.semantics;
-    let lp64 = semantics.machine == MachineModel::Lp64;
-    let [width, signedness, _] = semantics.flags();
-    let mut flags = vec![width, "-std=gnu11", "-w", "-O0", "-fno-builtin", "-fno-math-errno"];
+    let target = &units[0].compiler.target;
+    let mut flags = vec!["-w", "-O0", "-fno-builtin", "-fno-math-errno"];
     // Functions that the entry does not reach may refer to files that were not given.
-    flags.extend([signedness, "-ffunction-sections", "-fdata-sections", "-Wl,--gc-sections"]);
-    flags.extend(harness.flags.iter().map(String::as_str));
-    if !lp64 {
-        flags.extend(["-msse2", "-mfpmath=sse"]);
+    flags.extend(["-ffunction-sections", "-fdata-sections", "-Wl,--gc-sections"]);
+    flags.extend(target.iter().chain(&harness.flags).map(String::as_str));
+    flags.extend((!is_native(machine)).then_some("-static"));
+    if harness.fault.is_some() && !is_native(machine) {
+        return Err(
+            "sanitizers do not run under qemu-user, so only assertions can be confirmed".into()
+        );
     }
     let mut compiler = units[0].compiler.executable()?;
     if let Some(flag) = harness.fault.and_then(sanitizers::clang_only)
@@ -190,7 +216,7 @@ fn compile(
     // Not all compilers can zero-initialise automatic variables.
     let attempt = |extra: &[&str], files: &[PathBuf]| {
         let once = |zeros: Option<&str>| {
-            let invoke = |inputs: &[PathBuf], output: &Path, more: &[&str]| {
+            let invoke = |inputs: &[PathBuf], output: &Path, more: &[String]| {
                 let mut command = Command::new(compiler);
                 command
                     .args(&flags)
@@ -207,25 +233,36 @@ fn compile(
             let mut files = files.to_vec();
             for (file, unit) in files[1..].iter_mut().zip(units) {
                 let source = std::mem::replace(file, file.with_extension("o"));
-                invoke(&[source], file, &["-c", &unit.compiler.standard_flag()])?;
+                let standard = unit.compiler.standard.iter().map(|it| format!("-std={it}"));
+                invoke(&[source], file, &Vec::from_iter(standard.chain(["-c".into()])))?;
             }
-            invoke(&files, executable, if extra.is_empty() { &["-lm"] } else { &[] })
+            let library = match machine.architecture {
+                _ if extra.is_empty() => Some("-lm".into()),
+                Architecture::X86 => None,
+                _ => Some("-lgcc".into()),
+            };
+            let own = ["-std=gnu11".into()].into_iter().chain(library);
+            invoke(&files, executable, &Vec::from_iter(own))
         };
         once(zeros).or_else(|_| once(None))
     };
-    let error = match attempt(&[], sources) {
-        Ok(()) => return Ok(format!("{compiler} {width}")),
-        Err(error) => format!("{compiler} {width}: {error}"),
-    };
-    if lp64 || harness.fault.is_some() {
-        return Err(error);
+    let how =
+        Vec::from_iter([compiler].into_iter().chain(target.iter().map(String::as_str))).join(" ");
+    let mut failure = format!("{how}:");
+    if machine.is_linux {
+        let Err(error) = attempt(&[], sources) else { return Ok(how) };
+        failure = format!("{failure} {error}");
+        if machine.processor() != "i386" || harness.fault.is_some() {
+            return Err(failure);
+        }
+        failure.push(';');
     }
     let mut files = sources.to_vec();
     files.push(folder.file("freestanding.c", FREESTANDING)?);
     let alone = ["-ffreestanding", "-nostdlib", "-static", "-fno-stack-protector", "-fno-pie"];
     attempt(&alone, &files)
-        .map(|()| format!("{compiler} {width}, without a C library"))
-        .map_err(|second| format!("{error}; without a C library: {second}"))
+        .map(|()| format!("{how}, without a C library"))
+        .map_err(|second| format!("{failure} without a C library: {second}"))
 }
 
 /// Runs a command. Returns its exit status (`None` on timeout) and its standard error.

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The CFA as text, DOT or JSON. In JSON, entities refer to each other by index.
 
-use cfa::{MachineModel, Op, Program, Scope, Span};
+use cfa::{Op, Program, Scope, Span};
 use serde_json::{Value, json};
 
 use crate::args::DumpFormat;
@@ -72,7 +72,7 @@ fn json(program: &Program) -> Value {
     let labels =
         program.labels.iter().map(|(name, node)| json!({ "label": &**name, "node": node.index() }));
     json!({
-        "machine": if program.machine == MachineModel::Lp64 { "LP64" } else { "ILP32" },
+        "machine": if program.machine.pointer_bits == 64 { "LP64" } else { "ILP32" },
         "start": program.entry.index(),
         "main": program.main.index(),
         "functions": functions.collect::<Vec<_>>(),

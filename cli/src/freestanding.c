@@ -1,36 +1,45 @@
 // SPDX-License-Identifier: Apache-2.0
-// A minimal runtime for hosts without a 32-bit C library: start-up, exit, memory and arithmetic
-// helpers. --confirm uses it only if linking fails without it.
+// A minimal runtime for bare-metal programs under qemu-user, and for hosts without a 32-bit C
+// library: start-up, exit, memory and arithmetic helpers.
 // All definitions are weak, so those of the program or of its counterexample come first.
 
-typedef unsigned int size_t;
+typedef __SIZE_TYPE__ size_t;
 typedef unsigned long long u64;
 typedef long long s64;
 
 #define WEAK __attribute__((weak))
 
-static int syscall1(int number, int argument) {
-  int result;
-  __asm__ volatile("int $0x80" : "=a"(result) : "a"(number), "b"(argument) : "memory");
-  return result;
-}
+// The entry passes the stack pointer to `begin`, and `leave` is the system call exit.
+__attribute__((noreturn)) void __cpa_leave(int code);
+#if defined __i386__
+__asm__(".text\n.globl _start\n_start: mov %esp, %eax\n and $-16, %esp\n sub $12, %esp\n push %eax\n call begin\n"
+        "__cpa_leave: mov 4(%esp), %ebx\n mov $1, %eax\n int $0x80\n");
+#elif defined __arm__
+__attribute__((naked)) void _start(void) { __asm__("mov r0, sp\n bl begin"); }
+__attribute__((naked)) void __cpa_leave(int code) { __asm__("mov r7, #1\n svc #0"); }
+#elif defined __aarch64__
+__asm__(".text\n.globl _start\n_start: mov x0, sp\n bl begin\n__cpa_leave: mov x8, #93\n svc #0\n");
+#elif defined __riscv
+__asm__(".text\n.globl _start\n_start:\n.option push\n.option norelax\n la gp, __global_pointer$\n.option pop\n"
+        " mv a0, sp\n call begin\n__cpa_leave: li a7, 93\n ecall\n");
+#else
+#error "there is no start-up code for this processor"
+#endif
 
-WEAK void _exit(int code) {
-  for (;;) syscall1(1, code);
-}
+WEAK void _exit(int code) { __cpa_leave(code); }
 WEAK void exit(int code) { _exit(code); }
 WEAK void _Exit(int code) { _exit(code); }
 WEAK void abort(void) { _exit(134); }
 WEAK void __assert_fail() { abort(); }
+WEAK void __assert_func() { abort(); }
 WEAK void __stack_chk_fail(void) { abort(); }
 
 extern int main();
-__attribute__((used)) static void begin(int *stack) {
+__attribute__((used)) static void begin(long *stack) {
   int count = stack[0];
   char **arguments = (char **)(stack + 1);
   _exit(main(count, arguments, arguments + count + 1));
 }
-__asm__(".globl _start\n_start:\n  mov %esp, %eax\n  and $-16, %esp\n  sub $12, %esp\n  push %eax\n  call begin\n");
 
 WEAK void *memset(void *to, int value, size_t count) {
   for (size_t i = 0; i < count; i++) ((volatile unsigned char *)to)[i] = value;
@@ -46,27 +55,19 @@ WEAK void *memmove(void *to, const void *from, size_t count) {
 WEAK void *memcpy(void *to, const void *from, size_t count) { return memmove(to, from, count); }
 
 // A bump allocator of zeroed memory. Each block is preceded by its size.
-static char *chunk, *chunk_end;
+static char heap[1 << 28] __attribute__((aligned(16)));
+static size_t used;
 WEAK void *malloc(size_t size) {
-  size_t room = (size + 31) & ~15u;
-  if (size > ~0u / 2) return 0;
-  if (chunk == 0) {
-    chunk = (char *)((syscall1(45, 0) + 15) & ~15);
-    chunk_end = chunk;
-  }
-  if (chunk_end - chunk < room) {
-    size_t more = room > (1u << 20) ? room : 1u << 20;
-    char *end = (char *)syscall1(45, (int)(chunk + more));
-    if (end < chunk + room) abort();
-    chunk_end = end;
-  }
-  char *block = chunk + 16;
+  if (size > (size_t)-1 / 2) return 0;
+  size_t room = (size + 31) & ~(size_t)15;
+  if (room > sizeof heap - used) abort();
+  char *block = heap + used + 16;
   ((size_t *)block)[-1] = size;
-  chunk += room;
+  used += room;
   return block;
 }
 WEAK void free(void *block) { }
-WEAK void *calloc(size_t count, size_t size) { return (u64)count * size >> 32 ? 0 : malloc(count * size); }
+WEAK void *calloc(size_t count, size_t size) { return __builtin_mul_overflow(count, size, &size) ? 0 : malloc(size); }
 WEAK void *realloc(void *old, size_t size) {
   void *block = old != 0 && size == 0 ? 0 : malloc(size);
   if (old != 0 && block != 0) memmove(block, old, ((size_t *)old)[-1] < size ? ((size_t *)old)[-1] : size);
@@ -86,6 +87,8 @@ WEAK int *__errno_location(void) {
   return &value;
 }
 
+// Elsewhere libgcc has these.
+#ifdef __i386__
 static u64 divide(u64 a, u64 b, u64 *rest) {
   u64 quotient = 0, r = 0;
   for (int i = 63; i >= 0; i--) {
@@ -124,3 +127,4 @@ WEAK u64 __fixunsdfdi(double value) {
   return value < 9223372036854775808.0 ? (u64)(s64)value : (u64)(s64)(value - 9223372036854775808.0) + (1ull << 63);
 }
 WEAK u64 __fixunssfdi(float value) { return __fixunsdfdi(value); }
+#endif

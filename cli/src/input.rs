@@ -3,6 +3,8 @@
 
 mod database;
 pub(crate) mod flags;
+mod probe;
+mod target;
 pub(crate) mod task;
 mod units;
 
@@ -40,6 +42,8 @@ pub(crate) struct Input {
     /// The preprocessed text of each unit, before substitutions.
     pub(crate) sources: Vec<Source>,
     pub(crate) options: Options,
+    /// Whether a compiler has decided the target and the dialect.
+    is_measured: bool,
     pub(crate) property: Property,
     /// The name of the property file, if there is one.
     spec: Option<String>,
@@ -57,17 +61,26 @@ impl Input {
         physical_lines: bool,
     ) -> Result<Self, String> {
         let mut remarks = Remarks::default();
-        let units = units::select(paths, args, &mut remarks)?;
-        let semantics = units[0].compiler.semantics;
-        if semantics.wrapv && args.spec.is_some() {
+        let mut units = units::select(paths, args, &mut remarks)?;
+        let wrapv = units[0].compiler.wrapv;
+        if wrapv && args.spec.is_some() {
             return Err("-fwrapv cannot be used with --spec; use --checks, or -fno-wrapv".into());
         }
-        remarks
-            .assumptions
-            .extend(semantics.unsigned_char.then(|| "plain char is unsigned".into()));
+        let texts = units.iter().map(|unit| unit.read(args.preprocess));
+        let mut texts = texts.collect::<Result<Vec<_>, _>>()?;
+        let preprocesses = texts.iter().any(|text| text.is_preprocessed);
+        let target = target::decide(&mut units, args, preprocesses, &mut remarks)?;
+        units::preprocess(&units, &mut texts)?;
+        let dialect =
+            target.dialect.unwrap_or_else(|| target::default_dialect(args.std.as_deref()));
+        if dialect.standard < 199_901 {
+            remarks
+                .assumptions
+                .insert("'inline' and integer constants mean the same in C90 as in C11".into());
+        }
         let mut options = Options {
-            machine: semantics.machine,
-            unsigned_char: semantics.unsigned_char,
+            machine: target.machine,
+            dialect,
             entry: args.entry_function.as_ref().unwrap_or(&config.entry_function).clone(),
             undefined_functions: match args.undefined_functions {
                 None if args.spec.is_some() => UndefinedFunctions::Competition,
@@ -85,9 +98,9 @@ impl Input {
         };
         let mut sources = Vec::new();
         let follows_markers = !physical_lines && args.spec.is_none();
-        for (unit, read) in units.iter().zip(units::read_all(&units, args.preprocess)?) {
+        for (unit, read) in units.iter().zip(texts) {
             options.line_markers |=
-                read.ran_preprocessor || (follows_markers && origin(&read.text).is_some());
+                read.is_preprocessed || (follows_markers && origin(&read.text).is_some());
             sources.push(Source { name: unit.path.display().to_string(), text: read.text });
         }
         let substitutions = Substitutions {
@@ -105,7 +118,7 @@ impl Input {
         let categories = Vec::from_iter(BTreeSet::from_iter(args.checks.iter().flatten().copied()));
         let categories = if categories.is_empty() { Category::DEFAULT.into() } else { categories };
         let (mut spec, mut property) = (None, Property::of(&categories));
-        if semantics.wrapv {
+        if wrapv {
             property.faults.retain(|fault| !Fault::WRAPPING.contains(fault));
         }
         if let Some(path) = &args.spec {
@@ -118,7 +131,18 @@ impl Input {
             .faults
             .extend((options.unwinding != Default::default()).then_some(Fault::UnwindingBound));
         options.faults = property.faults.clone();
-        Ok(Self { units, substitutions, remarks, sources, options, property, spec, categories })
+        let is_measured = target.dialect.is_some();
+        Ok(Self {
+            units,
+            substitutions,
+            remarks,
+            sources,
+            options,
+            is_measured,
+            property,
+            spec,
+            categories,
+        })
     }
 
     /// Applies the substitutions, then parses, links and lowers the program.
@@ -159,6 +183,7 @@ impl Input {
             checked,
             notes: self.remarks.notes.iter().cloned().collect(),
             data_model: Some(self.options.machine),
+            dialect: self.is_measured.then_some(self.options.dialect),
             wraps: !self.property.faults.contains(&Fault::SignedOverflow),
             ..Summary::default()
         }

@@ -135,7 +135,7 @@ impl<'a> Job<'a> {
         {
             Err(format!("--loops {missing}: no loop statement begins there"))?;
         }
-        print(&format!("Data model: {}", job.program.machine))?;
+        print(&format!("Target: {}", job.program.machine.properties().join(", ")))?;
         let checks = match args.input.spec {
             Some(_) => job.input.property.name().to_string(),
             None => Vec::from_iter(job.input.categories.iter().map(ToString::to_string)).join(", "),

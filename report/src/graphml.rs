@@ -6,7 +6,7 @@
 
 use std::io;
 
-use cfa::{MachineModel, Program, Property, Span};
+use cfa::{Program, Property, Span};
 use cpa_core::{Counterexample, Invariants};
 use quick_xml::events::{BytesDecl, BytesText, Event};
 
@@ -109,7 +109,7 @@ fn document(
         ("specification", metadata.specification.trim()),
         ("programfile", file),
         ("programhash", hash),
-        ("architecture", if program.machine == MachineModel::Lp64 { "64bit" } else { "32bit" }),
+        ("architecture", if program.machine.pointer_bits == 64 { "64bit" } else { "32bit" }),
         ("creationtime", &humantime::format_rfc3339_seconds(metadata.created).to_string()),
     ];
     let graph = |xml: &mut Writer| {

@@ -100,7 +100,10 @@ fn head(
     };
     let compiler = fault.and_then(sanitizers::clang_only).map_or("cc", |_| "clang");
     let zeros = if fault == Some(Fault::UninitializedRead) { "" } else { ZERO_LOCALS };
-    let width = program.machine.long_bits();
+    let compiler = match program.machine.architecture {
+        cfa::Architecture::X86 => format!("{compiler} -m{}", program.machine.pointer_bits),
+        _ => "CROSS-COMPILER".into(),
+    };
     let files: Vec<&str> = program
         .sources
         .iter()
@@ -113,7 +116,7 @@ fn head(
     let mut text = format!(
         "/* An executable counterexample, written by cpa-verify. Compile and run it{argument};\n   \
          {expected}.\n\n     \
-         {compiler} -m{width} -w -O0 -fno-builtin {zeros} {flags} -o counterexample HARNESS {files} -lm\n\n   \
+         {compiler} -w -O0 -fno-builtin {zeros} {flags} -o counterexample HARNESS {files} -lm\n\n   \
          -Wl,-z,muldefs lets the functions of this file replace those of the program that have the same names. */\n"
     );
     for caveat in caveats {

@@ -114,6 +114,8 @@ impl Summary {
             "verdict": verdict,
             "property": self.property,
             "checked": self.checked,
+            "target": self.data_model.map(|model| model.properties()),
+            "compiler": self.dialect.map(|dialect| dialect.to_string()),
             "data_model": self.data_model.map(|model| model.to_string()),
             "signed_overflow_wraps": self.wraps,
             "warnings": self.warnings,

@@ -19,8 +19,10 @@ pub struct Summary {
     pub verdict: VerdictLine,
     /// The short name of the property.
     pub property: String,
-    /// The data model for which the verdict holds; `None` if the run did not get to report it.
+    /// The target for which the verdict holds; `None` if the run did not get to report it.
     pub data_model: Option<MachineModel>,
+    /// The compiler and the standard, if a compiler has decided them.
+    pub dialect: Option<cfa::Dialect>,
     /// Why the verdict may mean less than the user expects.
     pub warnings: Vec<String>,
     /// The reason for UNKNOWN.

@@ -70,7 +70,9 @@ impl Summary {
     pub(crate) fn scope(&self) -> Vec<String> {
         let Some(model) = self.data_model else { return Vec::new() };
         let wraps = if self.wraps { "; signed overflow wraps around" } else { "" };
-        vec![format!("Checked: {}", self.checked.join(", ")), format!("Data model: {model}{wraps}")]
+        let dialect = self.dialect.map(|dialect| format!(" ({dialect})")).unwrap_or_default();
+        let target = format!("Target: {}{dialect}{wraps}", model.properties().join(", "));
+        vec![format!("Checked: {}", self.checked.join(", ")), target]
     }
 
     /// The decided checks, if the output is verbose.

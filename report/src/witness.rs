@@ -12,7 +12,7 @@ use std::time::SystemTime;
 use cfa::cexpr::invariant;
 use cfa::ir::Span;
 use cfa::names::LoopKind;
-use cfa::{FloatTy, MachineModel, NodeId, Program, Property, floats};
+use cfa::{FloatTy, NodeId, Program, Property, floats};
 use cpa_core::{Counterexample, Invariants};
 use serde::{Serialize, Serializer};
 use serde_json::{Value, json};
@@ -224,7 +224,7 @@ fn entry(
             "input_files": Vec::from_iter(files.iter().map(|(name, _)| name)),
             "input_file_hashes": BTreeMap::from_iter(files.iter().cloned()),
             "specification": specification.trim(),
-            "data_model": if program.machine == MachineModel::Lp64 { "LP64" } else { "ILP32" },
+            "data_model": if program.machine.pointer_bits == 64 { "LP64" } else { "ILP32" },
             "language": "C",
         },
     });

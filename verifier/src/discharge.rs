@@ -41,7 +41,7 @@ const SEARCH_PARTS: [f64; 2] = [0.12, 0.7];
 const LATER_PARTS: [f64; 2] = [0.95, 0.6];
 const MAIN_PASSES: usize = 3;
 /// The part for local proofs, which follow the passes.
-const LOCAL_PART: f64 = 0.4;
+const LOCAL_PART: f64 = 0.3;
 /// A search is not started with less time than this for each edge, which its set-up would take.
 const TIME_PER_EDGE: Duration = Duration::from_micros(30);
 /// That does not apply up to this many edges.
@@ -229,6 +229,7 @@ impl Run<'_> {
         passes: &mut Passes<'_>,
     ) -> Result<(), Error> {
         let Some(feasible) = &passes.feasible else { return Ok(()) };
+        self.verifier.observer.begins(Activity::LocalProofs);
         let mut open = targets(&passes.open);
         open.retain(|&target| feasible.reaches(program, target));
         let induction = Config::single_analysis("kinduction")?;

@@ -15,6 +15,9 @@ use crate::schedule::Schedule;
 use crate::search::Run;
 use crate::{Config, Error, Observer, Preemption, SearchReport, Verification};
 
+/// With more edges, abstract interpretation comes first even if only assertions are checked.
+const LARGE_PROGRAM: usize = 2_000;
+
 /// Timeout for finding invariants after a proof.
 const INVARIANT_TIMEOUT: Duration = Duration::from_secs(2);
 
@@ -85,7 +88,8 @@ impl Verifier {
             alarms: Default::default(),
         };
         let all = Vec::from_iter(checks);
-        if self.config.discharge && program.checks_run_time_errors() {
+        let is_large = self.until == Until::AllDecided && program.edges.len() > LARGE_PROGRAM;
+        if self.config.discharge && (program.checks_run_time_errors() || is_large) {
             run.discharge(&cx, program, &all)?;
         } else {
             run.decide(&cx, program, &all)?;

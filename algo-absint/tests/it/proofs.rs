@@ -11,7 +11,7 @@ fn check(functions: &str, body: &str, safe: &str, faulty: &str) {
         "{functions} int main(void) {{ int n = nondet_int(); __VERIFIER_assume(0 < n && n < 30000);
            int *a = malloc(n * sizeof *a); char *s = malloc(n); s[n - 1] = 0; {body} }}"
     );
-    for machine in [MachineModel::Ilp32, MachineModel::Lp64] {
+    for machine in [MachineModel::ILP32, MachineModel::LP64] {
         let is_proved = |hole| {
             let program = crate::load(&text.replace('@', hole), &Category::DEFAULT, machine);
             let program = std::sync::Arc::new(program);

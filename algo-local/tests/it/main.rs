@@ -20,7 +20,7 @@ fn check(body: &str) {
     let mut property = Property::of(&Category::DEFAULT);
     property.calls.extend(Property::default_errors().calls);
     let options = Options {
-        machine: MachineModel::Lp64,
+        machine: MachineModel::LP64,
         faults: property.faults.clone(),
         ..Options::default()
     };

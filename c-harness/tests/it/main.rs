@@ -7,7 +7,7 @@ use expect_test::{Expect, expect};
 
 fn harness(texts: &[&str], bounds: Bounds) -> Option<Harness> {
     let source = |text: &&str| Source { name: "a.c".into(), text: (*text).into() };
-    let options = Options { entry: "f".into(), machine: MachineModel::Lp64, ..Options::default() };
+    let options = Options { entry: "f".into(), machine: MachineModel::LP64, ..Options::default() };
     generate(&Vec::from_iter(texts.iter().map(source)), &options, bounds).unwrap()
 }
 

@@ -57,13 +57,13 @@ int __builtin_clzll(unsigned long long x) {
 
 int __builtin_clzl(unsigned long x) { return __builtin_clzll(x) - (64 - 8 * (int)sizeof(long)); }
 
-int __builtin_clz(unsigned x) { return __builtin_clzll(x) - 32; }
+int __builtin_clz(unsigned x) { return __builtin_clzll(x) - (64 - 8 * (int)sizeof(int)); }
 
 int __builtin_clrsbll(long long x) { return x == 0 || x == -1 ? 63 : __builtin_clzll(x < 0 ? ~x : x) - 1; }
 
 int __builtin_clrsbl(long x) { return __builtin_clrsbll(x) - (64 - 8 * (int)sizeof(long)); }
 
-int __builtin_clrsb(int x) { return __builtin_clrsbll(x) - 32; }
+int __builtin_clrsb(int x) { return __builtin_clrsbll(x) - (64 - 8 * (int)sizeof(int)); }
 
 // The number of leading or trailing zeros of 0 is undefined, and so is the shift.
 static int __bits(unsigned long long x, int count, int width) { return x ? count : 1 << (width + count); }

@@ -9,9 +9,9 @@ long long llabs(long long x) { return x < 0 ? -x : x; }
 
 int64_t imaxabs(int64_t x) { return x < 0 ? -x : x; }
 
-int rand(void) { return __VERIFIER_nondet_int() & 0x7fffffff; }
+int rand(void) { return __VERIFIER_nondet_int() & (~0u >> 1); }
 
-long random(void) { return __VERIFIER_nondet_int() & 0x7fffffff; }
+long random(void) { return (sizeof(int) < 4 ? __VERIFIER_nondet_long() : __VERIFIER_nondet_int()) & 0x7fffffff; }
 
 void *reallocarray(void *old, size_t count, size_t size) {
   return realloc(old, size && count > ~(size_t)0 / size ? ~(size_t)0 : count * size);

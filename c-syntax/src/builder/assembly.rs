@@ -15,7 +15,7 @@ impl<'a> Builder<'a, '_> {
             return Ok(Expr::Other("inline assembly that jumps to labels"));
         }
         let code = self.source_of(self.required(node, "assembly_code")?);
-        let Some((units, _)) = strings::string(code) else {
+        let Some((units, _)) = strings::string(code, cfa::IntTy::INT) else {
             return Ok(Expr::Other("inline assembly with unknown characters"));
         };
         let character = |unit| u8::try_from(unit).map_or('?', char::from);

@@ -346,28 +346,20 @@ impl<'a> Builder<'a, '_> {
                         tag,
                         fields: None,
                         pack: None,
+                        packed: false,
                         align: None,
                     });
                 };
                 let fields = self.fields(body)?;
                 // gcc lays a record out at its closing brace.
                 let position = self.packs.partition_point(|(at, _)| *at < self.range(body).1);
-                let limit = position.checked_sub(1).and_then(|position| self.packs[position].1);
+                let pack = position.checked_sub(1).and_then(|position| self.packs[position].1);
                 let own = self.record_attributes(node, body).unwrap_or_default();
                 let operand = own.operand.map(|at| Alignment::Operand(self.alignment_operand(at)));
                 let align = own.aligned.map(Alignment::Bytes).or(operand);
-                let has_bit_fields = fields
-                    .iter()
-                    .flat_map(|field| &field.declarators)
-                    .any(|(_, width)| width.is_some());
-                let pack = if own.packed { Some(1) } else { limit };
-                let aligned = align.is_some() || fields.iter().any(Field::is_aligned);
-                // The combination is compiler-dependent.
-                let unclear = limit == Some(0)
-                    || (own.aligned.is_some() && operand.is_some())
-                    || (limit.is_some() && aligned)
-                    || (limit > Some(1) && own.packed && has_bit_fields);
-                let spec = TypeSpec::Record { at, union, tag, fields: Some(fields), pack, align };
+                let unclear = pack == Some(0) || (own.aligned.is_some() && operand.is_some());
+                let (fields, packed) = (Some(fields), own.packed);
+                let spec = TypeSpec::Record { at, union, tag, fields, pack, packed, align };
                 if unclear || own.other || own.mode.is_some() { layout_changed(spec) } else { spec }
             }
             "enum_specifier" => {
@@ -632,11 +624,11 @@ fn has_plain_declarator(node: Node<'_>) -> bool {
 /// Applies an unsupported attribute: records keep their fields but lose their layout.
 fn layout_changed(spec: TypeSpec<'_>) -> TypeSpec<'_> {
     match spec {
-        TypeSpec::Record { at, union, tag, fields: Some(mut fields), pack, align } => {
+        TypeSpec::Record { at, union, tag, fields: Some(mut fields), pack, packed, align } => {
             for field in &mut fields {
                 field.plain = false;
             }
-            TypeSpec::Record { at, union, tag, fields: Some(fields), pack, align }
+            TypeSpec::Record { at, union, tag, fields: Some(fields), pack, packed, align }
         }
         TypeSpec::Qualified(spec, qualifiers) => {
             TypeSpec::Qualified(layout_changed(*spec).into(), qualifiers)

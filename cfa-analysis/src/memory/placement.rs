@@ -335,8 +335,13 @@ impl DependenceFinder<'_, '_, '_> {
     /// The dependence of a test of a truncated address.
     fn fragment(&mut self, id: ExprId) -> Option<Dependence> {
         // The lowest bytes may be fixed by an alignment that the type does not show.
-        let how =
-            if self.input.module.exprs.ty(id).bits < 32 { BITS } else { Observation::Bits(-1) };
+        let how = if self.input.module.exprs.ty(id).bits
+            < self.input.module.machine.pointer_bits.min(32)
+        {
+            BITS
+        } else {
+            Observation::Bits(-1)
+        };
         if self.is_narrow(id) { self.observe(id, id, how) } else { None }
     }
 
@@ -509,7 +514,7 @@ impl DependenceFinder<'_, '_, '_> {
         let Some(number) = self.input.module.exprs.as_const(number) else { return true };
         // Objects lie in the lower half of a 64-bit address space, but in both halves of a 32-bit
         // one.
-        IntTy { signed: true, ..ty }.wrap(number).abs() > MARGIN || (ty.signed && ty.bits == 32)
+        IntTy { signed: true, ..ty }.wrap(number).abs() > MARGIN || (ty.signed && ty.bits <= 32)
     }
 
     fn binary(&mut self, id: ExprId, op: BinOp, left: ExprId, right: ExprId) -> Option<Dependence> {

@@ -242,7 +242,7 @@ impl Provenance {
             }
             Op::Load { var, addr, region } => {
                 let mut value = self.regions[region.index()].clone().or(Tag::Null).or(Tag::Invalid);
-                if module.vars[var.index()].ty.bits != module.machine.long_bits() {
+                if module.vars[var.index()].ty.bits != module.machine.pointer_bits {
                     value = value.resized();
                 }
                 if !self.access(module, addr, region).is_disjoint(&self.external) {
@@ -285,7 +285,7 @@ impl Provenance {
             Source::Cast(operand) => {
                 let value = self.value(module, operand).resized();
                 let [from, to] = [operand, id].map(|id| module.exprs.ty(id).bits);
-                if (from + 1..=to).contains(&module.machine.long_bits()) {
+                if (from + 1..=to).contains(&module.machine.pointer_bits) {
                     value.or(Tag::Null).or(Tag::Unknown)
                 } else {
                     value

@@ -57,7 +57,7 @@ pub fn partition(module: &Module, environment: &Environment) -> Option<Partition
         environment,
         edges: edges.collect(),
         startup: module.startup_edges().into_iter().collect(),
-        pointer_bits: module.machine.long_bits(),
+        pointer_bits: module.machine.pointer_bits,
     };
     let found = &mut PointsTo::new(input);
     let unknown = unknown_accesses(input, found);

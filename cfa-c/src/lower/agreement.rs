@@ -38,7 +38,7 @@ impl<'a> Lower<'a> {
         let ty = self.declared.at_call(self.file, name, range.0).unwrap_or_else(|| {
             // An implicit declaration, whose result type matters only if the result is used.
             let own = self.signatures[func.index()].ret.clone();
-            FunctionType::unprototyped(if uses_result { Type::INT } else { own })
+            FunctionType::unprototyped(if uses_result { Type::int(self.machine) } else { own })
         });
         let values = self.values(call, &ty.params);
         let agreement = self.agreement(func, &ty, &values, uses_result);

@@ -4,12 +4,24 @@
 use cfa::assertions::{AssertionFunction, FAILURE};
 use cfa::ids::FuncId;
 
-use crate::ast::Range;
+use crate::ast::{Expr, ExprRef, Range};
 use crate::types::Type;
 
 use super::{Lower, Val};
 
 impl Lower<'_> {
+    /// Marks a failure if the arms of a conditional expression are `(void)0` and `abort()`, as in the
+    /// `assert` of avr-libc.
+    pub(super) fn note_aborting_assertion(&mut self, yes: ExprRef, no: ExprRef, range: Range) {
+        let ast = self.ast();
+        if let (Expr::Cast(_, zero), Expr::Call(callee, _)) = (ast.expr(yes), ast.expr(no))
+            && let (Expr::Number("0"), Expr::Ident("abort")) = (ast.expr(*zero), ast.expr(*callee))
+            && self.type_of(yes) == Type::Void
+        {
+            self.call_site(FAILURE, range);
+        }
+    }
+
     /// Lowers a call with evaluated arguments; `None` if `name` is not an assertion function.
     pub(super) fn assertion(
         &mut self,
@@ -43,7 +55,7 @@ impl Lower<'_> {
             self.check_exit(cfa::Roots::StaticAndStack, range);
         }
         self.cur = after;
-        let ret = signature.map_or(Type::INT, |signature| signature.ret);
+        let ret = signature.map_or(Type::int(self.machine), |signature| signature.ret);
         Some(if ret.storage(self.machine).is_some() { self.constant(0, ret) } else { Val::Void })
     }
 }

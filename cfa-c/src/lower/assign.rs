@@ -176,7 +176,7 @@ impl Lower<'_> {
         used: bool,
     ) -> Val {
         let op = if increment { Binary::Add } else { Binary::Sub };
-        let one = self.constant(1, Type::INT);
+        let one = self.constant(1, Type::int(self.machine));
         let Some((var, ty)) = self.target(target) else {
             self.mark_use(target, Use::Write);
             let lvalue = self.lvalue(target);

@@ -26,7 +26,7 @@ impl<'a> Lower<'a> {
                     self.constant_value(*arg).is_some()
                         && !self.has_effects(|lower| lower.discard(*arg)),
                 );
-                self.constant(known, Type::INT)
+                self.constant(known, Type::int(self.machine))
             }
             ("__builtin_types_compatible_p", [left, right]) => {
                 self.compatible(*left, *right, range)
@@ -41,7 +41,7 @@ impl<'a> Lower<'a> {
                     Type::Record(index) => 12 + i128::from(self.records[index].union),
                     _ => return Some(self.unsupported_value(format!("call of '{name}'"), range)),
                 };
-                self.constant(class, Type::INT)
+                self.constant(class, Type::int(self.machine))
             }
             // The result depends on the optimisation level.
             ("__builtin_object_size" | "__builtin_dynamic_object_size", [_, _]) => {
@@ -66,7 +66,7 @@ impl<'a> Lower<'a> {
             )
         });
         match answer {
-            Some(answer) => self.constant(i128::from(answer), Type::INT),
+            Some(answer) => self.constant(i128::from(answer), Type::int(self.machine)),
             None => self.unsupported_value("call of '__builtin_types_compatible_p'", range),
         }
     }

@@ -349,7 +349,7 @@ impl<'a> Lower<'a> {
         {
             let values = self.arguments(args, &[], range);
             // The parameter and the result have type `long`.
-            let long = int(self.machine.long_bits(), true);
+            let long = int(self.machine.long_bits, true);
             let value = values.into_iter().next().expect("there is an argument");
             return self.convert(value, &long, range);
         }
@@ -422,7 +422,7 @@ impl<'a> Lower<'a> {
                 Some(ty) if ty.storage(self.machine).is_some() => self.constant(0, ty),
                 Some(Type::Void) => Val::Void,
                 Some(ty) => opaque(ty),
-                None => self.constant(0, Type::INT),
+                None => self.constant(0, Type::int(self.machine)),
             };
         }
         if let Some(suffix) = nondet {
@@ -472,7 +472,7 @@ impl<'a> Lower<'a> {
         let ty = match declared {
             Some(ty) => ty,
             None if suffix == "char" => Type::Int(self.plain_char),
-            None => nondet_type(suffix, self.machine).unwrap_or(Type::INT),
+            None => nondet_type(suffix, self.machine).unwrap_or(Type::int(self.machine)),
         };
         let is_truth = ty == Type::Bool || matches!(suffix, "bool" | "_Bool");
         let origin = HavocOrigin::Nondet { function: Arc::from(name) };

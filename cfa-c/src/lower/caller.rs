@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The lowering as a [`Caller`], for the expansion of library calls.
 
-use c_emit::Assumption;
 use c_libc::Caller;
 use c_sema::types::Type;
 use c_syntax::ast::ExprRef;
@@ -42,7 +41,6 @@ impl<'a> Caller for Construct<'_, 'a, Call<'_, 'a>> {
         fn check(check: Check) = check_for_library;
         fn query(query: Query, pointer: ExprId) -> ExprId = query;
         fn havoc(origin: HavocOrigin, ty: &Type) -> Val = havoc;
-        fn rely_on(assumption: Assumption) = rely_on;
         fn room_in_member(arg: ExprRef, pointer: ExprId) -> Option<ExprId> = room_in_member;
     }
 

@@ -88,7 +88,7 @@ impl<'a> Lower<'a> {
     /// An integer that is 0 exactly if the value compares equal to 0 (C11 6.3.1.2).
     pub(super) fn condition(&mut self, mut value: Val, range: Range) -> ExprId {
         if value.is_multiword() {
-            let zero = self.constant(0, Type::INT);
+            let zero = self.constant(0, Type::int(self.machine));
             value = c_arith::arithmetic(&mut self.emitter(range), Binary::Ne, value, zero);
         }
         let (expr, ty) = self.integer(value, range);

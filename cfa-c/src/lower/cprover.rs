@@ -61,7 +61,8 @@ impl<'a> Lower<'a> {
             let equal = self.exprs.cmp(CmpOp::Eq, a, b);
             all = self.exprs.and(all, equal);
         }
-        Some(Val::Int(if op == Binary::Eq { all } else { self.exprs.not(all) }, Type::INT))
+        let holds = if op == Binary::Eq { all } else { self.exprs.not(all) };
+        Some(self.int_value(holds))
     }
 
     /// Whether what was parsed as `left ?: right` is `left ==> right`.
@@ -82,7 +83,8 @@ impl<'a> Lower<'a> {
         }
         let premise = self.value(left);
         let premise = self.condition(premise, range);
-        let is_vacuous = Val::Int(self.exprs.not(premise), Type::INT);
+        let is_vacuous = self.exprs.not(premise);
+        let is_vacuous = self.int_value(is_vacuous);
         self.logical(false, is_vacuous, right, range)
     }
 
@@ -153,7 +155,8 @@ impl<'a> Lower<'a> {
         let value = self.exprs.binary(BinOp::Add, current, one);
         self.edge(step, head, Op::Assign { var, value }, range);
         let [all, some] = [is_universal, !is_universal].map(|truth| self.exprs.truth_const(truth));
-        Some(Val::Int(self.join((exhausted, all), (found, some), &Type::INT, range), Type::INT))
+        let holds = self.join((exhausted, all), (found, some), &Type::int(self.machine), range);
+        Some(self.int_value(holds))
     }
 
     /// See [`c_libc::Caller::state`].

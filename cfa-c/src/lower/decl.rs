@@ -161,7 +161,7 @@ impl<'a> Lower<'a> {
         let value = match self.ast().expr(init) {
             Expr::Init(items) => match items.first() {
                 Some(item) => return self.initial_value(item.value, ty),
-                None => self.constant(0, Type::INT),
+                None => self.constant(0, Type::int(self.machine)),
             },
             _ => self.value(init),
         };

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The lowering as an [`Emitter`], for the crates that expand operators and library calls.
 
-use c_emit::{Emitter, Val};
+use c_emit::{Assumption, Emitter, Val};
 use c_sema::types::Type;
 use c_syntax::ast::{Binary, Range};
 use cfa::{ExprId, Exprs, Fault, HavocOrigin, IntTy, MachineModel, NodeId, Op, Operands, VarId};
@@ -39,6 +39,7 @@ impl<Syntax> Emitter for Construct<'_, '_, Syntax> {
         fn flow_to(node: NodeId) = flow_to;
         fn unsupported(construct: String) -> Val = unsupported_value;
         fn guard(fault: Fault, cond: ExprId, operands: Operands) = guard_if_possible;
+        fn rely_on(assumption: Assumption) = rely_on;
         fn arithmetic(op: Binary, left: Val, right: Val) -> Val = checked_arithmetic;
         fn convert(value: Val, to: &Type) -> Val = convert;
         fn condition(value: Val) -> ExprId = condition;

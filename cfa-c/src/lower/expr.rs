@@ -33,7 +33,7 @@ impl<'a> Lower<'a> {
                 Some(number) => self.numeric_literal(number, range),
                 None => self.unsupported_value(format!("the number '{text}'"), range),
             },
-            Expr::Char(text) => match literals::character(text, self.plain_char) {
+            Expr::Char(text) => match literals::character(text, self.machine) {
                 Some((value, ty)) => self.constant(value, ty),
                 None => self.unsupported_value(format!("the character constant {text}"), range),
             },
@@ -118,7 +118,10 @@ impl<'a> Lower<'a> {
             }
             Number::Float(bits, ty) => self.constant(bits, ty),
             Number::Imaginary(number) => {
-                let parts = vec![self.constant(0, Type::INT), self.numeric_literal(*number, range)];
+                let parts = vec![
+                    self.constant(0, Type::int(self.machine)),
+                    self.numeric_literal(*number, range),
+                ];
                 let ty = Type::Complex(parts[1].ty().into());
                 c_arith::value_of_elements(&mut self.emitter(range), parts, &ty)
             }
@@ -194,6 +197,7 @@ impl<'a> Lower<'a> {
         self.cur = yes_start;
         self.discard(yes);
         let yes_end = std::mem::replace(&mut self.cur, no_start);
+        self.note_aborting_assertion(yes, no, range);
         self.discard(no);
         let no_end = std::mem::replace(&mut self.cur, before);
         if yes_start == yes_end && no_start == no_end {
@@ -243,7 +247,7 @@ impl<'a> Lower<'a> {
         range: Range,
     ) -> Val {
         self.unsupported(construct, range);
-        self.arbitrary(&Type::INT)
+        self.arbitrary(&Type::int(self.machine))
     }
 
     /// A placeholder value for use after an unsupported edge.
@@ -279,8 +283,8 @@ impl<'a> Lower<'a> {
                 self.unsupported_value(format!("the type '{name}' as a value"), range)
             }
             None => match name {
-                "true" => self.constant(1, Type::INT),
-                "false" => self.constant(0, Type::INT),
+                "true" => self.constant(1, Type::int(self.machine)),
+                "false" => self.constant(0, Type::int(self.machine)),
                 "NULL" | "nullptr" => self.constant(0, Type::Pointer(Type::Void.into())),
                 "__func__" | "__FUNCTION__" | "__PRETTY_FUNCTION__" => {
                     let lvalue = self.lvalue(at);
@@ -329,21 +333,22 @@ impl<'a> Lower<'a> {
         match value {
             Val::Int(_, Type::VaList) => {
                 self.unsupported("variable argument list as a value", range);
-                expect_int(self.arbitrary(&Type::INT))
+                expect_int(self.arbitrary(&Type::int(self.machine)))
             }
             Val::Int(expr, ty) => (expr, ty),
             Val::Opaque(ty, why) => {
                 self.unsupported(&*why, range);
-                let ty = if ty.storage(self.machine).is_some() { ty } else { Type::INT };
+                let ty =
+                    if ty.storage(self.machine).is_some() { ty } else { Type::int(self.machine) };
                 expect_int(self.arbitrary(&ty))
             }
             Val::Aggregate(_, ty) => {
                 self.unsupported(ty.describe(), range);
-                expect_int(self.arbitrary(&Type::INT))
+                expect_int(self.arbitrary(&Type::int(self.machine)))
             }
             Val::Void => {
                 self.unsupported("void value", range);
-                expect_int(self.arbitrary(&Type::INT))
+                expect_int(self.arbitrary(&Type::int(self.machine)))
             }
         }
     }
@@ -354,7 +359,7 @@ impl<'a> Lower<'a> {
         if ty.is_float() {
             self.unsupported("floating-point value in place of an integer", range);
         }
-        let ty = promote(self.exprs.ty(expr));
+        let ty = promote(self.exprs.ty(expr), self.machine);
         self.exprs.cast(expr, ty)
     }
 
@@ -402,9 +407,9 @@ impl<'a> Lower<'a> {
                 };
                 let expr = match from {
                     // gcc sign-extends pointers to wider integers, whatever their signedness.
-                    Type::Pointer(_) if storage.bits > self.machine.long_bits() => self
+                    Type::Pointer(_) if storage.bits > self.machine.pointer_bits => self
                         .exprs
-                        .cast(expr, IntTy { bits: self.machine.long_bits(), signed: true }),
+                        .cast(expr, IntTy { bits: self.machine.pointer_bits, signed: true }),
                     _ => expr,
                 };
                 let expr = if *to == Type::Bool && from != Type::Bool {
@@ -444,7 +449,7 @@ impl<'a> Lower<'a> {
             return Type::Unknown("bit-field after a comma operator");
         }
         if let Expr::Str(text) = self.ast().expr(at) {
-            return match literals::string_of(text, self.plain_char) {
+            return match literals::string_of(text, self.machine) {
                 Some((units, ty)) => {
                     Type::Array(Type::Int(ty).into(), Some(units.len() as u64 + 1))
                 }
@@ -457,7 +462,7 @@ impl<'a> Lower<'a> {
             && [yes, no].iter().all(|branch| matches!(self.ast().expr(*branch), Expr::Number(_)))
             && let (Type::Int(yes), Type::Int(no)) = (self.type_of(yes), self.type_of(no))
         {
-            return Type::Int(crate::types::common(yes, no));
+            return Type::Int(crate::types::common(yes, no, self.machine));
         }
         let mark = self.graph.edges.len();
         let ty = self.unevaluated(|lower| {
@@ -582,7 +587,8 @@ impl<'a> Lower<'a> {
                 let value = self.value(arg);
                 let expr = self.condition(value, range);
                 let not = self.exprs.not(expr);
-                Val::Int(self.bounded(not, range), Type::INT)
+                let not = self.bounded(not, range);
+                self.int_value(not)
             }
             Unary::Neg | Unary::BitNot if self.is_wide_field(arg) => self
                 .unsupported_value("arithmetic with a bit-field that is wider than an int", range),

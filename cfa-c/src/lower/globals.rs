@@ -33,7 +33,8 @@ impl Lower<'_> {
     pub(super) fn define_errno(&mut self) {
         let Some(func) = self.library_function("__errno_any") else { return };
         let escapes = self.asts.iter().any(errno_escapes);
-        let binding = self.static_binding("(errno)", "errno", Type::INT, escapes, Some(0));
+        let binding =
+            self.static_binding("(errno)", "errno", Type::int(self.machine), escapes, Some(0));
         let Some(errno) = lvalue_of(&binding) else { return };
         let ops = self.captured(|lower| lower.static_zero(&errno.place, &errno.ty, (0, 0)));
         self.inits.push(Init { ops, rank: Rank::Explicit, span: self.funcs[func.index()].span });
@@ -44,7 +45,7 @@ impl Lower<'_> {
     pub(super) fn as_errno(&self, at: ExprRef) -> Option<Lvalue> {
         let place =
             self.libc.errno.as_ref().filter(|_| is_errno(self.ast(), self.ast().expr(at)))?;
-        Some(Lvalue::new(place.clone(), Type::INT))
+        Some(Lvalue::new(place.clone(), Type::int(self.machine)))
     }
 
     /// Gives `errno` an unmodelled value.
@@ -71,7 +72,9 @@ impl Lower<'_> {
     /// `errno`.
     pub(super) fn write_global(&mut self, name: &str, value: Option<Val>, range: Range) {
         let lvalue = match name {
-            "errno" => self.libc.errno.clone().map(|place| Lvalue::new(place, Type::INT)),
+            "errno" => {
+                self.libc.errno.clone().map(|place| Lvalue::new(place, Type::int(self.machine)))
+            }
             _ => self.imported_global(name).map(|(lvalue, _)| lvalue),
         };
         let Some(lvalue) = lvalue else { return };
@@ -106,7 +109,7 @@ impl Lower<'_> {
         for (name, initial) in GLOBALS {
             let Some((lvalue, at)) = self.imported_global(name) else { continue };
             let value = match initial {
-                Initial::Value(value) => Some(self.constant(value, Type::INT)),
+                Initial::Value(value) => Some(self.constant(value, Type::int(self.machine))),
                 Initial::Stream => self
                     .object(format!("(*{name})").into(), (STREAM_SIZE, 8), VarScope::Global, false)
                     .inspect(|&addr| {

@@ -101,7 +101,7 @@ impl<'a> Lower<'a> {
                 self.exprs.or(exhausted, too_large)
             }
         };
-        let code = self.constant(ENOMEM, Type::INT);
+        let code = self.constant(ENOMEM, Type::int(self.machine));
         self.null_if(fails, range, |lower| lower.set_errno(code, range), allocate)
     }
 

@@ -188,7 +188,7 @@ impl<'a> Lower<'a> {
     /// The end offset of a subobject, rounded up to a byte for bit-fields.
     fn end_of(&self, target: &Target) -> Option<u64> {
         let size = match target.lvalue.bits {
-            Some(bits) => u64::from((bits.shift % 8 + bits.width).div_ceil(8)),
+            Some(bits) => u64::from((bits.preceding + bits.width).div_ceil(8)),
             None => size_align(&target.lvalue.ty, &self.records, self.machine)?.0,
         };
         Some(target.offset + size)

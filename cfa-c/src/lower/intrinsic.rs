@@ -56,16 +56,29 @@ impl<'a> Lower<'a> {
                 let value = args.get(1).map(|value| self.value(*value));
                 self.write_global(&text?, value, range);
             }
+            // The values of the modes are those of x86.
+            "__rounding_mode" | "__set_rounding_mode"
+                if self.machine.architecture != cfa::Architecture::X86 =>
+            {
+                return Some(self.unsupported_value("rounding mode on this processor", range));
+            }
             "__rounding_mode" => {
                 let var = self.rounding_variable(range);
-                return Some(self.read(var, &Type::INT));
+                return Some(self.read(var, &Type::Int(cfa::IntTy::INT)));
             }
             "__set_rounding_mode" => {
                 let (var, mode) = (self.rounding_variable(range), self.value(args[0]));
-                let value = self.convert_int(mode, &Type::INT, range);
+                let value = self.convert_int(mode, &Type::Int(cfa::IntTy::INT), range);
                 self.emit(Op::Assign { var, value }, range);
             }
-            "__has_checks" => return Some(self.constant(self.checks.has_any().into(), Type::INT)),
+            "__is_big_endian" => {
+                return Some(
+                    self.constant(self.machine.big_endian.into(), Type::int(self.machine)),
+                );
+            }
+            "__has_checks" => {
+                return Some(self.constant(self.checks.has_any().into(), Type::int(self.machine)));
+            }
             "__copy" | "__fill" => {
                 let values = self.arguments(args, &[], range).into_iter();
                 let exprs = Vec::from_iter(values.map(|value| self.integer(value, range).0));
@@ -111,7 +124,7 @@ impl<'a> Lower<'a> {
         let ty = match choice {
             Choice::AllocationFailure | Choice::OpenFailure | Choice::OutputFailure => Type::Bool,
             Choice::PartialOutput => Type::Int(self.machine.size_type()),
-            Choice::TimeZone | Choice::Implementation => Type::INT,
+            Choice::TimeZone | Choice::Implementation => Type::int(self.machine),
         };
         self.havoc(HavocOrigin::Nondet { function: choice.function().into() }, &ty, range)
     }

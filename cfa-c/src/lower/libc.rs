@@ -113,7 +113,7 @@ impl<'a> Lower<'a> {
     pub(super) fn lowered_model(&mut self, call: &Call<'_, 'a>) -> Option<Val> {
         if let (ERRNO_LOCATION, Some(Place::Memory(addr))) = (call.name, self.libc.errno.clone()) {
             self.call_site(call.name, call.range);
-            return Some(Val::Int(addr, Type::Pointer(Type::INT.into())));
+            return Some(Val::Int(addr, Type::Pointer(Type::int(self.machine).into())));
         }
         let models = [Self::intrinsic, Self::allocation, Self::division];
         if let Some(value) = models.into_iter().find_map(|model| model(self, call)) {

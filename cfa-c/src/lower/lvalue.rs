@@ -34,7 +34,9 @@ pub(super) struct Bits {
     /// The number of bytes of the unit that exist, if they are accessed one by one.
     bytes: Option<u32>,
     /// The lowest bit.
-    pub(super) shift: u32,
+    shift: u32,
+    /// The bits of its first byte that precede it.
+    pub(super) preceding: u32,
     pub(super) width: u32,
 }
 
@@ -85,7 +87,7 @@ impl<'a> Lower<'a> {
                     }
                     _ => {
                         self.unsupported("dereference of a non-pointer", range);
-                        Lvalue::unmodelled("dereference", Type::INT)
+                        Lvalue::unmodelled("dereference", Type::int(self.machine))
                     }
                 }
             }
@@ -117,7 +119,7 @@ impl<'a> Lower<'a> {
                     }
                     _ => {
                         self.unsupported("subscript of a non-array", range);
-                        Lvalue::unmodelled("subscript", Type::INT)
+                        Lvalue::unmodelled("subscript", Type::int(self.machine))
                     }
                 }
             }
@@ -146,7 +148,7 @@ impl<'a> Lower<'a> {
                     Some(member) => member,
                     None => {
                         self.unsupported(format!("the member '{field}'"), range);
-                        Lvalue::unmodelled("member", Type::INT)
+                        Lvalue::unmodelled("member", Type::int(self.machine))
                     }
                 }
             }
@@ -204,7 +206,7 @@ impl<'a> Lower<'a> {
             }
             Some(Binding::Typedef(_) | Binding::Const(..)) | None => {
                 self.unsupported(format!("'{name}' in place of a variable"), range);
-                Lvalue::unmodelled("no variable", Type::INT)
+                Lvalue::unmodelled("no variable", Type::int(self.machine))
             }
         }
     }
@@ -231,10 +233,11 @@ impl<'a> Lower<'a> {
         }
         let Some(width) = width else { return Lvalue::new(self.offset_place(whole, bit / 8), ty) };
         let end = bit + u64::from(width) - 1;
-        let bytes = (end / 8 - bit / 8 + 1) as u32;
+        let (bytes, preceding) = ((end / 8 - bit / 8 + 1) as u32, (bit % 8) as u32);
         if self.tables.packed_fields && bytes <= 8 {
             let unit = IntTy { bits: 8 * bytes.next_power_of_two(), signed: false };
-            let bits = Some(Bits { unit, bytes: Some(bytes), shift: (bit % 8) as u32, width });
+            let shift = self.shift_in(8 * bytes, preceding, width);
+            let bits = Some(Bits { unit, bytes: Some(bytes), shift, preceding, width });
             return Lvalue { place: self.offset_place(whole, bit / 8), ty, bits };
         }
         // On i386 a unit of 64 bits may begin at a multiple of 32.
@@ -246,11 +249,13 @@ impl<'a> Lower<'a> {
         };
         let place = self.offset_place(whole, bit / step * step / 8);
         let unit = IntTy { bits: unit as u32, signed: false };
-        Lvalue {
-            place,
-            ty,
-            bits: Some(Bits { unit, bytes: None, shift: (bit % step) as u32, width }),
-        }
+        let shift = self.shift_in(unit.bits, (bit % step) as u32, width);
+        Lvalue { place, ty, bits: Some(Bits { unit, bytes: None, shift, preceding, width }) }
+    }
+
+    /// The lowest bit of a part of an integer of `whole` bits, given its position in address order.
+    fn shift_in(&self, whole: u32, position: u32, width: u32) -> u32 {
+        if self.machine.big_endian { whole - position - width } else { position }
     }
 
     /// The value at an lvalue: a scalar is loaded, an array or function becomes its address.
@@ -304,8 +309,9 @@ impl<'a> Lower<'a> {
     /// 6.3.1.1p2).
     fn promoted_field(&mut self, value: ExprId, ty: Type, width: u32) -> Val {
         match ty {
-            Type::Int(declared) if width <= 32 => {
-                let promoted = IntTy { bits: 32, signed: width < 32 || declared.signed };
+            Type::Int(declared) if width <= self.machine.int_bits => {
+                let bits = self.machine.int_bits;
+                let promoted = IntTy { bits, signed: width < bits || declared.signed };
                 Val::Int(self.exprs.cast(value, promoted), Type::Int(promoted))
             }
             ty => Val::Int(value, ty),
@@ -318,7 +324,7 @@ impl<'a> Lower<'a> {
         (0..bytes).fold(zero, |unit, at| {
             let place = self.offset_place(place, at.into());
             let byte = self.load(&place, BYTE, None, range);
-            self.insert_bits(unit, byte, 8 * at, 8)
+            self.insert_bits(unit, byte, self.shift_in(8 * bytes, 8 * at, 8), 8)
         })
     }
 
@@ -327,7 +333,7 @@ impl<'a> Lower<'a> {
         let unit = self.saved(unit, range);
         for at in 0..bytes {
             let place = self.offset_place(place, at.into());
-            let byte = self.extract_bits(unit, 8 * at, 8, BYTE);
+            let byte = self.extract_bits(unit, self.shift_in(8 * bytes, 8 * at, 8), 8, BYTE);
             self.store_at(&place, byte, range);
         }
     }
@@ -356,7 +362,8 @@ impl<'a> Lower<'a> {
         slots.iter().find_map(|slot| {
             let width = u64::from(self.vars[slot.var.index()].ty.bits);
             let shift = offset.checked_sub(slot.offset)? * 8;
-            (shift + u64::from(bits) <= width).then_some((slot.var, shift as u32))
+            (shift + u64::from(bits) <= width)
+                .then(|| (slot.var, self.shift_in(width as u32, shift as u32, bits)))
         })
     }
 
@@ -388,7 +395,12 @@ impl<'a> Lower<'a> {
                 let var = self.temporary(ty);
                 self.vars[var.index()].float = float;
                 self.emit(Op::Load { var, addr: *addr, region: RegionId::SHARED }, range);
-                self.exprs.var(var, ty)
+                let value = self.exprs.var(var, ty);
+                if self.machine.big_endian && ty.bits > 8 {
+                    // The pass `byte_order` reverses the bytes here if their order can be observed.
+                    self.emit(Op::Assign { var, value }, range);
+                }
+                value
             }
             Place::Unmodelled(why) => {
                 self.unsupported(&**why, range);
@@ -438,8 +450,15 @@ impl<'a> Lower<'a> {
         let mut done = 0;
         while done < bits {
             let (var, shift) = self.slot(slots, offset + u64::from(done / 8), 8)?;
-            let count = (self.vars[var.index()].ty.bits - shift).min(bits - done);
-            found.push((var, shift, done, count));
+            let whole = self.vars[var.index()].ty.bits;
+            let position = self.shift_in(whole, shift, 8);
+            let count = (whole - position).min(bits - done);
+            found.push((
+                var,
+                self.shift_in(whole, position, count),
+                self.shift_in(bits, done, count),
+                count,
+            ));
             done += count;
         }
         Some(found)
@@ -599,7 +618,7 @@ impl<'a> Lower<'a> {
     }
 
     fn string(&mut self, text: &str) -> Lvalue {
-        match crate::literals::string_of(text, self.plain_char) {
+        match crate::literals::string_of(text, self.machine) {
             Some((units, ty)) => self.string_object(units, ty),
             None => Lvalue::unmodelled(
                 "string literal with unknown characters",

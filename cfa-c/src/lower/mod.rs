@@ -321,7 +321,7 @@ fn lowering<'a>(
         applications: FxHashMap::default(),
         libc: libc::Libc::new(asts, options),
         options,
-        plain_char: cfa::ir::IntTy { bits: 8, signed: !options.unsigned_char },
+        plain_char: options.machine.plain_char(),
         sites: loop_sites::Sites::new(options.loop_sites),
         undefined: BTreeSet::new(),
         environment: undefined::Environment::default(),

@@ -113,7 +113,7 @@ impl Lower<'_> {
 
     /// Joins the arms of a conditional expression, each given with its last node.
     pub(super) fn join_multiword(&mut self, arms: [(NodeId, Val); 2], range: Range) -> Val {
-        let ty = common_arithmetic(&arms[0].1.ty(), &arms[1].1.ty());
+        let ty = common_arithmetic(&arms[0].1.ty(), &arms[1].1.ty(), self.machine);
         let result = ty.map(|ty| Lvalue::new(self.temporary_place(&ty), ty));
         let after = self.fresh();
         for (end, value) in arms {

@@ -306,7 +306,7 @@ impl<'a> Lower<'a> {
                 self.initialise(&place, &ty, init, false, range);
                 Lvalue::new(place, ty)
             }
-            _ => Lvalue::new(Place::Unmodelled("compound literal".into()), Type::INT),
+            _ => Lvalue::new(Place::Unmodelled("compound literal".into()), Type::int(self.machine)),
         }
     }
 }

@@ -57,7 +57,7 @@ impl<'a> Lower<'a> {
             if self.may_be_adjacent(left, right) {
                 let what = "order of addresses of different objects".into();
                 let truth = self.havoc(HavocOrigin::Unmodelled { what }, &Type::Bool, range);
-                return self.convert(truth, &Type::INT, range);
+                return self.convert(truth, &Type::int(self.machine), range);
             }
             let ty = self.machine.size_type();
             (self.exprs.cast(left, ty), self.exprs.cast(right, ty))
@@ -88,7 +88,12 @@ impl<'a> Lower<'a> {
             (left, self.promoted(right, range))
         };
         let result = c_arith::integer_operator(&mut self.exprs, op, left, right);
-        Val::Int(self.bounded(result, range), Type::Int(self.exprs.ty(result)))
+        let result = self.bounded(result, range);
+        if comparison {
+            self.int_value(result)
+        } else {
+            Val::Int(result, Type::Int(self.exprs.ty(result)))
+        }
     }
 
     /// Pointer addition and subtraction. Returns the operands as `Err` for any other operation.
@@ -101,7 +106,7 @@ impl<'a> Lower<'a> {
     ) -> Result<Val, (Val, Val)> {
         match (op, left, right) {
             (Binary::Sub, Val::Int(a, Type::Pointer(of)), Val::Int(b, Type::Pointer(_))) => {
-                let signed = IntTy { bits: self.machine.long_bits(), signed: true };
+                let signed = IntTy { bits: self.machine.pointer_bits, signed: true };
                 let bytes = self.exprs.distance(a, b);
                 let Some(size) =
                     self.size_of(&of).filter(|size| self.exprs.as_const(*size) != Some(0))
@@ -157,7 +162,8 @@ impl<'a> Lower<'a> {
             self.cur = before;
             let expr =
                 if is_and { self.exprs.and(left, right) } else { self.exprs.or(left, right) };
-            return Val::Int(self.bounded(expr, range), Type::INT);
+            let expr = self.bounded(expr, range);
+            return self.int_value(expr);
         }
         let end = std::mem::replace(&mut self.cur, before);
         match self.exprs.as_const(left).map(|value| (value != 0) == is_and) {
@@ -165,9 +171,10 @@ impl<'a> Lower<'a> {
             Some(true) => {
                 self.flow_to(start, range);
                 self.cur = end;
-                Val::Int(self.exprs.truth(right), Type::INT)
+                let truth = self.exprs.truth(right);
+                self.int_value(truth)
             }
-            Some(false) => self.constant(i128::from(!is_and), Type::INT),
+            Some(false) => self.constant(i128::from(!is_and), Type::int(self.machine)),
             None => {
                 let (yes, no) = (self.fresh(), self.fresh());
                 let (on_true, on_false) = if is_and { (start, no) } else { (yes, start) };
@@ -176,10 +183,15 @@ impl<'a> Lower<'a> {
                 self.assume(right, yes, no, range);
                 let one = self.exprs.truth_const(true);
                 let zero = self.exprs.truth_const(false);
-                let expr = self.join((yes, one), (no, zero), &Type::INT, range);
-                Val::Int(expr, Type::INT)
+                let expr = self.join((yes, one), (no, zero), &Type::int(self.machine), range);
+                self.int_value(expr)
             }
         }
+    }
+
+    /// A value of type `int`, such as a truth value, whose expression may have another width.
+    pub(super) fn int_value(&mut self, value: ExprId) -> Val {
+        Val::Int(self.exprs.cast(value, self.machine.int()), Type::int(self.machine))
     }
 
     /// Joins two branches, merging their values in a temporary.
@@ -222,6 +234,7 @@ impl<'a> Lower<'a> {
         let yes_end = self.cur;
         let no_start = self.fresh();
         self.cur = no_start;
+        self.note_aborting_assertion(yes, no, range);
         let no_value = self.value(no);
         let no_end = self.cur;
         self.cur = before;
@@ -303,7 +316,7 @@ impl<'a> Lower<'a> {
         if kept.is_multiword() || value.is_multiword() {
             return self.join_multiword([(yes, kept), (self.cur, value)], range);
         }
-        let ty = self.common_type(&kept, &value).unwrap_or(Type::INT);
+        let ty = self.common_type(&kept, &value).unwrap_or(Type::int(self.machine));
         let b = self.convert_int(value, &ty, range);
         let no_end = std::mem::replace(&mut self.cur, yes);
         let a = self.convert_int(kept, &ty, range);
@@ -334,7 +347,7 @@ impl<'a> Lower<'a> {
                 c_arith::common_format(yes, no).map(|format| Type::of_format(format, self.machine))
             }
             _ => match (a.storage(self.machine), b.storage(self.machine)) {
-                (Some(a), Some(b)) => Some(Type::Int(common(a, b))),
+                (Some(a), Some(b)) => Some(Type::Int(common(a, b, self.machine))),
                 _ => None,
             },
         }

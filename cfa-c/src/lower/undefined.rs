@@ -38,7 +38,8 @@ impl<'a> Lower<'a> {
     pub(super) fn undefined(&mut self, call: &Call<'_, 'a>, values: &[Val]) -> Val {
         let Call { name, func, args, range, .. } = *call;
         let in_library = names::is_function(name);
-        let ret = func.map_or(Type::INT, |func| self.signatures[func.index()].ret.clone());
+        let ret =
+            func.map_or(Type::int(self.machine), |func| self.signatures[func.index()].ret.clone());
         let list = values.last().and_then(|value| match value {
             Val::Int(list, Type::VaList)
                 if is_side_effect_free(name) && format_of(name).is_some() =>

@@ -31,6 +31,8 @@ const OTHER: i128 = 5;
 /// A structure, union or multiword value, passed as the address of a copy. The tag includes its
 /// class and size.
 const RECORD: i128 = 6;
+/// An integer that is wider than `int`, but not 64 bits wide.
+const MEDIUM: i128 = 7;
 /// A flag: this or a later argument points to writable memory.
 const WRITABLE: i128 = 8;
 
@@ -76,15 +78,16 @@ impl<'a> Lower<'a> {
 
     /// The tag and value of an argument after the default promotions.
     fn variable_argument(&mut self, value: Val, range: Range) -> (i128, ExprId) {
-        let double = Type::of_format(cfa::ir::FloatTy::F64, self.machine);
+        let double = Type::double(self.machine);
         match value {
             Val::Int(expr, Type::Pointer(_)) => (POINTER, self.exprs.cast(expr, CELL)),
             Val::Int(expr, ty @ Type::Float(..)) => {
-                (DOUBLE, self.convert_int(Val::Int(expr, ty), &double, range))
+                let bits = self.convert_int(Val::Int(expr, ty), &double, range);
+                (DOUBLE, self.exprs.cast(bits, CELL))
             }
             Val::Int(expr, ty @ (Type::Int(_) | Type::Bool)) => {
                 let expr = self.promoted(Val::Int(expr, ty), range);
-                let kind = if self.exprs.ty(expr).bits == 32 { INT } else { LONG };
+                let kind = self.integer_tag(self.exprs.ty(expr));
                 // The upper half is never read.
                 let unsigned = IntTy { bits: self.exprs.ty(expr).bits, signed: false };
                 let expr = self.exprs.cast(expr, unsigned);
@@ -101,6 +104,14 @@ impl<'a> Lower<'a> {
                 }
             }
             _ => (OTHER, self.exprs.constant(CELL, 0)),
+        }
+    }
+
+    fn integer_tag(&self, ty: IntTy) -> i128 {
+        match ty.bits {
+            64 => LONG,
+            bits if bits == self.machine.int_bits => INT,
+            _ => MEDIUM,
         }
     }
 
@@ -229,12 +240,11 @@ impl<'a> Lower<'a> {
     /// `va_arg(list, ty)`.
     fn next_argument(&mut self, list: &Place, ty: &Type, range: Range) -> Val {
         let kind = match ty {
-            Type::Int(IntTy { bits: 32, .. }) => INT,
-            Type::Int(IntTy { bits: 64, .. }) => LONG,
+            Type::Int(ty) if ty.bits >= self.machine.int_bits => self.integer_tag(*ty),
             Type::Record(_) => self.record_tag(ty),
             _ if ty.is_multiword() => self.record_tag(ty),
             Type::Pointer(_) => POINTER,
-            Type::Float(8, _) => DOUBLE,
+            _ if *ty == Type::double(self.machine) => DOUBLE,
             // This includes types subject to promotion, which no argument can have.
             _ => {
                 return self.unsupported_value("variable argument of an unsupported type", range);
@@ -253,7 +263,12 @@ impl<'a> Lower<'a> {
             range,
         );
         let cell = self.exprs.displace(at, STEP / 2);
-        let cell = self.load(&Place::Memory(cell), CELL, ty.format(), range);
+        let cell = self.load(
+            &Place::Memory(cell),
+            CELL,
+            ty.format().filter(|it| it.bits() == CELL),
+            range,
+        );
         let value = self.exprs.displace(at, STEP);
         self.store_at(list, value, range);
         self.lists_read.push(self.graph.edges.len());

@@ -97,15 +97,15 @@ fn value(expr: &str, machine: MachineModel) -> Option<i128> {
 #[test]
 fn constants_have_the_values_of_gcc() {
     for (expr, ilp32, lp64) in TABLE {
-        assert_eq!(value(expr, MachineModel::Ilp32), Some(*ilp32), "{expr} on ILP32");
-        assert_eq!(value(expr, MachineModel::Lp64), Some(*lp64), "{expr} on LP64");
+        assert_eq!(value(expr, MachineModel::ILP32), Some(*ilp32), "{expr} on ILP32");
+        assert_eq!(value(expr, MachineModel::LP64), Some(*lp64), "{expr} on LP64");
     }
 }
 
 #[test]
 fn undefined_operations_are_not_folded() {
     for expr in ["1 / 0", "1 % 0", "1 << 32", "1 << -1", "1u >> 32", "(-2147483647 - 1) / -1"] {
-        assert_eq!(value(expr, MachineModel::Ilp32), None, "{expr}");
+        assert_eq!(value(expr, MachineModel::ILP32), None, "{expr}");
     }
 }
 
@@ -113,7 +113,7 @@ fn undefined_operations_are_not_folded() {
 fn enumerations_have_the_types_of_gcc() {
     let both = |text: &str, expr: &str| {
         let program = format!("{text}; long long g = ({expr}); int main(void) {{ }}");
-        let program = try_load(&program, MachineModel::Lp64).expect("it loads");
+        let program = try_load(&program, MachineModel::LP64).expect("it loads");
         match program.edge(program.node(program.entry).leaving[0]).op {
             Op::Assign { value, .. } => program.exprs.as_const(value),
             _ => None,
@@ -134,7 +134,7 @@ fn typedefs_of_the_file_come_first() {
     let program =
         "typedef signed char size_t; typedef long int8_t; long long g = sizeof(size_t) * 100 + sizeof(int8_t);
         int main(void) { }";
-    let program = try_load(program, MachineModel::Lp64).expect("it loads");
+    let program = try_load(program, MachineModel::LP64).expect("it loads");
     let Op::Assign { value, .. } = program.edge(program.node(program.entry).leaving[0]).op else {
         panic!("no value")
     };

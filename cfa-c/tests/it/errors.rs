@@ -7,7 +7,7 @@ use expect_test::{Expect, expect};
 use crate::try_load;
 
 fn check(text: &str, expect: Expect) {
-    match try_load(text, MachineModel::Ilp32) {
+    match try_load(text, MachineModel::ILP32) {
         Ok(_) => panic!("it loads"),
         Err(error) => expect.assert_eq(&error.to_string()),
     }
@@ -118,7 +118,7 @@ fn violated_constraints() {
         ("struct s { int a; _Static_assert(sizeof(int) == 2, \"\"); };", "a static assertion"),
         ("enum { N = 1 }; void f(void) { enum { N }; _Static_assert(N); }", "a static assertion"),
     ] {
-        let error = try_load(&format!("{text} int main(void) {{}}"), MachineModel::Ilp32).err();
+        let error = try_load(&format!("{text} int main(void) {{}}"), MachineModel::ILP32).err();
         assert!(error.is_some_and(|error| error.to_string().contains(message)), "{text}");
     }
 }
@@ -134,9 +134,9 @@ fn check_deep_nesting() {
     let nested = |open: &str, close: &str, levels: usize| {
         format!("int main(void) {{ int x; {}x = 1;{} }}", open.repeat(levels), close.repeat(levels))
     };
-    assert!(try_load(&nested("{", "}", 900), MachineModel::Ilp32).is_ok());
-    assert!(try_load(&nested("if (x) ", "", 900), MachineModel::Ilp32).is_ok());
-    assert!(try_load(&nested("while (x) { ", "}", 400), MachineModel::Ilp32).is_ok());
+    assert!(try_load(&nested("{", "}", 900), MachineModel::ILP32).is_ok());
+    assert!(try_load(&nested("if (x) ", "", 900), MachineModel::ILP32).is_ok());
+    assert!(try_load(&nested("while (x) { ", "}", 400), MachineModel::ILP32).is_ok());
     check(
         &nested("{", "}", 1100),
         expect![
@@ -146,7 +146,7 @@ fn check_deep_nesting() {
     let parentheses = |levels| {
         format!("int x; int main(void) {{ x = {}1{}; }}", "(".repeat(levels), ")".repeat(levels))
     };
-    assert!(try_load(&parentheses(900), MachineModel::Ilp32).is_ok());
+    assert!(try_load(&parentheses(900), MachineModel::ILP32).is_ok());
     check(
         &parentheses(10_000),
         expect![
@@ -160,9 +160,9 @@ fn check_deep_nesting() {
             ")".repeat(levels)
         )
     };
-    assert!(try_load(&calls(490), MachineModel::Ilp32).is_ok());
+    assert!(try_load(&calls(490), MachineModel::ILP32).is_ok());
     let unary = format!("int x; int main(void) {{ x = {}x; }}", "- ".repeat(900));
-    assert!(try_load(&unary, MachineModel::Ilp32).is_ok());
+    assert!(try_load(&unary, MachineModel::ILP32).is_ok());
 }
 
 #[test]
@@ -171,11 +171,11 @@ fn long_chains_are_not_deep() {
         format!("int x; int main(void) {{ x = {}1; }}", part.repeat(count))
     };
     for part in ["x + ", "x && ", "x++ || ", "x - 2 * "] {
-        assert!(try_load(&chain(part, 3000), MachineModel::Ilp32).is_ok(), "{part}");
+        assert!(try_load(&chain(part, 3000), MachineModel::ILP32).is_ok(), "{part}");
     }
     let arms: String = (0..3000).map(|k| format!("if (x == {k}) x = {k} + 1; else ")).collect();
     assert!(
-        try_load(&format!("int x; int main(void) {{ {arms} x = 0; }}"), MachineModel::Ilp32)
+        try_load(&format!("int x; int main(void) {{ {arms} x = 0; }}"), MachineModel::ILP32)
             .is_ok()
     );
 }

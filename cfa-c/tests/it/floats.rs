@@ -50,7 +50,7 @@ fn value(expr: &str) -> i128 {
          fmax(double, double), fdim(double, double), copysign(double, double); float roundf(float); \
          long lround(double); int main(void) {{ return {expr}; }}"
     );
-    let program = try_load(&text, MachineModel::Lp64).unwrap_or_else(|error| panic!("{error}"));
+    let program = try_load(&text, MachineModel::LP64).unwrap_or_else(|error| panic!("{error}"));
     let ret = program.func(program.main).ret;
     let found = program.edges.iter().find_map(|edge| match &edge.op {
         Op::Assign { var, value } if Some(*var) == ret => closed_value(&program.exprs, *value),
@@ -143,7 +143,7 @@ fn open_nans(statements: &str) -> usize {
          int main(void) {{ int x = 0; double d = nondet_double(), e = nondet_double(), a[3]; float f = d; U u;
            struct pair p, q; union bits b; {statements}; return x; }}"
     );
-    let program = crate::try_load(&text, MachineModel::Lp64).expect("it loads");
+    let program = crate::try_load(&text, MachineModel::LP64).expect("it loads");
     program
         .edges
         .iter()

@@ -94,7 +94,7 @@ fn model(file: &Path, variant: &str) -> Program {
     let source =
         Source { name: file.display().to_string(), text: cc(file, &["-E", "-P", variant]) };
     let options = Options {
-        machine: MachineModel::Lp64,
+        machine: MachineModel::LP64,
         allocation: Allocation::MayFail,
         ..Options::default()
     };

@@ -275,7 +275,7 @@ fn comparators_with_side_effects() {
             int compare(const void *a, const void *b) {{ {compare} }}
             int main(void) {{ int x[3] = {{3, 1, 2}}; qsort(x, 3, sizeof *x, compare); return x[0]; }}"
         );
-        let program = crate::try_load(&text, cfa::MachineModel::Lp64).unwrap();
+        let program = crate::try_load(&text, cfa::MachineModel::LP64).unwrap();
         let refused = unsupported(&program)
             .into_iter()
             .filter(|what| what.starts_with("'qsort' with a comparator"));

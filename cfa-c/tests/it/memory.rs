@@ -150,8 +150,8 @@ fn observed(text: &str, machine: MachineModel) -> u64 {
 
 fn check(name: &str, text: &str, narrow: u64, wide: u64) {
     let text = format!("{PRELUDE}{}", text.replace("MIX(", "mix("));
-    assert_eq!(observed(&text, MachineModel::Ilp32), narrow, "{name} on ILP32");
-    assert_eq!(observed(&text, MachineModel::Lp64), wide, "{name} on LP64");
+    assert_eq!(observed(&text, MachineModel::ILP32), narrow, "{name} on ILP32");
+    assert_eq!(observed(&text, MachineModel::LP64), wide, "{name} on LP64");
 }
 
 /// Programs and their results on ILP32 and LP64, as gcc 12 compiles them.
@@ -301,7 +301,7 @@ fn late_resolved_indices_yield_cell_regions() {
 int get(void) { return g[at] + base[at]; } void set(int v) { g[at] = v; base[at] = v; }
 int main(void) { at = 1; base = h; set(7); at = 2; base = h + 1; set(8); mix(get()); mix(g[1]); return 0; }"
     );
-    for machine in [MachineModel::Ilp32, MachineModel::Lp64] {
+    for machine in [MachineModel::ILP32, MachineModel::LP64] {
         let program = crate::try_load(&text, machine).expect("it can be read");
         assert_eq!(
             (widths(&program, "g"), widths(&program, "h")),
@@ -315,7 +315,7 @@ int main(void) { at = 1; base = h; set(7); at = 2; base = h + 1; set(8); mix(get
 fn unresolved_indices_yield_byte_regions() {
     // `never` does not return, so its abstract result is bottom.
     let text = "int g[3]; int never(void) { for (;;) ; } int main(void) { g[1] = 2; g[0] = g[never()]; return g[1]; }";
-    let program = crate::try_load(text, MachineModel::Ilp32).expect("it can be read");
+    let program = crate::try_load(text, MachineModel::ILP32).expect("it can be read");
     assert_eq!(widths(&program, "g"), [None]);
 }
 
@@ -326,7 +326,7 @@ fn addresses_that_are_known_later_are_no_inputs() {
 struct buffer { char *bytes; unsigned count; } b;
 int main(void) { void make(struct buffer *); make(&b); unsigned at = nondet_uint(); return at < b.count ? b.bytes[at] : 0; }
 void make(struct buffer *b) { b->count = 9; b->bytes = malloc(9); b->bytes[0] = 1; }";
-    for (machine, pointer) in [(MachineModel::Ilp32, 32), (MachineModel::Lp64, 64)] {
+    for (machine, pointer) in [(MachineModel::ILP32, 32), (MachineModel::LP64, 64)] {
         let program = crate::try_load(text, machine).expect("it can be read");
         assert_eq!(widths(&program, "b"), [Some(pointer), Some(32)]);
         let foreign =

@@ -183,7 +183,7 @@ fn all_orders_of_random_expressions() {
             continue;
         }
         let statement = format!("x = {}; x = x * 10000 + g * 100 + h * 10 + a[0]", text(&tree));
-        if places(&program(&statement, MachineModel::Lp64)).0 > 0 {
+        if places(&program(&statement, MachineModel::LP64)).0 > 0 {
             continue;
         }
         let mut expect = BTreeSet::new();

@@ -34,7 +34,7 @@ fn check_models(statements: &[&str], ilp32: &[&str], lp64: &[&str]) {
              int main(void) {{ int n = nondet_int(), x = 0; int *p = a, *q = b, *r = malloc(40), *s;
                a[n] = 1; b[n] = 2; c[n] = 3; d = 1; *r = 4; {statement}; return x; }}"
         );
-        for (machine, expect) in [(MachineModel::Ilp32, ilp32), (MachineModel::Lp64, lp64)] {
+        for (machine, expect) in [(MachineModel::ILP32, ilp32), (MachineModel::LP64, lp64)] {
             let mut kinds = dependences(&text, machine);
             kinds.sort();
             kinds.dedup();
@@ -108,7 +108,7 @@ fn parameters_that_point_into_one_object() {
              int main(void) {{ {calls} return 0; }}"
         )
     };
-    for machine in [MachineModel::Ilp32, MachineModel::Lp64] {
+    for machine in [MachineModel::ILP32, MachineModel::LP64] {
         assert_eq!(dependences(&program("sort(a, a + 8); sort(b, b + 8);"), machine), [""; 0]);
         assert_eq!(
             dependences(&program("sort(a, a + 8); sort(b, a + 8);"), machine),
@@ -122,7 +122,7 @@ fn parameters_that_point_into_one_object() {
 fn numbers_among_addresses() {
     let text = "typedef unsigned long U; int a; int run(U arg) { return arg < 10; }
         int main(void) { a = 1; return run((U)&a) + run(3); }";
-    assert_eq!(dependences(text, MachineModel::Ilp32), [""; 0]);
+    assert_eq!(dependences(text, MachineModel::ILP32), [""; 0]);
 }
 
 /// The direction in which bytes are copied does not matter between different objects.
@@ -130,7 +130,7 @@ fn numbers_among_addresses() {
 fn library_functions_compare_addresses() {
     let text = "void *memmove(void *, const void *, unsigned); char a[9], b[9];
         int main(void) { memmove(a, b, 9); return a[0]; }";
-    assert_eq!(dependences(text, MachineModel::Ilp32), [""; 0]);
+    assert_eq!(dependences(text, MachineModel::ILP32), [""; 0]);
 }
 
 /// Both branches test the same value, which is chosen afresh on each visit.
@@ -168,7 +168,7 @@ fn the_only_object_of_its_class() {
              int main(void) {{ any(); make(9); ring.head++; high += any(); {more} return left() + (low < high); }}"
         )
     };
-    for machine in [MachineModel::Ilp32, MachineModel::Lp64] {
+    for machine in [MachineModel::ILP32, MachineModel::LP64] {
         for text in ["", "left();", "for (int i = 0; i < 3; i++) left();"] {
             assert_eq!(dependences(&program(text), machine), [""; 0], "{text}");
         }
@@ -217,7 +217,7 @@ fn truncation() {
 fn a_difference_is_exact_in_whichever_order_its_operands_are_resolved() {
     let text = "char b[3]; unsigned used(char **end) { return 1 + (*end - b); }
         int main(void) { char *p = b; return used(&p) == 4; }";
-    for machine in [MachineModel::Ilp32, MachineModel::Lp64] {
+    for machine in [MachineModel::ILP32, MachineModel::LP64] {
         assert_eq!(dependences(text, machine), [""; 0]);
     }
 }
@@ -239,7 +239,7 @@ fn an_index_that_shares_a_field_with_addresses_stays_a_number() {
             t->mask = 3; t->owner = t; find(t, &s); s->key = t;
             return probe(t, s) > 3;
         }";
-    assert!(!dependences(text, MachineModel::Lp64).contains(&BITS.to_owned()));
+    assert!(!dependences(text, MachineModel::LP64).contains(&BITS.to_owned()));
 }
 
 #[test]
@@ -252,7 +252,7 @@ fn a_counter_at_the_offset_of_another_objects_pointer_stays_a_number() {
             char first = *p;
             return count(&s) + first;
         }";
-    for machine in [MachineModel::Ilp32, MachineModel::Lp64] {
+    for machine in [MachineModel::ILP32, MachineModel::LP64] {
         assert_eq!(dependences(text, machine), [""; 0]);
     }
 }

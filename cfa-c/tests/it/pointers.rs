@@ -8,7 +8,7 @@ use crate::check;
 /// Compares the dump of a program for both machines.
 fn check_models(text: &str, narrow: Expect, wide: Expect) {
     check(text, narrow);
-    let dump = crate::try_load(text, cfa::MachineModel::Lp64).expect("it loads").dump();
+    let dump = crate::try_load(text, cfa::MachineModel::LP64).expect("it loads").dump();
     let lines: Vec<&str> =
         dump.lines().map(|line| line.split("   //").next().unwrap_or(line)).collect();
     wide.assert_eq(&(lines.join("\n") + "\n"));

@@ -8,7 +8,7 @@ use crate::{load, try_load};
 /// The value that `main` returns after straight-line code over constants.
 fn result(text: &str) -> i128 {
     let program =
-        try_load(text, MachineModel::Ilp32).unwrap_or_else(|error| panic!("{error}\n{text}"));
+        try_load(text, MachineModel::ILP32).unwrap_or_else(|error| panic!("{error}\n{text}"));
     let mut values = std::collections::BTreeMap::new();
     let mut node = program.entry;
     while let Some(edge) = program.node(node).leaving.first() {

@@ -58,7 +58,7 @@ fn choices_as_inputs(program: &mut Program) {
 
 fn check(statements: &[&str], expect: (usize, usize)) {
     for statement in statements {
-        for machine in [MachineModel::Ilp32, MachineModel::Lp64] {
+        for machine in [MachineModel::ILP32, MachineModel::LP64] {
             assert_eq!(places(&program(statement, machine)), expect, "{statement}");
         }
     }
@@ -80,7 +80,7 @@ impl Inputs for Choices {
 
 /// The values that `x` can have at the end.
 pub(super) fn results(statement: &str) -> Vec<i128> {
-    let mut program = program(statement, MachineModel::Lp64);
+    let mut program = program(statement, MachineModel::LP64);
     assert_eq!(places(&program).0, 0, "{statement}");
     choices_as_inputs(&mut program);
     let x = program.vars.iter().position(|var| &*var.name == "x").map(VarId::new);
@@ -159,7 +159,7 @@ fn orders_that_are_assumed() {
         // A structure in memory that is passed.
         "x = sum(*list, make(0) == 0)",
     ] {
-        assert_eq!(places(&program(statement, MachineModel::Lp64)).0, 1, "{statement}");
+        assert_eq!(places(&program(statement, MachineModel::LP64)).0, 1, "{statement}");
     }
 }
 

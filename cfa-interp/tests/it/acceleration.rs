@@ -29,7 +29,7 @@ fn seen(program: &Program, machine: &Interpreter, end: End) -> (End, u64, Vec<Op
 /// Runs a program with and without acceleration; returns the number of pauses without.
 fn both(text: &str) -> u64 {
     let program =
-        try_load(text, MachineModel::Lp64).unwrap_or_else(|error| panic!("{error}\n{text}"));
+        try_load(text, MachineModel::LP64).unwrap_or_else(|error| panic!("{error}\n{text}"));
     let mut slow = machine(&program);
     let mut pauses = 0;
     let end = loop {
@@ -147,7 +147,7 @@ fn long_loops_are_accelerated() {
             "static long next(long x) {{ return x + 3; }}\nint main(void) {{ {body} reach_error(); }}"
         );
         let program =
-            try_load(&format!("extern void reach_error(void);\n{text}"), MachineModel::Lp64)
+            try_load(&format!("extern void reach_error(void);\n{text}"), MachineModel::LP64)
                 .unwrap();
         let end = machine(&program).run(&mut NoInputs, 100_000_000);
         assert!(matches!(end, Some(End::Target(_))), "{body}: {end:?}");

@@ -36,7 +36,7 @@ fn compiled(name: &str, text: &str) -> Option<u32> {
 }
 
 fn agree(name: &str, text: &str) {
-    let program = try_load(text, MachineModel::Lp64).unwrap_or_else(|error| panic!("{error}"));
+    let program = try_load(text, MachineModel::LP64).unwrap_or_else(|error| panic!("{error}"));
     let checksum =
         program.vars.iter().position(|var| &*var.name == "checksum").map(VarId::new).unwrap();
     let mut results = Vec::new();

@@ -19,5 +19,5 @@ fn try_load(text: &str, machine: MachineModel) -> Result<Program, LoadError> {
 }
 
 fn load(text: &str) -> Program {
-    try_load(text, MachineModel::Ilp32).unwrap_or_else(|error| panic!("{error}"))
+    try_load(text, MachineModel::ILP32).unwrap_or_else(|error| panic!("{error}"))
 }

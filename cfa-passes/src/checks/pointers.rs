@@ -67,7 +67,7 @@ impl Instrumenter<'_> {
         if self.pointer(pointer).objects().next().is_none() {
             return;
         }
-        let (bits, wide) = (self.module.machine.long_bits(), IntTy { bits: 64, signed: true });
+        let (bits, wide) = (self.module.machine.pointer_bits, IntTy { bits: 64, signed: true });
         let offset = self.offset(pointer);
         let offset = self.module.exprs.cast(offset, IntTy { bits, signed: true });
         let is_far = if bits == 64 {

@@ -138,7 +138,7 @@ impl Instrumenter<'_> {
                 .unwrap_or_else(|| self.shadow(var, field)),
             Source::Cast(operand)
                 if field != Field::Base
-                    && self.module.exprs.ty(operand).bits < self.module.machine.long_bits() =>
+                    && self.module.exprs.ty(operand).bits < self.module.machine.pointer_bits =>
             {
                 self.metadata_of_number(id, field, ty)
             }
@@ -165,7 +165,7 @@ impl Instrumenter<'_> {
     /// The metadata of `value`, if it follows from its abstract value.
     fn derived(&mut self, pointer: &Pointer, value: ExprId, field: Field) -> Option<ExprId> {
         let ty = self.field_type(field, self.module.exprs.ty(value));
-        let is_word = ty.bits == self.module.machine.long_bits();
+        let is_word = ty.bits == self.module.machine.pointer_bits;
         let candidates = match (field, pointer.offset) {
             (Field::Tag, _) => Vec::from_iter(pointer.targets.ones()),
             (_, Offset::Bottom) => return Some(self.module.exprs.constant(ty, 0)),

@@ -18,7 +18,7 @@ const HEAD: &str =
 
 fn sliced(text: &str) -> (Program, Slice) {
     let program =
-        try_load(text, MachineModel::Ilp32).unwrap_or_else(|error| panic!("{error}\n{text}"));
+        try_load(text, MachineModel::ILP32).unwrap_or_else(|error| panic!("{error}\n{text}"));
     let slice = program.slice(&program.targets(&Property::default_errors()));
     if let Err(problem) = cfa::verify::verify(&slice.program) {
         panic!("{problem}\n{text}\n{}", slice.program.dump());

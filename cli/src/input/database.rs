@@ -6,6 +6,7 @@ use std::path::{Path, PathBuf};
 use serde::Deserialize;
 
 use super::{Remarks, Unit, flags, read};
+use crate::compiler::Compiler;
 
 const REGENERATE: &str = "generate the database anew (CMake: -DCMAKE_EXPORT_COMPILE_COMMANDS=ON)";
 const LAUNCHERS: [&str; 4] = ["ccache", "sccache", "distcc", "icecc"];
@@ -129,7 +130,8 @@ impl Entry {
                 .assumptions
                 .insert("the program does not depend on the macro __OPTIMIZE__".into());
         }
-        let mut compiler = flags::interpret(&arguments, &self.directory).map_err(|flag| {
+        let mut compiler = Compiler::default();
+        flags::interpret(&mut compiler, &arguments, &self.directory).map_err(|flag| {
             format!(
                 "{flag} is not supported and may change the meaning of the program; if it does \
                  not, pass --ignore-flag={flag}"

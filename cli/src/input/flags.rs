@@ -3,7 +3,6 @@
 
 use std::path::Path;
 
-use cfa::MachineModel;
 use clap::{Arg, ArgAction, ArgMatches, Command};
 
 use super::database::resolve;
@@ -18,7 +17,7 @@ pub(crate) fn respell(argument: String) -> String {
             None => {}
         }
     }
-    if matches!(&*argument, "-m32" | "-m64") { argument.replace('m', "-") } else { argument }
+    argument
 }
 
 /// The preprocessor's options on our command line, in their order, which matters to `-D` and `-U`.
@@ -74,23 +73,29 @@ impl clap::FromArgMatches for PreprocessorArgs {
 const WITH_VALUE: &str =
     "-D -U -I -include -imacros -isystem -iquote -idirafter -isysroot --sysroot";
 /// Options without effect on the program whose value follows.
-const SKIPPED_WITH_VALUE: &str = "-o -MF -MT -MQ -MJ -L -l -Xlinker -Xassembler --param";
+const SKIPPED_WITH_VALUE: &str = "-o -MF -MT -MQ -MJ -L -l -T -Xlinker -Xassembler --param";
 /// Options that affect the program only through predefined macros and the search for headers.
 /// Here and below, `*` matches any suffix, and `-fx` and `-mx` stand for their negations too.
 const PREDEFINING: &str = "-pthread -nostdinc -undef -trigraphs -fpic -fPIC -fpie -fPIE \
     -ffreestanding -fhosted -fexceptions -fstack-protector* -fcf-protection* -ffile-prefix-map=* \
-    -fmacro-prefix-map=* -mtune=* -msse* -mssse3 -mavx -mavx2 -mpclmul -maes -mpopcnt -mbmi* \
-    -march=x86-64 -march=x86-64-v2";
+    -fmacro-prefix-map=*";
+/// Options that select the target and its ABI. The probe measures what they do.
+const MEASURED: &str = "-m* --target=* -fsigned-char -funsigned-char -fsigned-bitfields \
+    -funsigned-bitfields -fshort-enums -fshort-wchar -fpack-struct* --specs=* -specs=*";
+/// Options among the other patterns that change the meaning of a program in a way that is not modelled.
+const REFUSED: &str =
+    "-Ofast -mdaz-ftz -mpc32 -mpc64 -mrecip* -mlow-precision-* -mllvm -mfp16-format=*";
 /// Options that do not change the behaviour of a program without undefined behaviour.
 const NEUTRAL: &str = "-- -c -S -o* -g* -M* -W* -w -L* -l* -O* -pedantic* -pipe -pg -pie -no-pie \
     -shared -static -rdynamic -nostdlib --coverage --param=* -Qunused-arguments -xc -fdiagnostics-* \
     -fcolor-diagnostics -fmessage-length=* -fmax-errors=* -fvisibility=* -flto* -ffat-lto-objects \
-    -ffunction-sections -fdata-sections -fomit-frame-pointer -momit-leaf-frame-pointer -mred-zone \
+    -ffunction-sections -fdata-sections -fomit-frame-pointer \
     -fstrict-aliasing -fdelete-null-pointer-checks -fbuiltin* -finline* -funroll-* -ftree-* -fplt \
     -falign-* -funwind-tables -fasynchronous-unwind-tables -fstack-clash-protection -fstack-usage \
     -fsemantic-interposition -fdebug-* -fprofile-* -ftest-coverage -fanalyzer -fident \
-    -foptimize-sibling-calls -fno-common -fno-short-enums -fno-fast-math -ffp-contract=off \
-    -mfpmath=sse";
+    -foptimize-sibling-calls -fno-common -fno-fast-math -ffp-contract=* -nostartfiles -nodefaultlibs \
+    -T* -fjump-tables -fmerge-* -fsplit-wide-types -fmove-loop-invariants -freorder-* -fgcse* \
+    -fdefer-pop -fstrict-volatile-bitfields -fcallgraph-info* -fcyclomatic-complexity -save-temps*";
 
 fn is_among(patterns: &str, flag: &str) -> bool {
     let positive = flag.replacen("-fno-", "-f", 1).replacen("-mno-", "-m", 1);
@@ -102,10 +107,13 @@ fn is_among(patterns: &str, flag: &str) -> bool {
     })
 }
 
-/// Interprets the arguments of a compiler that runs in a directory. Fails with the first option
+/// Adds the arguments of a compiler that runs in a directory. Fails with the first option
 /// that may change the meaning of the program in a way that is not modelled.
-pub(super) fn interpret(arguments: &[String], directory: &Path) -> Result<Compiler, String> {
-    let mut compiler = Compiler::default();
+pub(super) fn interpret(
+    compiler: &mut Compiler,
+    arguments: &[String],
+    directory: &Path,
+) -> Result<(), String> {
     let mut words = arguments.iter().flat_map(|word| match word.strip_prefix("-Wp,") {
         Some(list) => list.split(',').collect(),
         None => vec![word.as_str()],
@@ -127,24 +135,22 @@ pub(super) fn interpret(arguments: &[String], directory: &Path) -> Result<Compil
             compiler.preprocessor.extend([name.into(), value]);
             continue;
         }
-        let semantics = &mut compiler.semantics;
         match flag {
-            "-m32" => semantics.machine = MachineModel::Ilp32,
-            "-m64" => semantics.machine = MachineModel::Lp64,
-            "-funsigned-char" | "-fno-signed-char" => semantics.unsigned_char = true,
-            "-fsigned-char" | "-fno-unsigned-char" => semantics.unsigned_char = false,
-            "-fwrapv" | "-fno-strict-overflow" => semantics.wrapv = true,
-            "-fno-wrapv" | "-fstrict-overflow" => semantics.wrapv = false,
+            "-fwrapv" | "-fno-strict-overflow" => compiler.wrapv = true,
+            "-fno-wrapv" | "-fstrict-overflow" => compiler.wrapv = false,
+            "-target" => compiler.target.push(format!("--target={}", words.next().ok_or(flag)?)),
             "-ansi" => compiler.standard = Some("c90".into()),
             "-x" if words.next() == Some("c") => {}
             _ if flag.starts_with("-std=") => {
                 compiler.standard = flag.strip_prefix("-std=").map(Into::into)
             }
+            _ if is_among(REFUSED, flag) && !flag.starts_with("-mno-") => return Err(flag.into()),
+            _ if is_among(MEASURED, flag) => compiler.target.push(flag.into()),
             _ if is_among(SKIPPED_WITH_VALUE, flag) => _ = words.next(),
             _ if is_among(PREDEFINING, flag) => compiler.preprocessor.push(flag.into()),
             _ if is_among(NEUTRAL, flag) || !flag.starts_with(['-', '@']) => {}
             _ => return Err(flag.into()),
         }
     }
-    Ok(compiler)
+    Ok(())
 }

@@ -64,7 +64,11 @@ fn apply(
     if let Some(language) = options.language.filter(|language| language != "C") {
         return Err(format!("the language is {language}; only C is supported"));
     }
-    match options.data_model.as_deref().filter(|_| !args.ilp32 && !args.lp64) {
+    match options
+        .data_model
+        .as_deref()
+        .filter(|_| !args.ilp32 && !args.lp64 && args.target.is_none())
+    {
         Some("ILP32") => args.ilp32 = true,
         Some("LP64") => args.lp64 = true,
         Some(other) => return Err(format!("unknown data model {other}; use ILP32 or LP64")),

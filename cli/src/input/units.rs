@@ -1,15 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The translation units of a program, each with its compiler options.
 
-use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::thread;
 
-use cfa::MachineModel;
-
-use super::{Remarks, database, read};
-use crate::args::{CompilerFlag, InputArgs, Preprocess};
-use crate::compiler::{Compiler, check_target};
+use super::{Remarks, database, flags, read};
+use crate::args::{InputArgs, Preprocess};
+use crate::compiler::Compiler;
 
 /// The comment after `#include "FILE"` by which a harness takes the place of that file.
 pub(crate) const REPLACES: &str = "/* cpa-verify: replaces this file */";
@@ -21,7 +18,7 @@ pub(crate) struct Unit {
     pub(crate) compiler: Compiler,
 }
 
-/// At least one unit; all have the same semantics. The command line overrides a database.
+/// At least one unit; all agree on `-fwrapv`. The command line overrides a database.
 pub(super) fn select(
     paths: &[PathBuf],
     args: &InputArgs,
@@ -37,39 +34,22 @@ pub(super) fn select(
         compiler.executable = args.cc.clone().or(compiler.executable.take());
         compiler.standard = args.std.clone().or(compiler.standard.take());
         compiler.preprocessor.extend_from_slice(&args.preprocessor.0);
-        let semantics = &mut compiler.semantics;
-        semantics.machine = match (args.ilp32, args.lp64) {
-            (true, _) => MachineModel::Ilp32,
-            (_, true) => MachineModel::Lp64,
-            _ => semantics.machine,
-        };
-        for flag in &args.flags {
-            match flag {
-                CompilerFlag::Wrapv => semantics.wrapv = true,
-                CompilerFlag::NoWrapv => semantics.wrapv = false,
-                CompilerFlag::UnsignedChar => semantics.unsigned_char = true,
-                CompilerFlag::SignedChar => semantics.unsigned_char = false,
-            }
-        }
-        if ["89", "90", "199409"].iter().any(|year| compiler.standard_flag().ends_with(year)) {
-            remarks
-                .assumptions
-                .insert("'inline' and integer constants mean the same in C90 as in C11".into());
-        }
+        let given = args.machine_flags.iter().map(|it| format!("-m{it}"));
+        let given = Vec::from_iter(given.chain(args.flags.iter().map(|it| format!("-f{it}"))));
+        flags::interpret(compiler, &given, Path::new("")).map_err(|flag| {
+            format!("{flag} is not supported and may change the meaning of the program")
+        })?;
     }
     let first = units.first().ok_or("there is no input file")?;
-    for unit in &units {
-        let [ours, theirs] = [first, unit].map(|unit| unit.compiler.semantics.flags());
-        if let Some((ours, theirs)) = ours.iter().zip(&theirs).find(|(a, b)| a != b) {
-            let (one, other) = (first.path.display(), unit.path.display());
-            return Err(format!(
-                "{one} is compiled with {ours} but {other} with {theirs}; pass one of the two to \
-                 apply it to all files"
-            ));
-        }
+    if let Some(other) = units.iter().find(|unit| unit.compiler.wrapv != first.compiler.wrapv) {
+        let [ours, theirs] =
+            [first, other].map(|it| if it.compiler.wrapv { "-fwrapv" } else { "-fno-wrapv" });
+        let (one, other) = (first.path.display(), other.path.display());
+        return Err(format!(
+            "{one} is compiled with {ours} but {other} with {theirs}; pass one of the two to \
+             apply it to all files"
+        ));
     }
-    let executables = units.iter().filter_map(|unit| unit.compiler.executable.as_deref());
-    BTreeSet::from_iter(executables).into_iter().try_for_each(check_target)?;
     Ok(units)
 }
 
@@ -97,32 +77,39 @@ fn replace_included(units: &mut Vec<Unit>) {
     }
 }
 
-/// The text of a unit as the front end reads it.
+/// The text of a unit.
 pub(super) struct Text {
     pub(super) text: String,
-    pub(super) ran_preprocessor: bool,
+    /// Whether it is read through the preprocessor.
+    pub(super) is_preprocessed: bool,
 }
 
-/// Reads and preprocesses the units in parallel.
-pub(super) fn read_all(units: &[Unit], when: Preprocess) -> Result<Vec<Text>, String> {
+/// Replaces the texts that need it by the output of the preprocessor, in parallel.
+pub(super) fn preprocess(units: &[Unit], texts: &mut [Text]) -> Result<(), String> {
     let cores = thread::available_parallelism().map_or(1, usize::from);
-    let read = |units: &[Unit]| Vec::from_iter(units.iter().map(|unit| unit.read(when)));
-    let mut shares = units.chunks(units.len().div_ceil(cores));
+    let run = |(units, texts): (&[Unit], &mut [Text])| {
+        for (unit, text) in units.iter().zip(texts).filter(|(_, text)| text.is_preprocessed) {
+            text.text = unit.compiler.preprocess(&unit.path)?;
+        }
+        Ok(())
+    };
+    let size = units.len().div_ceil(cores);
+    let mut shares = units.chunks(size).zip(texts.chunks_mut(size));
     thread::scope(|scope| {
-        let own = shares.next().unwrap_or_default();
-        let workers = Vec::from_iter(shares.map(|share| scope.spawn(move || read(share))));
-        let rest =
-            workers.into_iter().flat_map(|worker| worker.join().expect("reading does not panic"));
-        read(own).into_iter().chain(rest).collect()
+        let own = shares.next();
+        let workers = Vec::from_iter(shares.map(|share| scope.spawn(move || run(share))));
+        let rest = workers.into_iter().map(|worker| worker.join().expect("reading does not panic"));
+        own.map(run).into_iter().chain(rest).collect()
     })
 }
 
 impl Unit {
-    fn read(&self, when: Preprocess) -> Result<Text, String> {
+    /// The text of the file.
+    pub(super) fn read(&self, when: Preprocess) -> Result<Text, String> {
         let text = read(&self.path)?;
         let has_options = !self.compiler.preprocessor.is_empty()
             && self.path.extension().is_none_or(|ending| ending != "i");
-        let needed = match when {
+        let is_preprocessed = match when {
             Preprocess::Auto => has_options || c_syntax::needs_preprocessor(&text),
             Preprocess::Always => true,
             Preprocess::Never if has_options => {
@@ -130,7 +117,6 @@ impl Unit {
             }
             Preprocess::Never => false,
         };
-        let text = if needed { self.compiler.preprocess(&self.path)? } else { text };
-        Ok(Text { text, ran_preprocessor: needed })
+        Ok(Text { text, is_preprocessed })
     }
 }

@@ -4,11 +4,13 @@
 mod checks;
 mod confirm;
 mod inputs;
+mod layouts;
 mod output;
 mod patches;
 mod report;
 mod slices;
 mod stages;
+mod targets;
 mod transcripts;
 mod waypoints;
 mod witness;

@@ -201,7 +201,7 @@ fn a_replacement_that_does_not_compile_is_dropped() {
 fn the_data_model_is_guarded() {
     let [printed, _, verdict] =
         emit_and_verify(include_str!("../programs/loops/long-model.c"), "c", "--32");
-    assert!(printed.contains("Data model: ILP32"), "{printed}");
+    assert!(printed.contains("Target: i386, ILP32"), "{printed}");
     assert!(verdict.contains("out.c:1:1") && verdict.contains("static assertion"), "{verdict}");
 }
 

@@ -14,6 +14,6 @@ fn program(text: &str) -> Arc<Program> {
         extern int __VERIFIER_nondet_int(void); extern unsigned char __VERIFIER_nondet_uchar(void);\n\
         extern unsigned __VERIFIER_nondet_uint(void); extern _Bool __VERIFIER_nondet_bool(void);\n";
     let source = Source { name: "test.c".to_owned(), text: format!("{head}{text}") };
-    let options = Options { machine: MachineModel::Lp64, ..Options::default() };
+    let options = Options { machine: MachineModel::LP64, ..Options::default() };
     Arc::new(cfa_c::load(&[source], &options).unwrap())
 }

@@ -13,7 +13,7 @@ mod tokens;
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use cfa::{MachineModel, Program, Span};
+use cfa::{Program, Span};
 use thiserror::Error;
 
 use crate::loops::Loops;
@@ -126,14 +126,15 @@ impl<'a> Emitter<'a> {
     /// The guard of the data model and the prototypes that the summaries need.
     fn prelude(&self) -> String {
         let model = self.program.machine;
-        let long = match model {
-            MachineModel::Ilp32 => 4,
-            MachineModel::Lp64 => 8,
+        let [int, long, pointer] =
+            [model.int_bits, model.long_bits, model.pointer_bits].map(|bits| bits / 8);
+        let (order, sign) = if self.program.options.machine.unsigned_char {
+            (">", "unsigned")
+        } else {
+            ("<", "signed")
         };
-        let (order, sign) =
-            if self.program.options.unsigned_char { (">", "unsigned") } else { ("<", "signed") };
         let mut prelude = format!(
-            "_Static_assert(sizeof(int) == 4 && sizeof(long) == {long} && sizeof(void *) == {long} && (char)-1 {order} 0,\n               \
+            "_Static_assert(sizeof(int) == {int} && sizeof(long) == {long} && sizeof(void *) == {pointer} && (char)-1 {order} 0,\n               \
              \"the loops were abstracted for {model} with {sign} char\");\n"
         );
         let prototypes: BTreeSet<&String> =

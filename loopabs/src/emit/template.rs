@@ -166,12 +166,21 @@ impl Printer<'_> {
                 return Ok(format!("{} != 0", self.nondet(ScalarType::Int(IntTy::INT))?));
             }
             ScalarType::Int(IntTy { bits: 8, signed: true })
-                if self.site.program.options.unsigned_char =>
+                if self.site.program.options.machine.unsigned_char =>
             {
                 let byte = self.nondet(ScalarType::Int(IntTy { bits: 8, signed: false }))?;
                 return Ok(format!("(signed char){byte}"));
             }
             ScalarType::Int(IntTy { bits: 8, signed: true }) => "char",
+            ScalarType::Int(IntTy { bits: 32, signed })
+                if self.site.program.machine.int_bits < 32 =>
+            {
+                if signed {
+                    "long"
+                } else {
+                    "unsigned long"
+                }
+            }
             ScalarType::Int(ty) => ty.c_name(),
             ScalarType::Float => "float",
             ScalarType::Double => "double",

@@ -272,9 +272,9 @@ fn emitted_programs_agree_on_tasks() {
         let text =
             std::fs::read_to_string(path.parent().unwrap().join(value("input_files"))).unwrap();
         let machine = if value("data_model") == "LP64" {
-            cfa::MachineModel::Lp64
+            cfa::MachineModel::LP64
         } else {
-            cfa::MachineModel::Ilp32
+            cfa::MachineModel::ILP32
         };
         let options = Options { machine, loop_sites: true, ..Options::default() };
         let source = Source { name: task.into(), text };

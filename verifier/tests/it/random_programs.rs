@@ -127,7 +127,7 @@ fn samples() -> impl Iterator<Item = Sample> {
         let text = expand(TEMPLATE, 0, &mut inputs.0);
         let categories =
             if seed.is_multiple_of(5) { &Category::DEFAULT[..] } else { &[Category::Memory] };
-        let machine = [MachineModel::Ilp32, MachineModel::Lp64][seed % 2];
+        let machine = [MachineModel::ILP32, MachineModel::LP64][seed % 2];
         let options =
             Options { machine, faults: Property::of(categories).faults, ..Options::default() };
         let program = crate::load_with(&text, &options);

@@ -131,7 +131,7 @@ impl Lower<'_> {
             _ => {
                 let negative = self.exprs.outside(index, 0, i128::MAX);
                 let wide = IntTy {
-                    bits: self.exprs.ty(index).bits.max(self.machine.long_bits()),
+                    bits: self.exprs.ty(index).bits.max(self.machine.pointer_bits),
                     signed: false,
                 };
                 let [length, index] = [length, index].map(|value| self.exprs.cast(value, wide));
@@ -175,7 +175,7 @@ impl Lower<'_> {
         // Only an allocator that never fails makes objects of more than `PTRDIFF_MAX` bytes.
         let most = if self.libc.allocation == Allocation::NeverFails { all } else { all / 2 };
         // An index of the width of pointers is read as signed, as compilers do.
-        let signed = ty.signed || ty.bits >= self.machine.long_bits();
+        let signed = ty.signed || ty.bits >= self.machine.pointer_bits;
         let value = self.exprs.cast(index, IntTy { signed, ..ty });
         let cond = self.exprs.outside(value, -(all / 2 + 1) / size, most / size);
         self.guard_if_possible(fault, cond, Operands::Value(index), range);

@@ -1,6 +1,6 @@
 // expect: TRUE
 // run: --32
-// output: Data model: ILP32
+// output: Target: i386, ILP32
 int main(void) {
   assert(sizeof(long) == 4);
 }

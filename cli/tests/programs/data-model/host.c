@@ -1,5 +1,5 @@
 // expect: TRUE
-// output: Data model: LP64
+// output: Target: x86_64, LP64
 // no-output: vacuous
 #include <assert.h>
 int main(void) {

@@ -1,0 +1,302 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Measures the target of a compiler, with the options of the build.
+//!
+//! The compiler translates one array for each question to assembly, and the size of that array is the
+//! answer. Predefined macros do not suffice: none shows `-fpack-struct` or `-funsigned-bitfields`. Most
+//! answers fill in a [`MachineModel`]. The front end then answers the questions about layout itself,
+//! and a target on which it disagrees is refused.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use cfa::{
+    Architecture, BitFields, Dialect, Extent, IntTy, MachineModel, Options, Packing, Source,
+};
+
+use crate::compiler::{Compiler, Mode};
+
+/// Expressions whose values the front end must get right.
+const LAYOUTS: [&str; 27] = [
+    "sizeof(short) + 16 * sizeof(long long)",
+    "sizeof(float) + 16 * sizeof(sizeof(int))",
+    "sizeof(struct { char a; short b; })",
+    "sizeof(struct { char a; int b; })",
+    "sizeof(struct { char a; long b; })",
+    "sizeof(struct { char a; void *b; })",
+    "sizeof(struct { char a; double b; })",
+    "sizeof(struct { char a; long double b; })",
+    "sizeof(struct { char a; __builtin_va_list b; })",
+    "sizeof(struct { char a; _Bool b; })",
+    "sizeof(struct { char a; struct { char c; } b; })",
+    "sizeof(struct { char a; int : 4; char b; })",
+    "sizeof(struct { char a; unsigned b : 4; char c; })",
+    "sizeof(struct { char a; long long b : 40; })",
+    "sizeof(struct { char a : 3; short b : 3; int c : 3; })",
+    "sizeof(struct __attribute__((packed)) { char a; int : 0; char b; })",
+    "sizeof(union { char a; long long b : 33; })",
+    "sizeof(enum { WIDE = 300 })",
+    "sizeof(1 + 1L) + 16 * sizeof(1.0f + 1)",
+    "__alignof__(long long)",
+    "__alignof__(double)",
+    LONG_LONG_MEMBER,
+    ALIGNED_MEMBER,
+    EMPTY_FIELD,
+    DENSE_FIELDS,
+    SMALL_ENUMERATION,
+    BARE_ALIGNED,
+];
+const LONG_LONG_MEMBER: &str = "sizeof(struct { char a; long long b; })";
+const ALIGNED_MEMBER: &str = "sizeof(struct { char a; char b __attribute__((aligned(16))); })";
+const EMPTY_FIELD: &str = "__alignof__(struct { char a; int : 0; char b; })";
+const DENSE_FIELDS: &str = "sizeof(struct { unsigned char a : 5, b : 5, c : 5; })";
+const SMALL_ENUMERATION: &str = "sizeof(enum { NARROW })";
+const BARE_ALIGNED: &str = "__alignof__(struct { char a; } __attribute__((aligned)))";
+
+/// The other expressions. A macro that is not defined counts as 0.
+const UNSIGNED_FIELD: &str = "__builtin_types_compatible_p(unsigned, __typeof__(\
+    ((struct { int a : 8 * sizeof(int); } *)0)->a + 0))";
+const PROPERTIES: [&str; 17] = [
+    "sizeof(int)",
+    "sizeof(long)",
+    "sizeof(void *)",
+    "sizeof(double)",
+    "sizeof(long double)",
+    "_Alignof(long double)",
+    "_Alignof(long long)",
+    "sizeof(__builtin_va_list)",
+    "_Alignof(__builtin_va_list)",
+    "sizeof(L'a')",
+    "(__typeof__(L'a'))-1 < 0",
+    "(char)-1 > 0",
+    "__LDBL_MANT_DIG__",
+    "__BYTE_ORDER__ == __ORDER_BIG_ENDIAN__",
+    "__FLT_EVAL_METHOD__ != 0 && __FLT_EVAL_METHOD__ != 16",
+    STANDARD,
+    UNSIGNED_FIELD,
+];
+/// It is small enough for the size of an array on every target.
+const STANDARD: &str = "STANDARD % 10000 + STANDARD / 200000 * 10000";
+const MACROS: [&str; 14] = [
+    "__GNUC__",
+    "__clang_major__",
+    "__linux__",
+    "__i386__",
+    "__x86_64__",
+    "__arm__",
+    "__aarch64__",
+    "__riscv",
+    "__AVR__",
+    "__powerpc__",
+    "__FP_FAST_FMAF",
+    "__ARM_FEATURE_FMA",
+    "__FMA__",
+    "__riscv_flen",
+];
+
+const ARCHITECTURES: [(&str, Architecture); 7] = [
+    ("__i386__", Architecture::X86),
+    ("__x86_64__", Architecture::X86),
+    ("__arm__", Architecture::Arm),
+    ("__aarch64__", Architecture::AArch64),
+    ("__riscv", Architecture::RiscV),
+    ("__AVR__", Architecture::Avr),
+    ("__powerpc__", Architecture::PowerPc),
+];
+
+fn questions() -> impl Iterator<Item = &'static str> {
+    LAYOUTS.into_iter().chain(PROPERTIES).chain(MACROS)
+}
+
+/// The source of the probe.
+fn source() -> String {
+    let mut text = String::from(
+        "#ifdef __STDC_VERSION__\n#define STANDARD __STDC_VERSION__\n#else\n#define STANDARD 0\n#endif\n",
+    );
+    for (number, question) in questions().enumerate() {
+        let array =
+            |value| format!("__extension__ char cpa_probe_{number}[1 + ({value})] = {{1}};\n");
+        if MACROS.contains(&question) {
+            text += &format!("#ifdef {question}\n{}#else\n{}#endif\n", array(question), array("0"));
+        } else {
+            text += &array(question);
+        }
+    }
+    text
+}
+
+/// The value of each question.
+struct Answers(BTreeMap<&'static str, u32>);
+
+impl Answers {
+    /// Reads the directives `.size` of ELF assembly; `None` unless all are there.
+    fn read(assembly: &str) -> Option<Self> {
+        let (questions, mut values) = (Vec::from_iter(questions()), BTreeMap::new());
+        for line in assembly.lines() {
+            let mut words = line.split([' ', '\t', ',']).filter(|word| !word.is_empty());
+            if let (Some(".size"), Some(name), Some(size)) =
+                (words.next(), words.next(), words.next())
+                && let Some(number) = name.strip_prefix("cpa_probe_")
+            {
+                let question = questions.get(number.parse::<usize>().ok()?)?;
+                values.insert(*question, size.parse::<u32>().ok()?.checked_sub(1)?);
+            }
+        }
+        (values.len() == questions.len()).then_some(Self(values))
+    }
+
+    fn holds(&self, question: &str) -> bool {
+        self.0[question] != 0
+    }
+
+    fn bits(&self, ty: &str) -> u32 {
+        8 * self.0[format!("sizeof({ty})").as_str()]
+    }
+
+    fn extent(&self, ty: &str) -> Extent {
+        let [size, align] =
+            ["sizeof", "_Alignof"].map(|it| self.0[format!("{it}({ty})").as_str()] as u8);
+        Extent { size, align }
+    }
+
+    fn dialect(&self) -> Dialect {
+        let standard = match self.0[STANDARD] {
+            0 => 0,
+            digits => 190_000 + digits,
+        };
+        match self.0["__clang_major__"] {
+            0 => Dialect { compiler: cfa::Compiler::Gcc, version: self.0["__GNUC__"], standard },
+            version => Dialect { compiler: cfa::Compiler::Clang, version, standard },
+        }
+    }
+
+    fn packing(&self) -> Packing {
+        let offset = self.0[LONG_LONG_MEMBER] - 8;
+        match self.0[ALIGNED_MEMBER] {
+            32 if offset == self.0["_Alignof(long long)"] => Packing::Natural,
+            32 => Packing::Packed,
+            size => Packing::Limit((size / 2) as u8),
+        }
+    }
+
+    fn machine(&self) -> Result<MachineModel, String> {
+        let found = ARCHITECTURES.into_iter().find(|(name, _)| self.holds(name));
+        let (_, architecture) =
+            found.ok_or("its processor is none of x86, Arm, RISC-V, AVR and PowerPC")?;
+        let machine = MachineModel {
+            architecture,
+            is_linux: self.holds("__linux__"),
+            int_bits: self.bits("int"),
+            long_bits: self.bits("long"),
+            pointer_bits: self.bits("void *"),
+            double_bits: self.bits("double"),
+            long_double: self.extent("long double"),
+            long_double_digits: self.0["__LDBL_MANT_DIG__"] as u8,
+            wchar: IntTy {
+                bits: self.bits("L'a'"),
+                signed: self.holds("(__typeof__(L'a'))-1 < 0"),
+            },
+            va_list: self.extent("__builtin_va_list"),
+            unsigned_char: self.holds("(char)-1 > 0"),
+            big_endian: self.holds("__BYTE_ORDER__ == __ORDER_BIG_ENDIAN__"),
+            scalar_align: self.0["_Alignof(long long)"] as u8,
+            greatest_align: self.0[BARE_ALIGNED] as u8,
+            short_enums: self.0[SMALL_ENUMERATION] == 1,
+            bit_fields: match architecture {
+                Architecture::Arm | Architecture::AArch64 => BitFields::Aapcs,
+                Architecture::Avr => BitFields::Contiguous,
+                _ => BitFields::SystemV,
+            },
+            unsigned_bit_fields: self.holds(UNSIGNED_FIELD),
+            packing: self.packing(),
+            excess_precision: self.holds("__FLT_EVAL_METHOD__ != 0 && __FLT_EVAL_METHOD__ != 16"),
+            fuses: architecture == Architecture::PowerPc
+                || ["__FP_FAST_FMAF", "__ARM_FEATURE_FMA", "__FMA__", "__riscv_flen"]
+                    .iter()
+                    .any(|it| self.holds(it)),
+        };
+        let widths = [machine.int_bits, machine.long_bits, machine.pointer_bits];
+        if !matches!(widths, [16, 32, 16] | [32, 32, 32] | [32, 64, 64]) {
+            let [int, long, pointer] = widths;
+            return Err(format!("int, long and pointers have {int}, {long} and {pointer} bits"));
+        }
+        if machine.big_endian && machine.pointer_bits == 64 {
+            return Err("it is big-endian with 64 bits".into());
+        }
+        Ok(machine)
+    }
+
+    /// Fails with the first question about layout to which the front end has another answer.
+    fn validate(&self, machine: MachineModel) -> Result<(), String> {
+        let holds = |questions: &[&str]| {
+            let array = |(at, it): (usize, &&str)| {
+                format!("_Static_assert({it} == {}, \"{at}\");\n", self.0[*it])
+            };
+            let text =
+                questions.iter().enumerate().map(array).collect::<String>() + "int main(void) {}";
+            let options = Options { machine, dialect: self.dialect(), ..Options::default() };
+            let program = cfa_c::load(&[Source { name: "probe.c".into(), text }], &options);
+            program.is_ok_and(|program| program.assumptions.is_empty())
+        };
+        if holds(&LAYOUTS) {
+            return Ok(());
+        }
+        let question =
+            LAYOUTS.into_iter().find(|question| !holds(&[question])).unwrap_or(LAYOUTS[0]);
+        Err(format!("{question} is {} there, by rules that are not modelled", self.0[question]))
+    }
+}
+
+/// The target and the dialect of a compiler with its options.
+pub(super) fn measure(compiler: &Compiler) -> Result<(MachineModel, Dialect), String> {
+    let command = [compiler.executable()?.to_owned()].into_iter().chain(compiler.flags());
+    let command = Vec::from_iter(command).join(" ");
+    let assembly = compiler.run(Mode::Compile, Path::new("probe.c"), Some(&source()));
+    let assembly = assembly.map_err(|error| {
+        if error.starts_with("cannot run") {
+            error
+        } else {
+            format!("{command} does not work: {error}")
+        }
+    })?;
+    let refusal = |why| {
+        format!(
+            "the target of {command} is not supported: {why}; to verify the program for another \
+             target, name its compiler with --cc"
+        )
+    };
+    let answers = Answers::read(&assembly)
+        .ok_or_else(|| refusal("its object format is not ELF".to_owned()))?;
+    let machine = answers.machine().map_err(refusal)?;
+    answers.validate(machine).map_err(refusal)?;
+    Ok((machine, answers.dialect()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::compiler::is_installed;
+
+    /// The compilers that are not installed are skipped.
+    #[test]
+    fn the_named_targets_are_those_of_gcc() {
+        for (triple, expected) in MachineModel::NAMED {
+            let (executable, flags) = match triple {
+                "riscv32-unknown-elf" => {
+                    ("riscv64-unknown-elf-gcc".into(), &["-march=rv32gc", "-mabi=ilp32"][..])
+                }
+                _ => (format!("{triple}-gcc"), &[][..]),
+            };
+            if !is_installed(&executable) {
+                eprintln!("skipping {triple}, whose compiler is not installed");
+                continue;
+            }
+            let target = flags.iter().map(|flag| flag.to_string()).collect();
+            let compiler = Compiler { executable: Some(executable), target, ..Compiler::default() };
+            let (machine, dialect) = measure(&compiler).unwrap();
+            // From version 10 on, avr-gcc has a wider `long double`.
+            if triple != "avr" || dialect.version < 10 {
+                assert_eq!(machine, expected, "{triple}");
+            }
+        }
+    }
+}

@@ -1,0 +1,173 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Decides the target: the compiler does if it reads the program, and otherwise the command line.
+
+use cfa::{Dialect, IntTy, MachineModel, Packing};
+
+use super::{Remarks, Unit, probe};
+use crate::args::InputArgs;
+use crate::compiler::{Compiler, is_installed};
+
+/// What `--32` and `--64` mean to a compiler for x86.
+const ILP32: [&str; 3] = ["-m32", "-msse2", "-mfpmath=sse"];
+const LP64: [&str; 1] = ["-m64"];
+
+/// The target of all units.
+pub(super) struct Target {
+    pub(super) machine: MachineModel,
+    /// `None` if no compiler was asked.
+    pub(super) dialect: Option<Dialect>,
+}
+
+/// The dialect of gcc 12 for the value of `-std`, if there is one.
+pub(super) fn default_dialect(standard: Option<&str>) -> Dialect {
+    let years =
+        [("89", 0), ("90", 0), ("99", 199_901), ("11", 201_112), ("2x", 202_000), ("23", 202_311)];
+    let found = years.into_iter().find(|(year, _)| standard.is_some_and(|it| it.ends_with(year)));
+    found.map_or(Dialect::default(), |(_, standard)| Dialect { standard, ..Dialect::default() })
+}
+
+/// Finds the target, and completes the compiler of each unit so that it compiles for that.
+pub(super) fn decide(
+    units: &mut [Unit],
+    args: &InputArgs,
+    preprocesses: bool,
+    remarks: &mut Remarks,
+) -> Result<Target, String> {
+    let is_named = units.iter().any(|unit| unit.compiler.executable.is_some());
+    let has_model = args.ilp32 || args.lp64 || args.target.is_some();
+    let has_machine_flags = units[0].compiler.target.iter().any(|flag| flag.starts_with("-m"));
+    let is_needed = is_named || preprocesses || has_machine_flags;
+    if let Some(triple) = &args.target {
+        select_triple(units, triple, is_needed)?;
+    }
+    if !is_needed && (has_model || units[0].compiler.executable().is_err()) {
+        let machine = stated(args, &units[0].compiler)?;
+        for Unit { compiler, .. } in units {
+            compiler.target.extend(width_flags(args).iter().map(|flag| flag.to_string()));
+            compiler.is_bare_metal = !machine.is_linux;
+        }
+        return Ok(Target { machine, dialect: None });
+    }
+    let (mut known, mut first) = (Vec::<Measurement>::new(), None);
+    for Unit { path, compiler } in units {
+        let asked = Compiler { preprocessor: Vec::new(), ..compiler.clone() };
+        let index = known.iter().position(|it| it.asked == asked).unwrap_or(known.len());
+        if index == known.len() {
+            known.push(measure(asked, args)?);
+        }
+        let Measurement { flags, machine, dialect, .. } = &known[index];
+        (compiler.target, compiler.is_bare_metal) = (flags.clone(), !machine.is_linux);
+        let (first_path, common, first_dialect) =
+            first.get_or_insert((path.clone(), *machine, *dialect));
+        common.fuses |= machine.fuses;
+        let (one, other) = (first_path.display(), path.display());
+        if (MachineModel { fuses: common.fuses, ..*machine }) != *common {
+            let [ours, theirs] = [*common, *machine].map(|it| it.properties().join(", "));
+            return Err(format!(
+                "{one} is compiled for {ours} but {other} for {theirs}; verify them separately, \
+                 or pass the option that differs to apply it to all files"
+            ));
+        }
+        let meaning = |it: &Dialect| (it.compiler, it.version, it.is_c23());
+        if meaning(dialect) != meaning(first_dialect) {
+            remarks.assumptions.insert(format!(
+                "{other}, which is preprocessed for {dialect}, means the same for {first_dialect}"
+            ));
+        }
+    }
+    let (_, machine, dialect) = first.expect("there is a unit");
+    Ok(Target { machine, dialect: Some(dialect) })
+}
+
+fn width_flags(args: &InputArgs) -> &'static [&'static str] {
+    match (args.ilp32, args.lp64) {
+        (true, _) => &ILP32,
+        (_, true) => &LP64,
+        _ => &[],
+    }
+}
+
+/// Makes the units use a compiler for `--target`: clang if that is named, and else the triple's gcc.
+fn select_triple(units: &mut [Unit], triple: &str, is_needed: bool) -> Result<(), String> {
+    let cross = format!("{triple}-gcc");
+    for Unit { compiler, .. } in units {
+        match &compiler.executable {
+            Some(name) if name.contains("clang") => {
+                compiler.target.push(format!("--target={triple}"))
+            }
+            Some(name) => {
+                return Err(format!("{name} decides its target itself; leave out --target"));
+            }
+            None if is_needed && !is_installed(&cross) => {
+                return Err(format!(
+                    "{cross} is needed to read the program, but is not installed; name a compiler \
+                     with --cc, or pass a preprocessed file without -m options"
+                ));
+            }
+            None => compiler.executable = Some(cross.clone()),
+        }
+    }
+    Ok(())
+}
+
+/// What the probe has found out about a compiler.
+struct Measurement {
+    asked: Compiler,
+    /// Its options for the target, with those for `--32` or `--64`.
+    flags: Vec<String>,
+    machine: MachineModel,
+    dialect: Dialect,
+}
+
+/// Measures a compiler with `--32` or `--64`. One that lacks those options must have that width anyway.
+fn measure(asked: Compiler, args: &InputArgs) -> Result<Measurement, String> {
+    let mut compiler = asked.clone();
+    compiler.target.extend(width_flags(args).iter().map(|flag| flag.to_string()));
+    let mut result = probe::measure(&compiler);
+    if result.is_err() && compiler != asked {
+        compiler = asked.clone();
+        result = probe::measure(&compiler);
+    }
+    let (machine, dialect) = result?;
+    if args.ilp32 && machine.pointer_bits != 32 || args.lp64 && machine.pointer_bits != 64 {
+        let name = asked.executable()?;
+        return Err(format!("{name} compiles for {machine}; leave out --32 and --64"));
+    }
+    Ok(Measurement { asked, flags: compiler.target, machine, dialect })
+}
+
+/// The target that the command line describes.
+fn stated(args: &InputArgs, compiler: &Compiler) -> Result<MachineModel, String> {
+    let mut machine = match &args.target {
+        Some(triple) => MachineModel::named(triple).ok_or_else(|| {
+            let known = MachineModel::NAMED.map(|(name, _)| name).join(", ");
+            format!("the target '{triple}' is unknown; name its compiler with --cc, or use one of {known}")
+        })?,
+        None if args.ilp32 => MachineModel::ILP32,
+        None => MachineModel::LP64,
+    };
+    let wchar = machine.wchar;
+    for flag in &compiler.target {
+        match flag.as_str() {
+            "-funsigned-char" | "-fno-signed-char" => machine.unsigned_char = true,
+            "-fsigned-char" | "-fno-unsigned-char" => machine.unsigned_char = false,
+            "-funsigned-bitfields" | "-fno-signed-bitfields" => machine.unsigned_bit_fields = true,
+            "-fsigned-bitfields" | "-fno-unsigned-bitfields" => machine.unsigned_bit_fields = false,
+            "-fshort-enums" => machine.short_enums = true,
+            "-fno-short-enums" => machine.short_enums = false,
+            "-fshort-wchar" => machine.wchar = IntTy { bits: 16, signed: false },
+            "-fno-short-wchar" => machine.wchar = wchar,
+            "-fpack-struct" => machine.packing = Packing::Packed,
+            "-fno-pack-struct" => machine.packing = Packing::Natural,
+            _ => match flag.strip_prefix("-fpack-struct=").map(str::parse) {
+                Some(Ok(bytes @ (1 | 2 | 4 | 8 | 16))) => machine.packing = Packing::Limit(bytes),
+                _ => {
+                    return Err(format!(
+                        "only a compiler can interpret {flag}; name one with --cc"
+                    ));
+                }
+            },
+        }
+    }
+    Ok(machine)
+}
