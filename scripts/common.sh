@@ -25,3 +25,6 @@ target_dir() {
   local dir=${CARGO_TARGET_DIR:-target}
   case $dir in /*) printf '%s\n' "$dir" ;; *) printf '%s\n' "$root/$dir" ;; esac
 }
+
+# Where scripts/setup puts the cross compilers that it cannot install.
+PATH=$PATH:$root/third_party/cross/bin

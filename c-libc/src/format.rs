@@ -82,16 +82,16 @@ impl<'f> Specification<'f> {
     }
 }
 
-/// The integer size of a conversion, in ascending order.
+/// The integer size of a conversion.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Size {
     Char,
     Short,
     Int,
-    /// `size_t` and `ptrdiff_t`.
-    Word,
     Long,
     LongLong,
+    /// `size_t` and `ptrdiff_t`.
+    Word,
 }
 
 impl Size {

@@ -218,12 +218,14 @@ fn format(text: &str) -> Option<Format> {
 
 /// The value that a conversion stores; `blank` indicates that leading white space is skipped.
 fn stored(kind: char, length: &str, width: Option<u32>, blank: bool) -> Option<Stored> {
-    let number = |suffixes: [&'static str; 5]| {
+    let number = |suffixes: [&'static str; 6]| {
         Some(Stored::Number(suffixes[Size::of(length.as_bytes())? as usize]))
     };
     match (kind, length) {
-        ('d' | 'i', _) => number(["char", "short", "int", "long", "longlong"]),
-        ('u' | 'o' | 'x' | 'X', _) => number(["uchar", "ushort", "uint", "ulong", "ulonglong"]),
+        ('d' | 'i', _) => number(["char", "short", "int", "long", "longlong", "long"]),
+        ('u' | 'o' | 'x' | 'X', _) => {
+            number(["uchar", "ushort", "uint", "ulong", "ulonglong", "size_t"])
+        }
         ('e' | 'f' | 'g' | 'a' | 'E' | 'F' | 'G' | 'A', "") => Some(Stored::Number("float")),
         ('e' | 'f' | 'g' | 'a' | 'E' | 'F' | 'G' | 'A', "l") => Some(Stored::Number("double")),
         ('c', "") if width.is_none_or(|width| width == 1) => {

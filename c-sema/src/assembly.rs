@@ -9,10 +9,12 @@ const INPUTS: [&str; 5] = ["in", "inb", "inw", "inl", "rdtsc"];
 
 /// Instructions that run other code or may not continue.
 const TRANSFERS: &str = "call calll callq lcall ljmp ret retl retq iret iretq int int3 syscall \
-                         sysenter hlt ud2 svc swi bkpt brk udf blx blr ecall ebreak";
+                         sysenter hlt ud2 svc swi bkpt brk udf bl blx bx blr br ecall ebreak \
+                         jal jalr jr mret sret tail icall eicall rcall ijmp eijmp reti bctr bctrl \
+                         blrl sc rfi trap";
 
 /// Instructions that change the floating-point environment.
-const MODE_SWITCHES: &str = "ldmxcsr vldmxcsr fldcw fldenv";
+const MODE_SWITCHES: &str = "ldmxcsr vldmxcsr fldcw fldenv vmsr fsrm fsrmi fscsr mtfsf mtfsfi";
 
 /// Whether a constraint admits only memory operands.
 pub fn is_memory(constraint: &str) -> bool {

@@ -126,6 +126,9 @@ fn add_members<'a>(
         let width = width.map(|width| bit_width(cx, width, &ty));
         known &= width != Some(None);
         let attribute = field.attributes.get(at).copied().unwrap_or_default();
+        // clang places an aligned bit-field by other rules than gcc.
+        let is_gcc = cx.options().dialect.compiler == cfa::Compiler::Gcc;
+        known &= is_gcc || width.is_none() || attribute.aligned.is_none();
         members.push(Member {
             name: declarator.name().map(|(name, _)| name.to_owned()),
             ty,

@@ -16,7 +16,7 @@ use cfa::{
 use crate::compiler::{Compiler, Mode};
 
 /// Expressions whose values the front end must get right.
-const LAYOUTS: [&str; 27] = [
+const LAYOUTS: [&str; 28] = [
     "sizeof(short) + 16 * sizeof(long long)",
     "sizeof(float) + 16 * sizeof(sizeof(int))",
     "sizeof(struct { char a; short b; })",
@@ -35,26 +35,26 @@ const LAYOUTS: [&str; 27] = [
     "sizeof(struct __attribute__((packed)) { char a; int : 0; char b; })",
     "sizeof(union { char a; long long b : 33; })",
     "sizeof(enum { WIDE = 300 })",
-    "sizeof(1 + 1L) + 16 * sizeof(1.0f + 1)",
+    "sizeof(1 + 1L)",
     "__alignof__(long long)",
     "__alignof__(double)",
-    LONG_LONG_MEMBER,
+    "sizeof(struct { char a; long long b; })",
+    ALIGNED_TYPE,
     ALIGNED_MEMBER,
-    EMPTY_FIELD,
-    DENSE_FIELDS,
+    "__alignof__(struct { char a; int : 0; char b; })",
+    "sizeof(struct { unsigned char a : 5, b : 5, c : 5; })",
     SMALL_ENUMERATION,
     BARE_ALIGNED,
 ];
-const LONG_LONG_MEMBER: &str = "sizeof(struct { char a; long long b; })";
+const ALIGNED_TYPE: &str =
+    "sizeof(struct { char a; struct { char c; } __attribute__((aligned(16))) b; })";
 const ALIGNED_MEMBER: &str = "sizeof(struct { char a; char b __attribute__((aligned(16))); })";
-const EMPTY_FIELD: &str = "__alignof__(struct { char a; int : 0; char b; })";
-const DENSE_FIELDS: &str = "sizeof(struct { unsigned char a : 5, b : 5, c : 5; })";
 const SMALL_ENUMERATION: &str = "sizeof(enum { NARROW })";
 const BARE_ALIGNED: &str = "__alignof__(struct { char a; } __attribute__((aligned)))";
 
-/// The other expressions. A macro that is not defined counts as 0.
-const UNSIGNED_FIELD: &str = "__builtin_types_compatible_p(unsigned, __typeof__(\
-    ((struct { int a : 8 * sizeof(int); } *)0)->a + 0))";
+/// The other expressions.
+const UNSIGNED_FIELD: &str =
+    "(__typeof__(((struct { int a : 8 * sizeof(int); } *)0)->a + 0))-1 > 0";
 const PROPERTIES: [&str; 17] = [
     "sizeof(int)",
     "sizeof(long)",
@@ -76,6 +76,7 @@ const PROPERTIES: [&str; 17] = [
 ];
 /// It is small enough for the size of an array on every target.
 const STANDARD: &str = "STANDARD % 10000 + STANDARD / 200000 * 10000";
+/// One that is not defined counts as 0.
 const MACROS: [&str; 14] = [
     "__GNUC__",
     "__clang_major__",
@@ -170,9 +171,8 @@ impl Answers {
     }
 
     fn packing(&self) -> Packing {
-        let offset = self.0[LONG_LONG_MEMBER] - 8;
         match self.0[ALIGNED_MEMBER] {
-            32 if offset == self.0["_Alignof(long long)"] => Packing::Natural,
+            32 if self.0[ALIGNED_TYPE] == 32 => Packing::Natural,
             32 => Packing::Packed,
             size => Packing::Limit((size / 2) as u8),
         }

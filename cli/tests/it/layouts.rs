@@ -50,6 +50,7 @@ const OTHERS: [&str; 5] = ["float", "double", "long double", "void *", "_Bool"];
 /// Generated types, and the objects and numbers that reveal their layout.
 #[derive(Default)]
 struct Batch {
+    aligns_fields: bool,
     types: String,
     numbers: Vec<String>,
     /// The type and the bit-field that is all ones.
@@ -67,8 +68,12 @@ fn attribute(random: &mut Pcg64, packed_in: u32) -> String {
 }
 
 impl Batch {
-    fn new(random: &mut Pcg64) -> Self {
-        let mut batch = Self { types: "enum small { SMALL = 200 };\n".into(), ..Self::default() };
+    fn new(random: &mut Pcg64, aligns_fields: bool) -> Self {
+        let mut batch = Self {
+            types: "enum small { SMALL = 200 };\n".into(),
+            aligns_fields,
+            ..Self::default()
+        };
         for index in 0..BATCH {
             batch.add_record(random, index);
         }
@@ -91,7 +96,11 @@ impl Batch {
                 1 if number > 0 => format!("{integer} : {width}"),
                 0..6 => {
                     self.fields.push((name.clone(), member.clone()));
-                    format!("{integer} {member} : {width}{}", attribute(random, 12))
+                    let mut attribute = attribute(random, 12);
+                    if !self.aligns_fields && attribute.contains("aligned") {
+                        attribute.clear();
+                    }
+                    format!("{integer} {member} : {width}{attribute}")
                 }
                 kind => {
                     self.numbers.push(format!("__builtin_offsetof({name}, {member})"));
@@ -197,7 +206,7 @@ fn sizes_offsets_and_bit_positions_are_the_compilers() {
         let Some(cc) = compiler(name).filter(|_| !is_foreign) else { continue };
         let mut random = Pcg64::seed_from_u64(seed);
         for _ in 0..records / BATCH {
-            let batch = Batch::new(&mut random);
+            let batch = Batch::new(&mut random, name != "clang");
             let program = batch.program(&batch.compiled(&cc, flags));
             let options = ["--cc", &cc, "--checks", "assertions", "--preset", "execution"];
             let output = verify(&program, &[&options, flags].concat());

@@ -4,20 +4,14 @@
 use std::path::Path;
 use std::process::Command;
 
-/// The command of a compiler, if it is installed. A build server must have those that
-/// `scripts/setup` installs.
+/// The name of a command if it is installed, as it must be on a build server.
 pub(crate) fn compiler(name: &str) -> Option<String> {
-    let versions = (10..20).map(|version| format!("{name}-{version}"));
-    let found = [name.to_owned()]
-        .into_iter()
-        .chain(versions)
-        .find(|it| Command::new(it).arg("--version").output().is_ok());
-    if found.is_none() {
-        let is_required = ["arm-none-eabi-gcc", "avr-gcc", "powerpc-linux-gnu-gcc"].contains(&name);
-        assert!(!is_required || std::env::var_os("CI").is_none(), "{name} is not installed");
+    let is_installed = Command::new(name).arg("--version").output().is_ok();
+    if !is_installed {
+        assert!(std::env::var_os("CI").is_none(), "scripts/setup has not installed {name}");
         eprintln!("skipping the tests of {name}, which is not installed");
     }
-    found
+    is_installed.then(|| name.to_owned())
 }
 
 /// Standard output and standard error for a program.
