@@ -51,55 +51,90 @@ pub fn overflows(exprs: &mut Exprs, op: BinOp, a: ExprId, b: ExprId) -> ExprId {
 /// Guards a binary operator on promoted integers.
 pub fn check_operator(out: &mut impl Emitter, op: Binary, left: ExprId, right: ExprId) {
     if matches!(op, Binary::Shl | Binary::Shr) {
-        return check_shift(out, op == Binary::Shl, left, right);
+        let ty = out.exprs().ty(left);
+        return check_shift(out, op == Binary::Shl, left, right, ty);
     }
     let ty = common_promoted(out.exprs().ty(left), out.exprs().ty(right));
     let [a, b] = [left, right].map(|operand| {
         check_narrowing(out, operand, ty);
         out.exprs().cast(operand, ty)
     });
+    check_in_range(out, op, a, b, ty);
+}
+
+/// Guards an operator other than a shift. Its operands have one type, which contains `range`, the
+/// type of the operation.
+pub(crate) fn check_in_range(
+    out: &mut impl Emitter,
+    op: Binary,
+    a: ExprId,
+    b: ExprId,
+    range: IntTy,
+) {
     let (op, symbol) = match op {
         Binary::Add => (BinOp::Add, "+"),
         Binary::Sub => (BinOp::Sub, "-"),
         Binary::Mul => (BinOp::Mul, "*"),
-        Binary::Div => return check_division(out, "/", a, b),
-        Binary::Rem => return check_division(out, "%", a, b),
+        Binary::Div => return check_division(out, "/", a, b, range),
+        Binary::Rem => return check_division(out, "%", a, b, range),
         _ => return,
     };
-    check_overflow(out, op, a, b, Operands::Binary(symbol, a, b));
+    check_overflow(out, op, [a, b], range, Operands::Binary(symbol, a, b));
 }
 
 /// Guards `-value`.
 pub fn check_negation(out: &mut impl Emitter, value: ExprId) {
     let ty = out.exprs().ty(value);
     let zero = out.exprs().constant(ty, 0);
-    check_overflow(out, BinOp::Sub, zero, value, Operands::Value(value));
+    check_overflow(out, BinOp::Sub, [zero, value], ty, Operands::Value(value));
 }
 
-fn check_overflow(out: &mut impl Emitter, op: BinOp, a: ExprId, b: ExprId, operands: Operands) {
-    let fault =
-        if out.exprs().ty(a).signed { Fault::SignedOverflow } else { Fault::UnsignedOverflow };
+fn check_overflow(
+    out: &mut impl Emitter,
+    op: BinOp,
+    [a, b]: [ExprId; 2],
+    range: IntTy,
+    operands: Operands,
+) {
+    let fault = if range.signed { Fault::SignedOverflow } else { Fault::UnsignedOverflow };
     if out.is_checked(fault) {
         let cond = overflows(out.exprs(), op, a, b);
         out.guard(fault, cond, operands);
+        if range != out.exprs().ty(a) {
+            let value = out.exprs().binary(op, a, b);
+            let cond = out.exprs().outside(value, range.min(), range.max());
+            out.guard(fault, cond, Operands::Conversion { value, format: None, to: range });
+        }
     }
 }
 
-fn check_division(out: &mut impl Emitter, symbol: &'static str, a: ExprId, b: ExprId) {
-    let (ty, operands) = (out.exprs().ty(a), Operands::Binary(symbol, a, b));
+fn check_division(out: &mut impl Emitter, symbol: &'static str, a: ExprId, b: ExprId, ty: IntTy) {
+    let operands = Operands::Binary(symbol, a, b);
     let is_zero = out.exprs().equals(b, 0);
     out.guard(Fault::DivisionByZero, is_zero, operands);
     if ty.signed {
         let (negates, is_least) = (out.exprs().equals(b, -1), out.exprs().equals(a, ty.min()));
         let cond = out.exprs().and(negates, is_least);
+        let operands = if ty == out.exprs().ty(a) { operands } else { Operands::Value(a) };
         out.guard(Fault::DivisionOverflow, cond, operands);
     }
 }
 
-fn check_shift(out: &mut impl Emitter, is_left: bool, value: ExprId, count: ExprId) {
+/// Guards a shift in the type `range`, which that of `value` contains.
+pub(crate) fn check_shift(
+    out: &mut impl Emitter,
+    is_left: bool,
+    value: ExprId,
+    count: ExprId,
+    range: IntTy,
+) {
     let ty = out.exprs().ty(value);
-    let operands = Operands::Binary(if is_left { "<<" } else { ">>" }, value, count);
-    let invalid = out.exprs().outside(count, 0, i128::from(ty.bits) - 1);
+    let operands = match (range == ty, is_left) {
+        (true, true) => Operands::Binary("<<", value, count),
+        (true, false) => Operands::Binary(">>", value, count),
+        (false, _) => Operands::None,
+    };
+    let invalid = out.exprs().outside(count, 0, i128::from(range.bits) - 1);
     out.guard(Fault::ShiftCount, invalid, operands);
     if !(is_left && ty.signed) {
         return;
@@ -107,7 +142,7 @@ fn check_shift(out: &mut impl Emitter, is_left: bool, value: ExprId, count: Expr
     let negative = out.exprs().outside(value, 0, ty.max());
     out.guard(Fault::ShiftNegative, negative, operands);
     let count = out.exprs().cast(count, ty);
-    let [low, high] = [ty.min(), ty.max()].map(|limit| {
+    let [low, high] = [range.min(), range.max()].map(|limit| {
         let limit = out.exprs().constant(ty, limit);
         out.exprs().binary(BinOp::Shr, limit, count)
     });
@@ -137,7 +172,9 @@ pub fn check_truncation(out: &mut impl Emitter, value: ExprId, format: FloatTy, 
 /// Guards an implicit conversion.
 pub fn check_conversion(out: &mut impl Emitter, value: &Val, to: &Type) {
     check_int128_conversion(out, value, to);
-    if let (Val::Int(value, Type::Int(_)), Type::Int(to)) = (value, to) {
+    if let (Val::Int(value, Type::Int(_) | Type::BitInt(_)), Type::Int(to) | Type::BitInt(to)) =
+        (value, to)
+    {
         check_narrowing(out, *value, *to);
     }
 }

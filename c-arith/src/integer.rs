@@ -65,9 +65,12 @@ pub(crate) fn int128_shift(out: &mut impl Emitter, op: Binary, value: Val, count
     out.value_of_words(&words, &ty)
 }
 
-/// Narrows a 128-bit subscript or shift count; one that does not fit stays out of range.
+/// Gives a subscript or shift count a standard type; one of 128 bits that does not fit stays out of
+/// range.
 pub fn saturated(out: &mut impl Emitter, value: Val) -> Val {
-    let Val::Aggregate(_, Type::Int128 { signed }) = value else { return value };
+    let Val::Aggregate(_, Type::Int128 { signed }) = value else {
+        return value.standard(out.machine());
+    };
     let words = out.words(value);
     let word = circuit(out, |circuit| {
         let value = Pair::input(circuit, &words, signed);

@@ -22,10 +22,13 @@
 //! | Modules | Role |
 //! |---|---|
 //! | `scalar`, `guards` | operators on single words, and their checks |
+//! | `bit_precise`, `bits` | `_BitInt`; counts and permutations of bits |
 //! | `operators` | multiword operators: dispatch on types |
 //! | `integer`, `real`, `elementwise` | 128-bit integers; floating point; complex numbers and vectors |
 //! | `circuit`, `pair`, `softfloat` | straight-line code on words, double words and unpacked floats |
 
+mod bit_precise;
+mod bits;
 mod circuit;
 mod elementwise;
 mod guards;
@@ -36,6 +39,8 @@ mod real;
 mod scalar;
 mod softfloat;
 
+pub use bit_precise::{bit_precise_arithmetic, convert_to_bit_precise, without_padding};
+pub use bits::{BitFunction, Digit, End, bit_function};
 pub use elementwise::{shuffle, value_of_elements};
 pub use guards::{check_conversion, check_narrowing, check_negation, check_operator};
 pub use guards::{check_truncation, overflows};

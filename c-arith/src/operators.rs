@@ -97,7 +97,7 @@ pub(crate) fn negation(out: &mut impl Emitter, value: Val) -> Val {
         return value_of_elements(out, negated, &ty);
     }
     if !ty.is_float() {
-        let zero = out.int_constant(0);
+        let zero = if value.is_bit_precise() { out.constant(0, ty) } else { out.int_constant(0) };
         return out.arithmetic(Binary::Sub, zero, value);
     }
     let mut words = out.words(value);
@@ -116,6 +116,11 @@ pub fn unary(out: &mut impl Emitter, op: Unary, value: Val) -> Val {
             let mut parts = elements(out, value);
             parts[1] = negation(out, parts[1].clone());
             value_of_elements(out, parts, &ty)
+        }
+        (Unary::BitNot, ty @ Type::BitInt(_)) => {
+            let minus_one = out.int_constant(-1);
+            let ones = out.convert(minus_one, &ty);
+            out.arithmetic(Binary::BitXor, value, ones)
         }
         (Unary::BitNot, ty) => {
             let mut words = out.words(value);

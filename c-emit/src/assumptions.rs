@@ -14,8 +14,9 @@ pub enum Assumption {
     Volatile,
     /// No assumption makes an uninitialised pointer valid.
     NoGuessedPointers,
-    /// Enumeration constants have the types of gcc 12.
-    EnumeratorIsInt,
+
+    /// No compiler was asked, and what compilers differ in is as with gcc 12.
+    DefaultDialect(&'static str),
     /// A static assertion that cannot be evaluated holds.
     StaticAssertion,
     /// Floating-point products are rounded.
@@ -49,13 +50,10 @@ impl fmt::Display for Assumption {
             Self::NoGuessedPointers => f.write_str(
                 "an uninitialised pointer points to no object, whatever is assumed about it",
             ),
-            Self::EnumeratorIsInt => f.write_str(
-                "an enumeration constant that fits into int has type int even if others of \
-                 its enumeration do not, as in gcc 12 and unlike C23 and gcc 14",
-            ),
             Self::NoFusion => f.write_str("no floating-point multiplication is fused with an addition, as with -ffp-contract=off"),
             Self::StaticAssertion => f.write_str("static assertions that cannot be evaluated hold"),
             Self::Library(text) => f.write_str(text),
+Self::DefaultDialect(text) => write!(f, "{text}, as in gcc 12; name your compiler with --cc"),
             Self::NoModel(name) => write!(
                 f,
                 "'{name}' of the C library, which is not modelled, returns, changes only \

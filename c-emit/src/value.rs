@@ -4,7 +4,7 @@
 use std::rc::Rc;
 
 use c_sema::types::Type;
-use cfa::{ExprId, VarId};
+use cfa::{ExprId, MachineModel, VarId};
 
 /// The result of lowering an expression.
 #[derive(Clone, Debug)]
@@ -27,6 +27,21 @@ impl Val {
             Val::Int(_, ty) | Val::Aggregate(_, ty) | Val::Opaque(ty, _) => ty.clone(),
             Val::Void => Type::Void,
         }
+    }
+
+    /// A bit-precise integer as a value of the standard type that stores it; any other value as it is.
+    pub fn standard(self, machine: MachineModel) -> Val {
+        match self {
+            Val::Int(bits, ty @ Type::BitInt(_)) => {
+                Val::Int(bits, ty.storage(machine).map_or(ty, Type::Int))
+            }
+            value => value,
+        }
+    }
+
+    /// Whether this is a bit-precise integer.
+    pub fn is_bit_precise(&self) -> bool {
+        matches!(self, Val::Int(_, Type::BitInt(_)))
     }
 
     /// Whether the type is an arithmetic or vector type of several words.

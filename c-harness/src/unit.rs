@@ -182,6 +182,7 @@ impl<'a> Unit<'a> {
                 self.resolve(&name.spec, &name.declarator, &Renaming::new())
             }
             TypeSpec::Attributed(..)
+            | TypeSpec::BitInt { .. }
             | TypeSpec::Unqualified(_)
             | TypeSpec::TypeofValue(_)
             | TypeSpec::StaticAssertion(..)

@@ -15,6 +15,8 @@ pub struct Call<'c> {
     pub name: &'c str,
     /// Its type, unless it is declared implicitly.
     pub declared: Option<FunctionType>,
+    /// The compiler.
+    pub dialect: cfa::Dialect,
     /// The translation unit.
     pub ast: &'c Ast<'c>,
     /// The arguments.
@@ -55,7 +57,7 @@ pub trait Caller: Emitter + Sized {
     /// A value of a scalar type that is chosen once per execution and `subject`.
     fn implementation_choice(&mut self, subject: &str, ty: &Type) -> ExprId;
 
-    /// Loads a value.
+    /// Loads a value; a structure is copied.
     fn read(&mut self, address: ExprId, ty: &Type) -> Val;
     /// Converts and stores a value.
     fn write(&mut self, address: ExprId, ty: &Type, value: Val);

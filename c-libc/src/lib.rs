@@ -21,11 +21,12 @@
 //! | `links` | aliases, weak symbols and functions that do not return |
 //! | `caller` | the interface to the lowering |
 //! | `printf`, `scanf`, `format` | formatted output and input |
-//! | `math`, `builtins`, `overflow`, `atomic` | `<math.h>` and type-generic builtins |
+//! | `math`, `builtins`, `bits`, `overflow`, `atomic` | `<math.h>`, `<stdbit.h>` and type-generic builtins |
 //! | `cprover` | CBMC's predicates and uninterpreted functions |
 //! | `preconditions`, `format_checks`, `members` | checks of arguments |
 
 mod atomic;
+mod bits;
 mod builtins;
 mod caller;
 mod cprover;
@@ -64,6 +65,14 @@ pub use usage::{Usage, usages};
 
 /// Expands a call of a function without a body; `None`, and no code, if it has no such model.
 pub fn expand(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
-    let models = [overflow::overflow, math::math, builtins::builtin, scanf::scanning, printing];
+    let models = [
+        overflow::overflow,
+        overflow::with_carry,
+        math::math,
+        builtins::builtin,
+        bits::bits,
+        scanf::scanning,
+        printing,
+    ];
     models.into_iter().find_map(|model| model(out, call))
 }

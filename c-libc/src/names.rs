@@ -80,6 +80,15 @@ pub fn belongs_to_implementation(name: &str) -> bool {
         || has_global_effects(rest)
 }
 
+/// Whether a name that is called without a declaration may be an operator or a builtin of the
+/// compiler, which is unlike any function without a body.
+pub fn may_be_operator(name: &str) -> bool {
+    let is_reserved = matches!(name.as_bytes(), [b'_', b'A'..=b'Z', ..]);
+    (is_reserved || name.starts_with("__builtin_"))
+        && !is_function(name)
+        && !is_side_effect_free(name)
+}
+
 /// The arguments that the functions of `<ctype.h>` accept; glibc includes every `char`.
 pub const CHARACTERS: RangeInclusive<i128> = -128..=255;
 

@@ -63,6 +63,37 @@ pub(crate) fn overflow(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
     Some(or_unsupported(out, name, result))
 }
 
+/// Expands `__builtin_addc` or `__builtin_subc` of any width; `None` for other functions.
+pub(crate) fn with_carry(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
+    let (op, suffix) = match call.name.split_at_checked("__builtin_addc".len())? {
+        ("__builtin_addc", suffix) => (BinOp::Add, suffix),
+        ("__builtin_subc", suffix) => (BinOp::Sub, suffix),
+        _ => return None,
+    };
+    let bits = match suffix {
+        "b" => 8,
+        "s" => 16,
+        "" => out.machine().int_bits,
+        "l" => out.machine().long_bits,
+        "ll" => 64,
+        _ => return None,
+    };
+    let word = IntTy { bits, signed: false };
+    let ty = Type::Int(word);
+    let values = out.values(&[ty.clone(), ty.clone(), ty.clone()]);
+    out.call_site(call.name);
+    let result = <[Val; 4]>::try_from(values).ok().and_then(|[left, right, carry, target]| {
+        let Val::Int(address, Type::Pointer(_)) = target else { return None };
+        let (partial, first) = overflowing(out, op, [left, right], word)?;
+        let (result, second) = overflowing(out, op, [partial, carry], word)?;
+        let (result, carry) = (out.scalar(result, &ty), out.exprs().or(first, second));
+        let result = out.saved(result);
+        out.write(address, &ty, Val::Int(carry, Type::Int(IntTy::INT)));
+        Some(Val::Int(result, ty))
+    });
+    Some(or_unsupported(out, call.name, result))
+}
+
 /// The unpromoted type of the third argument; a bit-field counts with its width.
 fn precision(out: &mut impl Caller, call: &Call<'_>, value: &Val) -> Option<IntTy> {
     let at = call.args[2];

@@ -143,7 +143,7 @@ pub fn check_preconditions(out: &mut impl Caller, call: &Call<'_>, values: &[Val
 /// A pointer or integer argument, converted to `size_t`.
 pub(crate) fn word_argument(out: &mut impl Caller, values: &[Val], at: usize) -> Option<ExprId> {
     match *values.get(at)? {
-        Val::Int(value, Type::Int(_) | Type::Bool | Type::Pointer(_)) => {
+        Val::Int(value, Type::Int(_) | Type::BitInt(_) | Type::Bool | Type::Pointer(_)) => {
             let word = out.machine().size_type();
             Some(out.exprs().cast(value, word))
         }

@@ -48,6 +48,9 @@ pub fn are_compatible(
             };
             Some((ours == distinct) == (theirs == distinct))
         }
+        (Type::Void, _) => {
+            Some(ranks.is_none_or(|(a, b)| (a == Rank::NullPointer) == (b == Rank::NullPointer)))
+        }
         // Two floating types may have one format, and `_Float32` is not `float`.
         (Type::Float(..), _) if *left == Type::long_double(machine) && !left.is_multiword() => None,
         (Type::Float(..), _) if machine.double_bits == 32 => None,
@@ -108,7 +111,9 @@ pub fn disagree(left: &Type, right: &Type, records: &[Record]) -> bool {
         | (_, Type::Unknown(_) | Type::VaList | Type::Vla(..))
         | (Type::Pointer(_), Type::Pointer(_))
         | (Type::Int128 { .. }, Type::Int128 { .. }) => false,
-        (Type::Int(left), Type::Int(right)) => left.bits != right.bits,
+        (Type::Int(left) | Type::BitInt(left), Type::Int(right) | Type::BitInt(right)) => {
+            left.bits.div_ceil(8).next_power_of_two() != right.bits.div_ceil(8).next_power_of_two()
+        }
         (Type::Array(left, n), Type::Array(right, m)) => {
             n.zip(*m).is_some_and(|(n, m)| n != m) || disagree(left, right, records)
         }

@@ -3,13 +3,13 @@
 
 use c_syntax::ast::{Alignment, Decl, Declarator, Item, Storage, TypeSpec};
 use c_syntax::attributes::{GREATEST, LayoutAttribute, Mode};
-use cfa::Architecture;
+use cfa::{Architecture, Compiler};
 
 use crate::environment::Evaluator;
 use crate::initialisers::completed_by;
-use crate::layout::size_align;
+use crate::layout::{clang_atomic, non_atomic, size_align};
 use crate::qualification::Qualifications;
-use crate::types::{Type, int, keyword_type, named_type};
+use crate::types::{Type, bit_precise, int, keyword_type, named_type};
 use crate::{enumerations, records};
 
 /// Resolves declarations in the current scope.
@@ -17,7 +17,13 @@ pub trait Declarations<'a>: Evaluator<'a> {
     /// The type denoted by the specifiers of a declaration.
     fn declared_type(&mut self, decl: &'a Decl<'a>) -> Type {
         match (decl.spec.unqualified(), decl.items.as_slice()) {
-            (TypeSpec::Name("__auto_type"), [(_, Some(init), _)]) => self.type_of(*init).decayed(),
+            (spec, [(declarator, Some(init), _)]) if self.is_inferred(spec) => {
+                let ty = self.type_of(*init).decayed();
+                match declarator {
+                    Declarator::Name(..) => non_atomic(&ty, self.records()).clone(),
+                    _ => Type::Unknown("value of a type that 'auto' leaves open"),
+                }
+            }
             // A bare `auto` is implicit `int`, but infers the type since C23.
             (TypeSpec::Name("auto"), [(_, Some(init), _)])
                 if self.type_of(*init).decayed() == Type::int(self.machine()) =>
@@ -31,7 +37,15 @@ pub trait Declarations<'a>: Evaluator<'a> {
             {
                 Type::Record(records::declare(self, *union, Some(tag)))
             }
-            (spec, _) => self.spec_type(spec),
+            _ => self.spec_type(&decl.spec),
+        }
+    }
+
+    /// Whether a specifier stands for the type of an initialiser.
+    fn is_inferred(&self, spec: &TypeSpec<'a>) -> bool {
+        match spec.unqualified() {
+            TypeSpec::Name("auto") => self.options().dialect.is_c23(),
+            spec => matches!(spec, TypeSpec::Name("__auto_type")),
         }
     }
 
@@ -66,7 +80,32 @@ pub trait Declarations<'a>: Evaluator<'a> {
                 }
                 attributed(self, ty, *attribute)
             }
-            TypeSpec::Qualified(spec, _) | TypeSpec::Unqualified(spec) => self.spec_type(spec),
+            TypeSpec::Qualified(spec, qualifiers) => {
+                let (ty, machine) = (self.spec_type(spec), self.machine());
+                let is_padded =
+                    qualifiers.atomic && self.options().dialect.compiler == Compiler::Clang;
+                if is_padded && matches!(ty, Type::Record(_)) {
+                    clang_atomic(&ty, self.records_mut(), machine)
+                } else {
+                    ty
+                }
+            }
+            TypeSpec::Unqualified(spec) => {
+                let ty = self.spec_type(spec);
+                non_atomic(&ty, self.records()).clone()
+            }
+            TypeSpec::BitInt { signed, width } => match self.constant_value(*width) {
+                Some(bits) => bit_precise(bits, *signed, self.machine()),
+                None => Type::Unknown("_BitInt whose width is not a known constant"),
+            },
+            TypeSpec::Enum { tag, items, underlying: Some(underlying), .. } => {
+                enumerations::define_fixed(
+                    self,
+                    *tag,
+                    items.as_deref().unwrap_or_default(),
+                    underlying,
+                )
+            }
             TypeSpec::Enum { at, tag, items: None, .. } => enumerations::refer(self, *tag, *at),
             TypeSpec::Enum { tag, items: Some(items), attribute, .. } => {
                 enumerations::define(self, *tag, items, *attribute)

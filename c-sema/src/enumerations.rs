@@ -1,16 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Enumerations as gcc 12 implements them, including values outside the range of `int`.
+//! Enumerations (C23 6.7.3.3), including values outside the range of `int`.
 //!
-//! Since C23 (6.7.3.3), one such value gives all constants the type of the enumeration, and gcc 14
-//! applies that rule in every mode. A use that can tell the difference is reported as an
-//! assumption.
+//! One such value gives all constants the type of the enumeration. Before gcc 13 and clang 20, those
+//! that fit into `int` keep that type. The compilers apply their rule to every standard.
 
-use c_syntax::ast::{Ast, Decl, Expr, ExprRef, Item, Stmt, TypeSpec};
+use c_syntax::ast::{Ast, Decl, Expr, ExprRef, Item, Qualifiers, Stmt, TypeSpec};
 use c_syntax::attributes::LayoutAttribute;
-use cfa::IntTy;
+use cfa::{Compiler, IntTy};
 use rustc_hash::FxHashSet;
 
+use crate::declarations::Declarations;
 use crate::environment::{Evaluator, Tag};
+use crate::qualification::Qualifications;
+use crate::qualifiers::{Qualification, Rank};
 use crate::types::{Type, int};
 
 /// An enumeration constant with its explicit value.
@@ -32,11 +34,16 @@ pub(crate) fn define<'a>(
     let widths = [8, 16, 32, 64].into_iter().filter(|&bits| bits >= least);
     let mut candidates = widths.flat_map(|bits| [false, true].map(|signed| IntTy { bits, signed }));
     let mut ty = candidates.find(holds_all).map_or(Type::Unknown("enumeration"), Type::Int);
-    let wide = !holds_all(&machine.int());
+    let (dialect, is_wide) = (cx.options().dialect, !holds_all(&machine.int()));
+    let keeps_int = !is_wide || !dialect.is_at_least(13, 20);
     for (at, (name, _)) in items.iter().enumerate() {
+        let qualification = Qualification::Basic(Qualifiers::default(), Some(Rank::Int));
+        cx.innermost().qualifications.insert(name, qualification);
         match (&ty, &values) {
-            (Type::Int(_), Some(values)) if fits(values[at], machine.int()) => {
-                cx.innermost().retyped_in_c23.extend(wide.then_some(*name));
+            (Type::Int(_), Some(values)) if keeps_int && fits(values[at], machine.int()) => {
+                cx.innermost()
+                    .retyped_in_c23
+                    .extend((is_wide && dialect.is_assumed).then_some(*name));
                 cx.bind_enumerator(name, Some(values[at]), Type::int(machine));
             }
             (Type::Int(_), Some(values)) => cx.bind_enumerator(name, Some(values[at]), ty.clone()),
@@ -56,6 +63,33 @@ pub(crate) fn define<'a>(
     ty
 }
 
+/// Declares or defines an enumeration with a fixed underlying type, which its constants have too.
+pub(crate) fn define_fixed<'a>(
+    cx: &mut impl Evaluator<'a>,
+    tag: Option<&'a str>,
+    items: &[Enumerator<'a>],
+    underlying: &'a TypeSpec<'a>,
+) -> Type {
+    let ty = cx.spec_type(underlying);
+    let qualification = cx.spec_qualification(underlying).rvalue();
+    // Clang converts to such an enumeration by truncation, unlike to `bool`.
+    let own = match (&ty, cx.options().dialect.compiler) {
+        (Type::Bool, Compiler::Clang) => Type::Unknown("enumeration over bool, with clang"),
+        _ => ty.clone(),
+    };
+    cx.innermost().tags.extend(tag.map(|tag| (tag, Tag::Enum(own.clone()))));
+    let mut next = Some(0);
+    for (name, explicit) in items {
+        let value = explicit.map_or(next, |explicit| cx.constant_value(explicit));
+        let value =
+            value.filter(|value| ty.storage(cx.machine()).is_some_and(|ty| fits(*value, ty)));
+        cx.bind_enumerator(name, value, ty.clone());
+        cx.innermost().qualifications.insert(name, qualification.clone());
+        next = value.map(|value| value + 1);
+    }
+    own
+}
+
 /// The type of `enum tag` at an offset. Before its definition (a GNU extension) it is `unsigned`,
 /// unless an earlier pass has left its type in the tables.
 pub(crate) fn refer<'a>(cx: &mut impl Evaluator<'a>, tag: Option<&'a str>, at: u32) -> Type {
@@ -73,8 +107,8 @@ pub(crate) fn refer<'a>(cx: &mut impl Evaluator<'a>, tag: Option<&'a str>, at: u
     cx.tables().forward_enums.get(&first).cloned().unwrap_or(unsigned)
 }
 
-/// The values of the enumerators; `None` if one is not constant or overflows. Within the list, a
-/// constant outside the range of `int` has the type of its expression.
+/// The values of the enumerators; `None` if one is not constant or too large. Within the list, a
+/// constant outside the range of `int` has the type of its expression or predecessor, or 64 bits.
 fn values<'a>(cx: &mut impl Evaluator<'a>, items: &[Enumerator<'a>]) -> Option<Vec<i128>> {
     let (mut value, mut ty) = (0, cx.machine().int());
     let mut values = Vec::new();
@@ -82,7 +116,9 @@ fn values<'a>(cx: &mut impl Evaluator<'a>, items: &[Enumerator<'a>]) -> Option<V
         if let Some(explicit) = explicit {
             (value, ty) = cx.typed_constant(*explicit)?;
         }
-        ty = [cx.machine().int(), ty].into_iter().find(|ty| fits(value, *ty))?;
+        ty = [cx.machine().int(), ty, IntTy { bits: 64, ..ty }]
+            .into_iter()
+            .find(|ty| fits(value, *ty))?;
         cx.bind_enumerator(name, Some(value), Type::Int(ty));
         values.push(value);
         value += 1;
@@ -95,7 +131,7 @@ fn fits(value: i128, ty: IntTy) -> bool {
 }
 
 /// Whether the type of the enumeration constant `name`, at a use of it, depends on the version of
-/// the compiler.
+/// the compiler, and that is not known.
 pub fn depends_on_version<'a>(cx: &mut impl Evaluator<'a>, at: ExprRef, name: &str) -> bool {
     let (file, ast) = (cx.file(), cx.ast());
     cx.scope_of(name).is_some_and(|scope| scope.retyped_in_c23.contains(name))

@@ -10,6 +10,7 @@ use c_syntax::error::ParseError;
 use cfa::{IntTy, MachineModel, Options};
 use rustc_hash::{FxHashMap, FxHashSet};
 
+use crate::constants::NamedConstant;
 use crate::layout::Record;
 use crate::qualifiers::Qualification;
 use crate::types::{FunctionType, Type};
@@ -44,6 +45,8 @@ pub struct Scope<'a, B> {
     pub alignments: FxHashMap<&'a str, Option<u64>>,
     /// Enumeration constants of type `int` that have the type of their enumeration in C23.
     pub retyped_in_c23: FxHashSet<&'a str>,
+    /// The objects that are declared with `constexpr`.
+    pub constants: FxHashMap<&'a str, NamedConstant>,
     /// The names that denote objects with linkage.
     pub linked: FxHashSet<&'a str>,
     /// The source range of the scope.
@@ -61,6 +64,7 @@ impl<B> Scope<'_, B> {
             qualifications: FxHashMap::default(),
             alignments: FxHashMap::default(),
             retyped_in_c23: FxHashSet::default(),
+            constants: FxHashMap::default(),
             linked: FxHashSet::default(),
             range,
             has_value: false,
@@ -81,13 +85,13 @@ pub struct Tables {
     pub(crate) completed: FxHashMap<Position, usize>,
     /// The qualifiers of member accesses and pointer values, by unit and expression.
     pub(crate) qualifications: FxHashMap<(usize, u32), Qualification>,
+
     /// The expressions of each unit whose type is irrelevant; computed on demand.
     pub(crate) converted: FxHashMap<usize, FxHashSet<u32>>,
     /// The types of the enumerations that are used before their definitions and are not `unsigned`.
     /// If a pass finds any, it must be repeated with them.
     pub forward_enums: FxHashMap<Position, Type>,
-    /// Whether there is a bit-field that is wider than `int`.
-    pub wide_fields: bool,
+
     /// Whether there is a packed bit-field, whose storage unit may extend beyond its structure.
     pub packed_fields: bool,
     /// The first violated constraint of C, with its unit.
@@ -188,13 +192,14 @@ pub trait Environment<'a>: Sized {
 pub trait Evaluator<'a>: Environment<'a> {
     /// The type that a typedef name denotes.
     fn typedef(&self, name: &str) -> Option<Type>;
-    /// Whether a name denotes an enumeration constant.
-    fn is_enumerator(&self, name: &str) -> bool;
+
     /// Declares an enumeration constant, whose value may be unknown, in the innermost scope.
     fn bind_enumerator(&mut self, name: &'a str, value: Option<i128>, ty: Type);
 
     /// The value and representation of an expression, if it is constant. It has no effects.
     fn typed_constant(&mut self, at: ExprRef) -> Option<(i128, IntTy)>;
+    /// The bits of an expression after its conversion to a scalar type, if it is constant.
+    fn converted_constant(&mut self, at: ExprRef, to: &Type) -> Option<i128>;
     /// The type of an expression. It has no effects.
     fn type_of(&mut self, at: ExprRef) -> Type;
     /// The type that a type name denotes. It has no effects.

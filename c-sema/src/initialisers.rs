@@ -6,7 +6,7 @@ use c_syntax::strings::string;
 use rustc_hash::FxHashMap;
 
 use crate::environment::Evaluator;
-use crate::layout::{member_path, size_align};
+use crate::layout::{member_path, non_atomic, size_align};
 use crate::types::Type;
 
 /// The most elements that a range designator may cover.
@@ -24,7 +24,7 @@ pub struct Subobject {
     /// Whether the layouts of all enclosing structures are known.
     pub is_placed: bool,
     /// The enclosing unions, by offset and type, each with the member that contains the part.
-    unions: Vec<((u64, usize), usize)>,
+    pub(crate) unions: Vec<((u64, usize), usize)>,
 }
 
 /// What an initialiser does to a subobject.
@@ -251,7 +251,7 @@ impl<'a, C: Evaluator<'a>> Walk<'_, C> {
                 is_text_of(element, text, self.cx.machine())
             }
             (Type::Array(..), _) => false,
-            (Type::Record(_), _) => self.cx.type_of(value) == *ty,
+            (Type::Record(_), _) => self.cx.type_of(value) == *non_atomic(ty, self.cx.records()),
             _ => true,
         }
     }

@@ -3,6 +3,7 @@
 //! the System V ABIs (section 3.1 of the supplement for x86-64) as gcc varies them for a target.
 //! Unsupported attributes make a layout unknown.
 
+use cfa::Architecture;
 use cfa::ir::{FloatTy, IntTy};
 use cfa::{BitFields, MachineModel, Packing};
 
@@ -49,6 +50,8 @@ pub struct Layout {
     preferred: u64,
     /// Whether `aligned` or `_Alignas` applies to the record or something within it.
     user_aligned: bool,
+    /// Whether this is clang's atomic version of the record that is its only member.
+    is_atomic: bool,
 }
 
 /// The alignments of a type in bytes. They differ on i386, which aligns 8-byte scalars to 4 bytes
@@ -71,6 +74,7 @@ pub fn alignment(
     let element = ty.innermost_element();
     let (size, required) = size_align(element, records, machine)?;
     let preferred = match element {
+        _ if non_atomic(element, records) != element => required,
         // gcc aligns an array like one of non-atomic elements, but exempts it from the i386 limit.
         _ if atomic && element == ty && matches!(size, 2 | 4 | 8 | 16) => {
             size.min(machine.greatest_align.into()).max(required)
@@ -81,6 +85,56 @@ pub fn alignment(
         _ => required,
     };
     Some(Alignment { required: if atomic { preferred } else { required }, preferred })
+}
+
+/// Clang's atomic version of a complete record: up to the width of the target's atomic operations,
+/// its size is rounded up to a power of two, and is also its alignment.
+pub(crate) fn clang_atomic(ty: &Type, records: &mut Vec<Record>, machine: MachineModel) -> Type {
+    let is_version = |&index: &usize| {
+        non_atomic(&Type::Record(index), records) == ty && Type::Record(index) != *ty
+    };
+    if let Some(index) = (0..records.len()).find(is_version) {
+        return Type::Record(index);
+    }
+    let Type::Record(index) = *ty else { return ty.clone() };
+    let Some(mut layout) = records[index].layout.filter(|layout| !layout.is_atomic) else {
+        return ty.clone();
+    };
+    let widest = match machine.architecture {
+        Architecture::Avr => 0,
+        Architecture::PowerPc => 4,
+        Architecture::RiscV => 16,
+        Architecture::X86 | Architecture::Arm | Architecture::AArch64 => {
+            u64::from(machine.pointer_bits / 4)
+        }
+    };
+    if layout.size <= widest {
+        layout.size = layout.size.next_power_of_two();
+        layout.align = layout.size;
+    }
+    let layout = Layout { preferred: layout.align, user_aligned: true, is_atomic: true, ..layout };
+    let value = Member {
+        name: None,
+        ty: ty.clone(),
+        qualification: Qualification::default(),
+        width: None,
+        bit: 0,
+        packed: false,
+        aligned: None,
+    };
+    records.push(Record { union: false, members: Some(vec![value]), layout: Some(layout) });
+    Type::Record(records.len() - 1)
+}
+
+/// The type of the value of an object: the type itself, unless it is clang's atomic version of a
+/// record.
+pub fn non_atomic<'t>(ty: &'t Type, records: &'t [Record]) -> &'t Type {
+    match *ty {
+        Type::Record(index) if records[index].layout.is_some_and(|layout| layout.is_atomic) => {
+            records[index].members.iter().flatten().next().map_or(ty, |value| &value.ty)
+        }
+        _ => ty,
+    }
 }
 
 /// Whether 8-byte scalars are less aligned within structures than outside, as on i386.
@@ -227,6 +281,7 @@ pub fn lay_out(
         align: if limited { preferred.min(4) } else { preferred },
         preferred,
         user_aligned,
+        is_atomic: false,
     })
 }
 
@@ -239,6 +294,7 @@ pub fn size_align(ty: &Type, records: &[Record], machine: MachineModel) -> Optio
             let size = u64::from(ty.bits / 8);
             (size, machine.align_of(size))
         }
+        Type::BitInt(_) => size_align(&Type::Int(ty.storage(machine)?), records, machine)?,
         Type::Float(size, align) => (*size, *align),
         Type::Int128 { .. } => (16, 16),
         Type::Complex(part) => {

@@ -17,7 +17,8 @@
 //! | [`environment`] | scopes, tables, and the interface to the evaluation of expressions |
 //! | [`declarations`], [`records`], [`enumerations`] | the types that declarations denote |
 //! | [`qualification`], [`selection`], [`initialisers`] | qualifiers of expressions, `_Generic`, designators and brace elision |
-//! | [`bit_fields`] | expressions whose types differ between compilers |
+//! | [`overloads`] | the functions that `<tgmath.h>` selects |
+//! | [`constants`], [`padding`] | the values of `constexpr` objects; the bytes that initialisers leave |
 //! | [`layout`] | sizes, alignments and member offsets by the System V ABI |
 //! | [`compatibility`], [`declared`] | agreement of the types of declarations, calls and definitions |
 //! | [`parts`] | the scalar parts of an object, as C lvalues |
@@ -28,8 +29,9 @@
 //! | [`reachability`] | removal of unreachable definitions |
 
 pub mod assembly;
-pub mod bit_fields;
+
 pub mod compatibility;
+pub mod constants;
 pub mod declarations;
 pub mod declared;
 pub mod enumerations;
@@ -37,6 +39,8 @@ pub mod environment;
 pub mod initialisers;
 pub mod layout;
 pub mod literals;
+pub mod overloads;
+pub mod padding;
 pub mod parts;
 pub mod preanalysis;
 pub mod qualification;

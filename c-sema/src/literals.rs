@@ -2,18 +2,20 @@
 //! Values and types of numeric, character and string literals (C11 6.4.4, 6.4.5).
 
 use c_syntax::strings::{characters, spliced, string};
-use cfa::MachineModel;
 use cfa::ir::{FloatTy, IntTy};
+use cfa::{MachineModel, Options};
 use rustc_apfloat::Float;
 use rustc_apfloat::ieee::{Double, Single, X87DoubleExtended};
 
-use crate::types::{Type, int};
+use crate::types::{Type, bit_precise, int};
 
 /// A numeric literal: an integer, or the bits of a floating-point value.
 #[derive(Clone, PartialEq, Debug)]
 pub enum Number {
     /// An integer constant.
     Int(i128, IntTy),
+    /// A constant with the suffix `wb` or `uwb`.
+    BitPrecise(i128, Type),
     /// The bits of a floating constant.
     Float(i128, Type),
     /// GNU's imaginary constant, such as `2.0i`.
@@ -32,6 +34,8 @@ pub fn number(text: &str, machine: MachineModel) -> Option<Number> {
         (hex, 16)
     } else if let Some(binary) = lower.strip_prefix("0b") {
         (binary, 2)
+    } else if let Some(octal) = lower.strip_prefix("0o") {
+        (octal, 8)
     } else {
         (lower.as_str(), 10)
     };
@@ -51,6 +55,11 @@ pub fn number(text: &str, machine: MachineModel) -> Option<Number> {
         "ul" | "lu" => (true, 1),
         "ll" => (false, 2),
         "ull" | "llu" => (true, 2),
+        "wb" | "uwb" | "wbu" => {
+            let signed = suffix == "wb";
+            let bits = (128 - value.leading_zeros()).max(1) + u32::from(signed);
+            return Some(Number::BitPrecise(value, bit_precise(bits.into(), signed, machine)));
+        }
         _ => return None,
     };
     let widths = match longs {
@@ -107,6 +116,7 @@ pub fn character(text: &str, machine: MachineModel) -> Option<(i128, Type)> {
     let ty = match &text[..open] {
         "" => Type::int(machine),
         "L" => Type::Int(machine.wchar),
+        "u8" => int(8, false),
         "u" => int(16, false),
         "U" => int(32, false),
         _ => return None,
@@ -134,10 +144,19 @@ pub fn character(text: &str, machine: MachineModel) -> Option<(i128, Type)> {
 }
 
 /// Like [`string`], with the target's plain `char` and `wchar_t`.
-pub fn string_of(text: &str, machine: MachineModel) -> Option<(Vec<i128>, IntTy)> {
+pub fn string_of(text: &str, options: &Options) -> Option<(Vec<i128>, IntTy)> {
+    let machine = options.machine;
     let (units, ty) = string(text, machine.wchar)?;
-    let ty = if ty.bits == 8 { machine.plain_char() } else { ty };
+    let ty =
+        if ty.bits == 8 && !is_unsigned_text(text, options) { machine.plain_char() } else { ty };
     Some((units.into_iter().map(|unit| ty.wrap(unit)).collect(), ty))
+}
+
+/// Whether a string literal has the prefix `u8`, and that means `unsigned char` as in C23.
+pub(crate) fn is_unsigned_text(text: &str, options: &Options) -> bool {
+    options.dialect.is_c23()
+        && options.dialect.is_at_least(13, 19)
+        && string(text, options.machine.wchar).is_some_and(|(_, ty)| ty.bits == 8 && !ty.signed)
 }
 
 #[cfg(test)]
@@ -276,7 +295,7 @@ mod tests {
         assert_eq!(shown("\"a\\n\" /* \" */ \"b\""), Some((vec![97, 10, 98], 8)));
         assert_eq!(shown("\"\\x1\" \"2\\\\\""), Some((vec![1, 50, 92], 8)));
         assert_eq!(shown("\"a\\\nb\\x\\\n41\""), Some((vec![97, 98, 65], 8)));
-        assert_eq!(shown("u8\"\\u00e4\""), Some((vec![-61, -92], 8)));
+        assert_eq!(shown("u8\"\\u00e4\""), Some((vec![0xc3, 0xa4], 8)));
         assert_eq!(shown("L\"caf\\xe9\" \"!\""), Some((vec![99, 97, 102, 0xe9, 33], 32)));
         assert_eq!(
             shown("u\"\\U0001F600\" u\"\u{20ac}\""),

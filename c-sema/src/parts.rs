@@ -97,7 +97,7 @@ pub fn scalar(ty: &Type) -> Option<ScalarType> {
         Type::Float(4, _) => ScalarType::Float,
         Type::Float(8, _) => ScalarType::Double,
         Type::Pointer(_) => ScalarType::Pointer,
-        Type::Int128 { .. } | Type::Complex(_) | Type::Vector(..) => return None,
+        Type::BitInt(_) | Type::Int128 { .. } | Type::Complex(_) | Type::Vector(..) => return None,
         Type::Void | Type::Float(..) | Type::Array(..) | Type::Vla(..) => return None,
         Type::Record(_) | Type::Function(_) | Type::VaList | Type::Unknown(_) => return None,
     })

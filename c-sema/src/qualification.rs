@@ -5,6 +5,7 @@ use c_syntax::ast::{Binary, Expr, ExprRef, Qualifiers, Stmt, TypeName, TypeSpec,
 
 use crate::environment::Evaluator;
 use crate::layout::{Member, Record};
+use crate::literals::is_unsigned_text;
 use crate::qualifiers::{Qualification, Rank};
 use crate::types::Type;
 
@@ -23,6 +24,10 @@ pub trait Qualifications<'a>: Evaluator<'a> {
     /// The qualifiers of the type that specifiers denote.
     fn spec_qualification(&self, spec: &TypeSpec<'a>) -> Qualification {
         match spec {
+            TypeSpec::Name(name @ "bool") if self.scope_of(name).is_none() => {
+                Qualification::Basic(Qualifiers::default(), Some(Rank::Int))
+            }
+            TypeSpec::BitInt { .. } => Qualification::Basic(Qualifiers::default(), Some(Rank::Int)),
             TypeSpec::Name(name) => self.name_qualification(name),
             TypeSpec::Qualified(spec, qualifiers) => {
                 self.spec_qualification(spec).with(*qualifiers)
@@ -60,10 +65,17 @@ pub trait Qualifications<'a>: Evaluator<'a> {
         }
         let of = |operand: &ExprRef| self.qualification(*operand);
         match self.ast().expr(at) {
-            Expr::Ident(name) if self.is_enumerator(name) => Qualification::default(),
-            Expr::Str(text) if text.starts_with('"') => Qualification::Array(
-                Qualification::Basic(Qualifiers::default(), Some(Rank::PlainChar)).into(),
-            ),
+            Expr::Ident(name @ "nullptr") if self.scope_of(name).is_none() => {
+                Qualification::Basic(Qualifiers::default(), Some(Rank::NullPointer)).pointer()
+            }
+            Expr::Str(text) if text.starts_with('"') || text.starts_with("u8") => {
+                let rank = if is_unsigned_text(text, self.options()) {
+                    Rank::Int
+                } else {
+                    Rank::PlainChar
+                };
+                Qualification::Array(Qualification::Basic(Qualifiers::default(), Some(rank)).into())
+            }
             Expr::Ident(name) => self.name_qualification(name),
             Expr::Unary(Unary::Deref, pointer) => of(pointer).target(),
             Expr::Unary(Unary::AddrOf, object) => of(object).pointer(),

@@ -9,6 +9,8 @@ use c_syntax::ast::{Declarator, Qualifiers};
 /// What distinguishes basic types that have the same representation.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Rank {
+    /// The `void` to which `nullptr_t` points, which tells it from `void *`.
+    NullPointer,
     /// `void`, a standard floating type, a structure or a union.
     NonInteger,
     /// `char` without `signed` or `unsigned`.
@@ -37,7 +39,7 @@ impl Rank {
 }
 
 /// The qualifiers of a type and of the types from which it is derived.
-#[derive(Clone, Debug)]
+#[derive(Clone, PartialEq, Debug)]
 pub enum Qualification {
     /// The rank is absent for enumerations and for types that no declaration spells.
     Basic(Qualifiers, Option<Rank>),
@@ -130,6 +132,7 @@ impl Qualification {
             _ if matches!((self, other), (Self::Basic(..), Self::Basic(..))) => Self::default(),
             _ if matches!(self, Self::Basic(..)) => other.rvalue(),
             _ if matches!(other, Self::Basic(..)) => self.rvalue(),
+            (_, Self::Basic(_, Some(Rank::NullPointer))) => self.rvalue(),
             (Self::Basic(own, _), target) => target.with(own).pointer(),
             (target, other) => target.with(other.top()).pointer(),
         }

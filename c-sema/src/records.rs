@@ -33,6 +33,10 @@ pub(crate) fn resolve<'a>(cx: &mut impl Evaluator<'a>, spec: &'a TypeSpec<'a>) -
         // A definition completes only a type of its own scope.
         (Some(tag), Some(_)) => cx.scopes().last().and_then(|scope| scope.tags.get(tag)),
     };
+    let earlier = match tag.and_then(|tag| cx.find_tag(tag)) {
+        Some(&Tag::Record(index)) if cx.options().dialect.is_c23() => Some(index),
+        _ => None,
+    };
     let index = match visible {
         Some(&Tag::Record(index)) if fields.is_none() || cx.records()[index].members.is_none() => {
             index
@@ -72,8 +76,34 @@ pub(crate) fn resolve<'a>(cx: &mut impl Evaluator<'a>, spec: &'a TypeSpec<'a>) -
         let layout = lay_out(&mut members, attributes, cx.records(), machine);
         let layout = if known { layout } else { None };
         cx.records_mut()[index] = Record { union, members: Some(members), layout };
+        if let Some(earlier) = earlier.filter(|&earlier| is_repeated(cx.records(), earlier, index))
+        {
+            cx.innermost().tags.extend(tag.map(|tag| (tag, Tag::Record(earlier))));
+            return Type::Record(earlier);
+        }
     }
     Type::Record(index)
+}
+
+/// Whether a record repeats an earlier one with its tag, which makes them compatible (C23 6.2.7).
+fn is_repeated(records: &[Record], earlier: usize, later: usize) -> bool {
+    fn is_same(a: &Type, b: &Type, pair: (usize, usize)) -> bool {
+        match (a, b) {
+            (Type::Pointer(a), Type::Pointer(b)) => is_same(a, b, pair),
+            (Type::Array(a, n), Type::Array(b, m)) => n == m && is_same(a, b, pair),
+            (&Type::Record(a), &Type::Record(b)) => a == b || (a, b) == pair,
+            _ => a == b,
+        }
+    }
+    let (ours, theirs) = (&records[earlier], &records[later]);
+    let (Some(these), Some(those)) = (&ours.members, &theirs.members) else { return false };
+    earlier != later
+        && (ours.union, ours.layout, these.len()) == (theirs.union, theirs.layout, those.len())
+        && these.iter().zip(those).all(|(a, b)| {
+            (&a.name, a.bit, a.width, &a.qualification)
+                == (&b.name, b.bit, b.width, &b.qualification)
+                && is_same(&a.ty, &b.ty, (earlier, later))
+        })
 }
 
 /// Appends the members that a field declares; returns whether their layout is known.
@@ -147,7 +177,7 @@ fn add_members<'a>(
 fn says_signed<'a>(cx: &impl Evaluator<'a>, spec: &TypeSpec<'a>) -> Option<bool> {
     match spec.unqualified() {
         TypeSpec::Words(words) => Some(words.contains(&"signed")),
-        TypeSpec::Enum { .. } => Some(true),
+        TypeSpec::Enum { .. } | TypeSpec::BitInt { .. } => Some(true),
         TypeSpec::Attributed(spec, _) => says_signed(cx, spec),
         TypeSpec::Name(name) => {
             let declares = |decl: &Decl<'_>| {
@@ -173,7 +203,7 @@ fn bit_width<'a>(cx: &mut impl Evaluator<'a>, width: ExprRef, ty: &Type) -> Opti
         cx.reject(cx.ast().expr_range(width).0, construct, CHECK_THE_MODEL);
         return None;
     };
-    cx.tables_mut().wide_fields |= bits > cx.machine().int_bits && bits < room;
+
     Some(bits)
 }
 

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Generic selection (C17 6.5.1.1) and `__builtin_choose_expr`.
 
-use c_syntax::ast::{Binary, Expr, ExprRef, Qualifiers, TypeName, Unary};
+use c_syntax::ast::{Binary, Expr, ExprRef, Qualifiers, Query, TypeName, Unary};
 
-use crate::bit_fields::BitFields;
 use crate::compatibility::are_compatible;
 use crate::environment::Evaluator;
+use crate::layout::non_atomic;
 use crate::qualification::Qualifications;
 use crate::qualifiers::{Qualification, Rank};
 use crate::types::Type;
@@ -36,6 +36,7 @@ pub trait Selection<'a>: Evaluator<'a> {
         let Expr::Generic(control, associations) = self.ast().expr(at) else { return None };
         let control = self.chosen(*control);
         let ty = self.type_of(control).decayed();
+        let ty = non_atomic(&ty, self.records()).clone();
         if self.is_bit_field(control) {
             return None;
         }
@@ -68,6 +69,24 @@ pub trait Selection<'a>: Evaluator<'a> {
         Some(value)
     }
 
+    /// Whether an expression has the type of a bit-field.
+    fn is_bit_field(&mut self, at: ExprRef) -> bool {
+        match *self.ast().expr(at) {
+            Expr::Member { .. } => self.bit_field(at).is_some(),
+            Expr::Assign(_, target, _) | Expr::Update { target, .. } => self.is_bit_field(target),
+            _ => false,
+        }
+    }
+
+    /// The value of `_Maxof` or `_Minof` for a type, if it is an integer type of up to 64 bits.
+    fn limit_of(&self, query: Query, ty: &Type) -> Option<i128> {
+        let range = match ty {
+            Type::Bool => cfa::IntTy { bits: 1, signed: false },
+            _ => ty.integer().filter(|range| range.bits <= 64)?,
+        };
+        Some(if query == Query::Max { range.max() } else { range.min() })
+    }
+
     /// The type and the qualifiers of a type name that is not evaluated.
     fn full_type(&mut self, name: &'a TypeName<'a>) -> (Type, Qualification) {
         (self.unevaluated_type(name), self.type_qualification(name))
@@ -97,8 +116,8 @@ fn rank_of<'a>(cx: &mut impl Evaluator<'a>, at: ExprRef, depth: u32) -> Option<R
         | Expr::Unary(Unary::Not, _)
         | Expr::SizeofType(_)
         | Expr::SizeofValue(_) => Some(Rank::Int),
-        Expr::Char(text) if text.starts_with('\'') => Some(Rank::Int),
-        Expr::Ident(name) if cx.is_enumerator(name) => Some(Rank::Int),
+        Expr::Char(text) if text.starts_with('\'') || text.starts_with("u8") => Some(Rank::Int),
+        Expr::Query(Query::Count, _) => Some(Rank::Int),
         _ => cx.qualification(at).rank(),
     }
 }

@@ -19,6 +19,9 @@ pub enum Type {
     Bool,
     /// An integer type of up to 64 bits.
     Int(IntTy),
+    /// `_BitInt` of up to 64 bits, with its exact width. For gcc, also the type of the value of a
+    /// bit-field that is wider than `int`.
+    BitInt(IntTy),
     /// A floating-point type with its size and alignment.
     Float(u64, u64),
     /// `__int128`.
@@ -91,6 +94,7 @@ impl Type {
         match self {
             Type::Bool => Some(IntTy { bits: 8, signed: false }),
             Type::Int(ty) => Some(*ty),
+            Type::BitInt(ty) => Some(IntTy { bits: ty.bits.next_power_of_two().max(8), ..*ty }),
             Type::Float(..) => self.format().map(FloatTy::bits),
             // gcc compares pointers as unsigned integers.
             Type::Pointer(_) | Type::VaList => Some(machine.size_type()),
@@ -124,7 +128,7 @@ impl Type {
     pub fn integer(&self) -> Option<IntTy> {
         match *self {
             Type::Bool => Some(IntTy { bits: 8, signed: false }),
-            Type::Int(ty) => Some(ty),
+            Type::Int(ty) | Type::BitInt(ty) => Some(ty),
             Type::Int128 { signed } => Some(IntTy { bits: 128, signed }),
             _ => None,
         }
@@ -204,7 +208,7 @@ impl Type {
     pub fn describe(&self) -> &'static str {
         match self {
             Type::Void => "void value",
-            Type::Bool | Type::Int(_) => "integer value",
+            Type::Bool | Type::Int(_) | Type::BitInt(_) => "integer value",
             Type::Float(4 | 8, _) => "floating-point value",
             Type::Float(..) => "long double value",
             Type::Int128 { .. } => "128-bit integer",
@@ -260,11 +264,28 @@ pub fn common_arithmetic(left: &Type, right: &Type, machine: MachineModel) -> Op
         (float @ Type::Float(..), other) | (other, float @ Type::Float(..)) => {
             other.is_real().then(|| float.clone())?
         }
+        (Type::BitInt(a), Type::BitInt(b)) => Type::BitInt(common_promoted(*a, *b)),
+        // A standard type outranks a bit-precise one of its width.
+        (Type::BitInt(exact), other) | (other, Type::BitInt(exact)) => {
+            let other = promote(other.integer()?, machine);
+            let ty = common_promoted(*exact, other);
+            if exact.bits > other.bits { Type::BitInt(ty) } else { int(ty.bits, ty.signed) }
+        }
         _ => {
             let ty = common(left.integer()?, right.integer()?, machine);
             int(ty.bits, ty.signed)
         }
     })
+}
+
+/// The type `_BitInt(bits)`, if it is modelled.
+pub fn bit_precise(bits: i128, signed: bool, machine: MachineModel) -> Type {
+    match u32::try_from(bits) {
+        _ if machine.architecture == cfa::Architecture::Avr => Type::Unknown("_BitInt on AVR"),
+        Ok(bits @ 1..=64) if bits > 1 || !signed => Type::BitInt(IntTy { bits, signed }),
+        Ok(1) => Type::Unknown("signed _BitInt of one bit"),
+        _ => Type::Unknown("_BitInt of more than 64 bits"),
+    }
 }
 
 /// The type of an integer made of keywords such as `unsigned long`; `words` may come in any order.
@@ -327,6 +348,7 @@ pub fn named_type(name: &str, machine: MachineModel) -> Option<Type> {
         "_Float32" => Type::of_format(FloatTy::F32, machine),
         "_Float64" | "_Float32x" => Type::of_format(FloatTy::F64, machine),
         "__builtin_va_list" => Type::VaList,
+        _ if name.starts_with("_Decimal") => Type::Unknown("decimal floating-point value"),
         _ if name.starts_with("_Float") || name.starts_with("__float") => {
             Type::Unknown("extended floating-point value")
         }

@@ -23,6 +23,9 @@ pub enum Annotation {
     Inline,
     GnuInline,
     AlwaysInline,
+    Overloadable,
+    /// The storage-class specifier `constexpr`.
+    Constexpr,
     /// `#pragma weak name`
     PragmaWeak(String),
     /// A construct that changes execution or layout and is not modelled.
@@ -115,6 +118,7 @@ fn attribute(name: &str, string: &str, last: Range) -> Option<Annotation> {
         "noreturn" => Annotation::Noreturn,
         "gnu_inline" => Annotation::GnuInline,
         "always_inline" => Annotation::AlwaysInline,
+        "overloadable" => Annotation::Overloadable,
         "section" if SECTIONS.iter().any(|name| is_part(string, name)) => {
             Annotation::Unsupported(format!("the section '{string}'"))
         }

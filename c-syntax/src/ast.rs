@@ -85,6 +85,8 @@ pub enum Expr<'a> {
     SizeofType(Box<TypeName<'a>>),
     AlignofType(Box<TypeName<'a>>),
     AlignofValue(ExprRef),
+    /// An operator on a type, or on the type of an expression.
+    Query(Query, Box<TypeSpec<'a>>),
     /// `_Generic`; the association `default` has no type.
     Generic(ExprRef, Vec<(Option<TypeName<'a>>, ExprRef)>),
     Index(ExprRef, ExprRef),
@@ -105,6 +107,14 @@ pub enum Expr<'a> {
     Compound(Box<TypeName<'a>>, ExprRef),
     Assembly(Box<Assembly<'a>>),
     Other(&'static str),
+}
+
+/// `_Countof`, `_Maxof` or `_Minof`.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Query {
+    Count,
+    Max,
+    Min,
 }
 
 /// GNU inline assembly without labels. Operands are paired with their constraints.
@@ -183,8 +193,12 @@ pub enum TypeSpec<'a> {
         at: u32,
         tag: Option<&'a str>,
         items: Option<Vec<(&'a str, Option<ExprRef>)>>,
+        /// The fixed underlying type.
+        underlying: Option<Box<TypeSpec<'a>>>,
         attribute: LayoutAttribute,
     },
+    /// `_BitInt(width)`.
+    BitInt { signed: bool, width: ExprRef },
     /// `typeof` of an expression, which is not evaluated.
     TypeofValue(ExprRef),
     /// `typeof` of a type.
@@ -364,6 +378,8 @@ pub struct Ast<'a> {
     pub hooks: Vec<(&'a str, Hook)>,
     /// The call `f(&x)` of each `cleanup(f)`, by the offset of the declared name `x`.
     pub cleanups: FxHashMap<u32, ExprRef>,
+    /// The overloads among which a call chooses, by the index of its callee.
+    pub overloads: FxHashMap<u32, Vec<ExprRef>>,
     /// The offsets of the static assertions.
     pub static_assertions: Vec<u32>,
     /// The names whose addresses were taken in definitions that have been removed.

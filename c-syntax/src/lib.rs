@@ -17,7 +17,7 @@
 //! | `parse`, `grammar`, `tree` | tree-sitter driver and a compact copy of its tree |
 //! | `repair` | resolution of the typedef-name ambiguity |
 //! | `builder`, [`ast`], `prefix_notation` | AST construction, definition and printing |
-//! | [`strings`] | escape sequences and encodings |
+//! | [`strings`], `embed` | escape sequences and encodings; the data of `#embed` |
 //! | [`lazy_parsing`] | function bodies that need not be parsed |
 //! | [`substitution`], [`tokens`] | removal and replacement of functions, source to source |
 //! | [`sites`] | statements, branches and calls, for instrumentation |
@@ -27,6 +27,7 @@ pub mod annotations;
 pub mod ast;
 pub mod attributes;
 mod builder;
+mod embed;
 pub mod error;
 mod grammar;
 pub mod lazy_parsing;
@@ -47,6 +48,7 @@ use ast::{Ast, Range};
 use error::{LoadError, ParseError};
 use grammar::Grammar;
 
+pub use embed::expand_embedded_data;
 pub use text::without_comments;
 
 /// Whether `text` contains directives or predefined macros that require preprocessing.

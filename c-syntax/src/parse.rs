@@ -7,7 +7,7 @@ use crate::annotations::Annotation;
 use crate::attributes::LayoutAttribute;
 use crate::error::ParseError;
 use crate::grammar::Grammar;
-use crate::prepass::{self, LocalLabels};
+use crate::prepass::{self, LocalLabels, UnderlyingType};
 use crate::repair;
 use crate::text::Text;
 use crate::tree::Tree;
@@ -26,6 +26,7 @@ pub(crate) struct Parsed<'g> {
     pub(crate) packs: Vec<(u32, Option<u64>)>,
     pub(crate) links: Vec<(u32, Annotation)>,
     pub(crate) labels: Vec<LocalLabels>,
+    pub(crate) underlying_types: Vec<UnderlyingType>,
     /// The operands of `typeof`, parsed as operands of `sizeof` at the same offsets.
     pub(crate) typeofs: Option<Box<Parsed<'g>>>,
 }
@@ -62,13 +63,30 @@ fn parse_with<'s, 'g>(
         let before = edits.changes();
         let names = repair::check(&tree, &text, source, known, grammar, &mut edits)?;
         if edits.changes() == before {
-            let prepass::Prepass { layout_attributes, packs, typeofs, links, labels, .. } = prepass;
+            let prepass::Prepass {
+                layout_attributes,
+                packs,
+                typeofs,
+                links,
+                labels,
+                underlying_types,
+                ..
+            } = prepass;
             // On failure the types stay unknown, which matters only if such a value is used.
             let inner = fragments(source, &typeofs).filter(|_| depth < 8);
             let typeofs = inner
                 .and_then(|inner| parse_with(&inner, &[], &names, grammar, depth + 1).ok())
                 .map(Box::new);
-            return Ok(Parsed { tree, text, layout_attributes, packs, links, labels, typeofs });
+            return Ok(Parsed {
+                tree,
+                text,
+                layout_attributes,
+                packs,
+                links,
+                labels,
+                underlying_types,
+                typeofs,
+            });
         }
     }
     Err(ParseError::new(

@@ -82,6 +82,9 @@ impl Writer<'_> {
             | TypeSpec::Qualified(spec, _) => self.spec(spec),
             TypeSpec::TypeofValue(value) => format!("Typeof({})", self.expr(*value)),
             TypeSpec::TypeofType(name) => self.type_name(name),
+            TypeSpec::BitInt { signed, width } => {
+                format!("{}_BitInt({})", if *signed { "" } else { "unsigned " }, self.expr(*width))
+            }
             TypeSpec::Unknown(_) => "?".to_owned(),
         }
     }
@@ -231,6 +234,7 @@ impl Writer<'_> {
             Expr::SizeofValue(arg) => format!("Sizeof({})", self.expr(*arg)),
             Expr::SizeofType(name) => format!("SizeofType({})", self.type_name(name)),
             Expr::AlignofValue(value) => format!("Alignof({})", self.expr(*value)),
+            Expr::Query(query, spec) => format!("{query:?}of({})", self.spec(spec)),
             Expr::Generic(..) => "_Generic".to_owned(),
             Expr::AlignofType(name) => format!("Alignof({})", self.type_name(name)),
             Expr::Index(array, index) => {

@@ -2,13 +2,16 @@
 //! A lexical pre-pass that rewrites GNU and legacy C into the subset that tree-sitter-c parses.
 //!
 //! Blanked in place, preserving offsets: comments, line markers and pragmas, `__attribute__((..))`,
-//! `__extension__`, qualifiers in GNU spelling, `_Complex`, asm labels of declarations.
-//! Rewritten: static assertions to array declarations, `typeof(..)` to `int`, `_Bool` to `bool`, `(T)` to `(int)`,
+//! `__extension__`, qualifiers in GNU spelling, `_Complex`, asm labels of declarations, underlying
+//! types of enumerations.
+//! Rewritten: static assertions to array declarations, `typeof(..)` and `_BitInt(..)` to `int`,
+//! `_Countof` to `sizeof`, `_Bool` to `bool`, `(T)` to `(int)`,
 //! `case 1 ... 5` to `case 1 || 5`; the syntax tree reads the original text from the source.
 //! Inserted: an empty statement between a label and `}`, names of unnamed bit-fields, `int` in
 //! declarations without a type, `sizeof` around types that are arguments, braces around bodies of
 //! `switch` and around case labels that are branches.
 
+mod c23;
 mod declarations;
 mod keywords;
 mod labels;
@@ -22,6 +25,7 @@ use crate::attributes::LayoutAttribute;
 use crate::error::ParseError;
 use crate::text::Edits;
 
+pub(crate) use c23::UnderlyingType;
 pub(crate) use labels::LocalLabels;
 
 /// The result of the pre-pass.
@@ -40,6 +44,8 @@ pub(crate) struct Prepass {
     pub(crate) links: Vec<(u32, Annotation)>,
     /// The `__label__` declarations.
     pub(crate) labels: Vec<LocalLabels>,
+    /// The fixed underlying types of enumerations.
+    pub(crate) underlying_types: Vec<UnderlyingType>,
     /// The ranges of function bodies.
     pub(crate) bodies: Vec<(u32, u32)>,
 }
@@ -57,6 +63,7 @@ pub(crate) fn scan(source: &str) -> Result<Prepass, ParseError> {
         attributes: Vec::new(),
         labels: Vec::new(),
         bodies: Vec::new(),
+        underlying_types: Vec::new(),
         with_body: Vec::new(),
         typedefs: FxHashSet::default(),
         typedef_at: None,
@@ -72,10 +79,29 @@ pub(crate) fn scan(source: &str) -> Result<Prepass, ParseError> {
     quantifiers::rewrite(source, &mut scanner.base, &mut scanner.edits);
     switches::put_braces(&scanner.base, &scanner.with_body, &mut scanner.edits);
     let Scanner {
-        base, edits, layout_attributes, packs, typeofs, attributes, labels, bodies, ..
+        base,
+        edits,
+        layout_attributes,
+        packs,
+        typeofs,
+        attributes,
+        labels,
+        bodies,
+        underlying_types,
+        ..
     } = scanner;
     let links = annotations::read(source, &attributes);
-    Ok(Prepass { base, edits, layout_attributes, packs, typeofs, links, labels, bodies })
+    Ok(Prepass {
+        base,
+        edits,
+        layout_attributes,
+        packs,
+        typeofs,
+        links,
+        labels,
+        underlying_types,
+        bodies,
+    })
 }
 
 #[derive(Clone, Copy, PartialEq)]
@@ -121,6 +147,7 @@ struct Scanner<'s> {
     attributes: Vec<(usize, usize)>,
     labels: Vec<LocalLabels>,
     bodies: Vec<(u32, u32)>,
+    underlying_types: Vec<UnderlyingType>,
     /// The offsets of statements that have a substatement.
     with_body: Vec<usize>,
     /// The names that plain typedefs have declared so far, anywhere.
@@ -362,6 +389,10 @@ impl Scanner<'_> {
                 self.at += 1;
             }
         }
+        // The grammar lacks the prefix of octal constants.
+        if let [b'0', prefix @ (b'o' | b'O'), ..] = &mut self.base[start..self.at] {
+            *prefix = b'0';
+        }
         // The grammar lacks the suffix of imaginary constants.
         for byte in &mut self.base[start..self.at] {
             if b"iIjJ".contains(byte) {
@@ -436,6 +467,7 @@ impl Scanner<'_> {
                 self.overwrite(self.at, self.at + 2, b"&");
                 self.at += 1;
             }
+            b':' if self.underlying_type() => return Ok(()),
             b':' if self.is_unnamed_bit_field() => {
                 let at = Self::offset(self.at);
                 self.edits.replace(at, at, " unnamed ");

@@ -14,7 +14,7 @@ use crate::text::{Edits, Text, identifier_at};
 use crate::tree::{ErrorSite, Node, Tree};
 
 /// Builtin type names.
-pub(crate) const BUILTIN_TYPES: [&str; 16] = [
+pub(crate) const BUILTIN_TYPES: [&str; 20] = [
     "__CPROVER_size_t",
     "__CPROVER_bool",
     "__builtin_va_list",
@@ -31,6 +31,10 @@ pub(crate) const BUILTIN_TYPES: [&str; 16] = [
     "_Float64x",
     "__auto_type",
     "__fp16",
+    "__bf16",
+    "_Decimal32",
+    "_Decimal64",
+    "_Decimal128",
 ];
 
 /// The check that applies to a node kind.

@@ -59,7 +59,8 @@ pub fn string(text: &str, wchar: IntTy) -> Option<(Vec<i128>, IntTy)> {
         rest = body[length + 1..].trim_start();
     }
     let ty = match kind {
-        "" | "u8" => IntTy { bits: 8, signed: true },
+        "" => IntTy { bits: 8, signed: true },
+        "u8" => IntTy { bits: 8, signed: false },
         "L" => wchar,
         "u" => IntTy { bits: 16, signed: false },
         _ => IntTy { bits: 32, signed: false },

@@ -201,7 +201,7 @@ pub enum Operands {
     None,
     /// A negated number, an array length, or the address of a leaked object.
     Value(ExprId),
-    /// The C operator and its converted operands.
+    /// The C operator and its converted operands, whose type is that of the operation.
     Binary(&'static str, ExprId, ExprId),
     /// A conversion to an integer type.
     Conversion {

@@ -63,6 +63,7 @@ pub use location::Location;
 pub use loops::{Loop, Loops};
 pub use machine_model::{
     Architecture, BitFields, Compiler, Dialect, Extent, MARGIN, MachineModel, Packing,
+    ZeroedPadding,
 };
 pub use numeric::floats;
 pub use objects::{Module, ObjectOp, PointerExpr, removed_by_passes};

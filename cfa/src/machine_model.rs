@@ -297,6 +297,19 @@ pub enum Compiler {
     Clang,
 }
 
+/// What the initialiser of an automatic object zeroes besides members, as by gcc's
+/// `-fzero-init-padding-bits`.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]
+pub enum ZeroedPadding {
+    /// What C demands: the padding of what has the initialiser `{}`, or none.
+    #[default]
+    Standard,
+    /// Also the rest of a union.
+    Unions,
+    /// All padding.
+    All,
+}
+
 /// What decides the meaning of a program besides its target.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub struct Dialect {
@@ -306,9 +319,27 @@ pub struct Dialect {
     pub version: u32,
     /// The value of `__STDC_VERSION__`; 0 for C90.
     pub standard: u32,
+    /// The padding that options ask to be zeroed; see [`Dialect::zeroed_padding`].
+    pub requested_padding: ZeroedPadding,
+    /// Whether this is a default, because no compiler was asked.
+    pub is_assumed: bool,
 }
 
 impl Dialect {
+    /// Whether the compiler has at least the major version that is given for its family.
+    pub fn is_at_least(self, gcc: u32, clang: u32) -> bool {
+        self.version >= if self.compiler == Compiler::Gcc { gcc } else { clang }
+    }
+
+    /// The padding that initialisers of automatic objects zero.
+    pub fn zeroed_padding(self) -> ZeroedPadding {
+        self.requested_padding.max(match (self.compiler, self.version) {
+            (Compiler::Gcc, ..15) => ZeroedPadding::Unions,
+            (Compiler::Clang, 20..) => ZeroedPadding::All,
+            _ => ZeroedPadding::Standard,
+        })
+    }
+
     /// Whether the standard is C23, a draft of it, or a later one.
     pub fn is_c23(self) -> bool {
         self.standard > 201_710
@@ -330,7 +361,13 @@ impl Dialect {
 /// That of gcc 12.
 impl Default for Dialect {
     fn default() -> Self {
-        Self { compiler: Compiler::Gcc, version: 12, standard: 201_710 }
+        Self {
+            compiler: Compiler::Gcc,
+            version: 12,
+            standard: 201_710,
+            requested_padding: ZeroedPadding::Standard,
+            is_assumed: true,
+        }
     }
 }
 

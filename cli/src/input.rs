@@ -3,6 +3,7 @@
 
 mod database;
 pub(crate) mod flags;
+mod precompiled;
 mod probe;
 mod target;
 pub(crate) mod task;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! AST construction for expressions.
 
-use crate::ast::{Binary, CaseLabel, Expr, ExprRef, Range, Unary};
+use crate::ast::{Binary, CaseLabel, Expr, ExprRef, Query, Range, Unary};
 use crate::error::ParseError;
 use crate::tree::Node;
 
@@ -146,8 +146,19 @@ impl<'a> Builder<'a, '_> {
                 let to = self.type_name(self.required(node, "type")?)?;
                 Expr::Cast(to.into(), self.expr(self.required(node, "value")?)?)
             }
+            "sizeof_expression" if matches!(self.name(node), "_Countof" | "_Maxof" | "_Minof") => {
+                let query = match self.name(node) {
+                    "_Countof" => Query::Count,
+                    "_Maxof" => Query::Max,
+                    _ => Query::Min,
+                };
+                Expr::Query(query, self.typeof_spec(node)?.into())
+            }
             "sizeof_expression"
-                if matches!(self.name(node), "__alignof__" | "__alignof" | "_Alignof") =>
+                if matches!(
+                    self.name(node),
+                    "__alignof__" | "__alignof" | "_Alignof" | "alignof"
+                ) =>
             {
                 match node.child_by_field("type") {
                     Some(ty) => Expr::AlignofType(self.type_name(ty)?.into()),

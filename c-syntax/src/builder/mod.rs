@@ -5,6 +5,8 @@
 mod assembly;
 mod attributes;
 mod expr;
+mod overloads;
+mod specifiers;
 mod types;
 
 use crate::annotations::Annotation;
@@ -14,7 +16,7 @@ use crate::ast::{
 use crate::attributes::LayoutAttribute;
 use crate::error::ParseError;
 use crate::parse::Parsed;
-use crate::prepass::LocalLabels;
+use crate::prepass::{LocalLabels, UnderlyingType};
 use crate::text::{Text, identifier_at};
 use crate::tree::Node;
 use rustc_hash::FxHashMap;
@@ -48,6 +50,7 @@ pub(crate) fn build<'a>(parsed: &Parsed<'_>, source: &'a str) -> Result<Ast<'a>,
     for node in root.named_children() {
         builder.item(node)?;
     }
+    builder.distinguish_overloads();
     builder.ast.links = parsed.links.clone();
     Ok(builder.ast)
 }
@@ -66,6 +69,7 @@ struct Builder<'a, 'p> {
     links: &'p [(u32, Annotation)],
     packs: &'p [(u32, Option<u64>)],
     labels: &'p [LocalLabels],
+    underlying_types: &'p [UnderlyingType],
 }
 
 fn children<'t>(node: Node<'t>) -> Vec<Node<'t>> {
@@ -89,6 +93,7 @@ impl<'a, 'p> Builder<'a, 'p> {
             source,
             layout,
             links: &parsed.links,
+            underlying_types: &parsed.underlying_types,
             packs,
             labels,
         }
@@ -146,7 +151,10 @@ impl<'a, 'p> Builder<'a, 'p> {
         let range = self.range(node);
         match node.kind() {
             "declaration" => {
-                let decl = self.declaration(node)?;
+                let mut decl = self.declaration(node)?;
+                if specifiers::is_constexpr(node) {
+                    decl.storage = Storage::Static;
+                }
                 self.ast.items.push(Item::Decl(decl));
             }
             "type_definition" => {

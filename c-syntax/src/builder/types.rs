@@ -10,6 +10,7 @@ use crate::attributes::{LayoutAttribute, Mode};
 use crate::error::ParseError;
 use crate::tree::Node;
 
+use super::specifiers::is_constexpr;
 use super::{Builder, children};
 
 impl<'a> Builder<'a, '_> {
@@ -64,7 +65,11 @@ impl<'a> Builder<'a, '_> {
         let has = |word| {
             qualifier_nodes(node).flat_map(Node::children).any(|keyword| keyword.kind() == word)
         };
-        Qualifiers { constant: has("const"), volatile: has("volatile"), atomic: has("_Atomic") }
+        Qualifiers {
+            constant: has("const") || has("constexpr"),
+            volatile: has("volatile"),
+            atomic: has("_Atomic"),
+        }
     }
 
     fn qualified(&self, spec: TypeSpec<'a>, node: Node<'_>) -> TypeSpec<'a> {
@@ -111,6 +116,7 @@ impl<'a> Builder<'a, '_> {
         declarators: impl IntoIterator<Item = &'d Declarator<'d>>,
     ) {
         let mut own = self.own(node, self.links);
+        own.extend(is_constexpr(node).then(|| (self.range(node).0, Annotation::Constexpr)));
         let mut commas = Vec::new();
         for child in node.children() {
             match child.kind() {
@@ -293,6 +299,9 @@ impl<'a> Builder<'a, '_> {
                     // Implicit `int`.
                     return Ok(TypeSpec::Words(vec!["int"]));
                 }
+                if name == "_BitInt" {
+                    return Ok(self.bit_precise(range.0, true));
+                }
                 if name == "_Atomic" {
                     let spec = self
                         .typeofs
@@ -334,7 +343,12 @@ impl<'a> Builder<'a, '_> {
                         _ => return self.reject(child, "an unexpected part of a type"),
                     }
                 }
-                TypeSpec::Words(words)
+                match node.children().find(|child| self.name(*child) == "_BitInt") {
+                    Some(keyword) => {
+                        self.bit_precise(self.range(keyword).0, !words.contains(&"unsigned"))
+                    }
+                    None => TypeSpec::Words(words),
+                }
             }
             "struct_specifier" | "union_specifier" => {
                 let tag = node.child_by_field("name").map(|name| self.name(name));
@@ -365,7 +379,7 @@ impl<'a> Builder<'a, '_> {
             "enum_specifier" => {
                 let tag = node.child_by_field("name").map(|name| self.name(name));
                 if node.child_by_field("underlying_type").is_some() {
-                    return self.reject(node, "an enumeration with an underlying type");
+                    return self.reject(node, "this underlying type of an enumeration");
                 }
                 let mut items = None;
                 let mut attribute = LayoutAttribute::default();
@@ -382,7 +396,8 @@ impl<'a> Builder<'a, '_> {
                     }
                     items = Some(found);
                 }
-                TypeSpec::Enum { at, tag, items, attribute }
+                let underlying = self.underlying_type(at).map(Box::new);
+                TypeSpec::Enum { at, tag, items, underlying, attribute }
             }
             _ => return self.reject(node, "an unexpected type"),
         })
@@ -581,7 +596,7 @@ impl<'a> Builder<'a, '_> {
 }
 
 /// The qualifiers and alignment specifiers of a node, including those within `long const long`.
-fn qualifier_nodes(node: Node<'_>) -> impl Iterator<Item = Node<'_>> {
+pub(super) fn qualifier_nodes(node: Node<'_>) -> impl Iterator<Item = Node<'_>> {
     let inner = node
         .children()
         .filter(|child| child.kind() == "sized_type_specifier")

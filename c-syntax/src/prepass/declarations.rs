@@ -69,7 +69,7 @@ impl Scanner<'_> {
         Ok(())
     }
 
-    fn word_at(&self, at: usize) -> &[u8] {
+    pub(super) fn word_at(&self, at: usize) -> &[u8] {
         self.src[at..].split(|byte| !is_word(*byte)).next().unwrap_or_default()
     }
 

@@ -7,7 +7,7 @@ use super::{BracketContext, Scanner, Token, is_word, switches};
 
 impl Scanner<'_> {
     /// The offset of the next token. gcc puts line markers around the expansions of system macros.
-    fn next_token(&self, mut at: usize) -> usize {
+    pub(super) fn next_token(&self, mut at: usize) -> usize {
         loop {
             at += match &self.src[at..] {
                 [b'\n', b'#', rest @ ..] => 2 + rest.iter().take_while(|c| **c != b'\n').count(),
@@ -58,6 +58,12 @@ impl Scanner<'_> {
         if self.starts_declaration() {
             self.declaration = start;
         }
+        // The grammar lacks labels before declarations of types.
+        if let Token::Other(b':', colon) = self.previous
+            && matches!(&src[start..end], b"typedef" | b"struct" | b"union" | b"enum")
+        {
+            self.edits.replace(Self::offset(colon + 1), Self::offset(colon + 1), ";");
+        }
         match &src[start..end] {
             b"__attribute__" | b"__attribute" => {
                 if let Some(close) = self.group(end)? {
@@ -72,7 +78,8 @@ impl Scanner<'_> {
                 self.base[start] = b'x'
             }
             // Unlike the grammar's, GNU's operator accepts expressions.
-            b"__alignof__" | b"__alignof" | b"_Alignof" => self.overwrite(start, end, b"sizeof"),
+            b"__alignof__" | b"__alignof" | b"_Alignof" | b"alignof" | b"_Countof" | b"_Maxof"
+            | b"_Minof" => self.overwrite(start, end, b"sizeof"),
             b"__extension__" | b"__restrict" | b"__restrict__" | b"restrict" | b"_Thread_local" => {
                 self.blank(start, end);
                 return Ok(());
@@ -109,7 +116,7 @@ impl Scanner<'_> {
             // Without a declarator, the specifier `_Atomic(T)` means the same as the qualifier.
             b"_Atomic" if self.unwrap_words(end)? => {}
             b"typeof" | b"__typeof" | b"__typeof__" | b"typeof_unqual" | b"__typeof_unqual__"
-            | b"_Atomic" => {
+            | b"_Atomic" | b"_BitInt" => {
                 if let Some(close) = self.group(end)? {
                     self.typeofs.push((start, end, close));
                     self.overwrite(start, close, b"int");
@@ -141,6 +148,7 @@ impl Scanner<'_> {
                 self.old_style_result(start, end)?
             }
             _ if (self.previous == Token::Start && self.is_function_without_type(end)?)
+                || self.is_inferred(end)
                 || self.lacks_type(start, end)? =>
             {
                 let at = Self::offset(start);

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Lowering of assignments, increments and decrements (C11 6.5.16, 6.5.2.4, 6.5.3.1).
 
-use c_sema::bit_fields::BitFields;
 use cfa::ids::{ExprId, VarId};
 use cfa::ir::Op;
 
@@ -38,12 +37,6 @@ impl Lower<'_> {
         right: ExprRef,
         range: Range,
     ) -> Val {
-        if self.tables.wide_fields
-            && op.is_some_and(|op| self.updates_with_wide_field(op, left, right))
-        {
-            return self
-                .unsupported_value("arithmetic with a bit-field that is wider than an int", range);
-        }
         let Some((var, ty)) = self.target(left) else {
             return self.assign_to(op, left, right, range);
         };
@@ -120,7 +113,7 @@ impl Lower<'_> {
         if let [Val::Int(addr, _)] = pending {
             target.place = Place::Memory(addr);
         }
-        let ty = target.ty.clone();
+        let ty = crate::layout::non_atomic(&target.ty, &self.records).clone();
         match (&target.place, value) {
             (Place::Unmodelled(why), _) => {
                 if !self.is_opaque_variable(left) {
@@ -150,7 +143,7 @@ impl Lower<'_> {
                     self.unsupported(format!("assignment to a {}", ty.describe()), range);
                     return opaque(ty);
                 }
-                if let (Val::Int(value, from), Type::Int(to), Some(bits)) =
+                if let (Val::Int(value, from), Type::Int(to) | Type::BitInt(to), Some(bits)) =
                     (&value, &ty, &target.bits)
                     && let Some(format) = from.format()
                 {
@@ -167,6 +160,13 @@ impl Lower<'_> {
         }
     }
 
+    /// Adds or subtracts 1, which has the type of a bit-precise operand.
+    fn stepped(&mut self, op: Binary, old: Val, range: Range) -> Val {
+        let one =
+            self.constant(1, if old.is_bit_precise() { old.ty() } else { Type::int(self.machine) });
+        self.checked_arithmetic(op, old, one, range)
+    }
+
     pub(super) fn update(
         &mut self,
         increment: bool,
@@ -176,7 +176,7 @@ impl Lower<'_> {
         used: bool,
     ) -> Val {
         let op = if increment { Binary::Add } else { Binary::Sub };
-        let one = self.constant(1, Type::int(self.machine));
+
         let Some((var, ty)) = self.target(target) else {
             self.mark_use(target, Use::Write);
             let lvalue = self.lvalue(target);
@@ -184,7 +184,7 @@ impl Lower<'_> {
             if ty.is_multiword() {
                 let old = self.read_multiword(&lvalue.place, &ty, range);
                 self.check_read(target, &old);
-                let new = self.checked_arithmetic(op, old.clone(), one, range);
+                let new = self.stepped(op, old.clone(), range);
                 let new = self.write_multiword(&lvalue, new, range);
                 return if prefix { new } else { old };
             }
@@ -202,7 +202,7 @@ impl Lower<'_> {
                 old = Val::Int(self.saved_as(*expr, old_ty, range), old_ty.clone());
             }
             self.check_read(target, &old);
-            let new = self.checked_arithmetic(op, old.clone(), one, range);
+            let new = self.stepped(op, old.clone(), range);
             let new = self.convert_implicitly(new, &ty, range);
             let new = self.write(&lvalue, new, range);
             return if prefix { new } else { old };
@@ -213,7 +213,7 @@ impl Lower<'_> {
             _ => None,
         };
         self.check_read(target, &old);
-        let new = self.checked_arithmetic(op, old, one, range);
+        let new = self.stepped(op, old, range);
         let new = self.convert_implicitly(new, &ty, range);
         self.emit(Op::Assign { var, value: new }, range);
         match kept {

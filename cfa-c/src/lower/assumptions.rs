@@ -19,6 +19,13 @@ impl Lower<'_> {
         self.assumption_uses.add(assumption, node, self.span(range));
     }
 
+    /// Records a choice in which compilers differ, if none was asked.
+    pub(super) fn rely_on_dialect(&mut self, choice: &'static str, range: Range) {
+        if self.options.dialect.is_assumed {
+            self.rely_on(Assumption::DefaultDialect(choice), range);
+        }
+    }
+
     /// The assumptions of the code that is reachable from `start`, each with its first use.
     pub(super) fn reachable_assumptions(&self, start: NodeId) -> BTreeMap<Assumption, Span> {
         let mut found = self.assumption_uses.reachable(&self.graph, &self.funcs, start);

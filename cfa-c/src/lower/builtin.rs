@@ -1,11 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Compile-time builtins, whose arguments are not evaluated.
+//! Builtins and operators that depend on the types of their operands.
 
-use crate::ast::{Expr, ExprRef, Range};
+use crate::ast::{Expr, ExprRef, Query, Range, TypeSpec};
 use crate::types::Type;
+use c_emit::Emitter;
+use c_sema::declarations::Declarations;
+use c_sema::overloads::{best_overloads, type_generic};
 use c_sema::selection::Selection;
+use itertools::Itertools;
 
-use super::{Lower, Val};
+use super::{Binding, Lower, Val};
 
 impl<'a> Lower<'a> {
     /// Evaluates a compile-time builtin; `None` for other functions.
@@ -36,6 +40,7 @@ impl<'a> Lower<'a> {
                 let class = match self.type_of(*arg).decayed() {
                     Type::Bool | Type::Int(_) | Type::Int128 { .. } => 1,
                     Type::Pointer(_) => 5,
+                    Type::BitInt(_) => 18,
                     Type::Float(..) => 8,
                     Type::Complex(_) => 9,
                     Type::Record(index) => 12 + i128::from(self.records[index].union),
@@ -49,6 +54,56 @@ impl<'a> Lower<'a> {
                 self.unmodelled(name, &ty, range)
             }
             _ => return None,
+        })
+    }
+
+    /// `_Countof`, `_Maxof` or `_Minof`.
+    pub(super) fn query_type(&mut self, query: Query, spec: &'a TypeSpec<'a>, range: Range) -> Val {
+        let (ty, size_type) = (self.spec_type(spec), Type::Int(self.machine.size_type()));
+        match (query, &ty, self.limit_of(query, &ty)) {
+            (Query::Count, Type::Array(_, Some(length)), _) => {
+                self.constant((*length).into(), size_type)
+            }
+            (Query::Count, Type::Vla(_, length), _) => Val::Int(*length, size_type),
+            (Query::Max | Query::Min, _, Some(limit)) => self.constant(limit, ty),
+            _ => self.unsupported_value(format!("_{query:?}of of a {}", ty.describe()), range),
+        }
+    }
+
+    /// A call of `__builtin_tgmath` or of an overloaded function; `None` for other calls.
+    pub(super) fn overloaded_call(
+        &mut self,
+        callee: ExprRef,
+        args: &'a [ExprRef],
+        range: Range,
+    ) -> Option<Val> {
+        let Expr::Ident(name) = *self.ast().expr(callee) else { return None };
+        let chosen = if name == "__builtin_tgmath" {
+            type_generic(self, args)
+        } else {
+            let overloads = self.ast().overloads.get(&callee.0)?;
+            let best = match self.lookup(name) {
+                None => best_overloads(self, overloads, args),
+                Some(Binding::Func(_)) => Vec::new(),
+                Some(_) => return None,
+            };
+            // An overload that only computes a type has no body.
+            if self.unevaluated_at.is_some()
+                && let Ok(ty) = best.iter().map(|(_, ty)| ty).all_equal_value()
+                && (ty.is_real() || ty.is_multiword())
+            {
+                return Some(self.emitter(range).unmodelled(name, ty));
+            }
+            let defined = |&(at, _): &(ExprRef, Type)| match *self.ast().expr(at) {
+                Expr::Ident(name) => self.symbols.definition(self.file, name).map(|_| (name, at)),
+                _ => None,
+            };
+            let defined = best.iter().filter_map(defined).unique_by(|(name, _)| *name);
+            defined.exactly_one().ok().map(|(_, at)| (at, args))
+        };
+        Some(match chosen {
+            Some((function, args)) => self.call(function, args, range),
+            None => self.unsupported_value(format!("the choice of a function for '{name}'"), range),
         })
     }
 

@@ -37,6 +37,9 @@ pub(super) struct Call<'c, 'a> {
 
 impl<'a> Lower<'a> {
     pub(super) fn call(&mut self, callee: ExprRef, args: &'a [ExprRef], range: Range) -> Val {
+        if let Some(value) = self.overloaded_call(callee, args, range) {
+            return value;
+        }
         let usage = self.libc.usages[self.file][callee.0 as usize];
         // `(*f)(x)` and `(&f)(x)` are `f(x)` for the name of a function.
         let mut direct = self.selected(callee).unwrap_or(callee);
@@ -491,7 +494,7 @@ impl<'a> Lower<'a> {
             return self.truth_of(var, ty);
         }
         self.describe(var, &ty);
-        Val::Int(self.exprs.var(var, storage), ty)
+        self.read(var, &ty)
     }
 
     /// The Boolean result held in `var`.

@@ -24,6 +24,7 @@ impl<'a> Lower<'a> {
         let description = c_libc::Call {
             name: call.name,
             declared: call.func.map(|func| self.signatures[func.index()].function_type()),
+            dialect: self.options.dialect,
             ast: self.ast(),
             args: call.args,
             is_indirect: call.evaluated.is_some(),
@@ -81,11 +82,21 @@ impl<'a> Caller for Construct<'_, 'a, Call<'_, 'a>> {
     }
 
     fn read(&mut self, address: ExprId, ty: &Type) -> Val {
-        self.lower.rvalue(Lvalue::new(Place::Memory(address), ty.clone()), self.range)
+        match self.lower.rvalue(Lvalue::new(Place::Memory(address), ty.clone()), self.range) {
+            Val::Aggregate(from, ty @ Type::Record(_)) => {
+                let copy = self.lower.value_place(&ty, self.range);
+                self.lower.copy(&copy, &from, &ty, self.range);
+                Val::Aggregate(copy, ty)
+            }
+            value => value,
+        }
     }
 
     fn write(&mut self, address: ExprId, ty: &Type, value: Val) {
         let target = Lvalue::new(Place::Memory(address), ty.clone());
+        if let (Val::Aggregate(from, ty @ Type::Record(_)), Type::Record(_)) = (&value, ty) {
+            return self.lower.copy(&target.place, from, ty, self.range);
+        }
         match self.lower.convert(value, ty, self.range) {
             value if ty.is_multiword() => self.lower.write_multiword(&target, value, self.range),
             value => {

@@ -21,6 +21,7 @@ impl<'a> Lower<'a> {
             let Some((name, name_range)) = declarator.name() else { continue };
             let ty = self.declarator_type(base.clone(), declarator);
             self.qualify(&decl.spec, declarator, *init);
+            c_sema::constants::define(self, declarator, &ty, *init);
             match (decl.storage, ty) {
                 (Storage::Typedef, ty) => self.bind(name, Binding::Typedef(ty), Some(name_range.1)),
                 (storage, Type::Function(ty)) => {
@@ -156,7 +157,7 @@ impl<'a> Lower<'a> {
     }
 
     /// The value of the initialiser of a scalar, which may be in braces.
-    fn initial_value(&mut self, init: ExprRef, ty: &Type) -> ExprId {
+    pub(super) fn initial_value(&mut self, init: ExprRef, ty: &Type) -> ExprId {
         let range = self.expr_range(init);
         let value = match self.ast().expr(init) {
             Expr::Init(items) => match items.first() {
@@ -175,6 +176,7 @@ impl<'a> Lower<'a> {
             let Some((name, name_range)) = declarator.name() else { continue };
             let ty = self.declarator_type(base.clone(), declarator);
             self.qualify(&decl.spec, declarator, *init);
+            c_sema::constants::define(self, declarator, &ty, *init);
             match (decl.storage, ty) {
                 (Storage::Typedef, ty) => self.bind(name, Binding::Typedef(ty), Some(name_range.1)),
                 (storage, Type::Function(ty)) => {
@@ -203,10 +205,11 @@ impl<'a> Lower<'a> {
     fn local(&mut self, name: &'a str, ty: Type, init: Option<ExprRef>, range: Range) {
         let ty = completed_by(self, ty, init);
         let taken = self.preanalysis.is_taken(name, (self.file, self.cx.start));
-        let (binding, lifetime) = self.local_binding(name, ty, init.is_some(), taken, range.0);
+        let is_complete = init.is_some_and(|init| !self.leaves_union(&ty, init));
+        let (binding, lifetime) = self.local_binding(name, ty, is_complete, taken, range.0);
         self.bind(name, binding.clone(), Some(range.1));
         // `int x = x;`: the new variable has no value yet.
-        let filled = init.is_some_and(|init| !self.mentions(init, name));
+        let filled = is_complete && init.is_some_and(|init| !self.mentions(init, name));
         self.start_lifetime(&lifetime, filled, range);
         self.cx.alive = self.cx.declared(lifetime);
         match (binding, init) {

@@ -42,10 +42,6 @@ impl<'a> Evaluator<'a> for Lower<'a> {
         if let Binding::Typedef(ty) = self.lookup(name)? { Some(ty.clone()) } else { None }
     }
 
-    fn is_enumerator(&self, name: &str) -> bool {
-        matches!(self.lookup(name), Some(Binding::Const(..)))
-    }
-
     fn bind_enumerator(&mut self, name: &'a str, value: Option<i128>, ty: Type) {
         let binding = match value {
             Some(value) => Binding::Const(value, ty),
@@ -57,6 +53,12 @@ impl<'a> Evaluator<'a> for Lower<'a> {
     fn typed_constant(&mut self, at: ExprRef) -> Option<(i128, IntTy)> {
         let Val::Int(expr, _) = self.unevaluated(|lower| lower.value(at)) else { return None };
         Some((self.exprs.as_const(expr)?, self.exprs.ty(expr)))
+    }
+
+    fn converted_constant(&mut self, at: ExprRef, to: &Type) -> Option<i128> {
+        to.storage(self.machine)?;
+        let bits = self.unevaluated(|lower| lower.initial_value(at, to));
+        self.exprs.as_const(bits)
     }
 
     fn type_of(&mut self, at: ExprRef) -> Type {
@@ -78,7 +80,7 @@ impl<'a> Evaluator<'a> for Lower<'a> {
 
     fn array_type(&mut self, element: Type, size: ExprRef) -> Type {
         let range = self.expr_range(size);
-        let size = self.value(size);
+        let size = self.value(size).standard(self.machine);
         let size_type = self.machine.size_type();
         match size {
             Val::Int(expr, Type::Int(_) | Type::Bool) => match self.exprs.as_const(expr) {
@@ -132,7 +134,7 @@ impl<'a> Evaluator<'a> for Lower<'a> {
             types
         });
         self.leave_prototype(params);
-        let unspecified = params.is_empty() && !variadic;
+        let unspecified = params.is_empty() && !variadic && !self.options.dialect.is_c23();
         if types == [Type::Void] && params[0].declarator.name().is_none() {
             types.clear();
         }

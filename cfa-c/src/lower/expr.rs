@@ -2,7 +2,6 @@
 //! Lowering of expressions. Side effects become edges at the current node; the result is a pure
 //! expression that stays valid until one of its variables is written.
 
-use c_sema::bit_fields::BitFields;
 use c_sema::declarations::Declarations;
 use c_sema::selection::Selection;
 use cfa::ids::{ExprId, VarId};
@@ -27,6 +26,9 @@ impl<'a> Lower<'a> {
     }
 
     fn evaluate(&mut self, at: ExprRef) -> Val {
+        if let Some((bits, ty)) = c_sema::constants::value(self, at) {
+            return self.constant(bits, ty);
+        }
         let range = self.expr_range(at);
         match self.ast().expr(at) {
             Expr::Number(text) => match literals::number(text, self.machine) {
@@ -88,6 +90,7 @@ impl<'a> Lower<'a> {
                 Some(value) => self.value(value),
                 None => self.unsupported_value("_Generic with these types", range),
             },
+            Expr::Query(query, spec) => self.query_type(*query, spec, range),
             Expr::AlignofValue(operand) => self.align_of_value(*operand, range),
             Expr::AlignofType(name) => self.align_of(at, name),
             Expr::Offsetof(name, path) => self.offset_of(name, path, range),
@@ -113,6 +116,8 @@ impl<'a> Lower<'a> {
     fn numeric_literal(&mut self, number: Number, range: Range) -> Val {
         match number {
             Number::Int(value, ty) => self.constant(value, Type::Int(ty)),
+            Number::BitPrecise(_, Type::Unknown(what)) => self.unsupported_value(what, range),
+            Number::BitPrecise(value, ty) => self.constant(value, ty),
             Number::Float(bits, ty) if ty.is_multiword() => {
                 c_arith::extended_constant(&mut self.emitter(range), bits.cast_unsigned())
             }
@@ -262,8 +267,8 @@ impl<'a> Lower<'a> {
     }
 
     pub(super) fn read(&mut self, var: VarId, ty: &Type) -> Val {
-        let storage = self.vars[var.index()].ty;
-        Val::Int(self.exprs.var(var, storage), ty.clone())
+        let bits = self.exprs.var(var, self.vars[var.index()].ty);
+        c_arith::without_padding(&mut self.exprs, Val::Int(bits, ty.clone()))
     }
 
     fn identifier(&mut self, at: ExprRef, name: &str, range: Range) -> Val {
@@ -271,7 +276,10 @@ impl<'a> Lower<'a> {
             Some(Binding::Var(var, ty)) => self.read(var, &ty),
             Some(Binding::Const(value, ty)) => {
                 if c_sema::enumerations::depends_on_version(self, at, name) {
-                    self.rely_on(super::assumptions::Assumption::EnumeratorIsInt, range);
+                    self.rely_on_dialect(
+                        "an enumeration constant that fits into int has type int",
+                        range,
+                    );
                 }
                 self.constant(value, ty)
             }
@@ -283,8 +291,7 @@ impl<'a> Lower<'a> {
                 self.unsupported_value(format!("the type '{name}' as a value"), range)
             }
             None => match name {
-                "true" => self.constant(1, Type::int(self.machine)),
-                "false" => self.constant(0, Type::int(self.machine)),
+                "true" | "false" => self.constant((name == "true").into(), Type::Bool),
                 "NULL" | "nullptr" => self.constant(0, Type::Pointer(Type::Void.into())),
                 "__func__" | "__FUNCTION__" | "__PRETTY_FUNCTION__" => {
                     let lvalue = self.lvalue(at);
@@ -365,7 +372,10 @@ impl<'a> Lower<'a> {
 
     /// Conversion as if by assignment or cast.
     pub(super) fn convert(&mut self, value: Val, to: &Type, range: Range) -> Val {
-        match (to, value) {
+        if let Type::BitInt(exact) = *to {
+            return c_arith::convert_to_bit_precise(&mut self.emitter(range), value, exact);
+        }
+        match (to, value.standard(self.machine)) {
             (Type::Void, _) => Val::Void,
             (Type::VaList, value @ Val::Int(_, Type::VaList)) => value,
             (Type::VaList, _) | (_, Val::Int(_, Type::VaList)) => {
@@ -449,7 +459,7 @@ impl<'a> Lower<'a> {
             return Type::Unknown("bit-field after a comma operator");
         }
         if let Expr::Str(text) = self.ast().expr(at) {
-            return match literals::string_of(text, self.machine) {
+            return match literals::string_of(text, self.options) {
                 Some((units, ty)) => {
                     Type::Array(Type::Int(ty).into(), Some(units.len() as u64 + 1))
                 }
@@ -590,11 +600,10 @@ impl<'a> Lower<'a> {
                 let not = self.bounded(not, range);
                 self.int_value(not)
             }
-            Unary::Neg | Unary::BitNot if self.is_wide_field(arg) => self
-                .unsupported_value("arithmetic with a bit-field that is wider than an int", range),
+
             Unary::Plus | Unary::Neg | Unary::BitNot => {
                 let value = self.value(arg);
-                if value.is_multiword() {
+                if value.is_multiword() || value.is_bit_precise() {
                     return c_arith::unary(&mut self.emitter(range), op, value);
                 }
                 if let Val::Opaque(ty, why) = &value

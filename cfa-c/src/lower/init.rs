@@ -2,16 +2,28 @@
 //! Initialisers (C11 6.7.9): the stores of their values, and implicit zero-initialisation.
 
 use c_sema::initialisers::{self, Step, Subobject, flexible_room};
+use c_sema::padding;
 use cfa::ids::{ExprId, RegionId};
 use cfa::ir::Op;
 
 use crate::ast::{Expr, ExprRef, Range};
-use crate::layout::{leaves, size_align};
+use crate::layout::{leaves, non_atomic, size_align};
 use crate::types::Type;
 
 use super::lvalue::{Lvalue, PARTS, Place};
 use super::unsequenced::{OperandBoundary, OperandStart};
 use super::{Lower, Val};
+
+/// What an object holds where no value of its initialiser is stored.
+#[derive(Clone, Copy, PartialEq)]
+enum Background {
+    /// Zeros, which need not be written again.
+    Zeroed,
+    /// The caller zeroes what remains.
+    Pending,
+    /// Whatever it held before.
+    Indeterminate,
+}
 
 /// The parts of an object that are already initialised.
 struct Filled {
@@ -19,8 +31,7 @@ struct Filled {
     ranges: Vec<(u64, u64, bool)>,
     /// An upper bound on the written offsets.
     end: u64,
-    /// Whether the object is known to be zero, so that zeros need not be written.
-    zeroed: bool,
+    background: Background,
     /// Where the evaluation of the first value began.
     begin: OperandStart,
 }
@@ -46,16 +57,22 @@ impl<'a> Lower<'a> {
         is_static: bool,
         range: Range,
     ) {
+        if self.leaves_union(ty, init) {
+            self.fill(place, ty, init, Background::Indeterminate);
+            return;
+        }
         let limit = if matches!(place, Place::Vars(..)) { PARTS } else { MAX_ZEROED_LEAVES };
         let parts = leaves(ty, &self.records, self.machine, limit);
         if let Place::Memory(addr) = place
-            && (parts.is_none() || (is_static && ty.storage(self.machine).is_none()))
+            && (parts.is_none()
+                || ((is_static || padding::is_zeroed(self, ty, init))
+                    && ty.storage(self.machine).is_none()))
         {
             match flexible_room(self, ty, Some(init)).filter(|_| is_static) {
                 Some(more @ 1..) => self.zero_flexible(*addr, ty, more, range),
                 _ => self.zero(*addr, ty, range),
             }
-            self.fill(place, ty, init, true);
+            self.fill(place, ty, init, Background::Zeroed);
             return;
         }
         // The zeros come first, but which ones are needed is known only afterwards.
@@ -63,7 +80,7 @@ impl<'a> Lower<'a> {
         let start = self.fresh();
         self.cur = start;
         let mark = self.graph.edges.len();
-        let filled = self.fill(place, ty, init, false);
+        let filled = self.fill(place, ty, init, Background::Pending);
         let values = self.graph.edges.len() - mark;
         let end = std::mem::replace(&mut self.cur, before);
         for part in parts.unwrap_or_default() {
@@ -89,6 +106,20 @@ impl<'a> Lower<'a> {
         }
     }
 
+    /// Whether an initialiser leaves a part of a union in an automatic object uninitialised.
+    pub(super) fn leaves_union(&mut self, ty: &Type, init: ExprRef) -> bool {
+        let dialect = self.options.dialect;
+        let clears = dialect.zeroed_padding() != cfa::ZeroedPadding::Standard;
+        let is_automatic = !self.before_start && !self.at_file_scope() && self.file < self.library;
+        let is_partial = is_automatic
+            && (dialect.is_assumed || !clears)
+            && padding::is_left_in_union(self, ty, init);
+        if is_partial && clears {
+            self.rely_on_dialect("an initialiser clears a whole union", self.expr_range(init));
+        }
+        is_partial && !clears
+    }
+
     /// Zeroes an object in memory.
     pub(super) fn zero(&mut self, addr: ExprId, ty: &Type, range: Range) {
         match self.size_of(ty) {
@@ -104,13 +135,18 @@ impl<'a> Lower<'a> {
         self.emit(Op::Zero { addr, size, region: RegionId::SHARED }, range);
     }
 
-    /// Stores the values of an initialiser in an object, which may already be `zeroed`.
-    fn fill(&mut self, place: &Place, ty: &Type, init: ExprRef, zeroed: bool) -> Filled {
-        let mut filled = Filled { ranges: Vec::new(), end: 0, zeroed, begin: self.begin() };
+    /// Stores the values of an initialiser in an object.
+    fn fill(&mut self, place: &Place, ty: &Type, init: ExprRef, background: Background) -> Filled {
+        let mut filled = Filled { ranges: Vec::new(), end: 0, background, begin: self.begin() };
         initialisers::walk(self, ty, init, &mut |lower, part, step, init| {
             let (target, range) = (lower.target_of(place, part), lower.expr_range(init));
             match step {
-                Step::Clear => lower.clear(&target, &filled, range),
+                Step::Clear => match (&target.lvalue.place, lower.ast().expr(init), background) {
+                    (&Place::Memory(addr), Expr::Str(_), Background::Indeterminate) => {
+                        lower.zero(addr, &part.ty, range)
+                    }
+                    _ => lower.clear(&target, &filled, range),
+                },
                 Step::Constant(value) => {
                     if let Some(storage) = part.ty.storage(lower.machine) {
                         let value = lower.exprs.constant(storage, storage.wrap(value));
@@ -141,8 +177,8 @@ impl<'a> Lower<'a> {
         let mut value = self.value(init);
         if let Type::Record(_) = ty {
             return match value {
-                Val::Aggregate(from, from_ty) if from_ty == *ty => {
-                    self.copy(&target.lvalue.place, &from, ty, range);
+                Val::Aggregate(from, from_ty) if from_ty == *non_atomic(ty, &self.records) => {
+                    self.copy(&target.lvalue.place, &from, &from_ty, range);
                     self.note(target, filled);
                 }
                 Val::Opaque(_, why) => {
@@ -195,7 +231,9 @@ impl<'a> Lower<'a> {
     }
 
     fn fill_scalar(&mut self, target: &Target, value: ExprId, filled: &mut Filled, range: Range) {
-        if filled.zeroed && self.exprs.as_const(value) == Some(0) && !self.is_filled(target, filled)
+        if filled.background == Background::Zeroed
+            && self.exprs.as_const(value) == Some(0)
+            && !self.is_filled(target, filled)
         {
             return;
         }

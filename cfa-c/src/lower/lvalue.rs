@@ -16,7 +16,7 @@ use cfa::ids::{ExprId, RegionId, VarId};
 use cfa::ir::{BinOp, FloatTy, IntTy, Op};
 
 use crate::ast::{Expr, ExprRef, Range, Unary};
-use crate::layout::{Leaf, leaves};
+use crate::layout::{Leaf, leaves, non_atomic};
 use crate::types::{Type, int};
 
 use super::{Binding, Lower, Val};
@@ -170,6 +170,9 @@ impl<'a> Lower<'a> {
     /// Whether an expression designates an object.
     pub(super) fn is_lvalue(&self, at: ExprRef) -> bool {
         match self.ast().expr(at) {
+            Expr::Ident(name @ ("true" | "false" | "nullptr")) if self.lookup(name).is_none() => {
+                false
+            }
             Expr::Ident(name) => !matches!(self.lookup(name), Some(Binding::Const(..))),
             Expr::Unary(Unary::Deref, _) | Expr::Index(..) | Expr::Member { .. } => true,
             Expr::Str(_) | Expr::Compound(..) => true,
@@ -267,11 +270,11 @@ impl<'a> Lower<'a> {
             (_, place, Some(storage), Some(bits)) => {
                 let unit = self.load_unit(&place, bits, range);
                 let expr = self.extract_bits(unit, bits.shift, bits.width, storage);
-                self.promoted_field(expr, ty, bits.width)
+                self.promoted_field(expr, ty, bits.width, range)
             }
             (_, place, Some(storage), None) => {
                 let expr = self.load(&place, storage, ty.format(), range);
-                Val::Int(expr, ty)
+                c_arith::without_padding(&mut self.exprs, Val::Int(expr, ty))
             }
             (Type::Array(..) | Type::Vla(..) | Type::Function(_), Place::Memory(addr), ..) => {
                 self.note_decay(&ty, range);
@@ -292,7 +295,9 @@ impl<'a> Lower<'a> {
                     _ => Val::Opaque(ty.decayed(), ty.describe().into()),
                 }
             }
-            (Type::Record(_) | Type::Vector(..), place, ..) => Val::Aggregate(place, ty),
+            (Type::Record(_) | Type::Vector(..), place, ..) => {
+                Val::Aggregate(place, non_atomic(&ty, &self.records).clone())
+            }
             (_, place, ..) if ty.is_multiword() => self.read_multiword(&place, &ty, range),
             (Type::Void, ..) => Val::Void,
             (_, Place::Memory(addr), ..) => {
@@ -307,12 +312,21 @@ impl<'a> Lower<'a> {
 
     /// The value of a bit-field after the integer promotions, which go by its width (C17
     /// 6.3.1.1p2).
-    fn promoted_field(&mut self, value: ExprId, ty: Type, width: u32) -> Val {
+    fn promoted_field(&mut self, value: ExprId, ty: Type, width: u32, range: Range) -> Val {
         match ty {
             Type::Int(declared) if width <= self.machine.int_bits => {
                 let bits = self.machine.int_bits;
                 let promoted = IntTy { bits, signed: width < bits || declared.signed };
                 Val::Int(self.exprs.cast(value, promoted), Type::Int(promoted))
+            }
+            // gcc computes in the width of the field, and clang in the declared type.
+            Type::Int(declared)
+                if width < declared.bits && self.options.dialect.compiler == cfa::Compiler::Gcc =>
+            {
+                self.rely_on_dialect("operators compute in the width of a wide bit-field", range);
+                let exact = Type::BitInt(IntTy { bits: width, ..declared });
+                let storage = exact.storage(self.machine).expect("a scalar type");
+                Val::Int(self.exprs.cast(value, storage), exact)
             }
             ty => Val::Int(value, ty),
         }
@@ -552,7 +566,7 @@ impl<'a> Lower<'a> {
             (self.exprs.cast(value, bits.unit), 0)
         };
         let value = self.extract_bits(unit, shift, bits.width, storage);
-        self.promoted_field(value, lvalue.ty.clone(), bits.width)
+        self.promoted_field(value, lvalue.ty.clone(), bits.width, range)
     }
 
     /// Whether a write to `place` may change `value`.
@@ -618,7 +632,7 @@ impl<'a> Lower<'a> {
     }
 
     fn string(&mut self, text: &str) -> Lvalue {
-        match crate::literals::string_of(text, self.machine) {
+        match crate::literals::string_of(text, self.options) {
             Some((units, ty)) => self.string_object(units, ty),
             None => Lvalue::unmodelled(
                 "string literal with unknown characters",

@@ -294,13 +294,14 @@ impl<'a> Lower<'a> {
     /// `(T){..}`, which lives as long as its block.
     pub(super) fn compound_literal(&mut self, ty: Type, init: ExprRef, range: Range) -> Lvalue {
         let ty = completed_by(self, ty, Some(init));
+        let filled = !self.leaves_union(&ty, init);
         let (binding, lifetime) = if self.at_file_scope() {
             let more = flexible_room(self, &ty, Some(init));
             (self.static_binding("(literal)", "literal", ty, true, more), LifetimeStart::Nothing)
         } else {
-            self.local_binding("(literal)", ty, true, true, range.0)
+            self.local_binding("(literal)", ty, filled, true, range.0)
         };
-        self.start_lifetime(&lifetime, true, range);
+        self.start_lifetime(&lifetime, filled, range);
         match binding {
             Binding::Place(place, ty) => {
                 self.initialise(&place, &ty, init, false, range);

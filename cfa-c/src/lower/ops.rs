@@ -1,24 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Binary operators, logical operators as values, and the conditional operator.
 
-use c_sema::bit_fields::BitFields;
 use cfa::ids::{ExprId, NodeId};
 use cfa::ir::{BinOp, HavocOrigin, IntTy, Op};
 
 use crate::ast::{Binary, Expr, ExprRef, Range};
-use crate::types::{Type, common};
+use crate::types::{Type, common, common_arithmetic};
 
 use super::{Lower, Val};
 
 impl<'a> Lower<'a> {
     /// A chain of left-nested binary operators, without recursion into the left operands.
     pub(super) fn binary_chain(&mut self, at: ExprRef) -> Val {
-        if self.tables.wide_fields && self.computes_with_wide_field(at) {
-            return self.unsupported_value(
-                "arithmetic with a bit-field that is wider than an int",
-                self.expr_range(at),
-            );
-        }
         let mut spine = Vec::new();
         let mut next = at;
         while let Expr::Binary(op, left, right) = self.ast().expr(next) {
@@ -36,7 +29,12 @@ impl<'a> Lower<'a> {
                 let right = self.sequence(begin, &mut pending, right, range);
                 let [left] = pending;
                 if let Some(length) = length {
-                    self.check_array_sum(&left, length, &right, range);
+                    self.check_array_sum(
+                        &left,
+                        length,
+                        &right.clone().standard(self.machine),
+                        range,
+                    );
                 }
                 self.checked_arithmetic(op, left, right, range)
             };
@@ -341,10 +339,14 @@ impl<'a> Lower<'a> {
             (Type::Pointer(_), Type::Pointer(inner)) => {
                 Some(if **inner == Type::Void { b } else { a })
             }
-            (Type::Pointer(_), Type::Int(_) | Type::Bool) => Some(a),
-            (Type::Int(_) | Type::Bool, Type::Pointer(_)) => Some(b),
+            (Type::Pointer(_), Type::Int(_) | Type::BitInt(_) | Type::Bool) => Some(a),
+            (Type::Int(_) | Type::BitInt(_) | Type::Bool, Type::Pointer(_)) => Some(b),
             (Type::Float(..), _) | (_, Type::Float(..)) => {
                 c_arith::common_format(yes, no).map(|format| Type::of_format(format, self.machine))
+            }
+            (Type::BitInt(_), Type::BitInt(_) | Type::Int(_) | Type::Bool)
+            | (Type::Int(_) | Type::Bool, Type::BitInt(_)) => {
+                common_arithmetic(&a, &b, self.machine)
             }
             _ => match (a.storage(self.machine), b.storage(self.machine)) {
                 (Some(a), Some(b)) => Some(Type::Int(common(a, b, self.machine))),

@@ -23,7 +23,7 @@ impl<'a> Lower<'a> {
         self.request_alignment(name, at);
         self.note_read_only(name, declarator);
         let mut found = self.spec_qualification(spec).derive(declarator);
-        if let (TypeSpec::Name("__auto_type"), Some(init)) = (spec.unqualified(), init) {
+        if let Some(init) = init.filter(|_| self.is_inferred(spec)) {
             found = self.qualification(init).rvalue().with(found.top());
         }
         self.scopes.last_mut().expect("there is a scope").qualifications.insert(name, found);

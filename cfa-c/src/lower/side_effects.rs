@@ -121,8 +121,9 @@ impl Lower<'_> {
                 }]
             }
             Val::Int(_, Type::VaList) => return None,
-            Val::Int(value, Type::Int(ty))
-                if ty.bits >= word.bits && self.exprs.as_const(*value).is_none() =>
+            Val::Int(value, Type::Int(_) | Type::BitInt(_))
+                if self.exprs.ty(*value).bits >= word.bits
+                    && self.exprs.as_const(*value).is_none() =>
             {
                 vec![plain(self.exprs.cast(*value, word), true)]
             }

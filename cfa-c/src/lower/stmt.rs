@@ -12,6 +12,7 @@ use crate::error::ParseError;
 use crate::types::Type;
 
 use super::loop_sites::Header;
+use super::lvalue::Place;
 use super::{Alive, Lower, Scope, Switch, Val};
 
 impl<'a> Lower<'a> {
@@ -366,6 +367,14 @@ impl<'a> Lower<'a> {
             } else {
                 self.nested_stmt(*stmt);
             }
+        }
+        // A structure must outlive the objects of the block.
+        if let Val::Aggregate(from @ Place::Memory(_), ty) = &value {
+            let inner = self.scopes.pop();
+            let copy = self.value_place(ty, range.unwrap_or_default());
+            self.scopes.extend(inner);
+            self.copy(&copy, from, ty, range.unwrap_or_default());
+            value = Val::Aggregate(copy, ty.clone());
         }
         let value = self.saved_from_cleanups(value, range.unwrap_or_default());
         self.leave_block();

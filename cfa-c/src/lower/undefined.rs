@@ -69,6 +69,7 @@ impl<'a> Lower<'a> {
             self.options.undefined_functions
         };
         let supported = match meaning {
+            _ if func.is_none() && names::may_be_operator(name) => false,
             UndefinedFunctions::Error => false,
             UndefinedFunctions::Havoc | UndefinedFunctions::Competition => {
                 !(is_special || in_library && may_write)

@@ -85,7 +85,7 @@ impl<'a> Lower<'a> {
                 let bits = self.convert_int(Val::Int(expr, ty), &double, range);
                 (DOUBLE, self.exprs.cast(bits, CELL))
             }
-            Val::Int(expr, ty @ (Type::Int(_) | Type::Bool)) => {
+            Val::Int(expr, ty @ (Type::Int(_) | Type::BitInt(_) | Type::Bool)) => {
                 let expr = self.promoted(Val::Int(expr, ty), range);
                 let kind = self.integer_tag(self.exprs.ty(expr));
                 // The upper half is never read.
@@ -241,6 +241,10 @@ impl<'a> Lower<'a> {
     fn next_argument(&mut self, list: &Place, ty: &Type, range: Range) -> Val {
         let kind = match ty {
             Type::Int(ty) if ty.bits >= self.machine.int_bits => self.integer_tag(*ty),
+            Type::BitInt(exact) => self.integer_tag(crate::types::promote(
+                IntTy { bits: exact.bits.next_power_of_two(), ..*exact },
+                self.machine,
+            )),
             Type::Record(_) => self.record_tag(ty),
             _ if ty.is_multiword() => self.record_tag(ty),
             Type::Pointer(_) => POINTER,
@@ -276,7 +280,8 @@ impl<'a> Lower<'a> {
             return Val::Aggregate(Place::Memory(self.exprs.cast(cell, size_type)), ty.clone());
         }
         let storage = ty.storage(self.machine).expect("one of the types above");
-        Val::Int(self.exprs.cast(cell, storage), ty.clone())
+        let value = Val::Int(self.exprs.cast(cell, storage), ty.clone());
+        c_arith::without_padding(&mut self.exprs, value)
     }
 
     /// Guards a `vprintf`-like call, which may write through a pointer argument with `%n`.

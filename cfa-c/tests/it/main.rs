@@ -4,6 +4,7 @@
 
 mod assembly;
 mod conversions;
+mod dialects;
 mod errors;
 mod floats;
 mod functions;

@@ -307,16 +307,6 @@ fn alignment() {
 }
 
 #[test]
-fn compiler_dependent_constructs_are_unsupported() {
-    let program = load(
-        "struct s { unsigned long long w : 40; } s;
-         int main(void) { s.w = 3; return (s.w << 30) > 0; }",
-    );
-    let unsupported = |op: &Op| matches!(op, Op::Unsupported { construct } if construct.to_string().contains("bit-field"));
-    assert!(program.edges.iter().any(|edge| unsupported(&edge.op)));
-}
-
-#[test]
 fn wide_integers_are_read() {
     let text = |end: &str| {
         format!(

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use serde::Deserialize;
 
+use super::precompiled::{self, Header};
 use super::{Remarks, Unit, flags, read};
 use crate::compiler::Compiler;
 
@@ -54,6 +55,14 @@ pub(super) fn units(
         entry.directory = canonical(&path).with_file_name("").join(&entry.directory);
         entry.file = entry.directory.join(&entry.file);
     }
+    let mut headers = Vec::new();
+    entries.retain(|entry| {
+        let (_, arguments) = entry.command().unwrap_or_default();
+        let header = Header::built_by(&arguments, &entry.directory, &entry.file);
+        let is_unit = header.is_none();
+        headers.extend(header);
+        is_unit
+    });
     let (mut units, mut unlisted) = (Vec::<Unit>::new(), Vec::new());
     let everything = selection.is_empty().then(|| PathBuf::from("/"));
     for selected in selection.iter().chain(&everything) {
@@ -70,7 +79,7 @@ pub(super) fn units(
                 remarks.notes.insert(format!("{file} is left out: it is not a C file"));
                 continue;
             }
-            let unit = entry.unit(ignored, remarks);
+            let unit = entry.unit(&headers, ignored, remarks);
             match units.iter().find(|known| known.path == Path::new(&file)) {
                 None => units.push(unit.map_err(|error| format!("{name}: {file}: {error}"))?),
                 Some(known) if unit.is_ok_and(|unit| unit.compiler == known.compiler) => {}
@@ -100,12 +109,8 @@ pub(super) fn units(
 }
 
 impl Entry {
-    fn unit(&self, ignored: &[String], remarks: &mut Remarks) -> Result<Unit, String> {
-        if !self.file.exists() || !self.directory.exists() {
-            return Err(format!(
-                "the file or its build directory does not exist; build the project, or {REGENERATE}"
-            ));
-        }
+    /// The compiler and its arguments.
+    fn command(&self) -> Result<(String, Vec<String>), String> {
         let malformed = || format!("the command is missing or malformed; {REGENERATE}");
         let words = self.arguments.clone().or_else(|| shlex::split(self.command.as_ref()?));
         let is_launcher =
@@ -121,6 +126,22 @@ impl Entry {
                 None => arguments.push(word),
             }
         }
+        Ok((executable, arguments))
+    }
+
+    fn unit(
+        &self,
+        headers: &[Header],
+        ignored: &[String],
+        remarks: &mut Remarks,
+    ) -> Result<Unit, String> {
+        if !self.file.exists() || !self.directory.exists() {
+            return Err(format!(
+                "the file or its build directory does not exist; build the project, or {REGENERATE}"
+            ));
+        }
+        let (executable, arguments) = self.command()?;
+        let mut arguments = precompiled::with_sources(&arguments, &self.directory, headers);
         for flag in arguments.extract_if(.., |flag| ignored.contains(flag)) {
             remarks.assumptions.insert(format!("the program behaves the same without {flag}"));
         }

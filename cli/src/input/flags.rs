@@ -81,7 +81,8 @@ const PREDEFINING: &str = "-pthread -nostdinc -undef -trigraphs -fpic -fPIC -fpi
     -fmacro-prefix-map=*";
 /// Options that select the target and its ABI. The probe measures what they do.
 const MEASURED: &str = "-m* --target=* -fsigned-char -funsigned-char -fsigned-bitfields \
-    -funsigned-bitfields -fshort-enums -fshort-wchar -fpack-struct* --specs=* -specs=*";
+    -funsigned-bitfields -fshort-enums -fshort-wchar -fpack-struct* -fzero-init-padding-bits=* \
+    --specs=* -specs=*";
 /// Options among the other patterns that change the meaning of a program in a way that is not modelled.
 const REFUSED: &str =
     "-Ofast -mdaz-ftz -mpc32 -mpc64 -mrecip* -mlow-precision-* -mllvm -mfp16-format=*";
@@ -95,7 +96,8 @@ const NEUTRAL: &str = "-- -c -S -o* -g* -M* -W* -w -L* -l* -O* -pedantic* -pipe 
     -fsemantic-interposition -fdebug-* -fprofile-* -ftest-coverage -fanalyzer -fident \
     -foptimize-sibling-calls -fno-common -fno-fast-math -ffp-contract=* -nostartfiles -nodefaultlibs \
     -T* -fjump-tables -fmerge-* -fsplit-wide-types -fmove-loop-invariants -freorder-* -fgcse* \
-    -fdefer-pop -fstrict-volatile-bitfields -fcallgraph-info* -fcyclomatic-complexity -save-temps*";
+    -fdefer-pop -fstrict-volatile-bitfields -fcallgraph-info* -fcyclomatic-complexity -save-temps* \
+    -fpch-*";
 
 fn is_among(patterns: &str, flag: &str) -> bool {
     let positive = flag.replacen("-fno-", "-f", 1).replacen("-mno-", "-m", 1);

@@ -159,15 +159,23 @@ impl Answers {
         Extent { size, align }
     }
 
-    fn dialect(&self) -> Dialect {
+    fn dialect(&self, flags: &[String]) -> Dialect {
         let standard = match self.0[STANDARD] {
             0 => 0,
             digits => 190_000 + digits,
         };
-        match self.0["__clang_major__"] {
-            0 => Dialect { compiler: cfa::Compiler::Gcc, version: self.0["__GNUC__"], standard },
-            version => Dialect { compiler: cfa::Compiler::Clang, version, standard },
-        }
+        let (compiler, version) = match self.0["__clang_major__"] {
+            0 => (cfa::Compiler::Gcc, self.0["__GNUC__"]),
+            version => (cfa::Compiler::Clang, version),
+        };
+        let padding =
+            flags.iter().rev().find_map(|flag| flag.strip_prefix("-fzero-init-padding-bits="));
+        let requested_padding = match padding {
+            Some("unions") => cfa::ZeroedPadding::Unions,
+            Some("all") => cfa::ZeroedPadding::All,
+            _ => cfa::ZeroedPadding::Standard,
+        };
+        Dialect { compiler, version, standard, requested_padding, is_assumed: false }
     }
 
     fn packing(&self) -> Packing {
@@ -233,7 +241,7 @@ impl Answers {
             };
             let text =
                 questions.iter().enumerate().map(array).collect::<String>() + "int main(void) {}";
-            let options = Options { machine, dialect: self.dialect(), ..Options::default() };
+            let options = Options { machine, dialect: self.dialect(&[]), ..Options::default() };
             let program = cfa_c::load(&[Source { name: "probe.c".into(), text }], &options);
             program.is_ok_and(|program| program.assumptions.is_empty())
         };
@@ -268,7 +276,7 @@ pub(super) fn measure(compiler: &Compiler) -> Result<(MachineModel, Dialect), St
         .ok_or_else(|| refusal("its object format is not ELF".to_owned()))?;
     let machine = answers.machine().map_err(refusal)?;
     answers.validate(machine).map_err(refusal)?;
-    Ok((machine, answers.dialect()))
+    Ok((machine, answers.dialect(&compiler.target)))
 }
 
 #[cfg(test)]

@@ -68,7 +68,7 @@ pub(super) fn decide(
                  or pass the option that differs to apply it to all files"
             ));
         }
-        let meaning = |it: &Dialect| (it.compiler, it.version, it.is_c23());
+        let meaning = |it: &Dialect| (it.compiler, it.version, it.is_c23(), it.zeroed_padding());
         if meaning(dialect) != meaning(first_dialect) {
             remarks.assumptions.insert(format!(
                 "{other}, which is preprocessed for {dialect}, means the same for {first_dialect}"

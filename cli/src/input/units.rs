@@ -89,7 +89,7 @@ pub(super) fn preprocess(units: &[Unit], texts: &mut [Text]) -> Result<(), Strin
     let cores = thread::available_parallelism().map_or(1, usize::from);
     let run = |(units, texts): (&[Unit], &mut [Text])| {
         for (unit, text) in units.iter().zip(texts).filter(|(_, text)| text.is_preprocessed) {
-            text.text = unit.compiler.preprocess(&unit.path)?;
+            text.text = c_syntax::expand_embedded_data(unit.compiler.preprocess(&unit.path)?);
         }
         Ok(())
     };
@@ -106,7 +106,7 @@ pub(super) fn preprocess(units: &[Unit], texts: &mut [Text]) -> Result<(), Strin
 impl Unit {
     /// The text of the file.
     pub(super) fn read(&self, when: Preprocess) -> Result<Text, String> {
-        let text = read(&self.path)?;
+        let text = c_syntax::expand_embedded_data(read(&self.path)?);
         let has_options = !self.compiler.preprocessor.is_empty()
             && self.path.extension().is_none_or(|ending| ending != "i");
         let is_preprocessed = match when {

@@ -2,6 +2,7 @@
 //! Tests of the two commands as processes. Verdicts on C programs are in `tests/programs`.
 
 mod checks;
+mod compilers;
 mod confirm;
 mod inputs;
 mod layouts;

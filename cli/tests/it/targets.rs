@@ -21,7 +21,7 @@ pub(crate) fn verify(text: &str, arguments: &[&str]) -> String {
     run(folder.path(), &[arguments, &["a.c"]].concat())
 }
 
-fn run(folder: &Path, arguments: &[&str]) -> String {
+pub(crate) fn run(folder: &Path, arguments: &[&str]) -> String {
     let mut command = Command::new(env!("CARGO_BIN_EXE_cpa-verify"));
     command.current_dir(folder).args(["--timelimit", "120s", "--cores", "1"]).args(arguments);
     let output = command.output().unwrap();

@@ -9,6 +9,7 @@
 //! | `// run: ARGS` | one run with these arguments; repeatable; by default one run without any |
 //! | `// output: TEXT` | standard output or standard error contains `TEXT`; repeatable |
 //! | `// no-output: TEXT` | neither contains `TEXT`; repeatable |
+//! | `// compilers: NAMES` | in `c23`: `tests/it/compilers.rs` compiles and runs it with these |
 //!
 //! `NAME.part.c` is a second translation unit of `NAME.c`. `UNKNOWN` and `ERROR` require an
 //! `output` directive with the reason, so that a timeout cannot pass a test.

@@ -16,6 +16,9 @@ impl Lower<'_> {
         right: Val,
         range: Range,
     ) -> Val {
+        if left.is_bit_precise() || right.is_bit_precise() {
+            return c_arith::bit_precise_arithmetic(&mut self.emitter(range), op, left, right);
+        }
         if left.is_multiword() || right.is_multiword() {
             return c_arith::arithmetic(&mut self.emitter(range), op, left, right);
         }

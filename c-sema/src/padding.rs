@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: Apache-2.0
+//! What the initialiser of an automatic object does to the bytes that belong to no initialised
+//! member (C23 6.7.11): padding, and the rest of a union after its initialised member.
+//!
+//! Since gcc 15, and before clang 20, the rest of a union is left as it is. But an object of which
+//! some member or element has no initialiser is cleared as a whole.
+
+use c_syntax::ast::{Expr, ExprRef};
+use cfa::ZeroedPadding;
+use rustc_hash::FxHashMap;
+
+use crate::environment::Evaluator;
+use crate::initialisers::{Step, walk};
+use crate::layout::{Record, leaves, size_align};
+use crate::types::Type;
+
+/// Larger types are not searched for padding.
+const MAX_LEAVES: usize = 64;
+
+/// Whether a type may have padding that an initialiser must zero.
+pub fn is_zeroed<'a>(cx: &impl Evaluator<'a>, ty: &Type, init: ExprRef) -> bool {
+    let has_padding = || {
+        let parts = leaves(ty, cx.records(), cx.machine(), MAX_LEAVES);
+        let used = parts.map(|parts| parts.iter().map(|part| u64::from(part.ty.bits / 8)).sum());
+        used != size_align(ty, cx.records(), cx.machine()).map(|(size, _)| size)
+    };
+    let is_empty = matches!(cx.ast().expr(init), Expr::Init(items) if items.is_empty());
+    (is_empty || cx.options().dialect.zeroed_padding() == ZeroedPadding::All) && has_padding()
+}
+
+/// Whether an initialiser gives every member and element a value, and yet covers only a part of a
+/// union.
+pub fn is_left_in_union<'a>(cx: &mut impl Evaluator<'a>, ty: &Type, init: ExprRef) -> bool {
+    if !has_union(ty, cx.records()) {
+        return false;
+    }
+    let mut given = Given::default();
+    walk(cx, ty, init, &mut |cx, part, step, value| {
+        let is_string = matches!(cx.ast().expr(value), Expr::Str(_));
+        match step {
+            Step::Clear if !is_string => return,
+            Step::Repeat | Step::Unsupported(_) => return,
+            Step::Clear | Step::Value | Step::Constant(_) => {}
+        }
+        let bit = u128::from(part.offset) * 8 + u128::from(part.bits.map_or(0, |(bit, _)| bit));
+        given.parts.entry(bit).or_default().push(part.ty.clone());
+        given.members.extend(part.unions.iter().copied());
+    });
+    given.leaves_bytes(cx, ty, 0) == Some(true)
+}
+
+fn has_union(ty: &Type, records: &[Record]) -> bool {
+    let Type::Record(index) = *ty.innermost_element() else { return false };
+    let record = &records[index];
+    record.union || record.members.iter().flatten().any(|member| has_union(&member.ty, records))
+}
+
+/// What an initialiser mentions.
+#[derive(Default)]
+struct Given {
+    /// The types of the parts that get a value as a whole, by their offsets in bits.
+    parts: FxHashMap<u128, Vec<Type>>,
+    /// The initialised member of each union, by its offset in bytes and its type.
+    members: FxHashMap<(u64, usize), usize>,
+}
+
+impl Given {
+    /// Whether a union in the part at an offset in bits is larger than its initialised member;
+    /// `None` if something in the part has no initialiser.
+    fn leaves_bytes<'a>(&self, cx: &impl Evaluator<'a>, ty: &Type, bit: u128) -> Option<bool> {
+        let size = |ty: &Type| size_align(ty, cx.records(), cx.machine()).map(|(size, _)| size);
+        if self.parts.get(&bit).is_some_and(|types| types.contains(ty))
+            || matches!(ty, Type::Array(_, None))
+            || size(ty)? == 0
+        {
+            return Some(false);
+        }
+        let mut leaves = false;
+        match ty {
+            Type::Array(element, Some(length)) | Type::Vector(element, length) => {
+                for at in 0..*length {
+                    let offset = u128::from(at * size(element)?) * 8;
+                    leaves |= self.leaves_bytes(cx, element, bit + offset)?;
+                }
+            }
+            &Type::Record(index) if cx.records()[index].union => {
+                let position = self.members.get(&(u64::try_from(bit / 8).ok()?, index))?;
+                let member = cx.records()[index].members.as_ref()?.get(*position)?;
+                leaves = self.leaves_bytes(cx, &member.ty, bit + u128::from(member.bit))?
+                    || member.width.is_some()
+                    || size(&member.ty) != size(ty);
+            }
+            &Type::Record(index) => {
+                let members = cx.records()[index].members.iter().flatten();
+                for member in members.filter(|one| one.name.is_some() || one.width.is_none()) {
+                    leaves |= self.leaves_bytes(cx, &member.ty, bit + u128::from(member.bit))?;
+                }
+            }
+            _ => return None,
+        }
+        Some(leaves)
+    }
+}

@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Rewrites of the declarations of C23 that the grammar lacks.
+
+use crate::ast::Range;
+
+use super::{BracketContext, Scanner, Token, is_word};
+
+/// The fixed underlying type of an enumeration.
+#[derive(Clone, Debug)]
+pub(crate) struct UnderlyingType {
+    /// The offset of the keyword `enum`.
+    pub(crate) keyword: u32,
+    /// Its specifiers and qualifiers.
+    pub(crate) words: Vec<Range>,
+}
+
+impl Scanner<'_> {
+    /// Records and blanks the `: T` of `enum e : T`, if the colon at the cursor starts one.
+    pub(super) fn underlying_type(&mut self) -> bool {
+        let keyword = match (self.before[0], self.previous) {
+            (_, word @ Token::Word(start, _)) | (word @ Token::Word(start, _), Token::Word(..))
+                if self.is_word(word, &[b"enum"]) =>
+            {
+                Self::offset(start)
+            }
+            _ => return false,
+        };
+        let (mut words, mut at) = (Vec::new(), self.next_token(self.at + 1));
+        while self.src.get(at).is_some_and(|byte| is_word(*byte)) {
+            let end = at + self.word_at(at).len();
+            words.push((Self::offset(at), Self::offset(end)));
+            at = self.next_token(self.group(end).ok().flatten().unwrap_or(end));
+        }
+        // Among members, `enum e : width;` is a bit-field.
+        let is_member = self.open.last().is_some_and(|open| open.what == BracketContext::Record);
+        let is_complete = match self.src.get(at) {
+            Some(b'{') => true,
+            Some(b';') => !is_member,
+            _ => false,
+        };
+        if !is_complete || words.is_empty() {
+            return false;
+        }
+        self.underlying_types.push(UnderlyingType { keyword, words });
+        self.blank(self.at, at);
+        self.at = at;
+        true
+    }
+
+    /// Whether the name that ends at `end` is declared as in `auto x = 1`.
+    pub(super) fn is_inferred(&self, end: usize) -> bool {
+        let words: [&[u8]; 7] =
+            [b"auto", b"const", b"volatile", b"static", b"register", b"constexpr", b"thread_local"];
+        let mut has_auto = false;
+        for token in [self.previous, self.before[0], self.before[1]] {
+            match token {
+                Token::Word(..) if self.is_word(token, &words) => {
+                    has_auto |= self.is_word(token, &[b"auto"]);
+                }
+                Token::Word(..) => return false,
+                Token::Start | Token::Other(..) => break,
+            }
+        }
+        has_auto && self.src.get(self.next_token(end)) == Some(&b'=')
+    }
+}
