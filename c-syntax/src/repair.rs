@@ -99,7 +99,7 @@ impl Role {
     }
 }
 
-/// The typedef names visible at the end of the file.
+/// The typedef names of the file, in any scope.
 pub(crate) type TypeNames<'s> = Vec<&'s str>;
 
 /// Checks a tree for misparses; `known` holds predeclared typedef names.
@@ -117,6 +117,7 @@ pub(crate) fn check<'s>(
         edits,
         typedefs: BUILTIN_TYPES.iter().chain(known).map(|name| (*name, true)).collect(),
         undo: Vec::new(),
+        declared_types: Vec::new(),
         fragments: !known.is_empty(),
         roles: grammar.kinds().map(Role::of).collect(),
         ancestors: Vec::new(),
@@ -134,8 +135,10 @@ pub(crate) fn check<'s>(
             if let Some(site) = &tree.site {
                 return checker.syntax_error(site);
             }
-            let mut names: Vec<&str> = checker.typedefs.into_keys().collect();
+            let mut names: Vec<&str> =
+                checker.typedefs.into_keys().chain(checker.declared_types).collect();
             names.sort_unstable();
+            names.dedup();
             Ok(names)
         }
     }
@@ -157,6 +160,8 @@ struct Checker<'c, 's, 't> {
     edits: &'c mut Edits,
     /// Whether each tracked identifier is a typedef name in the current scope.
     typedefs: FxHashMap<&'s str, bool>,
+    /// The names that typedefs have declared, also in scopes that have ended.
+    declared_types: Vec<&'s str>,
     /// The undo log for leaving scopes.
     undo: Vec<(&'s str, Option<bool>)>,
     /// Whether the text is made of operands of `sizeof` in place of declarations.
@@ -423,6 +428,7 @@ impl<'s, 't> Checker<'_, 's, 't> {
                 return self.edit(keyword, self.start(keyword), self.end(keyword), "");
             }
             self.declare(self.name(declarator), true);
+            self.declared_types.push(self.name(declarator));
         }
         Ok(())
     }

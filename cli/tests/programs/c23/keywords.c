@@ -51,8 +51,9 @@ int main() {
 types:
   typedef int number;
 again:
-  number length = first(3, 4);
-  int zeros[length] = {};
+  typeof(number) length = first(3, 4);
+  typeof(number *) address = &length;
+  int zeros[*address] = {};
   __VERIFIER_assert(zeros[2] == 0 && second(1, 2) == 2 && none() && changing == 1 && alignof(typeof(wide)) >= 4);
   [[maybe_unused]] bool unused = 0b1'0 == 2;
   if (!unused) goto again;
