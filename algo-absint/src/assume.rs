@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Conditions. Disjunctions, null pointers and wrap-around split a state into cases.
 
-use cfa::{BinOp, CmpOp, ExprId, ExprKind, Exprs, IntTy, MARGIN};
+use cfa::{BinOp, CmpOp, ExprId, ExprKind, Exprs, IntTy, MARGIN, VarId};
 use cpa_core::evaluator::{Evaluator, Intervals};
 use numeric::{Interval, ValueInterval};
 
@@ -114,6 +114,22 @@ impl<'c> State<'c> {
         }
         let value = self.evaluate(id);
         cases.push((self, value));
+    }
+
+    /// One state for each value of a variable, if it has few.
+    pub(crate) fn by_values(mut self, var: VarId) -> Vec<Self> {
+        let value = self.read(var);
+        let range = self.constraints.bounds(&value.form);
+        if value.base != Base::None || range.high - range.low >= MAX_CASES as i128 {
+            return vec![self];
+        }
+        let case = |constant| {
+            let mut state = self.clone();
+            state.constraints.assume_within(&value.form, Interval::constant(constant)).ok()?;
+            state.assign(var, Value::constant(value.ty.wrap(constant), value.ty));
+            Some(state)
+        };
+        (range.low..=range.high).filter_map(case).collect()
     }
 
     /// Whether an address has a conditional operand.

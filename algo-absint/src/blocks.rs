@@ -6,8 +6,8 @@ use std::cell::OnceCell;
 
 use cfa::builder::Adjacency;
 use cfa::{
-    AllocKind, CmpOp, ExprId, ExprKind, FuncId, HavocOrigin, Module, NodeId, ObjectOp, Op, Scope,
-    VarId,
+    AllocKind, BinOp, CmpOp, ExprId, ExprKind, FuncId, HavocOrigin, Module, NodeId, ObjectOp, Op,
+    PointerExpr, Scope, VarId,
 };
 use cfa_analysis::CallGraph;
 use itertools::Itertools;
@@ -59,7 +59,7 @@ pub(crate) enum Role {
     Condition,
     /// It is the subject of a `switch`.
     Subject,
-    /// It is such a subject and is assigned constants: the state of a state machine.
+    /// It is such a subject and is assigned constants: the state of a state machine. Or it is a stride.
     Selector,
 }
 
@@ -80,6 +80,8 @@ pub(crate) struct Functions {
     pub(crate) calls: CallGraph,
     pub(crate) writes: Vec<Writes>,
     pub(crate) roles: Vec<Role>,
+    /// For the edges that multiply by a stride, its variable.
+    pub(crate) strides: FxHashMap<usize, VarId>,
     /// The declared local objects of each function.
     pub(crate) locals: Vec<Vec<u32>>,
     /// Whether a stream is closed anywhere.
@@ -98,13 +100,16 @@ impl Functions {
                 locals[func.index()].push(index);
             }
         }
+        let (strides, mut roles) = (strides(module, &edges), roles(module, &edges));
+        strides.values().for_each(|var| roles[var.index()] = Role::Selector);
         Self {
             leaving: module.graph.leaving(),
             entering,
             bodies: module.funcs.iter().map(|_| OnceCell::new()).collect(),
             writes: writes(module, &edges, &calls),
             calls,
-            roles: roles(module, &edges),
+            roles,
+            strides,
             locals,
             closes_streams: edges.iter().any(|&at| {
                 matches!(module.graph.edges[at].op.as_object(), Some(ObjectOp::Close(_)))
@@ -408,6 +413,36 @@ fn roles(module: &Module, edges: &[usize]) -> Vec<Role> {
         (false, _) => Role::Data,
     };
     (0..module.vars.len()).map(role).collect()
+}
+
+/// The assignments that multiply a variable by a *stride*: one that is added to others, but is never
+/// advanced itself, as the bytes per pixel of an image.
+fn strides(module: &Module, edges: &[usize]) -> FxHashMap<usize, VarId> {
+    let exprs = &module.exprs;
+    let (mut added, mut advanced) = (FxHashSet::default(), FxHashSet::default());
+    let mut factors = Vec::new();
+    for &at in edges {
+        let Op::Assign { var, mut value } = module.graph.edges[at].op else { continue };
+        while let ExprKind::Cast(operand) = exprs.get(value).kind {
+            value = operand;
+        }
+        match exprs.get(value).kind {
+            ExprKind::Binary(BinOp::Mul, left, right) if exprs.as_const(right).is_none() => {
+                factors.extend(
+                    [left, right].iter().filter_map(|&it| Some((at, exprs.converted_var(it)?))),
+                );
+            }
+            ExprKind::Binary(BinOp::Add | BinOp::Sub, left, right)
+            | ExprKind::Pointer(PointerExpr::Offset { base: left, index: right, .. })
+                if exprs.converted_var(left) == Some(var) =>
+            {
+                advanced.insert(var);
+                added.extend(exprs.converted_var(right));
+            }
+            _ => {}
+        }
+    }
+    factors.into_iter().filter(|(_, var)| added.contains(var) && !advanced.contains(var)).collect()
 }
 
 fn is_choice_of_constants(module: &Module, mut id: ExprId) -> bool {

@@ -392,7 +392,11 @@ impl State<'_> {
                 return quotient.times(cleared + 1).unwrap_or_else(|| self.any_number(ty).form);
             }
         }
+        let is_product = matches!(op, BinOp::Mul | BinOp::MulOverflows) && x.low >= 0 && y.low >= 0;
+        let dividend = is_product.then(|| self.dividend_above([&a, &b], limits)).flatten();
         let range = match x.binary(op, ty, y) {
+            _ if dividend.is_some() && op == BinOp::MulOverflows => return Form::ZERO,
+            _ if dividend.is_some() => (x * y).meet(limits).non_empty().unwrap_or(limits),
             Ok(range) => range,
             // The guards, if any, have excluded the undefined cases.
             Err(_)
@@ -417,6 +421,7 @@ impl State<'_> {
                 at_most(&b, 1);
             }
             BinOp::Div if x.low >= 0 && y.low > 0 && divisor.is_none() => at_most(&a, 0),
+            BinOp::Mul if let Some(dividend) = dividend => at_most(&dividend, 0),
             BinOp::Mul if (x * y).fits(ty) => self.relate_product([&a, &b], &result),
             BinOp::BitAnd if x.as_constant().is_some() || y.as_constant().is_some() => {}
             BinOp::BitAnd => {
@@ -432,6 +437,19 @@ impl State<'_> {
             self.learn(a.plus(-divisor, &result), Interval::new(least, divisor - 1));
         }
         result
+    }
+
+    /// A bound within `limits` of the product of non-negative factors, if one is at most the quotient
+    /// of that bound by the other, as after the usual test for overflow.
+    fn dividend_above(&self, [a, b]: [&Form; 2], limits: Interval) -> Option<Form> {
+        let mut divisions = self.operations.iter().filter(|it| it.op == Some(BinOp::Div));
+        let bounds = |division: &&Operation| {
+            let [dividend, divisor] = &division.operands;
+            [[a, b], [b, a]].iter().any(|[one, other]| {
+                *one == divisor && self.constraints.is_at_most(other, &division.result)
+            }) && self.constraints.is_within(dividend, Interval::new(0, limits.high))
+        };
+        divisions.find(bounds).map(|division| division.operands[0])
     }
 
     /// Relates the exact `product` of two factors to the products that share a non-negative one, as

@@ -47,7 +47,13 @@ impl<'c> Pass<'c> {
             }
             Op::Assign { var, value } => {
                 let mut cases = Vec::new();
-                state.cases(value, &mut cases);
+                match self.functions.strides.get(&edge).filter(|_| self.precision.has_modes) {
+                    Some(&stride) => {
+                        let states = state.by_values(stride).into_iter();
+                        states.for_each(|state| state.cases(value, &mut cases));
+                    }
+                    None => state.cases(value, &mut cases),
+                }
                 for (mut state, value) in cases {
                     state.assign(var, value);
                     next.push(state);

@@ -40,6 +40,19 @@ fn unsigned_countdown() {
 }
 
 #[test]
+fn product_after_a_test_by_division() {
+    check("", "int m = nondet_int(); if (m > 0 && m @ <= 2147483647 / n) n *= m;", "", "- 1");
+}
+
+#[test]
+fn variable_stride() {
+    let body = "int step = nondet_int(); if (step < 3 || step > 4) return 0;
+        int size = n * step; char *p = malloc(size);
+        for (int i = 0; i < size; i += step) { p[i + 2] = 0; if (step @ 4) p[i + 3] = 0; }";
+    check("", body, "==", "<=");
+}
+
+#[test]
 fn stride() {
     check("", "for (int i = 0; i @ < n; i += 2) a[i] = a[i + 1];", "+ 1", "");
 }
