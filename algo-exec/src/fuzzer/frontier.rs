@@ -13,10 +13,11 @@ use cpa_core::{Cx, Stop};
 use rustc_hash::{FxHashMap, FxHashSet};
 use smt_sat::{Answer, Circuit, Op, Solver, Word};
 
-/// The limits on the queries for one trace, and on the inputs and words of a query.
+/// The limits on the queries for one trace, and on the inputs, words and gates of a query.
 const MAX_QUERIES: usize = 64;
 const MAX_INPUTS: usize = 8;
 const MAX_WORDS: usize = 1 << 13;
+const MAX_GATES: usize = 1 << 19;
 /// A query gets a round of conflicts for each time that its goal has been missed, up to a limit.
 const CONFLICTS: i32 = 50;
 const MAX_ROUNDS: u32 = 32;
@@ -111,7 +112,14 @@ impl Frontier {
         path.push(negated);
         let mut solver = Solver::default();
         self.work += SOLVER_WORK;
+        let polled = cx.share(std::time::Duration::MAX / 2);
+        solver.sat().stop_when(move || polled.check().is_err());
         let mut check = |words: &[Word]| {
+            words.iter().try_for_each(|&word| solver.blast(&query.circuit, word))?;
+            if solver.gates() > MAX_GATES {
+                self.work += solver.gates() as u64 * GATE_WORK;
+                return None;
+            }
             for _ in (0..rounds).take_while(|_| cx.check().is_ok()) {
                 let answer = solver.check(&query.circuit, words, Some(CONFLICTS));
                 self.work += solver.gates() as u64 * GATE_WORK;
