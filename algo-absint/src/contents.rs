@@ -178,6 +178,8 @@ pub(crate) struct Contents {
     pub(crate) zeros: Vec<Zeros>,
     /// The offset of a byte that is zero.
     pub(crate) terminator: Option<Form>,
+    /// Whether the last byte is zero. Unlike a terminator, this can hold for many objects.
+    pub(crate) ends_with_zero: bool,
     /// The objects whose addresses may be stored here, whether or not a fact says so. With one
     /// abstract object of an allocation site it has the other.
     pub(crate) referenced: Targets,

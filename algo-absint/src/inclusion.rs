@@ -104,6 +104,7 @@ impl Matching<'_, '_> {
         require(
             ours.zeros == theirs.zeros || ours.zeros.iter().all(|&zeros| theirs.implies(zeros)),
         )?;
+        require(theirs.ends_with_zero || !ours.ends_with_zero)?;
         let word = self.general.context.signed_word();
         for cell in &ours.cells {
             let value = self.specific.peek(theirs, cell.offset, cell.value.ty)?;

@@ -377,6 +377,7 @@ impl<'c> Join<'_, 'c> {
                 }
             }
         }
+        result.ends_with_zero = a.ends_with_zero && b.ends_with_zero;
         if let (Some(ours), Some(theirs)) = (a.terminator, b.terminator) {
             result.terminator = Some(self.form([ours, theirs], word, Base::None));
         }

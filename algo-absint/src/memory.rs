@@ -372,6 +372,17 @@ impl State<'_> {
             };
             self.note_use(object, &contents, places, true);
             self.write(object, Rc::make_mut(&mut contents), &access, places, value);
+            if access.only.is_some()
+                && !places.is_one()
+                && value.bytes() == 1
+                && value.as_constant() == Some(0)
+                && self
+                    .constraints
+                    .is_at_most(&self.referent(&pointer).size, &access.offset.shifted(1))
+            {
+                self.context.note_use(object, 0..END, true);
+                Rc::make_mut(&mut contents).ends_with_zero = self.context.checks_accesses;
+            }
             // The write may have made a segment.
             self.note_use(object, &contents, places, true);
             self.memory.insert(object, contents);
@@ -457,6 +468,7 @@ impl State<'_> {
     }
 
     pub(crate) fn forget_terminator(&self, contents: &mut Contents, offset: &Form, bytes: &Form) {
+        contents.ends_with_zero = false;
         if let Some(terminator) = contents.terminator {
             offset.minus(&terminator).iter().for_each(|it| self.context.note_comparison(it));
             let is_before = offset
@@ -543,11 +555,17 @@ impl State<'_> {
             let last = last.min(clamped(self.constraints.bounds(&pointer.form).high));
             return contents
                 .terminator
+                .or_else(|| {
+                    contents.ends_with_zero.then(|| self.referent(pointer).size.shifted(-1))
+                })
                 .or_else(|| Some(Form::constant(contents.next_zero(last)?.into())));
         }
         let referent = self.referent(pointer);
         let ends_with_zero = |&object: &Object| {
-            let size = self.context.declared(object).map_or(0, |it| it.size as i64);
+            let Some(size) = self.context.declared(object).map(|it| it.size as i64) else {
+                self.context.note_use(object, 0..END, false);
+                return self.contents(object).is_none_or(|contents| contents.ends_with_zero);
+            };
             size > 0
                 && self
                     .context

@@ -91,6 +91,7 @@ impl State<'_> {
         let referenced = a.referenced.union(&b.referenced);
         let mut result =
             Contents { zeros: a.common_zeros(b), is_many: true, ..Contents::arbitrary(referenced) };
+        result.ends_with_zero = a.ends_with_zero && b.ends_with_zero;
         for places in [a, b].into_iter().flat_map(|contents| self.described_places(contents)) {
             if !result.segments.iter().any(|segment| segment.grid == places.grid)
                 && let [Some(ours), Some(theirs)] =

@@ -127,6 +127,7 @@ impl<'c> Summary<'c> {
                     })
                     .collect(),
                 terminator: contents.terminator.filter(defines_bound),
+                ends_with_zero: contents.ends_with_zero,
                 referenced: if is_read { contents.referenced.clone() } else { Targets::ALL },
                 is_many: contents.is_many,
             };
@@ -396,6 +397,7 @@ impl Expansion<'_, '_> {
                 cells,
                 segments: segments.collect(),
                 terminator,
+                ends_with_zero: theirs.ends_with_zero,
                 zeros: theirs.zeros.clone(),
                 referenced: theirs.referenced.clone(),
                 is_many: theirs.is_many,

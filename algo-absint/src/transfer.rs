@@ -142,6 +142,7 @@ impl<'c> Pass<'c> {
                 state.fill(pointer, Value::constant(0, IntTy { bits: 8, signed: false }), size);
             }
             Op::Alloc { var, size, kind, .. } => {
+                let is_static = kind == AllocKind::Static;
                 let kind = match kind {
                     _ if Some(module.func_of(edge)) == module.stream_allocator => Kind::Stream,
                     AllocKind::Heap => Kind::Heap,
@@ -158,14 +159,17 @@ impl<'c> Pass<'c> {
                     .iter()
                     .rev()
                     .take_while(returns_pointer)
-                    .take(if kind == Kind::Stack { 0 } else { MAX_WRAPPERS });
+                    .take(if kind == Kind::Stack && !is_static { 0 } else { MAX_WRAPPERS });
                 let calls = Vec::from_iter(calls.copied());
                 let owner = self.owners.iter().rev().nth(calls.len()).copied().flatten();
                 let owner = owner
                     .filter(|owner| kind == Kind::Heap && context.may_own(owner.0, edge, &calls));
                 let recent = context.recent(Site { edge, calls, owner }, kind);
-                let referenced =
-                    if self.startup.contains(edge) { Targets::ALL } else { Targets::default() };
+                let referenced = if self.startup.contains(edge) && !is_static {
+                    Targets::ALL
+                } else {
+                    Targets::default()
+                };
                 let size = state.exact_value(size);
                 let pointer = state.allocate(recent, size, referenced);
                 state.assign(var, pointer);

@@ -15,6 +15,7 @@ mod generation;
 mod mutation;
 mod restarts;
 mod test_case;
+mod text;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

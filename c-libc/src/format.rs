@@ -8,13 +8,14 @@ use c_syntax::strings;
 use cfa::{Exprs, IntTy, MachineModel};
 
 /// Functions that take a format string, with its argument index.
-const FORMATTED: [(&str, usize); 16] = [
+const FORMATTED: [(&str, usize); 17] = [
     ("printf", 0),
     ("fprintf", 1),
     ("dprintf", 1),
     ("vprintf", 0),
     ("vfprintf", 1),
     ("wprintf", 0),
+    ("fwprintf", 1),
     ("syslog", 1),
     ("warn", 0),
     ("warnx", 0),
@@ -38,6 +39,16 @@ pub fn literal_format(ast: &Ast<'_>, arg: ExprRef) -> Option<Vec<u8>> {
     let Expr::Str(text) = ast.expr(arg) else { return None };
     let (units, IntTy { bits: 8, .. }) = strings::string(text, IntTy::INT)? else { return None };
     Some(units.into_iter().map(|unit| unit as u8).take_while(|unit| *unit != 0).collect())
+}
+
+/// The characters of a format of 32-bit wide characters, if it is a literal in ASCII.
+pub(crate) fn wide_format(ast: &Ast<'_>, arg: ExprRef, machine: MachineModel) -> Option<Vec<u8>> {
+    let Expr::Str(text) = ast.expr(arg) else { return None };
+    let (units, IntTy { bits: 32, .. }) = strings::string(text, machine.wchar)? else {
+        return None;
+    };
+    let characters = units.into_iter().take_while(|unit| *unit != 0);
+    characters.map(|unit| u8::try_from(unit).ok().filter(u8::is_ascii)).collect()
 }
 
 /// A field width or a precision.

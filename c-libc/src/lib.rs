@@ -16,11 +16,13 @@
 //! | Modules | Role |
 //! |---|---|
 //! | `selection`, `models/*.c` | the models in C, and their selection for a program |
+//! | `declared`, `environment`, `getopt` | models that depend on the types and on the literals of a program |
+//! | `stubs` | the models that a test harness puts in place of the system's functions |
 //! | [`names`], `usage`, `results` | facts about functions and variables; how a program uses results |
 //! | `macros` | the expansions of `errno` and of the macros of `<ctype.h>` |
 //! | `links` | aliases, weak symbols and functions that do not return |
 //! | `caller` | the interface to the lowering |
-//! | `printf`, `scanf`, `format` | formatted output and input |
+//! | `printf`, `scanf`, `sscanf`, `format` | formatted output and input |
 //! | `math`, `builtins`, `bits`, `overflow`, `atomic` | `<math.h>`, `<stdbit.h>` and type-generic builtins |
 //! | `cprover` | CBMC's predicates and uninterpreted functions |
 //! | `preconditions`, `format_checks`, `members` | checks of arguments |
@@ -30,8 +32,11 @@ mod bits;
 mod builtins;
 mod caller;
 mod cprover;
+mod declared;
+mod environment;
 mod format;
 mod format_checks;
+mod getopt;
 mod links;
 mod macros;
 mod math;
@@ -43,6 +48,8 @@ mod printf;
 mod results;
 mod scanf;
 mod selection;
+mod sscanf;
+mod stubs;
 mod usage;
 
 use c_emit::Val;
@@ -50,7 +57,10 @@ use c_emit::Val;
 pub use atomic::atomic;
 pub use caller::{Call, Caller};
 pub use cprover::cprover;
+pub use declared::DeclaredTypes;
+pub use environment::variable;
 pub use format::{format_of, literal_format, may_be_written, may_use_percent_n};
+pub use getopt::OPTION_INVARIANT;
 pub use links::Links;
 pub use macros::{character_table, errno_escapes, is_errno};
 pub use math::{infinity, quiet_nan};
@@ -60,7 +70,8 @@ pub use printf::printing;
 pub use results::unspecified_result;
 pub use scanf::{places_read, reads_characters, restricts_characters};
 pub use selection::{called_name, forget_inline_copies, imports, is_redirected, source};
-pub use selection::{fits_declaration, modelled_functions, reading_functions};
+pub use selection::{fits_declaration, modelled_functions, reads_inputs};
+pub use stubs::reading_functions;
 pub use usage::{Usage, usages};
 
 /// Expands a call of a function without a body; `None`, and no code, if it has no such model.
@@ -72,6 +83,7 @@ pub fn expand(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
         builtins::builtin,
         bits::bits,
         scanf::scanning,
+        sscanf::parsing,
         printing,
     ];
     models.into_iter().find_map(|model| model(out, call))

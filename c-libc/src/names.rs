@@ -28,6 +28,7 @@ pub fn is_side_effect_free(name: &str) -> bool {
             "printf fprintf dprintf vprintf vfprintf wprintf puts fputs putchar fputc putc fwrite write
              perror warn warnx syslog fflush fopen fclose close feof ferror clearerr fileno fseek ftell
              rewind srand srandom clock sleep usleep strerror getpid getenv
+             fwprintf fputws fputwc putwc putwchar
              __builtin_prefetch __VERIFIER_atomic_begin __VERIFIER_atomic_end",
         )
     });
@@ -41,7 +42,7 @@ pub fn has_global_effects(name: &str) -> bool {
         names(
             "malloc calloc realloc alloca aligned_alloc memalign valloc pvalloc free brk sbrk mmap mmap64
              fork vfork _Fork daemon execl execle execlp execv execve execvp execvpe fexecve syscall
-             setjmp _setjmp sigsetjmp longjmp _longjmp siglongjmp pthread_cancel dlopen
+             setjmp _setjmp sigsetjmp longjmp _longjmp siglongjmp pthread_cancel dlopen clearenv
              raise gsignal kill killpg tgkill pthread_kill sigqueue pause sigpause
              fesetround fesetenv fesetmode feupdateenv feenableexcept",
         )
@@ -59,6 +60,12 @@ pub static NORETURN: Names = LazyLock::new(|| {
          __builtin__Exit __VERIFIER_error reach_error",
     )
 });
+
+/// The spellings of `setjmp`, whose first argument is the buffer.
+pub const SETJMP: [&str; 4] = ["setjmp", "_setjmp", "sigsetjmp", "__sigsetjmp"];
+
+/// The spellings of `longjmp`.
+pub const LONGJMP: [&str; 4] = ["longjmp", "_longjmp", "siglongjmp", "__longjmp_chk"];
 
 /// The function to which glibc's macro `errno` expands.
 pub const ERRNO_LOCATION: &str = "__errno_location";
@@ -99,6 +106,19 @@ pub fn assumption(name: &str) -> Option<&'static str> {
             "each call of 'rand' or 'random' may return any value from 0 to RAND_MAX, \
                  whatever the seed"
         }
+        "rand_r" => {
+            "each call of 'rand_r' may return any value from 0 to RAND_MAX, whatever the seed"
+        }
+        "open" | "openat" | "creat" | "dup" | "pipe" | "fileno" | "socket" | "socketpair"
+        | "accept" | "accept4" => {
+            "a new descriptor is any number below 1024, the default limit of Linux"
+        }
+        "getenv" | "secure_getenv" => {
+            "the value of an environment variable has less than 131072 bytes, as on Linux, and only \
+             'setenv', 'unsetenv' and 'putenv' change it"
+        }
+        "getopt" | "getopt_long" => "the environment variable POSIXLY_CORRECT is not set",
+        "strerror" => "a message of 'strerror' is any text of at most 49 characters, as in glibc",
         "qsort" => "the comparator of 'qsort' defines a total order",
         "fesetround" => {
             "operators on constants round to nearest and all others in the current mode, as with gcc -O0"
@@ -125,7 +145,7 @@ pub enum Initial {
 }
 
 /// The global variables of the library.
-pub const GLOBALS: [(&str, Initial); 21] = [
+pub const GLOBALS: [(&str, Initial); 23] = [
     ("stdin", Initial::Stream),
     ("stdout", Initial::Stream),
     ("stderr", Initial::Stream),
@@ -135,6 +155,8 @@ pub const GLOBALS: [(&str, Initial); 21] = [
     ("getdate_err", Initial::Value(0)),
     ("signgam", Initial::Value(0)),
     ("optarg", Initial::Value(0)),
+    ("__last_option", Initial::Value(0)),
+    ("__last_argument", Initial::Value(0)),
     ("opterr", Initial::Value(1)),
     ("optind", Initial::Value(1)),
     ("optopt", Initial::Value(b'?' as i128)),

@@ -25,11 +25,16 @@ enum Requirement {
     Writes(usize, &'static [usize]),
     /// The first argument has room for as many bytes as the second says, even if fewer are written.
     Capacity,
+    /// The same in wide characters, unless the function is the variant of Windows without a size.
+    WideCapacity,
     /// Like `Writes(0, &[1])` with a size of type `int`, which may be negative.
     Line,
+    /// The same in wide characters.
+    WideLine,
     /// The first two arguments do not overlap within as many bytes as the third says.
     Disjoint,
     String(usize),
+    WideString(usize),
     /// The string in the second argument can be copied to the first.
     Copies,
     /// The same as by `strncpy`.
@@ -70,21 +75,29 @@ fn requirements(name: &str) -> Option<&'static [Requirement]> {
         }
         "puts" | "sscanf" | "strtod" | "strtof" | "atof" | "getenv" | "secure_getenv"
         | "unsetenv" | "open" | "open64" | "creat" | "access" | "remove" | "unlink" | "mkdir"
-        | "rmdir" | "chdir" | "chmod" | "opendir" => &[String(0)],
+        | "rmdir" | "chdir" | "chmod" | "opendir" | "stat" | "lstat" | "putenv" | "inet_addr"
+        | "inet_aton" => &[String(0)],
+        "openat" | "inet_pton" => &[String(1)],
+        "readlink" => &[String(0), Writes(1, &[2])],
         "fopen" | "fopen64" | "popen" | "rename" | "setenv" => &[String(0), String(1)],
         "perror" | "system" | "openlog" => &[Optional(0, &String(0))],
         "setlocale" => &[Optional(1, &String(1))],
         "error_at_line" => &[Optional(2, &String(2))],
         "snprintf" => &[Capacity],
-        "read" => &[Writes(1, &[2])],
-        "write" | "send" => &[Reads(1, &[2])],
+        "swprintf" => &[WideCapacity],
+        "read" | "pread" | "recv" | "recvfrom" => &[Writes(1, &[2])],
+        "write" | "pwrite" | "send" | "bind" | "connect" => &[Reads(1, &[2])],
+        "sendto" => &[Reads(1, &[2]), Optional(4, &Reads(4, &[5]))],
+        "setsockopt" => &[Reads(3, &[4])],
+        "fgetws" => &[Stream(2), WideLine],
+        "fputws" => &[WideString(0), Stream(1)],
         "fread" => &[Stream(3), Writes(0, &[1, 2])],
         "fwrite" => &[Stream(3), Reads(0, &[1, 2])],
         "fgets" => &[Stream(2), Line],
         "fputs" => &[String(0), Stream(1)],
         "fprintf" | "vfprintf" | "fscanf" | "getc" | "fgetc" | "feof" | "ferror" | "clearerr"
-        | "fileno" | "fseek" | "ftell" | "rewind" => &[Stream(0)],
-        "putc" | "fputc" | "ungetc" => &[Stream(1)],
+        | "fileno" | "fseek" | "ftell" | "rewind" | "fwprintf" | "getwc" | "fgetwc" => &[Stream(0)],
+        "putc" | "fputc" | "putwc" | "fputwc" | "ungetc" => &[Stream(1)],
         "getline" => &[Stream(2)],
         "getdelim" => &[Stream(3)],
         "fflush" => &[Optional(0, &Stream(0))],
@@ -109,7 +122,8 @@ pub fn has_preconditions(name: &str) -> bool {
 /// Whether the preconditions of a model imply that all its accesses are valid.
 pub fn covers_accesses(model: &str, checks_overlap: bool) -> bool {
     match called_name(model) {
-        "memcpy" | "memmove" | "memset" | "memcmp" | "read" | "fread" | "fgets" => true,
+        "memcpy" | "memmove" | "memset" | "memcmp" | "read" | "__receive" | "fread" | "fgets"
+        | "fgetws" => true,
         // An overlapping copy may overwrite the terminator of its source.
         "strcpy" | "stpcpy" | "strncpy" | "stpncpy" => checks_overlap,
         _ => false,
@@ -159,20 +173,26 @@ fn require(
     values: &[Val],
 ) -> Option<()> {
     use Requirement::*;
-    let one = out.size(1);
+    let (one, wide_bytes) = (out.size(1), i128::from(out.machine().wchar.bits / 8));
     let words = Vec::from_iter((0..values.len()).map(|at| word_argument(out, values, at)));
     let arg = |at: usize| *words.get(at)?;
     let first = || if let Val::Int(value, _) = values.first()? { Some(*value) } else { None };
     match requirement {
-        String(at) | Optional(at, _) if matches!(values.get(at)?, Val::Void) => {}
+        String(at) | WideString(at) | Optional(at, _) if matches!(values.get(at)?, Val::Void) => {}
         // The models guard the accesses that these stand for.
         Copies | CopiesPadded | Appends if !out.is_selected(Fault::OverlappingCopy) => {}
-        NonNull(_) | Capacity if !out.is_selected(Fault::Precondition) => {}
+        NonNull(_) | Capacity | WideCapacity if !out.is_selected(Fault::Precondition) => {}
         NonNull(at) => {
             let null = out.exprs().not(arg(at)?);
             out.guard(Fault::NullDereference, null, Operands::None);
         }
         Capacity => return require(out, call, Writes(0, &[1]), values),
+        WideCapacity if values.get(1)?.pointee().is_some() => {}
+        WideCapacity => {
+            let width = out.size(wide_bytes);
+            let bytes = saturating_product(out, arg(1)?, width);
+            check_buffer(out, call.args[0], arg(0)?, bytes, true);
+        }
         Reads(at, factors) | Writes(at, factors) => {
             let mut bytes = arg(factors[0])?;
             for &factor in &factors[1..] {
@@ -181,16 +201,21 @@ fn require(
             let pointer = arg(at)?;
             check_buffer(out, call.args[at], pointer, bytes, matches!(requirement, Writes(..)));
         }
-        Line => {
-            let (line, bytes) = (arg(0)?, arg(1)?);
+        Line | WideLine => {
+            let (line, mut bytes) = (arg(0)?, arg(1)?);
             let size = out.exprs().cast(bytes, IntTy::INT);
             let positive = out.exprs().outside(size, i128::MIN, 0);
+            if matches!(requirement, WideLine) {
+                let width = out.size(wide_bytes);
+                bytes = saturating_product(out, bytes, width);
+            }
             out.when(positive, |out| check_range(out, call.args[0], line, bytes, true));
         }
         Disjoint => {
             out.check(Check::Disjoint { pointers: [arg(0)?, arg(1)?], bytes: [arg(2)?; 2] })
         }
         String(at) => _ = check_string(out, arg(at)?, 8, None),
+        WideString(at) => _ = check_string(out, arg(at)?, 8 * wide_bytes as u32, None),
         Copies => {
             let length = check_string(out, arg(1)?, 8, None);
             let bytes = out.exprs().binary(BinOp::Add, length, one);

@@ -9,12 +9,13 @@ use c_sema::types::{Type, int};
 use cfa::{BinOp, CmpOp, ExprId, Fault, IntTy};
 
 use crate::caller::only_if;
-use crate::format::{Count, Size, Specification, format_of, literal_format};
+use crate::format::{Count, Size, Specification, format_of, literal_format, wide_format};
 use crate::members::check_room;
 use crate::{Call, Caller, Usage, check_preconditions};
 
 /// The functions whose formats are interpreted.
-pub(crate) const PRINTING: [&str; 5] = ["sprintf", "snprintf", "printf", "fprintf", "dprintf"];
+pub(crate) const PRINTING: [&str; 6] =
+    ["sprintf", "snprintf", "swprintf", "printf", "fprintf", "dprintf"];
 
 /// A directive of a format string.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -46,6 +47,12 @@ enum Conversion {
     Text {
         most: Option<u64>,
     },
+    /// `%lc` in a wide format.
+    WideCharacter,
+    /// `%ls` in a wide format.
+    WideText {
+        most: Option<u64>,
+    },
     /// An unmodelled conversion.
     Any,
 }
@@ -59,7 +66,7 @@ enum Padding {
 }
 
 /// Parses a format; `None` if it contains `%n` or `*`.
-fn pieces(format: &[u8]) -> Option<Vec<Directive>> {
+fn pieces(format: &[u8], is_wide: bool) -> Option<Vec<Directive>> {
     let mut found = Vec::new();
     let mut rest = format;
     while let [first, after @ ..] = rest {
@@ -87,6 +94,8 @@ fn pieces(format: &[u8]) -> Option<Vec<Directive>> {
             }
             (b'c', _) if length.is_empty() => Conversion::Character,
             (b's', _) if length.is_empty() => Conversion::Text { most: precision },
+            (b'c', _) if is_wide && length == b"l" => Conversion::WideCharacter,
+            (b's', _) if is_wide && length == b"l" => Conversion::WideText { most: precision },
             (b'd' | b'i' | b'u' | b'x' | b'X' | b'o' | b'c' | b's' | b'p', _) => Conversion::Any,
             (b'e' | b'f' | b'g' | b'a' | b'E' | b'F' | b'G' | b'A', _) => Conversion::Any,
             _ => return None,
@@ -106,11 +115,16 @@ pub fn printing(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
     let Call { args, .. } = *call;
     let name = cfa::plain_name(call.name);
     let at = format_of(name).filter(|_| PRINTING.contains(&name))?;
-    let to_stream = !matches!(name, "sprintf" | "snprintf");
+    let is_wide = name == "swprintf";
+    let to_stream = !matches!(name, "sprintf" | "snprintf" | "swprintf");
     if !out.is_linked(if to_stream { "__output" } else { name }) {
         return None;
     }
-    let pieces = pieces(&literal_format(call.ast, *args.get(at)?)?)?;
+    let format = match is_wide {
+        true => wide_format(call.ast, *args.get(at)?, out.machine())?,
+        false => literal_format(call.ast, *args.get(at)?)?,
+    };
+    let pieces = pieces(&format, is_wide)?;
     let arguments = pieces.iter().filter(|piece| matches!(piece, Directive::Argument(_))).count();
     let is_exact = !pieces
         .iter()
@@ -124,20 +138,22 @@ pub fn printing(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
     out.call_site(name);
     check_preconditions(out, call, &values);
     let arguments = values.split_off(at + 1);
-    let (size_type, pointer) =
-        (Type::Int(out.machine().size_type()), Type::Pointer(int(8, true).into()));
+    let (size_type, pointer) = (
+        Type::Int(out.machine().size_type()),
+        Type::Pointer(int(if is_wide { 32 } else { 8 }, true).into()),
+    );
     let to =
         if to_stream { out.constant(0, pointer) } else { out.convert(values[0].clone(), &pointer) };
     let size = match name {
         "sprintf" => out.constant(out.machine().size_type().max(), size_type.clone()),
-        "snprintf" => out.convert(values[1].clone(), &size_type),
+        "snprintf" | "swprintf" => out.convert(values[1].clone(), &size_type),
         _ => out.constant(0, size_type.clone()),
     };
     let room = match (name, &to) {
         ("sprintf", &Val::Int(to, _)) => out.room_in_member(args[0], to),
         _ => None,
     };
-    let target = Buffer { to, size };
+    let target = Buffer { to, size, is_wide };
     let mut end = out.constant(0, size_type.clone());
     let mut arguments = arguments.into_iter();
     for piece in pieces {
@@ -175,6 +191,12 @@ pub fn printing(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
         check_room(out, room, bytes, Fault::OutOfBoundsWrite);
     }
     print(out, "__print_end", &target, end.clone(), Vec::new());
+    if is_wide {
+        // Truncation is a failure.
+        let (length, size) = (out.promoted(end), out.promoted(target.size));
+        let (fits, failure) = (out.exprs().cmp(CmpOp::Lt, length, size), out.size(-1));
+        end = Val::Int(out.exprs().ite(fits, length, failure), size_type);
+    }
     Some(out.convert(end, &Type::int(out.machine())))
 }
 
@@ -182,7 +204,8 @@ pub fn printing(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
 fn print(out: &mut impl Caller, function: &str, target: &Buffer, end: Val, more: Vec<Val>) -> Val {
     let mut values = vec![target.to.clone(), target.size.clone(), end];
     values.extend(more);
-    out.call_model(function, values)
+    let character = if target.is_wide { "wchar_t" } else { "char" };
+    out.call_model(&format!("{function}_{character}"), values)
         .unwrap_or_else(|| out.unsupported(format!("call of '{function}'")))
 }
 
@@ -214,9 +237,9 @@ fn print_argument(
             let end = print(out, "__print_blanks", target, start.clone(), vec![width, one]);
             print(out, "__print_character", target, end, vec![character])
         }
-        Some(Printable::Text(text, most)) => {
+        Some(Printable::Text { text, most, name }) => {
             let most = out.constant(most, size_type.clone());
-            print(out, "__print_text", target, start.clone(), vec![text, most, width])
+            print(out, name, target, start.clone(), vec![text, most, width])
         }
     };
     if fill != Padding::TrailingBlanks {
@@ -235,10 +258,14 @@ fn printable(out: &mut impl Caller, kind: Conversion, value: &Val) -> Option<Pri
     let promoted = c_sema::types::promote(storage, out.machine());
     match kind {
         Conversion::Any => None,
-        Conversion::Text { most } => {
-            let is_text = matches!(ty, Type::Pointer(of) if of.storage(out.machine()).is_some_and(|of| of.bits == 8));
+        Conversion::Text { most } | Conversion::WideText { most } => {
+            let is_narrow = matches!(kind, Conversion::Text { .. });
+            let name = if is_narrow { "__print_text" } else { "__print_wide_text" };
             let most = most.map_or(out.machine().size_type().max(), i128::from);
-            is_text.then(|| Printable::Text(value.clone(), most))
+            value.pointee().map(|_| Printable::Text { text: value.clone(), most, name })
+        }
+        Conversion::WideCharacter if promoted.bits == 32 => {
+            Some(Printable::Character(value.clone()))
         }
         Conversion::Character if promoted.bits == out.machine().int_bits => {
             Some(Printable::Character(out.convert(value.clone(), &int(8, true))))
@@ -268,7 +295,7 @@ fn printable(out: &mut impl Caller, kind: Conversion, value: &Val) -> Option<Pri
             let amount = Val::Int(amount, Type::Int(wide));
             Some(Printable::Number { amount, negative: Val::Int(negative, Type::Bool), name })
         }
-        Conversion::Character => None,
+        Conversion::Character | Conversion::WideCharacter => None,
     }
 }
 
@@ -287,6 +314,8 @@ fn sign_magnitude(out: &mut impl Caller, number: ExprId) -> (ExprId, ExprId) {
 struct Buffer {
     to: Val,
     size: Val,
+    /// Whether its characters are wide ones.
+    is_wide: bool,
 }
 
 /// A value prepared for formatting.
@@ -298,8 +327,12 @@ enum Printable {
         name: &'static str,
     },
     Character(Val),
-    /// A string and its maximum length.
-    Text(Val, i128),
+    /// A string, with its maximum length and the library helper that copies it.
+    Text {
+        text: Val,
+        most: i128,
+        name: &'static str,
+    },
 }
 
 #[cfg(test)]
@@ -308,7 +341,7 @@ mod tests {
 
     #[test]
     fn formats_are_pieces() {
-        let of = |format: &str| pieces(format.as_bytes());
+        let of = |format: &str| pieces(format.as_bytes(), false);
         let argument = |kind, width, fill| Directive::Argument(Argument { kind, width, fill });
         let int = Conversion::Number { size: Size::Int, signed: true, hexadecimal: false };
         let unsigned_long =

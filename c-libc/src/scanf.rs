@@ -4,7 +4,7 @@
 //! Numbers and words read from a stream are unconstrained inputs, because white space can separate
 //! them from earlier input. This also holds after a matching failure: `--5` fails but leaves `-5`.
 //! Characters are inputs only if the program reads no numbers or words, which constrain the next
-//! character. The results of `sscanf` are unmodelled.
+//! character.
 
 use c_emit::Val;
 use c_sema::types::{Type, int};
@@ -18,13 +18,21 @@ use crate::names::nondet_type;
 use crate::{Call, Caller, called_name, check_preconditions};
 
 /// The modelled functions, with the index of their format argument.
-pub(crate) const SCANNING: [(&str, usize); 3] = [("scanf", 0), ("fscanf", 1), ("sscanf", 1)];
+pub(crate) const SCANNING: [(&str, usize); 2] = [("scanf", 0), ("fscanf", 1)];
 
 /// Whether a model reads characters from a stream, which a `scanf` format may have constrained.
 pub fn reads_characters(model: &str) -> bool {
     matches!(
         called_name(model),
-        "getchar" | "getc" | "fgetc" | "fgets" | "getdelim" | "read" | "fread"
+        "getchar"
+            | "getc"
+            | "fgetc"
+            | "fgets"
+            | "getdelim"
+            | "read"
+            | "fread"
+            | "getwchar"
+            | "fgetws"
     )
 }
 
@@ -97,8 +105,6 @@ impl Preceding {
 
 /// A call of a `scanf` function.
 struct Scan {
-    /// Whether the input is a string rather than a stream.
-    from_text: bool,
     /// The index of the first argument after the format.
     first: usize,
     /// `None` if the format is not a literal or not fully modelled.
@@ -108,12 +114,11 @@ struct Scan {
 impl Scan {
     /// Recognises a `scanf` call.
     fn of(ast: &Ast<'_>, name: &str, args: &[ExprRef]) -> Option<Scan> {
-        let (known, at) =
-            SCANNING.into_iter().find(|(known, _)| *known == cfa::plain_name(name))?;
+        let (_, at) = SCANNING.into_iter().find(|(known, _)| *known == cfa::plain_name(name))?;
         let text =
             args.get(at).and_then(|arg| literal_format(ast, *arg)).filter(|text| text.is_ascii());
         let format = text.and_then(|text| format(std::str::from_utf8(&text).ok()?));
-        Some(Scan { from_text: known == "sscanf", first: at + 1, format })
+        Some(Scan { first: at + 1, format })
     }
 
     /// The conversions with the positions of their arguments.
@@ -155,9 +160,8 @@ pub fn restricts_characters(asts: &[Ast<'_>]) -> bool {
             .iter()
             .filter(|(expr, _)| matches!(expr, Expr::Ident(name) if reads_stream(name)));
         let scans = ast.calls_by_name().filter_map(|(name, args)| Scan::of(ast, name, args));
-        let free = scans.filter(|scan| {
-            !scan.from_text && scan.format.as_ref().is_some_and(|format| !format.restricts)
-        });
+        let free =
+            scans.filter(|scan| scan.format.as_ref().is_some_and(|format| !format.restricts));
         mentions.count() > free.count()
     })
 }
@@ -258,7 +262,7 @@ pub(crate) fn scanning(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
     if args.len() < scan.first + format.conversions.len() {
         return Some(out.unsupported(format!("call of '{name}' with too few arguments")));
     }
-    let is_followed = !scan.from_text && !format.unclear;
+    let is_followed = !format.unclear;
     let (count, after) = (out.temporary(&Type::Int(IntTy::INT)), out.fresh());
     out.unsequenced_writes(|out| {
         for (number, (at, (stored, any))) in (0..).zip(scan.targets()) {

@@ -2,24 +2,28 @@
 //! Models of the C library that are written in C, and their selection for a program.
 //!
 //! There is one file per header. Definitions are separated by blank lines and contain none; `BYTES`
-//! and `BITS` instantiate a definition for each size of integers. Models follow glibc on x86 and
+//! and `BITS` instantiate a definition for each size of integers, and `CHAR` for `char` and
+//! `wchar_t`. The types `off_t` and `struct stat` and the like are the program's (`declared`). Models follow glibc on x86 and
 //! may call the intrinsics of `cfa-c/src/lower/intrinsic.rs`. Each one needs a differential test in
 //! `cfa-c/tests/libc`.
 
+use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 
 use c_sema::symbols::Symbols;
 use c_sema::types::{FunctionType, Type};
 use c_syntax::ast::{Ast, Decl, Expr, Item, Stmt, Storage};
-use cfa::{Program, Source, plain_name};
+use cfa::{IntTy, MachineModel, Source, plain_name};
 use rustc_hash::FxHashSet;
 
+use crate::declared::{DeclaredTypes, STRUCTURES, integer_name};
+use crate::format::literal_format;
 use crate::usage::{Usage, usages};
-use crate::{math, member_in, names, printf, scanf};
+use crate::{environment, getopt, math, member_in, names, printf, scanf, sscanf};
 
 /// The name of the source file that holds the definitions.
-const FILE: &str = "<library>";
+pub(crate) const FILE: &str = "<library>";
 
 /// The prefix of a model that other models need although the program defines its name.
 const HIDDEN: &str = "__hidden_";
@@ -27,16 +31,21 @@ const HIDDEN: &str = "__hidden_";
 /// The prefix of the helpers in `models/extents.c`.
 pub(crate) const EXTENT: &str = "__extent_";
 
-const TEXTS: [&str; 16] = [
+const TEXTS: [&str; 22] = [
     include_str!("models/builtins.c"),
     include_str!("models/complex.c"),
     include_str!("models/ctype.c"),
+    include_str!("models/descriptors.c"),
+    include_str!("models/environment.c"),
     include_str!("models/errno.c"),
     include_str!("models/error.c"),
     include_str!("models/extents.c"),
     include_str!("models/fenv.c"),
+    include_str!("models/getopt.c"),
     include_str!("models/inet.c"),
     include_str!("models/math.c"),
+    include_str!("models/numbers.c"),
+    include_str!("models/socket.c"),
     include_str!("models/stdio.c"),
     include_str!("models/stdlib.c"),
     include_str!("models/string.c"),
@@ -44,6 +53,7 @@ const TEXTS: [&str; 16] = [
     include_str!("models/time.c"),
     include_str!("models/unistd.c"),
     include_str!("models/wchar.c"),
+    include_str!("models/wctype.c"),
 ];
 
 /// The helpers that the lowering calls in a program that uses a function.
@@ -57,9 +67,9 @@ const NEEDS: &[(&str, &[&str])] = &[
     ("at_quick_exit", &["__run_quick_exit_handlers"]),
     ("scanf", &["__scan_word", "__scan_text"]),
     ("fscanf", &["__scan_word", "__scan_text"]),
-    ("sscanf", &["__scan_text"]),
     ("sprintf", &PRINTING),
     ("snprintf", &PRINTING),
+    ("swprintf", &WIDE_PRINTING),
     ("__errno_location", &["__errno_any", "__errno_set"]),
     ("atexit", &["__run_exit_handlers"]),
     ("qsort", &["__qsort_1", "__qsort_2", "__qsort_4", "__qsort_8"]),
@@ -70,15 +80,29 @@ const NEEDS: &[(&str, &[&str])] = &[
 
 /// The helpers that implement `printf` conversions.
 const PRINTING: [&str; 9] = [
-    "__print_character",
-    "__print_blanks",
-    "__print_text",
-    "__print_any",
-    "__print_end",
-    "__print_decimal_4",
-    "__print_decimal_8",
-    "__print_hexadecimal_4",
-    "__print_hexadecimal_8",
+    "__print_character_char",
+    "__print_blanks_char",
+    "__print_text_char",
+    "__print_any_char",
+    "__print_end_char",
+    "__print_decimal_4_char",
+    "__print_decimal_8_char",
+    "__print_hexadecimal_4_char",
+    "__print_hexadecimal_8_char",
+];
+
+/// The same for `swprintf`.
+const WIDE_PRINTING: [&str; 10] = [
+    "__print_character_wchar_t",
+    "__print_blanks_wchar_t",
+    "__print_text_wchar_t",
+    "__print_any_wchar_t",
+    "__print_end_wchar_t",
+    "__print_decimal_4_wchar_t",
+    "__print_decimal_8_wchar_t",
+    "__print_hexadecimal_4_wchar_t",
+    "__print_hexadecimal_8_wchar_t",
+    "__print_wide_text_wchar_t",
 ];
 
 /// glibc's `<ctype.h>` table accessors, each with the model that computes an entry.
@@ -90,7 +114,7 @@ pub(crate) fn tables() -> impl Iterator<Item = (&'static str, &'static str)> {
         .map(|(name, needed)| (name, needed[0]))
 }
 
-/// All definitions, with generic ones instantiated for each integer size.
+/// All definitions, with generic ones instantiated for each integer size and character type.
 static CHUNKS: LazyLock<Vec<String>> = LazyLock::new(|| {
     let chunks = TEXTS.iter().flat_map(|text| text.split("\n\n")).map(str::trim);
     let of_size = |chunk: &str, bytes: u32| {
@@ -100,6 +124,10 @@ static CHUNKS: LazyLock<Vec<String>> = LazyLock::new(|| {
         .flat_map(|chunk| match chunk.contains("BYTES") {
             true => [1, 2, 4, 8].iter().map(|bytes| of_size(chunk, *bytes)).collect(),
             false => vec![chunk.to_owned()],
+        })
+        .flat_map(|chunk| match chunk.contains("CHAR") {
+            true => ["char", "wchar_t"].iter().map(|name| chunk.replace("CHAR", name)).collect(),
+            false => vec![chunk],
         })
         .collect()
 });
@@ -117,13 +145,13 @@ fn definitions() -> BTreeMap<&'static str, Vec<&'static str>> {
 }
 
 /// The name of the function that `chunk` defines.
-fn defined_name(chunk: &str) -> Option<&str> {
+pub(crate) fn defined_name(chunk: &str) -> Option<&str> {
     let head = chunk.lines().find(|line| !line.starts_with("//"))?.split_once('(')?.0;
     head.rsplit(is_separator).next().filter(|name| !name.is_empty())
 }
 
 /// The names that a definition calls or defines.
-fn callees(text: &str) -> impl Iterator<Item = &str> {
+pub(crate) fn callees(text: &str) -> impl Iterator<Item = &str> {
     let code = text.lines().filter_map(|line| line.split("//").next());
     code.flat_map(|line| {
         line.match_indices('(').filter_map(|(at, _)| line[..at].rsplit(is_separator).next())
@@ -146,7 +174,32 @@ pub fn modelled_functions() -> BTreeSet<String> {
     let in_c = definitions().into_keys().filter(|name| !plain_name(name).starts_with("__"));
     let formatted = printf::PRINTING.into_iter().chain(scanf::SCANNING.map(|(name, _)| name));
     let others = formatted.chain(tables().map(|(table, _)| table));
-    in_c.chain(others).map(str::to_owned).chain(math::functions()).collect()
+    in_c.chain(others).chain(["sscanf"]).map(str::to_owned).chain(math::functions()).collect()
+}
+
+/// Whether the model of a function reads an input, directly or not.
+pub fn reads_inputs(function: &str) -> bool {
+    let known = definitions();
+    let chosen = closure(&known, vec![function]);
+    chosen.values().copied().flatten().any(|text| text.contains("__VERIFIER_nondet"))
+}
+
+/// The definitions of some names, and of all that they call.
+fn closure<'k>(
+    known: &'k BTreeMap<&'k str, Vec<&'k str>>,
+    mut todo: Vec<&'k str>,
+) -> BTreeMap<&'k str, &'k [&'k str]> {
+    let mut chosen: BTreeMap<&str, &[&str]> = BTreeMap::new();
+    while let Some(name) = todo.pop() {
+        if let Some((name, texts)) = known.get_key_value(name)
+            && chosen.insert(name, texts).is_none()
+        {
+            todo.extend(texts.iter().flat_map(|text| callees(text)));
+            // In a test harness, the system's `close` would hit a descriptor of the same number.
+            todo.extend((*name == "__descriptor").then_some("close"));
+        }
+    }
+    chosen
 }
 
 /// The external functions whose models a file may need: those that it calls or takes the address
@@ -220,7 +273,14 @@ pub fn is_redirected(symbols: &Symbols<'_>, file: usize, name: &str) -> bool {
 /// Whether the type of a model is compatible with the program's declaration.
 pub fn fits_declaration(model: &FunctionType, declared: &FunctionType) -> bool {
     let alike = |(a, b): (&Type, &Type)| match (a.decayed(), b.decayed()) {
-        (Type::Pointer(_), Type::Pointer(_))
+        // The models are for glibc's `wchar_t`; that of Windows has 16 bits.
+        (Type::Pointer(declared), Type::Pointer(model)) => !matches!(
+            (&*declared, &*model),
+            (Type::Int(IntTy { bits: 16, .. }), Type::Int(IntTy { bits: 32, .. }))
+        ),
+        // glibc declares the addresses of sockets as transparent unions.
+        (Type::Record(_), Type::Pointer(model)) => *model == Type::Void,
+        (Type::Record(_), Type::Record(_))
         | (Type::Int(_) | Type::Bool, Type::Int(_) | Type::Bool) => true,
         (a, b) => a == b,
     };
@@ -233,7 +293,9 @@ pub fn fits_declaration(model: &FunctionType, declared: &FunctionType) -> bool {
 /// The name by which a program refers to a model.
 pub fn called_name(name: &str) -> &str {
     match name {
-        "__print_any" => "sprintf",
+        "__print_any_char" => "sprintf",
+        "__print_any_wchar_t" | "__print_end_wchar_t" => "swprintf",
+        "__parse_real" | "__decimal" => "strtod",
         "__scan_text" => "scanf",
         _ if name.starts_with("__qsort_") => "qsort",
         _ => name.strip_prefix(HIDDEN).or(name.strip_prefix(EXTENT)).unwrap_or(name),
@@ -248,8 +310,37 @@ fn passes_member(ast: &Ast<'_>) -> bool {
     })
 }
 
-/// A translation unit with the models that the program needs, if any.
-pub fn source(asts: &[Ast<'_>], symbols: &Symbols<'_>) -> Option<Source> {
+/// The helpers for the formats of the calls of `sscanf`.
+fn parsing_helpers(asts: &[Ast<'_>], machine: MachineModel) -> Vec<String> {
+    let is_sscanf = |name: &str| plain_name(name) == "sscanf";
+    let mut formats = Vec::new();
+    for ast in asts {
+        let mentions = ast
+            .exprs
+            .iter()
+            .filter(|(expr, _)| matches!(expr, Expr::Ident(name) if is_sscanf(name)));
+        let direct = ast.calls_by_name().filter(|(name, _)| is_sscanf(name));
+        let mut calls = Vec::from_iter(direct.map(|(_, args)| args));
+        // If its address is taken, any call may be one.
+        if mentions.count() > calls.len() {
+            calls.extend(ast.exprs.iter().filter_map(|(expr, _)| match expr {
+                Expr::Call(_, args) => Some(&args[..]),
+                _ => None,
+            }));
+        }
+        formats.extend(calls.into_iter().filter_map(|args| literal_format(ast, *args.get(1)?)));
+    }
+    formats.iter().flat_map(|format| sscanf::helpers(format, machine)).collect()
+}
+
+/// A translation unit with the models that the program needs, if any. `declared` is called only if
+/// a model needs a type of the program.
+pub fn source(
+    asts: &[Ast<'_>],
+    symbols: &Symbols<'_>,
+    machine: MachineModel,
+    declared: impl Fn() -> DeclaredTypes,
+) -> Option<Source> {
     let mut called: BTreeSet<&str> = BTreeSet::new();
     for (file, ast) in asts.iter().enumerate() {
         for name in referenced(ast).into_iter().filter(|name| {
@@ -264,27 +355,33 @@ pub fn source(asts: &[Ast<'_>], symbols: &Symbols<'_>) -> Option<Source> {
             called.extend(needed);
         }
     }
-    let known = definitions();
     let mut todo: Vec<&str> = called.into_iter().filter(|name| !symbols.defines(name)).collect();
+    let helpers =
+        if todo.contains(&"sscanf") { parsing_helpers(asts, machine) } else { Vec::new() };
+    todo.extend(helpers.iter().map(String::as_str));
+    let mut generated =
+        if todo.contains(&"getenv") { environment::readers(asts) } else { Vec::new() };
+    if todo.contains(&"getopt") {
+        generated.extend(getopt::invariant(asts));
+    }
+    let mut known: BTreeMap<&str, Vec<&str>> = definitions();
+    for (name, text) in generated.iter().filter_map(|text| Some((defined_name(text)?, text))) {
+        known.insert(name, vec![text]);
+        todo.push(name);
+    }
     if asts.iter().any(passes_member) {
         let extents = known.keys().filter(|helper| {
             helper.strip_prefix(EXTENT).is_some_and(|function| todo.contains(&function))
         });
         todo.extend(Vec::from_iter(extents));
     }
-    let mut chosen: BTreeMap<&str, &[&str]> = BTreeMap::new();
-    while let Some(name) = todo.pop() {
-        if let Some((name, texts)) = known.get_key_value(name)
-            && chosen.insert(name, texts).is_none()
-        {
-            todo.extend(texts.iter().flat_map(|text| callees(text)));
-        }
-    }
+    let chosen = closure(&known, todo);
     if chosen.is_empty() {
         return None;
     }
+    let texts = chosen.values().copied().flatten().map(|text| (*text).to_owned());
+    let text = with_types(texts.collect(), machine, declared);
     // Calls within glibc are bound to its own functions; only the allocator can be interposed.
-    let text = declared_first(&chosen.values().copied().flatten().copied().collect::<Vec<_>>());
     let is_hidden = |name: &str| {
         (chosen.contains_key(name) || ["exit", "abort"].contains(&name)) && symbols.defines(name)
     };
@@ -294,61 +391,68 @@ pub fn source(asts: &[Ast<'_>], symbols: &Symbols<'_>) -> Option<Source> {
     Some(Source { name: FILE.to_owned(), text: renamed.collect() })
 }
 
+/// Whether a text contains some words, not as a part of a longer identifier.
+fn has_words(text: &str, words: &str) -> bool {
+    text.match_indices(words).any(|(at, _)| {
+        !text[..at].ends_with(|c| !is_separator(c))
+            && text[at + words.len()..].starts_with(is_separator)
+    })
+}
+
+/// Joins definitions after the declarations that they need, and spells out the types that depend on the
+/// program. A definition that needs a type which the program lacks is left out.
+fn with_types(
+    mut texts: Vec<String>,
+    machine: MachineModel,
+    declared: impl Fn() -> DeclaredTypes,
+) -> String {
+    let declared = LazyCell::new(declared);
+    let mut structures = String::new();
+    for (tag, pointers) in STRUCTURES {
+        let name = format!("struct {tag}");
+        if !texts.iter().any(|text| has_words(text, &name)) {
+            continue;
+        }
+        let Some(structure) = declared.structure(tag, pointers, machine) else {
+            texts.retain(|text| !has_words(text, &name));
+            continue;
+        };
+        structures += &structure.definition;
+        if texts.iter().any(|text| has_words(text, &format!("__fill_{tag}"))) {
+            texts.push(structure.filler);
+        }
+    }
+    let mut integers = vec![("wchar_t", IntTy { bits: 32, ..machine.wchar })];
+    if texts.iter().any(|text| has_words(text, "off_t")) {
+        match declared.file_offset(machine) {
+            Some(ty) => integers.push(("off_t", ty)),
+            None => texts.retain(|text| !has_words(text, "off_t")),
+        }
+    }
+    let spell = |token: &str| {
+        let word = token.trim_end_matches(is_separator);
+        match integers.iter().find(|(name, _)| *name == word) {
+            Some(&(_, ty)) => integer_name(ty) + &token[word.len()..],
+            None => token.to_owned(),
+        }
+    };
+    structures + &String::from_iter(declared_first(&texts).split_inclusive(is_separator).map(spell))
+}
+
 /// The prototype of a definition.
-fn declaration(text: &str) -> String {
+pub(crate) fn declaration(text: &str) -> String {
     let text = &text
         [text.lines().take_while(|line| line.starts_with("//")).map(|line| line.len() + 1).sum()..];
     format!("{};\n", text.split_once('{').map_or(text, |(head, _)| head).trim_end())
 }
 
 /// Prepends prototypes to the definitions, so that their order does not matter.
-fn declared_first(texts: &[&str]) -> String {
+fn declared_first(texts: &[String]) -> String {
     texts
         .iter()
         .map(|text| declaration(text))
         .chain(texts.iter().map(|text| format!("\n{text}\n")))
         .collect()
-}
-
-/// The C text of the linked models that deliver inputs, directly or not, and of their helpers. In
-/// place of the system's functions they make an execution read the inputs of a counterexample.
-pub fn reading_functions(program: &Program) -> String {
-    let own =
-        program.funcs.iter().filter(|func| func.body.is_some() && !program.is_users(func.span));
-    let names: BTreeSet<&str> = own.map(|func| &*func.name).collect();
-    let linked = program.sources.iter().filter(|source| source.name == FILE);
-    let chunks = linked.flat_map(|source| source.text.split("\n\n").skip(1));
-    let used = chunks.filter_map(|text| {
-        Some((defined_name(text).filter(|name| names.contains(name))?, text.trim()))
-    });
-    // Over-approximations are not executable.
-    let used: BTreeMap<&str, &str> =
-        used.filter(|(_, text)| !text.contains("__unmodelled")).collect();
-    let mut found: BTreeSet<&str> = used
-        .iter()
-        .filter(|(_, text)| text.contains("__VERIFIER_nondet"))
-        .map(|(name, _)| *name)
-        .collect();
-    loop {
-        let reads = |text: &str| callees(text).any(|word| found.contains(word));
-        let is_needed = |name: &str| {
-            name.starts_with("__")
-                && found.iter().any(|other| callees(used[other]).any(|word| word == name))
-        };
-        let more: Vec<&str> = (used.iter())
-            .filter(|(name, text)| !found.contains(**name) && (reads(text) || is_needed(name)))
-            .map(|(name, _)| *name)
-            .collect();
-        if more.is_empty() {
-            break;
-        }
-        found.extend(more);
-    }
-    let texts: Vec<&str> = found.iter().map(|name| used[name]).collect();
-    let others = used.iter().filter(|(name, _)| !found.contains(**name));
-    let others = others
-        .filter(|(name, _)| texts.iter().any(|text| callees(text).any(|word| word == **name)));
-    others.map(|(_, text)| declaration(text)).chain([declared_first(&texts)]).collect()
 }
 
 #[cfg(test)]
@@ -366,7 +470,7 @@ mod tests {
         assert!(known.contains_key("__qsort_1") && known.contains_key("__qsort_8"));
         assert!(
             known.contains_key("memcpy")
-                && known.contains_key("__number")
+                && known.contains_key("__number_char")
                 && known.contains_key("fmod")
         );
     }

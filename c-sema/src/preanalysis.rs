@@ -295,7 +295,7 @@ fn function_at<'a>(functions: &[(Range, &'a str)], at: u32) -> Option<(Range, &'
     position.checked_sub(1).map(|position| functions[position]).filter(|(range, _)| at < range.1)
 }
 
-/// The source ranges of loops and backward gotos.
+/// The source ranges of loops, of backward gotos, and after calls of `setjmp`.
 fn cycles_of<'a>(ast: &'a Ast<'a>, functions: &[(Range, &'a str)]) -> Vec<Range> {
     let mut found = Vec::new();
     let mut labels: FxHashMap<(u32, LabelName<'_>), u32> = FxHashMap::default();
@@ -321,6 +321,15 @@ fn cycles_of<'a>(ast: &'a Ast<'a>, functions: &[(Range, &'a str)]) -> Vec<Range>
         };
         if let Some(label) = label.filter(|label| *label <= range.0) {
             found.push((label, range.1));
+        }
+    }
+    // `setjmp` may return again, from anywhere in the rest of its function.
+    for (expr, range) in &ast.exprs {
+        if let Expr::Ident(name) = expr
+            && matches!(plain_name(name).trim_start_matches('_'), "setjmp" | "sigsetjmp")
+        {
+            found
+                .extend(function_at(functions, range.0).map(|(function, _)| (range.0, function.1)));
         }
     }
     found.sort_unstable();

@@ -86,7 +86,8 @@ fn link(
         }
     }
     let symbols = symbols?;
-    let library = c_libc::source(&parsed, &symbols);
+    let declared = || lower::declared_types(sources, &parsed, &symbols, options);
+    let library = c_libc::source(&parsed, &symbols, options.machine, declared);
     let mut all = sources.to_vec();
     all.extend(library);
     if let Some(library) = all.get(sources.len()) {

@@ -263,14 +263,18 @@ impl<'p> Machine<'p> {
             address = self.aligned_end.next_multiple_of(align);
             self.aligned_end = address + size + 1;
         }
+        let ends_with_frame = kind != AllocKind::Static;
         let kind = match kind {
             _ if Some(self.module.func_of(at)) == self.module.stream_allocator => Kind::Stream,
             AllocKind::Heap => Kind::Heap,
-            AllocKind::Arguments | AllocKind::Stack | AllocKind::VariableLength => Kind::Stack,
+            AllocKind::Arguments
+            | AllocKind::Static
+            | AllocKind::Stack
+            | AllocKind::VariableLength => Kind::Stack,
         };
         let object = self.objects.create(address, size, kind);
         self.objects.all[object].listed_at = listed_at;
-        if kind == Kind::Stack {
+        if kind == Kind::Stack && ends_with_frame {
             self.stack.push(object);
         }
         Ok(self.objects.pointer(object))

@@ -14,6 +14,8 @@
 //!
 //! | Pass, in order | Effect |
 //! |---|---|
+//! | `arguments` | creates the strings of `argv` |
+//! | `long_jumps` | turns `setjmp` and `longjmp` into returns and branches |
 //! | `tail_recursion` | turns tail calls into loops |
 //! | `lifetimes` | marks the ends of blocks; allocates escaping locals dynamically |
 //! | `copies` | expands copies and fills into loads and stores |
@@ -27,12 +29,14 @@
 //! | `addresses` | places objects, and turns pointers into integers |
 
 mod addresses;
+mod arguments;
 mod builder;
 mod byte_order;
 mod checks;
 mod copies;
 mod havoc;
 mod lifetimes;
+mod long_jumps;
 mod nans;
 mod orders;
 mod placement;
@@ -53,6 +57,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 pub use cfa_analysis::memory::Assumption;
 pub use lifetimes::{Local, Scopes};
+pub use long_jumps::{JumpCall, LongJumps};
 pub use orders::{Operand, Sequencing, UNSPECIFIED_ORDER, Unsequenced, is_shared};
 pub use regions::ArgumentVector;
 pub use stubs::{Stub, StubArgument};
@@ -72,6 +77,10 @@ pub struct Annotations {
     pub prechecked: FxHashSet<FuncId>,
     /// The vector `argv`, if its elements below `argc` are known to be non-null.
     pub arguments: Option<ArgumentVector>,
+    /// The edge that terminates `argv`, if its strings are to be objects.
+    pub argument_strings: Option<usize>,
+    /// The calls of `setjmp` and `longjmp`.
+    pub long_jumps: LongJumps,
     /// The scalar objects whose addresses the environment can certainly obtain.
     pub public: Vec<ObjectId>,
     /// Whether pointers from the environment can point only to objects whose address is in memory.
@@ -138,6 +147,9 @@ pub fn run(
     sites: &Sites,
     options: &Options,
 ) -> Result<Flattened, NeedsExternalsInMemory> {
+    let strings = annotations.argument_strings.map(|at| arguments::create_strings(&mut module, at));
+    let mut assumptions = Vec::from_iter(strings);
+    assumptions.extend(long_jumps::expand(&mut module, &annotations, options));
     // Loop sites require each loop to be contained in its source statement.
     if !options.loop_sites {
         tail_recursion::eliminate(&mut module);
@@ -155,7 +167,10 @@ pub fn run(
         let may_restart = tracks_lifetimes && !annotations.scopes.locals.is_empty();
         let pristine = may_restart.then(|| module.clone());
         match flatten(module, &annotations, sites.clone(), options, tracks_lifetimes) {
-            Ok(flattened) => return Ok(flattened),
+            Ok(mut flattened) => {
+                flattened.assumptions.extend(assumptions);
+                return Ok(flattened);
+            }
             Err(Restart::Externals) => return Err(NeedsExternalsInMemory),
             Err(Restart::Escaping(objects)) => {
                 module = pristine.expect("only locals escape");

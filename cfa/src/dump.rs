@@ -64,11 +64,12 @@ impl Program {
                 format!("*({ty} *){} = {}", self.display_operand(*addr), self.display_expr(*value))
             }
             Op::Alloc { var, size, kind, .. } => {
-                let function = if matches!(kind, AllocKind::Heap | AllocKind::Arguments) {
-                    "malloc"
-                } else {
-                    "alloca"
-                };
+                let function =
+                    if matches!(kind, AllocKind::Heap | AllocKind::Arguments | AllocKind::Static) {
+                        "malloc"
+                    } else {
+                        "alloca"
+                    };
                 format!("{} = {function}({})", self.var(*var).name, self.display_expr(*size))
             }
             Op::Free { addr } => format!("free({})", self.display_expr(*addr)),

@@ -157,6 +157,9 @@ pub enum AllocKind {
     Heap,
     /// The null-terminated array `argv`.
     Arguments,
+    /// An object of the environment or the C library that lives until the process ends, such as a
+    /// string of `argv`. Its initial contents are inputs.
+    Static,
     /// A local variable, `alloca`.
     Stack,
     /// A variable-length array. Executions in which its size overflows `size_t` are excluded.

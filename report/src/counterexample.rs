@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use cfa::{Program, Step, Var, floats};
 use cpa_core::Counterexample;
 
+use crate::environment;
 use crate::inputs::{self, Input, Origin};
 use crate::objects::short;
 use crate::source::{Excerpt, SourceMap, is_word};
@@ -25,7 +26,11 @@ fn shown(var: &Var, value: i128) -> String {
 /// followed by the non-zero uninitialised bytes read.
 pub fn inputs(sources: &SourceMap<'_>, counterexample: &Counterexample) -> Vec<String> {
     let program = sources.program;
-    let bytes = counterexample.memory.iter().filter(|(_, byte)| **byte != 0);
+    let objects = environment::objects(program, counterexample);
+    let bytes = environment::uninitialised(&objects, counterexample);
+    let arguments = objects.iter().filter(|object| object.is_argument).enumerate();
+    let arguments = arguments.map(|(at, object)| format!("argv[{at}] = {}", object.literal()));
+    let values = objects.iter().filter(|object| !object.is_argument && !object.bytes.is_empty());
     let dead = dead_definitions(program, counterexample);
     let is_unused = |input: &Input| {
         input.origin == Origin::Uninitialised && input.step.is_some_and(|step| dead.contains(&step))
@@ -38,7 +43,13 @@ pub fn inputs(sources: &SourceMap<'_>, counterexample: &Counterexample) -> Vec<S
     };
     all.chunk_by(is_same_array)
         .filter_map(|inputs| line(sources, inputs))
-        .chain(bytes.map(|(addr, byte)| format!("memory at {addr:#x}: {byte} (uninitialised)")))
+        .chain(arguments)
+        .chain(values.map(|object| format!("getenv() obtains {}", object.literal())))
+        .chain(
+            bytes
+                .into_iter()
+                .map(|(addr, byte)| format!("memory at {addr:#x}: {byte} (uninitialised)")),
+        )
         .collect()
 }
 

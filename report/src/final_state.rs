@@ -16,13 +16,32 @@ const FUEL: u64 = 20_000_000;
 
 /// An interpreter that has stopped at the target; `None` if that takes too long.
 pub(crate) fn final_state(program: &Program, run: &Counterexample) -> Option<Interpreter> {
+    repeat(program, run).0
+}
+
+/// An object that a run has allocated.
+pub(crate) struct Allocation {
+    pub(crate) edge: EdgeId,
+    pub(crate) address: u64,
+    pub(crate) size: u64,
+}
+
+/// The allocations of a run in their order; only the first ones if it takes too long.
+pub(crate) fn allocations(program: &Program, run: &Counterexample) -> Vec<Allocation> {
+    repeat(program, run).1
+}
+
+fn repeat(program: &Program, run: &Counterexample) -> (Option<Interpreter>, Vec<Allocation>) {
     let targets = BTreeSet::from([run.end(program)]);
     let nans = Some(NanSign::Positive);
     let setup = Setup { steps: true, nans, ..Setup::new(&targets, Storage::Inputs) };
-    let mut machine = Interpreter::new(Rc::new(Code::new(program, &setup).ok()?), MEMORY);
+    let Ok(code) = Code::new(program, &setup) else { return (None, Vec::new()) };
+    let mut machine = Interpreter::new(Rc::new(code), MEMORY);
     machine.limit_steps(0);
     let rest = run.rest.as_ref().map(|rest| rest.inputs.iter()).unwrap_or_default();
-    matches!(machine.run(&mut Recorded { run, rest }, FUEL)?, End::Target(_)).then_some(machine)
+    let mut inputs = Recorded { run, rest, size: 0, allocations: Vec::new() };
+    let arrives = matches!(machine.run(&mut inputs, FUEL), Some(End::Target(_)));
+    (arrives.then_some(machine), inputs.allocations)
 }
 
 /// The input of a listed step.
@@ -34,6 +53,9 @@ pub(crate) fn input_at(run: &Counterexample, index: usize) -> Option<i128> {
 struct Recorded<'a> {
     run: &'a Counterexample,
     rest: std::slice::Iter<'a, (EdgeId, i128)>,
+    /// The size of the object that is being allocated.
+    size: u64,
+    allocations: Vec<Allocation>,
 }
 
 impl Inputs for Recorded<'_> {
@@ -49,7 +71,12 @@ impl Inputs for Recorded<'_> {
         Some(self.run.memory.get(&addr).copied().unwrap_or(0))
     }
 
-    fn address(&mut self, request: InputRequest, _size: u64) -> Option<u64> {
+    fn allocated(&mut self, request: InputRequest, address: u64) {
+        self.allocations.push(Allocation { edge: request.edge, address, size: self.size });
+    }
+
+    fn address(&mut self, request: InputRequest, size: u64) -> Option<u64> {
+        self.size = size;
         input_at(self.run, request.step as usize).map(|addr| addr as u64)
     }
 }

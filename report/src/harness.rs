@@ -17,7 +17,7 @@ use cpa_core::Counterexample;
 
 use crate::inputs::{Input, Origin, called, has_body, inputs, nondet_functions, type_name};
 use crate::violation::failed_guard;
-use crate::{fault_injection, sanitizers, stdio_stubs};
+use crate::{environment, fault_injection, sanitizers, stdio_stubs};
 
 /// The exit code of a run that reaches the error.
 pub const REACHED: i32 = 107;
@@ -46,8 +46,17 @@ pub struct Harness {
 /// The harness of a counterexample that violates the property.
 pub fn harness(program: &Program, property: &Property, counterexample: &Counterexample) -> Harness {
     let inputs = inputs(program, counterexample);
-    let (arguments, mut caveats) = initial_environment(program, &inputs);
-    if counterexample.memory.values().any(|byte| *byte != 0) {
+    let objects = environment::objects(program, counterexample);
+    let has_strings = objects.iter().any(|object| object.is_argument);
+    let most = if has_strings { environment::MAX_ARGUMENTS } else { MAX_ARGC };
+    let (mut arguments, mut caveats) = initial_environment(program, &inputs, most);
+    let mut passing = String::new();
+    if has_strings {
+        let strings = objects.iter().filter(|object| object.is_argument).count();
+        let count = strings.max(std::mem::take(&mut arguments) + 1);
+        environment::pass_arguments(&objects, count, &mut passing);
+    }
+    if !environment::uninitialised(&objects, counterexample).is_empty() {
         caveats.push("memory that was never written holds values other than 0".to_string());
     }
     let writers = BTreeSet::from_iter(inputs.iter().filter_map(|input| match &input.origin {
@@ -58,7 +67,8 @@ pub fn harness(program: &Program, property: &Property, counterexample: &Countere
         .extend(writers.iter().map(|name| format!("the outputs of '{name}' are not reproduced")));
     caveats.extend(fault_injection::caveats(&inputs));
     let fault = failed_guard(program, counterexample).map(|guard| guard.fault);
-    let (wrappers, wrapped) = fault_injection::wrappers(program, &inputs, fault);
+    let (wrappers, mut wrapped) = fault_injection::wrappers(program, &inputs, fault);
+    wrapped.extend(has_strings.then_some("main"));
     let linker_flag =
         wrapped.iter().fold("-Wl,-z,muldefs".to_owned(), |flag, name| flag + ",--wrap=" + name);
 
@@ -81,7 +91,12 @@ pub fn harness(program: &Program, property: &Property, counterexample: &Countere
     text += &wrappers;
     error_functions(program, property, counterexample, &mut text);
     input_functions(program, &inputs, &mut text);
-    stdio_stubs::functions(program, &mut text);
+    let mut stubs = String::new();
+    stdio_stubs::functions(program, &mut stubs);
+    if has_strings || stubs.contains("__new_object") {
+        environment::define(&objects, EXHAUSTED, &mut text);
+    }
+    text += &(stubs + &passing);
     other_functions(program, property, &mut text);
     entry(program, &inputs, &mut text);
     Harness { text, arguments, flags, fault, caveats }
@@ -126,9 +141,13 @@ fn head(
     text
 }
 
-/// The number of command-line arguments, and caveats for initial values that cannot be set.
-fn initial_environment(program: &Program, inputs: &[Input]) -> (usize, Vec<String>) {
+/// The number of command-line arguments if it is below `most`, and caveats for initial values that
+/// cannot be set.
+fn initial_environment(program: &Program, inputs: &[Input], most: usize) -> (usize, Vec<String>) {
     let params = &program.func(program.main).params;
+    // The length of a string of `argv`.
+    let is_length =
+        |input: &Input| program.edge(input.edge).span == program.func(program.main).span;
     let mut arguments = 0;
     let mut caveats = Vec::new();
     for input in
@@ -136,12 +155,12 @@ fn initial_environment(program: &Program, inputs: &[Input]) -> (usize, Vec<Strin
     {
         if params.first() == Some(&input.var) {
             match usize::try_from(input.value) {
-                Ok(count @ 1..=MAX_ARGC) => arguments = count - 1,
+                Ok(count) if count <= most => arguments = count - 1,
                 _ => {
                     caveats.push(format!("the program must be started with argc = {}", input.value))
                 }
             }
-        } else if !params.contains(&input.var) {
+        } else if !params.contains(&input.var) && !is_length(input) {
             let name = &program.var(input.var).name;
             caveats
                 .push(format!("the uninitialised variable {name} has the value {}", input.value));

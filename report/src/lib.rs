@@ -25,6 +25,7 @@
 pub mod checks;
 mod constraint;
 pub mod counterexample;
+mod environment;
 mod fault_injection;
 mod final_state;
 pub mod graph;

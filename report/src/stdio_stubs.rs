@@ -12,10 +12,25 @@ use crate::inputs::{called, has_body, nondet_functions, type_name};
 const HEAD: &str = "
 typedef __SIZE_TYPE__ size_t;
 typedef __PTRDIFF_TYPE__ ssize_t;
+typedef __INT8_TYPE__ int8_t;
+typedef __UINT8_TYPE__ uint8_t;
+typedef __INT16_TYPE__ int16_t;
+typedef __UINT16_TYPE__ uint16_t;
+typedef __INT32_TYPE__ int32_t;
+typedef __UINT32_TYPE__ uint32_t;
+typedef __INT64_TYPE__ int64_t;
+typedef __UINT64_TYPE__ uint64_t;
 void *malloc(size_t);
 void free(void *);
 void __VERIFIER_assume(int);
+int *__errno_location(void);
 #define __clobber_errno()
+static void __touch(const volatile void *buffer, size_t size) {
+  for (size_t i = 0; i < size; i++) {
+    volatile char byte = ((const volatile char *)buffer)[i];
+  }
+}
+#define __set_errno(value) (*__errno_location() = (value))
 ";
 
 /// A `scanf` format interpreter, split where the stores are inserted.

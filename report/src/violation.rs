@@ -198,6 +198,7 @@ impl Explainer<'_> {
             Origin::Fixed(name) if name.contains('"') => "a string literal",
             Origin::Fixed(_) => "an object",
             Origin::Allocated(AllocKind::Arguments, _) => "the argument vector",
+            Origin::Allocated(AllocKind::Static, _) => "a string from the environment",
             Origin::Allocated(kind, span) => {
                 self.related.push((span, "allocated here".into()));
                 if kind == AllocKind::Heap { "a heap object" } else { "a stack object" }

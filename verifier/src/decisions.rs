@@ -14,7 +14,7 @@ use itertools::Itertools;
 use crate::Observer;
 
 pub(crate) struct Decisions<'a> {
-    program: &'a Program,
+    pub(crate) program: &'a Program,
     observer: &'a dyn Observer,
     pub(crate) outcomes: BTreeMap<CheckId, Outcome>,
     /// The checks whose targets were reached or proved unreachable.
@@ -25,6 +25,8 @@ pub(crate) struct Decisions<'a> {
     beyond_bounds: BTreeMap<NodeId, Span>,
     /// The proofs that were reported as bounded.
     withheld: Vec<(Check, Outcome)>,
+    /// The first unsupported construct that an execution has reached.
+    pub(crate) obstacle: Option<Reason>,
 }
 
 impl<'a> Decisions<'a> {
@@ -44,6 +46,7 @@ impl<'a> Decisions<'a> {
             beyond_bounds: following(program, &bounds),
             bounds,
             withheld: Vec::new(),
+            obstacle: None,
         }
     }
 
@@ -72,6 +75,9 @@ impl<'a> Decisions<'a> {
         } else {
             Reason::Unsupported { construct, place }
         };
+        if let CheckKind::Unsupported(_) = check.kind {
+            self.obstacle.get_or_insert_with(|| reason.clone());
+        }
         self.report(&[check], &Outcome::unknown(reason));
     }
 

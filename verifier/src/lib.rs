@@ -48,6 +48,7 @@ pub mod engines;
 mod error;
 pub mod features;
 mod observer;
+mod obstacles;
 mod portfolio;
 pub mod resources;
 mod results;

@@ -56,6 +56,8 @@ pub(crate) enum Ending {
     Spurious,
     /// The checks that are still open depend on much less of the program.
     SmallerSlice,
+    /// An unsupported construct has turned out to be reachable.
+    Obstructed,
 }
 
 /// Why a stage is to start again.
@@ -165,6 +167,8 @@ impl<'a, 'd> Portfolio<'a, 'd> {
     }
 
     fn schedule(&mut self, cx: &Cx) -> Result<(), Error> {
+        // A single analysis runs to its end, and reports what it finds.
+        let awaits_obstacle = self.decisions.obstacle.is_none() && self.runners.len() > 1;
         while self.ending.is_none() && cx.check().is_ok() {
             self.end_slices();
             self.drop_stages(cx);
@@ -187,6 +191,9 @@ impl<'a, 'd> Portfolio<'a, 'd> {
             }
             self.collect_proofs();
             self.consider_slicing();
+            if awaits_obstacle && self.decisions.obstacle.is_some() {
+                self.ending.get_or_insert(Ending::Obstructed);
+            }
         }
         Ok(())
     }
@@ -426,13 +433,26 @@ impl<'a, 'd> Portfolio<'a, 'd> {
         self.log(format!("Stage {name}: {}, after {cpu:.3} s of CPU time", outcome.verdict()));
         match outcome.verdict() {
             _ if is_finished => return,
-            Verdict::Unknown(_) => return,
+            Verdict::Unknown(reason) => {
+                if self.runners.len() > 1 && self.is_obstacle(reason) {
+                    self.decisions.obstacle.get_or_insert_with(|| reason.clone());
+                }
+                return;
+            }
             Verdict::True => self.conclude(outcome),
             Verdict::False(_) => self.record_violation(index, outcome),
         }
         self.ending = Some(Ending::Finished);
         self.result.found_by = Some(name);
         self.result.invariants = invariants;
+    }
+
+    /// Whether a stage has stopped at a construct that no stage supports. What only some stages lack,
+    /// such as recursion, does not explain why the others fail.
+    fn is_obstacle(&self, reason: &Reason) -> bool {
+        let Reason::Unsupported { construct, .. } = reason else { return false };
+        let op = cfa::Op::Unsupported { construct: construct.clone() };
+        self.problem.program.edges.iter().any(|edge| edge.op == op)
     }
 
     /// Returns the memory of stages that have ended, and selects further ones to end.
@@ -518,11 +538,9 @@ impl<'a, 'd> Portfolio<'a, 'd> {
             Verdict::Unknown(reason) => Some(reason.clone()),
             Verdict::True | Verdict::False(_) => None,
         });
-        // What only some stages lack, such as recursion, does not explain why the others failed.
         let unsupported = reasons.clone().find(|reason| {
-            let Reason::Unsupported { construct, .. } = reason else { return false };
-            let op = cfa::Op::Unsupported { construct: construct.clone() };
-            self.runners.len() == 1 || program.edges.iter().any(|edge| edge.op == op)
+            self.is_obstacle(reason)
+                || self.runners.len() == 1 && matches!(reason, Reason::Unsupported { .. })
         });
         let expired = (cx.remaining() == Some(Duration::ZERO)).then_some(Stop::Timeout);
         let mut dropped = self.runners.iter().filter_map(|runner| runner.dropped.clone());

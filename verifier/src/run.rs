@@ -86,6 +86,7 @@ impl Verifier {
             discharged: Vec::new(),
             unreachable: BTreeSet::new(),
             alarms: Default::default(),
+            unobstructed: None,
         };
         let all = Vec::from_iter(checks);
         let is_large = self.until == Until::AllDecided && program.edges.len() > LARGE_PROGRAM;

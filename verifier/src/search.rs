@@ -16,6 +16,7 @@ use itertools::Itertools;
 
 use crate::decisions::{Decisions, under_assumptions};
 use crate::features::features;
+use crate::obstacles::Unobstructed;
 use crate::portfolio::{Ending, Portfolio, Problem};
 use crate::resources::Meter;
 use crate::run::targets;
@@ -62,6 +63,8 @@ pub(crate) struct Run<'a> {
     pub(crate) discharged: Vec<(CheckId, Vec<NodeId>)>,
     pub(crate) unreachable: BTreeSet<CheckId>,
     pub(crate) alarms: BTreeMap<CheckId, Alarm>,
+    /// Computed once an unsupported construct is known to be reachable.
+    pub(crate) unobstructed: Option<Unobstructed>,
 }
 
 impl Run<'_> {
@@ -142,6 +145,11 @@ impl Run<'_> {
         let slices_help = self.schedule.stages.iter().any(|stage| !stage.config.loop_abstraction);
         let mut may_slice = slices_help;
         loop {
+            if let Some(outcome) = self.drop_obstructed(cx, checks)
+                && checks.is_empty()
+            {
+                return Ok(outcome);
+            }
             self.verifier.observer.begins(Activity::Slicing);
             let slice =
                 if may_slice { self.verifier.slice(program, &targets(checks)) } else { None };
@@ -151,6 +159,7 @@ impl Run<'_> {
                     self.log("The open checks have a smaller slice; restarting");
                     may_slice = slices_help;
                 }
+                (_, Ending::Obstructed) => self.log("An unsupported construct is reachable"),
                 (_, Ending::Spurious) => {
                     self.log("Counterexample not reproduced; restarting unsliced");
                     may_slice = false;

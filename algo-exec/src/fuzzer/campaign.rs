@@ -17,7 +17,7 @@ use rustc_hash::{FxBuildHasher, FxHashMap};
 use super::corpus::{self, Corpus, Entry};
 use super::dictionary::Dictionary;
 use super::frontier::{self, Frontier, Solution};
-use super::generation::{InputGenerator, Vocabulary};
+use super::generation::{InputGenerator, Vocabulary, reads_text};
 use super::mutation::Mutator;
 use super::restarts::RestartSchedule;
 use super::test_case::{Position, Source, TestCase};
@@ -110,9 +110,10 @@ impl Campaign {
         let program = problem.program.clone();
         let (dictionary, sources) =
             (Dictionary::of(&program, &machine), Source::of_edges(&program));
+        let reads_text = reads_text(&program, &sources);
         Ok(Self {
             machine,
-            vocabulary: Rc::new(Vocabulary { program, dictionary, sources }),
+            vocabulary: Rc::new(Vocabulary { program, dictionary, sources, reads_text }),
             random: Pcg64Mcg::seed_from_u64(options.seed),
             lengths: RestartSchedule::new(options.max_length, InputGenerator::SEEDS),
             max_length: options.max_length,

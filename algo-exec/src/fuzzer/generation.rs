@@ -4,7 +4,7 @@
 use std::rc::Rc;
 use std::sync::Arc;
 
-use cfa::ir::{FloatTy, Op};
+use cfa::ir::{AllocKind, FloatTy, Op};
 use cfa::{EdgeId, IntTy, MAX_ARGC, Program};
 use cfa_interp::{InputRequest, Inputs};
 use rand::prelude::*;
@@ -13,6 +13,7 @@ use rustc_hash::FxHashMap;
 
 use super::dictionary::{Dictionary, small};
 use super::test_case::{Position, Source, TestCase};
+use super::text::Text;
 
 /// The maximum number of inputs of a run.
 const MAX_INPUTS: usize = 1 << 21;
@@ -22,6 +23,10 @@ const USUAL_INPUTS: usize = 1 << 7;
 const MAX_ALLOCATIONS: usize = 1 << 12;
 /// A test case holds at most this many initial bytes of an allocated object.
 const MAX_BUFFER: u64 = 1 << 12;
+/// The strings that one edge allocates, such as those of `argv`, each have so many of these bytes.
+const STRING_BYTES: u64 = 1 << 7;
+/// The usual bound of `argc`.
+const FEW_ARGUMENTS: i128 = 8;
 
 /// Every `SWEEP`-th run gives all inputs the same value, counting up from 0.
 const SWEEP: u64 = 8;
@@ -83,6 +88,9 @@ enum Strategy {
     PerEdge,
     /// A new one for each input.
     Mixed,
+    /// The characters that the library reads form a text, and its other inputs are the same at each
+    /// edge, so that a line is not cut short.
+    Text,
 }
 
 /// What the generators of all runs know about the program.
@@ -91,6 +99,17 @@ pub(super) struct Vocabulary {
     pub(super) dictionary: Dictionary,
     /// By edge.
     pub(super) sources: Vec<Source>,
+    /// The result of [`reads_text`].
+    pub(super) reads_text: bool,
+}
+
+/// Whether a program gets characters from the library or from its arguments.
+pub(super) fn reads_text(program: &Program, sources: &[Source]) -> bool {
+    program.edges.iter().zip(sources).any(|(edge, &source)| match edge.op {
+        Op::Alloc { kind, .. } => kind == AllocKind::Static,
+        Op::Havoc { .. } => source == Source::Bytes && !program.is_users(edge.span),
+        _ => false,
+    })
 }
 
 /// An allocated object.
@@ -98,6 +117,8 @@ struct Allocation {
     edge: EdgeId,
     address: u64,
     size: u64,
+    /// For a string of the environment, the number of earlier ones of its edge.
+    string: Option<u64>,
 }
 
 /// Generates and records the inputs of one run.
@@ -108,6 +129,9 @@ pub(super) struct InputGenerator {
     /// The inverse probability that a library call fails; 0 for never.
     fault_one_in: usize,
     by_edge: FxHashMap<EdgeId, Distribution>,
+    text: Text,
+    /// The number of strings that each edge has allocated.
+    strings: FxHashMap<EdgeId, u64>,
     /// The number of inputs that may be taken from the test case.
     prefix: usize,
     /// The inverse mutation probability of each of them; 0 for none.
@@ -134,6 +158,7 @@ impl InputGenerator {
             None if Self::sweeps(number) => {
                 Strategy::Uniform(Distribution::Same(i128::from(number / SWEEP)))
             }
+            None if vocabulary.reads_text && random.random_range(0..3) == 0 => Strategy::Text,
             None => match random.random_range(0..8) {
                 0 | 1 => Strategy::Uniform(distribution(&mut random)),
                 2..=4 => Strategy::PerEdge,
@@ -153,6 +178,8 @@ impl InputGenerator {
             strategy: Strategy::Mixed,
             fault_one_in: 0,
             by_edge: FxHashMap::default(),
+            text: Text::default(),
+            strings: FxHashMap::default(),
             prefix: usize::MAX,
             change_one_in: 0,
             allocations: Vec::new(),
@@ -201,6 +228,9 @@ impl InputGenerator {
             let one_in = self.fault_one_in;
             return i128::from(one_in != 0 && self.random.random_range(0..one_in) == 0);
         }
+        if let Some(value) = self.textual(edge, source) {
+            return ty.wrap(value);
+        }
         match (source, self.choose(edge, ty)) {
             (Source::ArgumentCount, value) => value.rem_euclid(MAX_ARGC as i128),
             (Source::Truth, ..0 | 2..) => self.random.random_range(0..2),
@@ -208,12 +238,37 @@ impl InputGenerator {
         }
     }
 
-    /// The place in the test case of an uninitialised byte, and the size of its object.
-    fn locate(&self, address: u64) -> Option<(Position, u64)> {
+    /// The value of an input of the library under [`Strategy::Text`].
+    fn textual(&mut self, edge: EdgeId, source: Source) -> Option<i128> {
+        let (random, Vocabulary { program, dictionary, .. }) =
+            (&mut self.random, &*self.vocabulary);
+        let value = match source {
+            _ if !matches!(self.strategy, Strategy::Text) => return None,
+            Source::ArgumentCount => return Some(random.random_range(1..=FEW_ARGUMENTS)),
+            Source::Uninitialised => return Some(random.random_range(0..STRING_BYTES).into()),
+            _ if program.is_users(program.edge(edge).span) => return None,
+            Source::Bytes => return Some(self.text.next(dictionary, random).into()),
+            Source::Truth => random.random_range(0..2),
+            _ => random.random_range(0..STRING_BYTES).into(),
+        };
+        let same = *self.by_edge.entry(edge).or_insert(Distribution::Same(value));
+        Some(self.integer(same, IntTy::INT))
+    }
+
+    /// The object of an address.
+    fn object(&self, address: u64) -> Option<&Allocation> {
         let below = self.allocations.partition_point(|object| object.address <= address);
-        let object = self.allocations[..below].last()?;
-        let (offset, size) = (address - object.address, object.size.min(MAX_BUFFER));
-        (offset < size).then_some((Position { edge: object.edge, index: offset as usize }, size))
+        self.allocations[..below].last().filter(|object| address - object.address < object.size)
+    }
+
+    /// The place in the test case of an uninitialised byte, and the end of those of its object.
+    fn locate(&self, address: u64) -> Option<(Position, u64)> {
+        let object = self.object(address)?;
+        let (start, room) =
+            object.string.map_or((0, MAX_BUFFER), |at| (at * STRING_BYTES, STRING_BYTES));
+        let (index, end) =
+            (start + address - object.address, (start + object.size.min(room)).min(MAX_BUFFER));
+        (index < end).then_some((Position { edge: object.edge, index: index as usize }, end))
     }
 
     fn choose(&mut self, edge: EdgeId, ty: IntTy) -> i128 {
@@ -221,7 +276,7 @@ impl InputGenerator {
             (&mut self.random, &*self.vocabulary);
         let distribution = match self.strategy {
             Strategy::Uniform(distribution) => distribution,
-            Strategy::Mixed => distribution(random),
+            Strategy::Mixed | Strategy::Text => distribution(random),
             Strategy::PerEdge => {
                 *self.by_edge.entry(edge).or_insert_with(|| match random.random_range(0..6) {
                     0 | 1 => Distribution::Same(small(random)),
@@ -329,6 +384,12 @@ impl Inputs for InputGenerator {
             1 => 1,
             _ => 0,
         };
+        if let Some(string) = self.object(address).filter(|object| object.string.is_some()) {
+            if string.address == address {
+                self.text.restart();
+            }
+            byte = self.text.next(&self.vocabulary.dictionary, &mut self.random);
+        }
         let (place, keeps) = (self.locate(address), self.keeps_next());
         if let Some((Position { edge, index }, size)) = place {
             let stream = self.case.stream(edge, Source::Bytes);
@@ -345,7 +406,14 @@ impl Inputs for InputGenerator {
 
     fn address(&mut self, request: InputRequest, size: u64) -> Option<u64> {
         if self.allocations.len() < MAX_ALLOCATIONS {
-            self.allocations.push(Allocation { edge: request.edge, address: u64::MAX, size });
+            let (edge, mut string) = (request.edge, None);
+            if let Op::Alloc { kind: AllocKind::Static, .. } = self.vocabulary.program.edge(edge).op
+            {
+                let count = self.strings.entry(edge).or_default();
+                string = Some(*count);
+                *count += 1;
+            }
+            self.allocations.push(Allocation { edge, address: u64::MAX, size, string });
         }
         None
     }

@@ -11,9 +11,6 @@ void __globals_any(void) {
   __clobber_global("timezone");
   __clobber_global("tzname");
   __clobber_global("signgam");
-  __clobber_global("optarg");
-  __clobber_global("optind");
-  __clobber_global("optopt");
   __clobber_global("environ");
   __clobber_global("getdate_err");
 }

@@ -32,21 +32,26 @@ size_t __extent_strtok(char *text) { return strlen(text) + 1; }
 
 size_t __extent_strtok_r(char *text) { return strlen(text) + 1; }
 
-size_t __extent_wmemset(int *dst, int value, size_t count) { return count * sizeof *dst; }
+size_t __extent_wmemset(wchar_t *dst, int value, size_t count) { return count * sizeof *dst; }
 
-size_t __extent_wmemcpy(int *dst, const int *src, size_t count) { return count * sizeof *dst; }
+size_t __extent_wmemcpy(wchar_t *dst, const wchar_t *src, size_t count) { return count * sizeof *dst; }
 
-size_t __extent_wcsncpy(int *dst, const int *src, size_t count) { return count * sizeof *dst; }
+size_t __extent_wcsncpy(wchar_t *dst, const wchar_t *src, size_t count) { return count * sizeof *dst; }
 
-size_t __extent_wcscpy(int *dst, const int *src) { return (wcslen(src) + 1) * sizeof *dst; }
+size_t __extent_wcscpy(wchar_t *dst, const wchar_t *src) { return (wcslen(src) + 1) * sizeof *dst; }
 
-size_t __extent_wcscat(int *dst, const int *src) { return (wcslen(dst) + wcslen(src) + 1) * sizeof *dst; }
+size_t __extent_wcscat(wchar_t *dst, const wchar_t *src) { return (wcslen(dst) + wcslen(src) + 1) * sizeof *dst; }
 
-size_t __extent_wcsncat(int *dst, const int *src, size_t count) {
+size_t __extent_wcsncat(wchar_t *dst, const wchar_t *src, size_t count) {
   size_t length = 0;
   while (length < count && src[length]) length++;
   return (wcslen(dst) + length + 1) * sizeof *dst;
 }
 
-// The buffer must have the stated size, like that of `snprintf`.
-size_t __extent_swprintf(int *text, size_t size) { return size * sizeof *text; }
+size_t __extent_wmemmove(wchar_t *dst, const wchar_t *src, size_t count) { return count * sizeof *dst; }
+
+size_t __extent_mbstowcs(wchar_t *dst, const char *src, size_t count) {
+  return (count ? strnlen(src, count - 1) + 1 : 0) * sizeof *dst;
+}
+
+size_t __extent_wcstombs(char *dst, const wchar_t *src, size_t count) { return count ? wcsnlen(src, count - 1) + 1 : 0; }

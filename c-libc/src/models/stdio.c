@@ -8,6 +8,23 @@ void *fopen(const char *path, const char *mode) {
   return __new_stream();
 }
 
+void *fdopen(int file, const char *mode) { return __status_of(file) ? 0 : fopen("", mode); }
+
+void *tmpfile(void) { return __status() ? 0 : fopen("", "w+"); }
+
+int fileno(void *stream) {
+  extern void *stdin, *stdout, *stderr;
+  return stream == stdin ? 0 : stream == stdout ? 1 : stream == stderr ? 2 : __descriptor();
+}
+
+int fseek(void *stream, long offset, int whence) { return __status(); }
+
+long ftell(void *stream) {
+  if (__status()) return -1;
+  long position = __VERIFIER_nondet_long();
+  return position & ~0ul >> 1;
+}
+
 // The result of an output function that returns `success` unless it fails.
 int __output(int success) {
   __clobber_errno();
@@ -48,6 +65,7 @@ int fgetc(void *stream) { return getchar(); }
 // A read error within a line leaves its beginning in the buffer, unterminated (C17 7.21.7.2).
 char *fgets(char *line, int size, void *stream) {
   if (size <= 0) return 0;
+  __touch(line, size);
   __clobber_errno();
   int i = 0;
   while (i < size - 1) {
@@ -99,6 +117,7 @@ ssize_t getline(char **line, size_t *room, void *stream) { return getdelim(line,
 // The bytes of an incomplete last element are stored, too.
 size_t fread(void *buffer, size_t size, size_t count, void *stream) {
   if (size == 0) return 0;
+  __touch(buffer, size * count);
   __clobber_errno();
   size_t bytes = __VERIFIER_nondet_size_t();
   if (bytes > size * count) bytes = size * count;
@@ -127,59 +146,75 @@ size_t __scan_text(char *text, size_t most) {
   return i + 1;
 }
 
-// The `__print` functions append to a buffer of `size` bytes at offset `at`, truncating as
+// The `__print` functions append to a buffer of `size` characters at offset `at`, truncating as
 // `snprintf` does, and return the new offset.
-size_t __print_character(char *text, size_t size, size_t at, char c) {
+size_t __print_character_CHAR(CHAR *text, size_t size, size_t at, CHAR c) {
   if (at + 1 < size) text[at] = c;
   return at + 1;
 }
 
 // Pads a field of `length` characters to `width`.
-size_t __print_blanks(char *text, size_t size, size_t at, size_t width, size_t length) {
-  for (; length < width; length++) at = __print_character(text, size, at, ' ');
+size_t __print_blanks_CHAR(CHAR *text, size_t size, size_t at, size_t width, size_t length) {
+  for (; length < width; length++) at = __print_character_CHAR(text, size, at, ' ');
   return at;
 }
 
-size_t __print_text(char *text, size_t size, size_t at, const char *from, size_t most, size_t width) {
-  if (width > 0) at = __print_blanks(text, size, at, width, strnlen(from, most));
-  for (size_t i = 0; i < most && from[i]; i++) at = __print_character(text, size, at, from[i]);
+size_t __print_text_CHAR(CHAR *text, size_t size, size_t at, const char *from, size_t most, size_t width) {
+  if (width > 0) at = __print_blanks_CHAR(text, size, at, width, strnlen(from, most));
+  for (size_t i = 0; i < most && from[i]; i++) {
+    // It has no wide character, so the call fails as if the buffer were full.
+    if (sizeof *text > 1 && from[i] & ~127) {
+      __clobber_errno();
+      __print_end_CHAR(text, size, at);
+      return size;
+    }
+    at = __print_character_CHAR(text, size, at, from[i]);
+  }
   return at;
 }
 
-size_t __print_decimal_BYTES(char *text, size_t size, size_t at, uintBITS_t amount, _Bool negative, size_t width, char fill) {
+size_t __print_wide_text_wchar_t(wchar_t *text, size_t size, size_t at, const wchar_t *from, size_t most, size_t width) {
+  if (width > 0) at = __print_blanks_wchar_t(text, size, at, width, wcsnlen(from, most));
+  for (size_t i = 0; i < most && from[i]; i++) at = __print_character_wchar_t(text, size, at, from[i]);
+  return at;
+}
+
+size_t __print_decimal_BYTES_CHAR(CHAR *text, size_t size, size_t at, uintBITS_t amount, _Bool negative, size_t width, char fill) {
   char digits[20];
   size_t count = 0;
   do {
     digits[count++] = '0' + amount % 10;
     amount /= 10;
   } while (amount > 0);
-  if (fill == ' ') at = __print_blanks(text, size, at, width, count + negative);
-  if (negative) at = __print_character(text, size, at, '-');
+  if (fill == ' ') at = __print_blanks_CHAR(text, size, at, width, count + negative);
+  if (negative) at = __print_character_CHAR(text, size, at, '-');
   if (fill == '0')
-    for (size_t i = count + negative; i < width; i++) at = __print_character(text, size, at, '0');
-  while (count > 0) at = __print_character(text, size, at, digits[--count]);
+    for (size_t i = count + negative; i < width; i++) at = __print_character_CHAR(text, size, at, '0');
+  while (count > 0) at = __print_character_CHAR(text, size, at, digits[--count]);
   return at;
 }
 
-size_t __print_hexadecimal_BYTES(char *text, size_t size, size_t at, uintBITS_t amount, _Bool negative, size_t width, char fill) {
+size_t __print_hexadecimal_BYTES_CHAR(CHAR *text, size_t size, size_t at, uintBITS_t amount, _Bool negative, size_t width, char fill) {
   size_t count = 1;
   while (count < 2 * sizeof(amount) && amount >> 4 * count > 0) count++;
-  for (size_t i = count; i < width; i++) at = __print_character(text, size, at, fill);
+  for (size_t i = count; i < width; i++) at = __print_character_CHAR(text, size, at, fill);
   while (count > 0) {
     int digit = amount >> 4 * --count & 15;
-    at = __print_character(text, size, at, digit < 10 ? '0' + digit : 'a' + digit - 10);
+    at = __print_character_CHAR(text, size, at, digit < 10 ? '0' + digit : 'a' + digit - 10);
   }
   return at;
 }
 
 // Over-approximates a conversion.
-size_t __print_any(char *text, size_t size, size_t at) {
+size_t __print_any_CHAR(CHAR *text, size_t size, size_t at) {
   __clobber_errno();
-  while (__unmodelled_int()) at = __print_character(text, size, at, __unmodelled_char());
+  while (__unmodelled_int()) at = __print_character_CHAR(text, size, at, __unmodelled_longlong());
   return at;
 }
 
-size_t __print_end(char *text, size_t size, size_t at) {
+// Before version 2.37, glibc does not terminate truncated wide output.
+size_t __print_end_CHAR(CHAR *text, size_t size, size_t at) {
+  if (sizeof *text > 1 && at >= size && size > 1 && __unmodelled_bool()) return at;
   if (size > 0) text[at < size ? at : size - 1] = 0;
   return at;
 }

@@ -11,6 +11,12 @@ int64_t imaxabs(int64_t x) { return x < 0 ? -x : x; }
 
 int rand(void) { return __VERIFIER_nondet_int() & (~0u >> 1); }
 
+int rand_r(unsigned *seed) {
+  int value = rand();
+  *seed += value + 1u;
+  return value;
+}
+
 long random(void) { return (sizeof(int) < 4 ? __VERIFIER_nondet_long() : __VERIFIER_nondet_int()) & 0x7fffffff; }
 
 void *reallocarray(void *old, size_t count, size_t size) {
@@ -33,69 +39,25 @@ long long atoll(const char *text) { return strtoll(text, 0, 10); }
 
 long strtol(const char *text, char **end, int base) {
   unsigned long most = ~0ul >> 1;
-  return __number(text, end, base, most, most + 1ull);
+  return __number_char(text, end, base, most, most + 1ull);
 }
 
 long long strtoll(const char *text, char **end, int base) {
   unsigned long long most = ~0ull >> 1;
-  return __number(text, end, base, most, most + 1);
+  return __number_char(text, end, base, most, most + 1);
 }
 
-unsigned long strtoul(const char *text, char **end, int base) { return __number(text, end, base, ~0ul, ~0ul); }
+unsigned long strtoul(const char *text, char **end, int base) { return __number_char(text, end, base, ~0ul, ~0ul); }
 
-unsigned long long strtoull(const char *text, char **end, int base) { return __number(text, end, base, ~0ull, ~0ull); }
+unsigned long long strtoull(const char *text, char **end, int base) { return __number_char(text, end, base, ~0ull, ~0ull); }
 
 int64_t strtoimax(const char *text, char **end, int base) { return strtoll(text, end, base); }
 
 uint64_t strtoumax(const char *text, char **end, int base) { return strtoull(text, end, base); }
 
-// Parses an integer. `most` and `least` are the largest magnitudes of a positive and of a negative
-// result. They are equal for unsigned types, which saturate at their maximum for either sign.
-static unsigned long long __number(const char *text, char **end, int base, unsigned long long most, unsigned long long least) {
-  const char *at = text;
-  while (isspace((unsigned char)*at)) at++;
-  _Bool negative = *at == '-';
-  if (*at == '-' || *at == '+') at++;
-  if (*at == '0' && (at[1] == 'x' || at[1] == 'X') && (base == 0 || base == 16) && __digit(at[2]) < 16) {
-    at += 2;
-    base = 16;
-  }
-  if (base == 0) base = *at == '0' ? 8 : 10;
-  if (base < 2 || base > 36) {
-    __set_errno(22); // EINVAL
-    return 0;
-  }
-  unsigned long long limit = negative ? least : most, value = 0;
-  _Bool found = 0, large = 0;
-  for (; __digit(*at) < base; at++) {
-    unsigned digit = __digit(*at);
-    found = 1;
-    if (value > limit / base || (value == limit / base && digit > limit % base)) large = 1;
-    else value = value * base + digit;
-  }
-  if (end) *end = (char *)(found ? at : text);
-  if (large) __set_errno(34); // ERANGE
-  if (large) return negative && most != least ? -limit : limit;
-  return negative ? -value : value;
-}
+double strtod(const char *text, char **end) { return __real_number(text, end, 0); }
 
-static int __digit(char c) {
-  if (c >= '0' && c <= '9') return c - '0';
-  if (c >= 'a' && c <= 'z') return c - 'a' + 10;
-  if (c >= 'A' && c <= 'Z') return c - 'A' + 10;
-  return 36;
-}
-
-// Parsing of floating-point numbers is over-approximated.
-double strtod(const char *text, char **end) {
-  __clobber_errno();
-  const char *at = text;
-  while (end && *at && __unmodelled_bool()) at++;
-  if (end) *end = (char *)at;
-  return __unmodelled_double();
-}
-
-float strtof(const char *text, char **end) { return strtod(text, end); }
+float strtof(const char *text, char **end) { return __real_number(text, end, 1); }
 
 double atof(const char *text) { return strtod(text, 0); }
 

@@ -256,3 +256,20 @@ char *strsep(char **text, const char *separators) {
 }
 
 int strcoll(const char *left, const char *right) { return strcmp(left, right); }
+
+// glibc's longest message has 49 characters. Those of unknown numbers are not kept.
+char *strerror(int number) {
+  static char *messages[134];
+  _Bool is_known = number >= 0 && number < 134;
+  if (is_known && messages[number]) return messages[number];
+  size_t length = __VERIFIER_nondet_uchar();
+  if (length == 0 || length > 49) length = 49;
+  char *message = __new_object(length + 1, 1);
+  for (size_t i = 0; i < length; i++) {
+    char c = __VERIFIER_nondet_char();
+    message[i] = c ? c : 'x';
+  }
+  message[length] = 0;
+  if (is_known) messages[number] = message;
+  return message;
+}

@@ -73,7 +73,7 @@ impl<'p> PointsTo<'p> {
                 let usual = match kind {
                     AllocKind::Heap => u64::from(input.pointer_bits / 4),
                     AllocKind::Arguments => u64::from(input.pointer_bits / 8),
-                    AllocKind::Stack | AllocKind::VariableLength => 1,
+                    AllocKind::Static | AllocKind::Stack | AllocKind::VariableLength => 1,
                 };
                 let align = module.alignments.get(&at).map_or(usual, |&align| align.max(usual));
                 sites.insert(at, classes.len());

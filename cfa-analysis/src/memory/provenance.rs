@@ -188,7 +188,8 @@ impl Provenance {
         for &at in edges {
             match module.graph.edges[at].op {
                 Op::Alloc { size, kind, .. } => {
-                    this.external.extend(startup.contains(&at).then_some(this.objects.len()));
+                    let is_external = startup.contains(&at) && kind != AllocKind::Static;
+                    this.external.extend(is_external.then_some(this.objects.len()));
                     this.sites.insert(at, this.objects.len());
                     let tag = match kind {
                         _ if Some(module.func_of(at)) == module.stream_allocator => Tag::Stream,

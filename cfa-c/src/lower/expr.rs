@@ -39,7 +39,12 @@ impl<'a> Lower<'a> {
                 Some((value, ty)) => self.constant(value, ty),
                 None => self.unsupported_value(format!("the character constant {text}"), range),
             },
-            Expr::Ident(name) => self.identifier(at, name, range),
+            Expr::Ident(name) => {
+                if *name == "optarg" && self.file < self.library && !self.before_start {
+                    self.call_if_linked(c_libc::OPTION_INVARIANT, Vec::new(), range);
+                }
+                self.identifier(at, name, range)
+            }
             Expr::Unary(op, arg) => self.unary(at, *op, *arg, range),
             Expr::Update { increment, prefix, target } => {
                 self.update(*increment, *prefix, *target, range, true)

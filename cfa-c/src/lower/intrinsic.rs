@@ -11,6 +11,8 @@
 //! | `__has_checks()` | whether any run-time error is checked |
 //! | `__copy(to, from, n)`, `__fill(to, byte, n)` | the operations of the IR; the ranges must be checked |
 //! | `__new_stream()` | a pointer to a new `FILE` |
+//! | `__new_object(size, align)` | a pointer to a new object that lives until the process ends; its contents are inputs |
+//! | `__touch(buffer, size)` | nothing; a test harness reads the buffer, so that a sanitizer checks it |
 //! | `__unsupported("what")` | an unsupported edge |
 
 use c_libc::literal_format;
@@ -47,6 +49,7 @@ impl<'a> Lower<'a> {
         let text =
             args.first().and_then(|arg| String::from_utf8(literal_format(self.ast(), *arg)?).ok());
         match name {
+            "__touch" => {}
             "__clobber_errno" => self.clobber_errno(range),
             "__set_errno" => {
                 let value = self.value(args[0]);
@@ -92,6 +95,15 @@ impl<'a> Lower<'a> {
                 self.emit(op.into(), range);
             }
             "__unsupported" => self.unsupported(text?, range),
+            "__new_object" => {
+                let pointer = Type::Pointer(Type::Void.into());
+                let (size, align) = (self.value(args[0]), self.constant_value(args[1])?);
+                let size = self.convert_int(size, &Type::Int(self.machine.size_type()), range);
+                let var = self.typed_temporary(&pointer);
+                self.memory.alignments.insert(self.graph.edges.len(), align as u64);
+                self.alloc(var, size, AllocKind::Static, range);
+                return Some(self.read(var, &pointer));
+            }
             "__new_stream" => {
                 let pointer = Type::Pointer(Type::Void.into());
                 let var = self.typed_temporary(&pointer);

@@ -10,6 +10,7 @@ use cfa::Choice;
 use cfa::ids::{ExprId, FuncId, NodeId};
 use cfa::ir::{HavocOrigin, Op, Scope as VarScope};
 use cfa::{Allocation, Options};
+use cfa_passes::JumpCall;
 use rustc_hash::FxHashMap;
 
 use crate::ast::{Ast, Binary, ExprRef, Range};
@@ -67,9 +68,8 @@ impl<'a> Lower<'a> {
         let call = &Call { name: &name, ..*call };
         let params = self.signatures[func.index()].params.clone();
         if call.args.len() < params.len()
-            // The models are for glibc's `wchar_t`; that of Windows has 16 bits.
-            || (name.starts_with("wcs") || name.starts_with("wmem")) && self.type_of(call.args[0]).decayed() == Type::Pointer(crate::types::int(16, false).into())
-            || (call.usage == Usage::Discarded && names::is_side_effect_free(&name))
+            // A test harness replaces a function that reads inputs in all its calls.
+            || (call.usage == Usage::Discarded && names::is_side_effect_free(&name) && !c_libc::reads_inputs(&name))
         {
             return self.call_external(call);
         }
@@ -77,8 +77,9 @@ impl<'a> Lower<'a> {
             .into_iter()
             .for_each(|text| self.rely_on(Assumption::Library(text), call.range));
         let (mut out, description) = self.library_call(call);
-        if let Some(value) =
-            c_libc::printing(&mut out, &description).or_else(|| self.sorting(func, call))
+        if let Some(value) = c_libc::printing(&mut out, &description)
+            .or_else(|| c_libc::variable(&mut out, &description))
+            .or_else(|| self.sorting(func, call))
         {
             return value;
         }
@@ -115,7 +116,7 @@ impl<'a> Lower<'a> {
             self.call_site(call.name, call.range);
             return Some(Val::Int(addr, Type::Pointer(Type::int(self.machine).into())));
         }
-        let models = [Self::intrinsic, Self::allocation, Self::division];
+        let models = [Self::intrinsic, Self::allocation, Self::division, Self::long_jump];
         if let Some(value) = models.into_iter().find_map(|model| model(self, call)) {
             return Some(value);
         }
@@ -212,6 +213,30 @@ impl<'a> Lower<'a> {
             }
             _ => None,
         }
+    }
+
+    /// Leaves a call of `setjmp` or `longjmp` to a pass. Its loops are in no loop statement.
+    fn long_jump(&mut self, call: &Call<'_, 'a>) -> Option<Val> {
+        let (name, int) = (cfa::plain_name(call.name), Type::int(self.machine));
+        let is_jump = names::LONGJMP.contains(&name) && call.args.len() == 2;
+        let is_target = names::SETJMP.contains(&name) && !call.args.is_empty();
+        if !(is_jump || is_target) || self.options.loop_sites {
+            return None;
+        }
+        let params = [Type::Pointer(Type::Void.into()), int.clone()];
+        let values = self.values(call, &params).into_iter();
+        let values = Vec::from_iter(values.map(|value| self.integer(value, call.range).0));
+        self.call_site(call.name, call.range);
+        let (edge, buffer) = (self.graph.edges.len(), values[0]);
+        self.emit(Op::Skip, call.range);
+        if is_jump {
+            self.annotations.long_jumps.jumps.push(JumpCall { edge, buffer, value: values[1] });
+            self.cur = self.fresh();
+            return Some(Val::Void);
+        }
+        let value = self.typed_temporary(&int);
+        self.annotations.long_jumps.targets.push(JumpCall { edge, buffer, value });
+        Some(self.read(value, &int))
     }
 
     /// `div` and its relatives: a structure with quotient and remainder.

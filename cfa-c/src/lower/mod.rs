@@ -259,6 +259,31 @@ pub(crate) fn lower<'a>(
     }
 }
 
+/// The types that translation units declare at file scope; none if they have an error.
+pub(crate) fn declared_types<'a>(
+    sources: &'a [Source],
+    asts: &'a [Ast<'a>],
+    symbols: &'a Symbols<'a>,
+    options: &'a Options,
+) -> c_libc::DeclaredTypes {
+    let mut probe = lowering(sources, asts, symbols, asts.len(), options);
+    let (_, scopes) = probe.file_scopes().unwrap_or_default();
+    let mut found = c_libc::DeclaredTypes { records: probe.records, ..Default::default() };
+    for scope in scopes.into_iter().flatten() {
+        for (name, tag) in scope.tags {
+            if let c_sema::environment::Tag::Record(record) = tag {
+                found.tags.push((name.to_owned(), Type::Record(record)));
+            }
+        }
+        for (name, binding) in scope.names {
+            if let Binding::Typedef(ty) = binding {
+                found.typedefs.push((name.to_owned(), ty));
+            }
+        }
+    }
+    found
+}
+
 /// The initial state of a lowering.
 fn lowering<'a>(
     sources: &'a [Source],

@@ -29,6 +29,24 @@ impl<'a> Lower<'a> {
         self.scopes.last_mut().expect("there is a scope").qualifications.insert(name, found);
     }
 
+    /// Records the variables of a name that is volatile or has a volatile member.
+    pub(super) fn note_volatile(&mut self, name: &str, binding: &Binding) {
+        let (vars, ty) = match binding {
+            _ if !self.has_qualifiers[self.file] => return,
+            Binding::Var(var, ty) => (vec![*var], ty),
+            Binding::Place(super::Place::Vars(slots, _), ty) => {
+                (slots.iter().map(|slot| slot.var).collect(), ty)
+            }
+            _ => return,
+        };
+        let scope = self.scopes.last().expect("there is a scope");
+        if scope.qualifications.get(name).is_some_and(|it| it.top().volatile)
+            || self.has_volatile_member(ty)
+        {
+            self.annotations.long_jumps.volatile.extend(vars);
+        }
+    }
+
     /// Makes a static object read-only if it is defined as `const` and writes are checked.
     pub(super) fn protect_constant(&mut self, name: &str, binding: &Binding) {
         if self.checks.has(cfa::Fault::WriteToConstant)

@@ -19,6 +19,7 @@ impl<'a> Lower<'a> {
     pub(super) fn bind(&mut self, name: &'a str, binding: Binding, from: Option<u32>) {
         let (start, end) = self.scopes.last().expect("there is a scope").range;
         self.declare(name, &binding, (from.unwrap_or(start), end));
+        self.note_volatile(name, &binding);
         self.scopes.last_mut().expect("there is a scope").names.insert(name, binding);
     }
 

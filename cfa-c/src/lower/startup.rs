@@ -8,12 +8,6 @@ use cfa_passes::ArgumentVector;
 use crate::types::Type;
 
 use super::Lower;
-use super::lvalue::Place;
-
-/// The number of strings of `argv` that are objects when memory is checked.
-const KNOWN_ARGUMENTS: i128 = 4;
-/// Linux's `MAX_ARG_STRLEN`, which includes the terminator.
-const MAX_ARGUMENT_SIZE: i128 = 1 << 17;
 
 impl Lower<'_> {
     /// Emits the startup edges: string literals, zero-initialisation, static initialisers in source
@@ -39,8 +33,8 @@ impl Lower<'_> {
         }
         ops.sort_by_key(|(op, _)| !matches!(op, Op::Zero { .. }));
         let has_strings = self.has_argument_strings(main);
-        let entry = if has_strings { self.argument_strings(main, entry) } else { entry };
-        let mut count = None;
+        let has_count = has_strings || self.is_argument_count(main);
+        let (mut count, mut end_of_vector) = (None, None);
         for (at, var) in params.into_iter().enumerate() {
             let ty = self.vars[var.index()].ty;
             let op = match (count, self.signatures[main.index()].params.get(at)) {
@@ -70,7 +64,7 @@ impl Lower<'_> {
                 }
             };
             ops.push((op, main_span));
-            if at == 0 && self.is_argument_count(main) {
+            if at == 0 && has_count {
                 let least = self.exprs.constant(ty, has_strings.into());
                 let argc = self.exprs.var(var, ty);
                 let cond = self.exprs.cmp(CmpOp::Le, least, argc);
@@ -83,7 +77,8 @@ impl Lower<'_> {
                     ops.push((Op::Assume { cond, truth: true }, main_span));
                 }
             }
-            if let Some(end) = self.end_of_arguments(main, at) {
+            if has_count && let Some(end) = self.end_of_arguments(main, at) {
+                end_of_vector = Some(ops.len());
                 ops.push((end, main_span));
             }
         }
@@ -99,6 +94,9 @@ impl Lower<'_> {
                 Op::Assume { cond, truth: true } => Some(Op::Assume { cond, truth: false }),
                 _ => None,
             };
+            if has_strings && end_of_vector == Some(position) {
+                self.annotations.argument_strings = Some(self.graph.edges.len());
+            }
             self.graph.edge(at, to, op, span);
             if let Some(op) = otherwise {
                 let nowhere = self.graph.node(main, false);
@@ -109,52 +107,16 @@ impl Lower<'_> {
         start
     }
 
-    /// Whether accesses to the strings of `argv` may have to be checked.
+    /// Whether the strings of `argv` may be read, or accesses to them checked.
     fn has_argument_strings(&self, main: FuncId) -> bool {
-        self.checks.has_memory()
+        let loads_character = |edge: &cfa::Edge| matches!(edge.op, Op::Load { var, .. } if self.vars[var.index()].ty.bits == 8);
+        (self.checks.has_memory() || self.graph.edges.iter().any(loads_character))
             && &*self.funcs[main.index()].name == "main"
             && matches!(
                 self.signatures[main.index()].params[..],
                 [Type::Int(IntTy { signed: true, .. }), Type::Pointer(_), ..]
             )
             && self.is_used(main, 1)
-    }
-
-    /// Allocates the first strings of `argv` on the way to `entry`, and returns where that starts.
-    ///
-    /// A string may end before its object does. No fault is lost, since the exact size is possible too.
-    fn argument_strings(&mut self, main: FuncId, entry: NodeId) -> NodeId {
-        self.assumptions.push(format!(
-            "argc is at least 1, and an argument has at most {MAX_ARGUMENT_SIZE} bytes, as on Linux"
-        ));
-        let cfa::Function { name, span, params, .. } = self.funcs[main.index()].clone();
-        (self.file, self.cx.func, self.cx.name) = (span.file as usize, main, name);
-        let (start, range, word) = (self.fresh(), (span.start, span.end), self.machine.size_type());
-        self.cur = start;
-        let [argc, argv] =
-            [params[0], params[1]].map(|var| self.exprs.var(var, self.vars[var.index()].ty));
-        let [one, mask] = [1, MAX_ARGUMENT_SIZE - 1].map(|value| self.exprs.constant(word, value));
-        let terminator = self.exprs.constant(self.plain_char, 0);
-        let done = self.fresh();
-        for index in 0..KNOWN_ARGUMENTS {
-            let (exists, next) = (self.exprs.outside(argc, i128::MIN, index), self.fresh());
-            self.assume(exists, next, done, range);
-            self.cur = next;
-            let [input, string] = [(); 2].map(|()| self.temporary(word));
-            self.emit(Op::Havoc { var: input, origin: HavocOrigin::Uninitialised }, range);
-            let [input, address] = [input, string].map(|var| self.exprs.var(var, word));
-            let length = self.exprs.binary(BinOp::BitAnd, input, mask);
-            let length = self.saved(length, range);
-            let size = self.exprs.binary(BinOp::Add, length, one);
-            self.alloc(string, size, AllocKind::Stack, range);
-            let end = self.exprs.offset(address, length, 1);
-            self.store_at(&Place::Memory(end), terminator, range);
-            let element = self.exprs.displace(argv, index * i128::from(word.bits / 8));
-            self.store_at(&Place::Memory(element), address, range);
-        }
-        self.flow_to(done, range);
-        self.flow_to(entry, range);
-        start
     }
 
     /// The vector `argv`, if the program uses `argc`.
@@ -195,7 +157,7 @@ impl Lower<'_> {
     fn end_of_arguments(&mut self, main: FuncId, param: usize) -> Option<Op> {
         let is_vector =
             matches!(self.signatures[main.index()].params.get(1), Some(Type::Pointer(_)));
-        if param != 1 || !is_vector || !self.is_argument_count(main) || !self.is_used(main, 1) {
+        if param != 1 || !is_vector || !self.is_used(main, 1) {
             return None;
         }
         let size_type = self.machine.size_type();

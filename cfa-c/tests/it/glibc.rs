@@ -170,7 +170,10 @@ impl Inputs for Oracle<'_> {
         else {
             return Some(0);
         };
+        let func = self.program.node(self.program.edge(asked.edge).src).func;
         match (&**function, self.choices) {
+            // A search for all members of a structure would not end.
+            _ if self.program.func(func).name.starts_with("__fill_") => Some(0),
             ("__VERIFIER_nondet_case", _) => Some(self.case),
             ("__VERIFIER_nondet_observed", _) => {
                 self.trace.get(self.seen).copied().inspect(|_| self.seen += 1)

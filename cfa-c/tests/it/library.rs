@@ -100,7 +100,7 @@ fn unmodelled_output_is_poison() {
         "int sprintf(char *, const char *, ...); int main(void) { char b[9]; return sprintf(b, \"%f\", 0.5); }",
     );
     let written =
-        |edge: &&cfa::Edge| &*program.func(program.node(edge.src).func).name == "__print_any";
+        |edge: &&cfa::Edge| &*program.func(program.node(edge.src).func).name == "__print_any_char";
     let origins = program.edges.iter().filter(written).filter_map(|edge| match &edge.op {
         Op::Havoc { origin: HavocOrigin::Unmodelled { what }, .. } => Some(what.to_string()),
         Op::Havoc { origin: HavocOrigin::Nondet { function }, .. } => {
@@ -181,9 +181,6 @@ fn scanf_inputs() {
         others(&mut found, &["bool", "char", text, text]);
         assert_eq!(found, expected, "{main}");
     }
-    let mut found = origins("return sscanf(b, \"%d%s\", &x, b);");
-    others(&mut found, &[text, text]);
-    assert_eq!(found, ["result of 'sscanf'"; 4]);
 }
 
 /// Passing its address to `scanf` does not force a variable into memory.

@@ -31,7 +31,7 @@ static void cases(void) {
   CASE EACH(i, sizes) SEE_AS(see_truth, aligned_alloc, 16, sizes[i]);
   CASE EACH(i, sizes) SEE_AS(see_truth, memalign, 16, sizes[i]);
   CASE EACH(i, reals) SEE_AS(see_double, strtod, reals[i], &end), see_offset(reals[i], end);
-  CASE EACH(i, reals) SEE_AS(see_double, strtof, reals[i], &end), see_offset(reals[i], end);
+  CASE EACH(i, reals) SEE_AS(see_float, strtof, reals[i], &end), see_offset(reals[i], end);
   CASE EACH(i, reals) SEE_AS(see_double, atof, reals[i]);
   CASE SEE(rand), CALL(srand, 7), SEE(rand), SEE(random);
   CASE EACH(i, sizes) SEE_AS(see_block, malloc, sizes[i]), CALL(free, block), see_errno();

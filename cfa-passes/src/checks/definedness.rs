@@ -27,6 +27,7 @@ impl Instrumenter<'_> {
                 Op::Havoc { var, origin: HavocOrigin::Uninitialised } => {
                     seeds.push(Carrier::Var(var))
                 }
+                Op::Alloc { kind: cfa::AllocKind::Static, .. } => {}
                 Op::Alloc { var, .. } => {
                     let first = self.zeroings(self.module.graph.edges[at].dst).next();
                     let zeroed = first

@@ -46,7 +46,7 @@ impl Instrumenter<'_> {
         }
         for &at in self.edges.iter().filter(|at| !self.startup.contains(at)) {
             if let Op::Alloc { var, kind, .. } = self.module.graph.edges[at].op
-                && kind != AllocKind::Heap
+                && !matches!(kind, AllocKind::Heap | AllocKind::Static)
             {
                 let func = self.module.func_of(at);
                 let alloca = Local { func, declared_at: 0, block: None, in_expression: false };

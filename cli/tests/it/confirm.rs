@@ -16,7 +16,7 @@ fn verify(name: &str, text: &str, arguments: &[&str]) -> String {
     let file: PathBuf = folder.join("program.c");
     std::fs::write(&file, text).unwrap();
     let mut command = Command::new(env!("CARGO_BIN_EXE_cpa-verify"));
-    if !arguments.contains(&"--spec") {
+    if !arguments.contains(&"--spec") && !arguments.contains(&"--checks") {
         command.args(["--checks", "assertions"]);
     }
     command.args(["--confirm", "--timelimit", "60s", "--cores", "1"]).args(arguments).arg(&file);
@@ -323,4 +323,20 @@ fn library_inputs_are_fed() {
     let lines = verify("restricted", &text, &["--64", "--preset", "bmc"]);
     assert!(lines.contains("Verification result: UNKNOWN"), "{lines}");
     assert!(lines.contains("it depends on what is not modelled (result of 'getchar')"), "{lines}");
+}
+
+/// A harness reproduces what the system delivers, and the sanitizers see the error.
+#[test]
+fn counterexamples_through_posix_are_confirmed() {
+    for (name, text) in [
+        ("argv", include_str!("../programs/posix/argv-late-bug.c")),
+        ("getenv", include_str!("../programs/posix/getenv-long-bug.c")),
+        ("fgetws", include_str!("../programs/posix/fgetws-bytes-bug.c")),
+        ("socket", include_str!("../programs/posix/socket-index-bug.c")),
+        ("stat", include_str!("../programs/posix/stat-size-bug.c")),
+        ("longjmp", include_str!("../programs/posix/longjmp-double-free-bug.c")),
+    ] {
+        let lines = verify(name, text, &["--checks", "default"]);
+        assert!(lines.contains("\nConfirmed: "), "{name}: {lines}");
+    }
 }

@@ -1,8 +1,8 @@
 // expect: UNKNOWN
 // run: --64 --preset bmc-incremental
-// output: result of 'towupper'
-#include <wctype.h>
+// output: result of 'getpagesize'
+#include <unistd.h>
 void reach_error(void);
 int main(void) {
-  if (towupper('a') != 'A') reach_error();
+  if (getpagesize() != 4096) reach_error();
 }

@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The types that models take from the program, because their layout depends on its headers.
+//!
+//! A structure is declared for the models with one member for each of its scalars, at the program's
+//! offsets. Pointers become `char *`, and a nested member such as `st_mtim.tv_sec` gets a flat name.
+
+use std::fmt::Write;
+
+use c_sema::layout::{Leaf, Record, leaves, size_align};
+use c_sema::types::Type;
+use cfa::{IntTy, MachineModel};
+
+/// The tags of the structures, each with its members that are pointers.
+pub(crate) const STRUCTURES: [(&str, &[&str]); 5] = [
+    ("stat", &[]),
+    ("timeval", &[]),
+    ("pollfd", &[]),
+    ("in_addr", &[]),
+    ("option", &[".name", ".flag"]),
+];
+
+/// The most scalars of a structure.
+const MAX_SCALARS: usize = 64;
+
+/// The types that the files of a program declare at file scope.
+#[derive(Default)]
+pub struct DeclaredTypes {
+    /// The structures and unions to which the types refer.
+    pub records: Vec<Record>,
+    /// The tags, once for each file that declares them.
+    pub tags: Vec<(String, Type)>,
+    /// The typedef names, likewise.
+    pub typedefs: Vec<(String, Type)>,
+}
+
+/// The C text for a structure of the program.
+pub(crate) struct Structure {
+    /// Its definition, in one line.
+    pub(crate) definition: String,
+    /// The function `__fill_TAG`, which stores an input in each member.
+    pub(crate) filler: String,
+}
+
+/// The name of an integer type in a model.
+pub(crate) fn integer_name(ty: IntTy) -> String {
+    format!("{}int{}_t", if ty.signed { "" } else { "u" }, ty.bits)
+}
+
+impl DeclaredTypes {
+    /// The type `off_t`; `None` if the files disagree.
+    pub(crate) fn file_offset(&self, machine: MachineModel) -> Option<IntTy> {
+        let declared = self.typedefs.iter().filter(|(name, _)| name == "off_t");
+        let mut types = declared.map(|(_, ty)| ty.storage(machine));
+        let first = types.next().unwrap_or(Some(IntTy { bits: machine.long_bits, signed: true }));
+        first.filter(|_| types.all(|other| other == first))
+    }
+
+    /// The structure with a tag; `None` if no file defines it, or if two disagree.
+    pub(crate) fn structure(
+        &self,
+        tag: &str,
+        pointers: &[&str],
+        machine: MachineModel,
+    ) -> Option<Structure> {
+        let declared = self.tags.iter().filter(|(name, _)| name == tag);
+        let mut defined = declared.filter_map(|(_, ty)| {
+            let (size, _) = size_align(ty, &self.records, machine)?;
+            let scalars = leaves(ty, &self.records, machine, MAX_SCALARS);
+            Some(scalars.map(|scalars| structure(tag, pointers, size, &scalars)))
+        });
+        let first = defined.next()??;
+        defined
+            .all(|other| other.is_some_and(|it| it.definition == first.definition))
+            .then_some(first)
+    }
+}
+
+fn structure(tag: &str, pointers: &[&str], size: u64, scalars: &[Leaf]) -> Structure {
+    let mut definition = format!("struct {tag} {{");
+    let mut filler = format!("void __fill_{tag}(struct {tag} *to) {{\n");
+    let mut end = 0;
+    for Leaf { offset, ty, path, .. } in scalars {
+        if *offset > end {
+            let _ = write!(definition, " char __gap{end}[{}];", offset - end);
+        }
+        end = offset + u64::from(ty.bits / 8);
+        let name = path.trim_start_matches('.').replace(|c: char| !c.is_ascii_alphanumeric(), "_");
+        let is_pointer = pointers.contains(&path.as_str());
+        let type_name = if is_pointer { "char *".to_owned() } else { integer_name(*ty) };
+        let _ = write!(definition, " {type_name} {name};");
+        let suffix = format!("{}{}", if ty.signed { "s" } else { "u" }, ty.bits);
+        let _ = writeln!(filler, "  {type_name} {name} = __VERIFIER_nondet_{suffix}();");
+        if name.ends_with("nsec") {
+            let _ = writeln!(filler, "  if ({name} < 0 || {name} > 999999999) {name} = 0;");
+        }
+        let _ = writeln!(filler, "  to->{name} = {name};");
+    }
+    if size > end {
+        let _ = write!(definition, " char __gap{end}[{}];", size - end);
+    }
+    Structure { definition: definition + " };\n", filler: filler + "}" }
+}

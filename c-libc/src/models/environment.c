@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+// Models of `getenv` and its relatives. The value of a variable is an input when it is first read.
+
+// The initial value of a variable: none, or a string of any length that Linux permits. It may end
+// before its object does. No fault is lost, since the exact size is possible too.
+char *__initial_value(void) {
+  if (__VERIFIER_nondet_bool()) return 0;
+  size_t length = __VERIFIER_nondet_size_t() & (sizeof(size_t) > 2 ? 0x1ffff : 0xff);
+  char *value = __new_object(length + 1, 1);
+  value[length] = 0;
+  return value;
+}
+
+// Where the value of a variable is kept. The name ends after `length` characters. If the variable
+// has not been used before, it gets its initial value only if that `is_read`.
+char **__variable(const char *name, size_t length, _Bool is_read) {
+  static struct variable { struct variable *next; char *name, *value; } *used;
+  for (struct variable *known = used; known; known = known->next)
+    if (!strncmp(known->name, name, length) && !known->name[length]) return &known->value;
+  struct variable *added = __new_object(sizeof *added, sizeof(void *));
+  char *copy = __new_object(length + 1, 1);
+  for (size_t i = 0; i < length; i++) copy[i] = name[i];
+  copy[length] = 0;
+  added->next = used;
+  added->name = copy;
+  added->value = is_read ? __initial_value() : 0;
+  used = added;
+  return &added->value;
+}
+
+char *getenv(const char *name) { return *name ? *__variable(name, strlen(name), 1) : 0; }
+
+char *secure_getenv(const char *name) { return getenv(name); }
+
+// Whether a string can be the name of a variable.
+_Bool __is_variable_name(const char *name) {
+  if (name && *name && !strchr(name, '=')) return 1;
+  __set_errno(22); // EINVAL
+  return 0;
+}
+
+int setenv(const char *name, const char *value, int replaces) {
+  if (!__is_variable_name(name)) return -1;
+  char **kept = __variable(name, strlen(name), !replaces);
+  if (*kept && !replaces) return 0;
+  size_t length = strlen(value);
+  char *copy = __new_object(length + 1, 1);
+  for (size_t i = 0; i < length; i++) copy[i] = value[i];
+  copy[length] = 0;
+  *kept = copy;
+  return 0;
+}
+
+int unsetenv(const char *name) {
+  if (!__is_variable_name(name)) return -1;
+  *__variable(name, strlen(name), 0) = 0;
+  return 0;
+}
+
+// The value remains a part of the caller's string.
+int putenv(char *definition) {
+  char *sign = strchr(definition, '=');
+  if (!sign) return unsetenv(definition);
+  *__variable(definition, sign - definition, 0) = sign + 1;
+  return 0;
+}

@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+// Models of <sys/socket.h>, with the constants of Linux. Like files, sockets have no state.
+
+int socket(int domain, int type, int protocol) { return __status() ? -1 : __descriptor(); }
+
+int socketpair(int domain, int type, int protocol, int *ends) { return pipe(ends); }
+
+int bind(int file, const void *address, uint32_t size) {
+  __touch(address, size);
+  return __status_of(file);
+}
+
+int connect(int file, const void *address, uint32_t size) {
+  __touch(address, size);
+  return __status_of(file);
+}
+
+int listen(int file, int backlog) { return __status_of(file); }
+
+int shutdown(int file, int how) { return __status_of(file); }
+
+int setsockopt(int file, int level, int name, const void *value, uint32_t size) { return __status_of(file); }
+
+// Stores the beginning of an address, and its whole size. No address is longer than 128 bytes.
+void __store_address(char *address, uint32_t *size) {
+  if (!address) return;
+  uint32_t room = *size, length = __VERIFIER_nondet_uchar();
+  if (length > 128) length = 128;
+  for (uint32_t i = 0; i < length && i < room; i++) address[i] = __VERIFIER_nondet_char();
+  *size = length;
+}
+
+int accept(int file, void *address, uint32_t *size) {
+  if (__status_of(file)) return -1;
+  __store_address(address, size);
+  return __descriptor();
+}
+
+int accept4(int file, void *address, uint32_t *size, int flags) { return accept(file, address, size); }
+
+int getsockname(int file, void *address, uint32_t *size) {
+  if (__status_of(file)) return -1;
+  __store_address(address, size);
+  return 0;
+}
+
+int getpeername(int file, void *address, uint32_t *size) { return getsockname(file, address, size); }
+
+int getsockopt(int file, int level, int name, void *value, uint32_t *size) {
+  if (__status_of(file)) return -1;
+  uint32_t room = *size, length = __VERIFIER_nondet_u32();
+  if (length == 0 || length > room) length = room;
+  for (uint32_t i = 0; i < length; i++) ((char *)value)[i] = __VERIFIER_nondet_char();
+  *size = length;
+  return 0;
+}
+
+// With MSG_TRUNC the result is the length of the whole datagram.
+ssize_t recv(int file, void *buffer, size_t count, int flags) {
+  ssize_t length = __receive(file, buffer, count);
+  if (!(flags & 0x20) || length < 0 || length < count) return length;
+  size_t whole = __VERIFIER_nondet_size_t() & ~0u >> 1;
+  return whole > count ? whole : count;
+}
+
+ssize_t recvfrom(int file, void *buffer, size_t count, int flags, void *address, uint32_t *size) {
+  ssize_t length = recv(file, buffer, count, flags);
+  if (length >= 0) __store_address(address, size);
+  return length;
+}
+
+ssize_t send(int file, const void *buffer, size_t count, int flags) { return __transmit(file, buffer, count); }
+
+ssize_t sendto(int file, const void *buffer, size_t count, int flags, const void *address, uint32_t size) {
+  return __transmit(file, buffer, count);
+}

@@ -1,0 +1,361 @@
+// SPDX-License-Identifier: Apache-2.0
+//! `setjmp` and `longjmp` (C17 7.13) as returns and branches.
+//!
+//! Each activation of a function that calls `setjmp` gets a number, which `setjmp` stores in its buffer
+//! with the number of the call. `longjmp` loads both and starts to unwind: each function returns at
+//! once, until the activation with that number continues after that call. If the entry function is
+//! passed, the buffer was not set or its function has returned.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use cfa::objects::Check;
+use cfa::{
+    BinOp, CmpOp, ExprId, Fault, FuncId, HavocOrigin, IntTy, Module, NodeId, Op, Operands, Options,
+    RegionId, Scope, Span, VarId,
+};
+use cfa_analysis::CallGraph;
+use rustc_hash::FxHashSet;
+
+use crate::Annotations;
+use crate::builder::Builder;
+
+/// The type of the numbers of activations, which never wrap around.
+const ACTIVATION: IntTy = IntTy { bits: 64, signed: false };
+/// The type of the numbers of calls, which start at 1.
+const CALL: IntTy = IntTy { bits: 32, signed: false };
+
+/// The calls of `setjmp` and `longjmp` in a module. Each is a skip edge.
+#[derive(Default)]
+pub struct LongJumps {
+    /// The calls of `setjmp`, each with the variable for its result.
+    pub targets: Vec<JumpCall<VarId>>,
+    /// The calls of `longjmp`, each with its second argument.
+    pub jumps: Vec<JumpCall<ExprId>>,
+    /// The volatile local variables, which keep their values.
+    pub volatile: FxHashSet<VarId>,
+}
+
+/// A call of `setjmp` or `longjmp`.
+pub struct JumpCall<T> {
+    /// The index of its edge.
+    pub edge: usize,
+    /// The address of the `jmp_buf`.
+    pub buffer: ExprId,
+    /// The `int` that is passed.
+    pub value: T,
+}
+
+/// The global variables that describe the jump in progress.
+struct Unwinding {
+    /// The number of the call of `longjmp`; 0 if there is no jump.
+    origin: VarId,
+    activation: VarId,
+    /// The number of the call of `setjmp`.
+    target: VarId,
+    value: VarId,
+}
+
+/// Where a function continues after a jump.
+struct Landing {
+    /// The number of the call of `setjmp`.
+    number: i128,
+    node: NodeId,
+    /// The variable with the number of the activation.
+    activation: VarId,
+}
+
+/// Expands the calls. Returns what that assumes.
+pub(crate) fn expand(
+    module: &mut Module,
+    annotations: &Annotations,
+    options: &Options,
+) -> Vec<String> {
+    let LongJumps { targets, jumps, volatile } = &annotations.long_jumps;
+    if jumps.is_empty() && targets.is_empty() {
+        return Vec::new();
+    }
+    let int = module.machine.int();
+    let mut global = |name, ty| {
+        let var = module.temporary(name, ty, Scope::Global);
+        let (start, value) = (module.start, module.exprs.constant(ty, 0));
+        module.start = module.graph.node(module.main, true);
+        module.graph.edge(
+            module.start,
+            start,
+            Op::Assign { var, value },
+            module.funcs[module.main.index()].span,
+        );
+        var
+    };
+    let counter = global("(activations)", ACTIVATION);
+    let unwinding = Unwinding {
+        origin: global("(longjmp)", CALL),
+        activation: global("(longjmp activation)", ACTIVATION),
+        target: global("(longjmp target)", CALL),
+        value: global("(longjmp value)", int),
+    };
+    let calls = unwinding_calls(module, jumps);
+    let assumptions = assumptions(annotations, &calls);
+
+    let mut activations = BTreeMap::new();
+    let mut landings: BTreeMap<FuncId, Vec<Landing>> = BTreeMap::new();
+    let changed = Vec::from_iter(targets.iter().map(|it| writes_after(module, it.edge, volatile)));
+    for ((number, target), changed) in (1..).zip(targets).zip(changed) {
+        let func = module.func_of(target.edge);
+        let activation = *activations
+            .entry(func)
+            .or_insert_with(|| number_activations(module, annotations, func, counter));
+        let node = set_jump(module, &unwinding, target, number, activation, changed);
+        landings.entry(func).or_default().push(Landing { number, node, activation });
+    }
+    let origins = Vec::from_iter(jumps.iter().map(|jump| module.graph.edges[jump.edge].span));
+    let exits = Exits {
+        unwinding,
+        landings,
+        origins,
+        is_checked: options.faults.contains(&Fault::Precondition),
+    };
+    for (number, jump) in (1..).zip(jumps) {
+        Builder::after(module, jump.edge, |code| {
+            exits.unwinding.start(code, jump, number);
+            exits.unwind(code);
+        });
+    }
+    for call in calls {
+        Builder::after(module, call, |code| {
+            let origin = code.module.read(exits.unwinding.origin);
+            code.when(origin, |code| exits.unwind(code));
+        });
+    }
+    assumptions
+}
+
+/// The edges of the calls that a jump may leave.
+fn unwinding_calls(module: &Module, jumps: &[JumpCall<ExprId>]) -> BTreeSet<usize> {
+    let callee = |at: usize| match module.graph.edges[at].op {
+        Op::Call { callee, .. } => Some((at, callee)),
+        _ => None,
+    };
+    let calls = Vec::from_iter((0..module.graph.edges.len()).filter_map(callee));
+    let reversed = calls.iter().map(|&(at, callee)| (callee, module.func_of(at)));
+    let left = CallGraph::from_calls(module.funcs.len(), reversed)
+        .reachable(jumps.iter().map(|jump| module.func_of(jump.edge)));
+    calls.into_iter().filter(|(_, callee)| left.contains(callee)).map(|(at, _)| at).collect()
+}
+
+fn assumptions(annotations: &Annotations, calls: &BTreeSet<usize>) -> Vec<String> {
+    let mut found = Vec::new();
+    if !annotations.long_jumps.jumps.is_empty() {
+        found.push(
+            "'longjmp' keeps the values of local arrays, of large local structures and of locals \
+             whose address is taken, even if they are not volatile"
+                .to_owned(),
+        );
+    }
+    let mut operands = annotations.sequencing.pairs.iter().flat_map(|it| [&it.left, &it.right]);
+    if operands.any(|operand| calls.range(operand.edges.clone()).next().is_some()) {
+        found.push("operands that may call 'longjmp' are evaluated from left to right".to_owned());
+    }
+    found
+}
+
+/// The edges that write each local variable after a call of `setjmp`, unless it is volatile.
+fn writes_after(
+    module: &Module,
+    call: usize,
+    volatile: &FxHashSet<VarId>,
+) -> BTreeMap<VarId, Vec<usize>> {
+    let (leaving, edges) = (module.graph.leaving(), &module.graph.edges);
+    let (mut open, mut seen) = (vec![edges[call].dst], FxHashSet::default());
+    let mut found: BTreeMap<VarId, Vec<usize>> = BTreeMap::new();
+    while let Some(node) = open.pop() {
+        if !seen.insert(node) {
+            continue;
+        }
+        for at in leaving.of(node.index()).iter().map(|&at| at as usize) {
+            open.push(edges[at].dst);
+            if let Some(var) = edges[at].op.written()
+                && let data = &module.vars[var.index()]
+                && data.scope != Scope::Global
+                && !data.temporary
+                && !volatile.contains(&var)
+            {
+                found.entry(var).or_default().push(at);
+            }
+        }
+    }
+    found
+}
+
+fn assign(code: &mut Builder<'_>, var: VarId, value: i128) {
+    let value = code.module.exprs.constant(code.module.vars[var.index()].ty, value);
+    code.emit(Op::Assign { var, value });
+}
+
+/// Inserts code at the entry of a function.
+fn at_entry(module: &mut Module, func: FuncId, build: impl FnOnce(&mut Builder<'_>)) {
+    let function = &module.funcs[func.index()];
+    let (entry, span) = (function.body.expect("it has edges").entry, function.span);
+    let body = module.graph.node(func, false);
+    for edge in module.graph.edges.iter_mut().filter(|edge| edge.src == entry) {
+        edge.src = body;
+    }
+    let mut code = Builder::new(module, entry, span);
+    build(&mut code);
+    code.flow_to(body);
+}
+
+/// Adds a local variable with the number of the activation.
+fn number_activations(
+    module: &mut Module,
+    annotations: &Annotations,
+    func: FuncId,
+    counter: VarId,
+) -> VarId {
+    let var = module.temporary("activation", ACTIVATION, Scope::Local(func));
+    at_entry(module, func, |code| {
+        let (count, one) = (code.module.read(counter), code.module.exprs.constant(ACTIVATION, 1));
+        let value = code.module.exprs.binary(BinOp::Add, count, one);
+        code.emit(Op::Assign { var: counter, value });
+        code.emit(Op::Assign { var, value: count });
+    });
+    // The exit handlers, which are called at the end of `main`, must not jump into it.
+    if func == module.main && annotations.scopes.has_exit_handlers {
+        for at in 0..module.graph.edges.len() {
+            if module.func_of(at) == func
+                && annotations.scopes.returns.contains(&module.graph.edges[at].dst)
+            {
+                Builder::after(module, at, |code| assign(code, var, -1));
+            }
+        }
+    }
+    var
+}
+
+/// The addresses in a `jmp_buf` of the numbers of the activation and of the call.
+fn fields(module: &mut Module, buffer: ExprId) -> [ExprId; 2] {
+    [buffer, module.exprs.displace(buffer, (ACTIVATION.bits / 8).into())]
+}
+
+/// Expands a call of `setjmp`, and returns the node at which a jump to it lands. The variables that
+/// have `changed` since the call are indeterminate there.
+fn set_jump(
+    module: &mut Module,
+    unwinding: &Unwinding,
+    call: &JumpCall<VarId>,
+    number: i128,
+    activation: VarId,
+    changed: BTreeMap<VarId, Vec<usize>>,
+) -> NodeId {
+    let func = module.func_of(call.edge);
+    let mut flags = Vec::new();
+    for (var, writes) in changed {
+        let flag =
+            module.temporary("changed", IntTy { bits: 8, signed: false }, Scope::Local(func));
+        writes.into_iter().for_each(|at| Builder::after(module, at, |code| assign(code, flag, 1)));
+        flags.push((var, flag));
+    }
+    at_entry(module, func, |code| flags.iter().for_each(|&(_, flag)| assign(code, flag, 0)));
+    let cfa::Edge { dst: after, span, .. } = module.graph.edges[call.edge];
+    Builder::after(module, call.edge, |code| {
+        let values = [code.module.read(activation), code.module.exprs.constant(CALL, number)];
+        for (addr, value) in fields(code.module, call.buffer).into_iter().zip(values) {
+            code.emit(Op::Store { addr, value, region: RegionId::SHARED });
+        }
+        flags.iter().for_each(|&(_, flag)| assign(code, flag, 0));
+        assign(code, call.value, 0);
+    });
+    let landing = module.graph.node(func, false);
+    let mut code = Builder::new(module, landing, span);
+    assign(&mut code, unwinding.origin, 0);
+    for (var, flag) in flags {
+        let has_changed = code.module.read(flag);
+        code.when(has_changed, |code| {
+            code.emit(Op::Havoc { var, origin: HavocOrigin::Uninitialised })
+        });
+    }
+    let value = code.module.read(unwinding.value);
+    code.emit(Op::Assign { var: call.value, value });
+    code.flow_to(after);
+    landing
+}
+
+impl Unwinding {
+    /// Starts the jump of the call of `longjmp` with this number.
+    fn start(&self, code: &mut Builder<'_>, call: &JumpCall<ExprId>, number: i128) {
+        let addresses = fields(code.module, call.buffer);
+        for (var, addr) in [self.activation, self.target].into_iter().zip(addresses) {
+            let value = code.load(addr, code.module.vars[var.index()].ty, RegionId::SHARED);
+            code.emit(Op::Assign { var, value });
+        }
+        let exprs = &mut code.module.exprs;
+        let one = exprs.constant(exprs.ty(call.value), 1);
+        let is_valid = exprs.truth(call.value);
+        let value = exprs.ite(is_valid, call.value, one);
+        code.emit(Op::Assign { var: self.value, value });
+        assign(code, self.origin, number);
+    }
+}
+
+/// The ways in which a jump leaves a location.
+struct Exits {
+    unwinding: Unwinding,
+    landings: BTreeMap<FuncId, Vec<Landing>>,
+    /// The calls of `longjmp`.
+    origins: Vec<Span>,
+    /// Whether a jump without a target is a fault.
+    is_checked: bool,
+}
+
+impl Exits {
+    /// Continues a jump: it lands in the current function or leaves it. What follows is unreachable.
+    fn unwind(&self, code: &mut Builder<'_>) {
+        let func = code.module.graph.func(code.current);
+        for landing in self.landings.get(&func).into_iter().flatten() {
+            let [wanted, own, target] =
+                [self.unwinding.activation, landing.activation, self.unwinding.target]
+                    .map(|var| code.module.read(var));
+            let exprs = &mut code.module.exprs;
+            let (is_active, is_target) =
+                (exprs.cmp(CmpOp::Eq, wanted, own), exprs.equals(target, landing.number));
+            let lands = exprs.and(is_active, is_target);
+            let passes = exprs.not(lands);
+            code.branch(passes, landing.node);
+        }
+        if func == code.module.main {
+            self.reject(code);
+        }
+        let function = &code.module.funcs[func.index()];
+        let exit = function.body.expect("it has edges").exit;
+        if let Some(result) = function.ret {
+            assign(code, result, 0);
+        }
+        code.flow_to(exit);
+        code.current = code.fresh();
+    }
+
+    /// Ends a jump that has found no target. In a program that calls its entry function, it may
+    /// still be further up.
+    fn reject(&self, code: &mut Builder<'_>) {
+        let main = code.module.main;
+        let calls_main =
+            |edge: &cfa::Edge| matches!(edge.op, Op::Call { callee, .. } if callee == main);
+        if self.is_checked && !code.module.graph.edges.iter().any(calls_main) {
+            for (number, &span) in (1..).zip(&self.origins) {
+                let origin = code.module.read(self.unwinding.origin);
+                let cond = code.module.exprs.equals(origin, number);
+                let guard = Check::Guard {
+                    fault: Fault::Precondition,
+                    span,
+                    cond,
+                    operands: Operands::None,
+                };
+                code.emit(guard.into());
+            }
+            code.current = code.fresh();
+        } else {
+            let construct = "'longjmp' with a buffer that no active function has set".into();
+            code.emit(Op::Unsupported { construct });
+        }
+    }
+}

@@ -1,0 +1,7 @@
+// expect: FALSE
+#include <stdlib.h>
+#include <string.h>
+int main(void) {
+  char home[100];
+  if (getenv("HOME") && strlen(getenv("HOME")) <= sizeof home) strcpy(home, getenv("HOME"));
+}

@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The objects of a counterexample whose contents are inputs: the strings of `argv`, the values of
+//! environment variables, and what else the C library keeps until the process ends.
+
+use std::fmt::Write;
+
+use cfa::{AllocKind, Op, Program};
+use cpa_core::Counterexample;
+
+use crate::final_state::{Allocation, allocations};
+
+/// The most arguments that a harness passes.
+pub(crate) const MAX_ARGUMENTS: usize = 1 << 20;
+
+/// An object of the kind [`AllocKind::Static`].
+pub(crate) struct InputObject {
+    pub(crate) address: u64,
+    pub(crate) size: u64,
+    /// Its initial contents, without trailing zeros.
+    pub(crate) bytes: Vec<u8>,
+    /// Whether it is a string of `argv`. Those are allocated in order.
+    pub(crate) is_argument: bool,
+}
+
+impl InputObject {
+    /// The string that it holds, as a C literal.
+    pub(crate) fn literal(&self) -> String {
+        let length = self.bytes.iter().position(|&byte| byte == 0).unwrap_or(self.bytes.len());
+        literal(&self.bytes[..length])
+    }
+}
+
+fn literal(bytes: &[u8]) -> String {
+    let mut text = String::from('"');
+    for &byte in bytes {
+        if (b' '..=b'~').contains(&byte) && !b"\"\\?".contains(&byte) {
+            text.push(byte.into());
+        } else {
+            let _ = write!(text, "\\{byte:03o}");
+        }
+    }
+    text + "\""
+}
+
+fn is_static(op: &Op) -> bool {
+    matches!(op, Op::Alloc { kind: AllocKind::Static, .. })
+}
+
+/// The objects of a run in the order of their allocation.
+pub(crate) fn objects(program: &Program, run: &Counterexample) -> Vec<InputObject> {
+    if !program.edges.iter().any(|edge| is_static(&edge.op)) {
+        return Vec::new();
+    }
+    let object = |Allocation { edge, address, size }| {
+        let mut bytes = Vec::new();
+        for (&at, &byte) in
+            run.memory.range(address..address + size).filter(|(_, byte)| **byte != 0)
+        {
+            bytes.resize((at - address) as usize, 0);
+            bytes.push(byte);
+        }
+        let is_argument = program.node(program.edge(edge).src).func == program.main;
+        InputObject { address, size, bytes, is_argument }
+    };
+    let all = allocations(program, run).into_iter();
+    all.filter(|it| is_static(&program.edge(it.edge).op)).map(object).collect()
+}
+
+/// The other non-zero bytes that a run reads before it writes them, with their addresses.
+pub(crate) fn uninitialised(objects: &[InputObject], run: &Counterexample) -> Vec<(u64, u8)> {
+    let is_input =
+        |at: u64| objects.iter().any(|it| (it.address..it.address + it.size).contains(&at));
+    let bytes = run.memory.iter().map(|(&at, &byte)| (at, byte));
+    bytes.filter(|&(at, byte)| byte != 0 && !is_input(at)).collect()
+}
+
+/// Defines the objects in C, and the intrinsic `__new_object` that returns those of the library.
+pub(crate) fn define(objects: &[InputObject], exhausted: i32, text: &mut String) {
+    for (number, InputObject { size, bytes, .. }) in objects.iter().enumerate() {
+        let _ = writeln!(
+            text,
+            "static char __cpa_object{number}[{size}] __attribute__((aligned(8))) = {};",
+            literal(bytes)
+        );
+    }
+    let _ = writeln!(
+        text,
+        "static void *__new_object(__SIZE_TYPE__ size, int align) {{\n  \
+         static char *const objects[] = {{{}0}};\n  static unsigned next;\n  \
+         if (!objects[next]) _exit({exhausted});\n  return objects[next++];\n}}",
+        names(objects, false)
+    );
+}
+
+/// Defines the function that the linker calls in place of `main`. It passes `count` arguments, of
+/// which those that the program does not read are empty.
+pub(crate) fn pass_arguments(objects: &[InputObject], count: usize, text: &mut String) {
+    let _ = writeln!(
+        text,
+        "\nint __real_main(int, char **, char **);\n\
+         int __wrap_main(int argc, char **argv, char **envp) {{\n  \
+         static char empty[1], *vector[{count} + 1] = {{{}}};\n  \
+         for (long i = 0; i < {count}; i++) if (!vector[i]) vector[i] = empty;\n  \
+         return __real_main({count}, vector, envp);\n}}",
+        names(objects, true)
+    );
+}
+
+/// The names of the arguments or of the other objects, each followed by a comma.
+fn names(objects: &[InputObject], arguments: bool) -> String {
+    let wanted = objects.iter().enumerate().filter(|(_, object)| object.is_argument == arguments);
+    wanted.map(|(number, _)| format!("__cpa_object{number}, ")).collect()
+}
