@@ -446,6 +446,18 @@ impl<'c> State<'c> {
             Query::DynamicSize if is_known && self.has_only(&pointee, Kind::Declared) => Form::ZERO,
             Query::IsUnknown if is_known && !pointee.targets.is_all => Form::ZERO,
             Query::IsUnknown => self.unknown(Interval::BOOL),
+            Query::IsDevice { .. } if is_known => Form::ZERO,
+            Query::IsDevice { bytes } => {
+                let bytes = self.exact_value(bytes);
+                let (first, bytes) =
+                    (self.constraints.interval(&pointer.form), self.constraints.interval(&bytes));
+                let first = first.wrap(self.context.word);
+                let last = first.high + bytes.high.max(1) - 1;
+                let is_inside = pointer.base == Base::None
+                    && self.context.module.is_device_memory(first.low, last);
+                // A number may be the address of an object only outside of device memory.
+                if is_inside { Form::constant(1) } else { self.unknown(Interval::BOOL) }
+            }
             Query::Accessible { bytes, write } => {
                 let end = pointer.form.plus(1, &self.exact_value(bytes));
                 let is_valid = (pointee.flags

@@ -239,6 +239,7 @@ impl<'c> Pass<'c> {
             // Code without a body may write an address byte by byte.
             HavocOrigin::Output { .. } => true,
             HavocOrigin::Nondet { function } if function.starts_with("__VERIFIER_nondet") => false,
+            HavocOrigin::External(_) => false,
             HavocOrigin::ForeignTarget | HavocOrigin::NanBits | HavocOrigin::Placement => false,
             _ => {
                 ty.bits >= context.word.bits && context.module.vars[var.index()].float.is_none()

@@ -12,6 +12,10 @@ use cfa::{Function, NodeId, Op, Span};
 pub enum Assumption {
     /// Only the program changes volatile objects.
     Volatile,
+    /// Likewise, except for those in device memory.
+    VolatileOutsideDevices,
+    /// A volatile object is an input only where a volatile scalar is read.
+    VolatileScalars,
     /// No assumption makes an uninitialised pointer valid.
     NoGuessedPointers,
 
@@ -47,6 +51,13 @@ impl fmt::Display for Assumption {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Volatile => f.write_str("volatile objects are changed only by the program"),
+            Self::VolatileOutsideDevices => f.write_str(
+                "volatile objects outside device memory are changed only by the program",
+            ),
+            Self::VolatileScalars => f.write_str(
+                "a volatile object that is copied as a whole, or read through a pointer without \
+                 that qualifier, has the value that the program has written",
+            ),
             Self::NoGuessedPointers => f.write_str(
                 "an uninitialised pointer points to no object, whatever is assumed about it",
             ),
@@ -119,12 +130,12 @@ impl Assumptions {
         self.uses.push(AssumptionUse { assumption, node, span });
     }
 
-    /// The assumptions of the code that is reachable from `start`, each with its first use.
+    /// The assumptions of the code that is reachable from some nodes, each with its first use.
     pub fn reachable(
         &self,
         graph: &RawGraph,
         funcs: &[Function],
-        start: NodeId,
+        mut worklist: Vec<NodeId>,
     ) -> BTreeMap<Assumption, Span> {
         let mut found = BTreeMap::new();
         if self.uses.is_empty() {
@@ -133,7 +144,6 @@ impl Assumptions {
         let leaving = graph.leaving();
         let entry = |func: cfa::FuncId| funcs[func.index()].body.map(|body| body.entry);
         let mut reached = vec![false; graph.len()];
-        let mut worklist = vec![start];
         while let Some(node) = worklist.pop() {
             if std::mem::replace(&mut reached[node.index()], true) {
                 continue;

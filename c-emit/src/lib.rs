@@ -16,6 +16,7 @@
 //! ```
 
 mod assumptions;
+mod interrupt_masks;
 mod sites;
 mod value;
 
@@ -24,6 +25,7 @@ use c_syntax::ast::Binary;
 use cfa::{ExprId, Exprs, Fault, HavocOrigin, MachineModel, NodeId, Op, Operands, VarId};
 
 pub use assumptions::{Assumption, Assumptions};
+pub use interrupt_masks::{MASK_TYPE, access_mask};
 pub use sites::{Header, Sites};
 pub use value::{Place, Slot, Val};
 

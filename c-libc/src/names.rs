@@ -50,6 +50,30 @@ pub fn has_global_effects(name: &str) -> bool {
     NAMES.contains(plain_name(name))
 }
 
+/// Whether a function starts a thread, or has a function called later that it finds in a structure.
+pub fn starts_concurrency(name: &str) -> bool {
+    static NAMES: Names = LazyLock::new(|| {
+        names(
+            "pthread_create thrd_create clone timer_create mq_notify getaddrinfo_a aio_read aio_write
+             aio_fsync lio_listio sigaction sigvec",
+        )
+    });
+    NAMES.contains(name)
+}
+
+/// Whether a function belongs to `<signal.h>`, whose models hold only on Linux.
+pub fn concerns_signals(name: &str) -> bool {
+    static NAMES: Names = LazyLock::new(|| {
+        names(
+            "signal raise sigaction sigprocmask sigemptyset sigfillset sigaddset sigdelset sigismember",
+        )
+    });
+    NAMES.contains(name)
+}
+
+/// The model that runs the handler of a signal that arrives.
+pub const DELIVER_SIGNAL: &str = "__deliver_signal";
+
 /// The functions that never return, even if their declarations do not say so. In a program with one
 /// thread, the end of that thread is the end of the process.
 pub static NORETURN: Names = LazyLock::new(|| {
@@ -119,6 +143,10 @@ pub fn assumption(name: &str) -> Option<&'static str> {
         }
         "getopt" | "getopt_long" => "the environment variable POSIXLY_CORRECT is not set",
         "strerror" => "a message of 'strerror' is any text of at most 49 characters, as in glibc",
+        "signal" | "sigaction" | "sigprocmask" | "raise" => {
+            "no signal is ignored or blocked at the start, and a handler that 'signal' installs \
+             stays installed"
+        }
         "qsort" => "the comparator of 'qsort' defines a total order",
         "fesetround" => {
             "operators on constants round to nearest and all others in the current mode, as with gcc -O0"

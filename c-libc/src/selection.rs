@@ -31,7 +31,7 @@ const HIDDEN: &str = "__hidden_";
 /// The prefix of the helpers in `models/extents.c`.
 pub(crate) const EXTENT: &str = "__extent_";
 
-const TEXTS: [&str; 22] = [
+const TEXTS: [&str; 23] = [
     include_str!("models/builtins.c"),
     include_str!("models/complex.c"),
     include_str!("models/ctype.c"),
@@ -45,6 +45,7 @@ const TEXTS: [&str; 22] = [
     include_str!("models/inet.c"),
     include_str!("models/math.c"),
     include_str!("models/numbers.c"),
+    include_str!("models/signal.c"),
     include_str!("models/socket.c"),
     include_str!("models/stdio.c"),
     include_str!("models/stdlib.c"),
@@ -72,6 +73,8 @@ const NEEDS: &[(&str, &[&str])] = &[
     ("swprintf", &WIDE_PRINTING),
     ("__errno_location", &["__errno_any", "__errno_set"]),
     ("atexit", &["__run_exit_handlers"]),
+    ("signal", &[names::DELIVER_SIGNAL]),
+    ("sigaction", &[names::DELIVER_SIGNAL]),
     ("qsort", &["__qsort_1", "__qsort_2", "__qsort_4", "__qsort_8"]),
     ("__ctype_b_loc", &["__ctype_b_of"]),
     ("__ctype_tolower_loc", &["__ctype_tolower_of"]),

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //! What the template of GNU inline assembly may do, judged by its mnemonics.
 
+use cfa::Architecture;
+
+use crate::interrupt_masks::{self, MaskAccess};
+
 /// Instructions that only wait or order memory accesses.
 const BARRIERS: [&str; 6] = ["nop", "rep", "pause", "mfence", "lfence", "sfence"];
 
@@ -44,6 +48,24 @@ impl<'t> Template<'t> {
     /// Whether it is empty, or only waits or orders memory accesses.
     pub fn is_barrier(&self) -> bool {
         self.0.iter().flatten().all(|word| BARRIERS.contains(word))
+    }
+
+    /// Its accesses to the processor's interrupt mask, given the numbers of its outputs and inputs.
+    ///
+    /// # Errors
+    ///
+    /// The mnemonic of an instruction that may unmask interrupts and is not understood.
+    pub fn mask_accesses(
+        &self,
+        architecture: Architecture,
+        operands: [usize; 2],
+    ) -> Result<Vec<MaskAccess>, &'t str> {
+        interrupt_masks::accesses(&self.0, architecture, operands)
+    }
+
+    /// Whether it only accesses that mask, waits, or orders memory accesses.
+    pub fn only_masks(&self, architecture: Architecture) -> bool {
+        self.0.iter().all(|words| interrupt_masks::only_masks(architecture, words))
     }
 
     /// Whether all its results come from the environment.

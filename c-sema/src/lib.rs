@@ -37,6 +37,7 @@ pub mod declared;
 pub mod enumerations;
 pub mod environment;
 pub mod initialisers;
+pub mod interrupt_masks;
 pub mod layout;
 pub mod literals;
 pub mod overloads;

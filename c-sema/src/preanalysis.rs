@@ -22,6 +22,7 @@ pub struct Preanalysis<'a> {
     taken_anywhere: FxHashSet<SymbolKey<'a>>,
     /// The names that occur other than as the callee of a direct call.
     valued: FxHashSet<&'a str>,
+    handlers: Vec<SymbolKey<'a>>,
     functions: FxHashMap<SymbolKey<'a>, FunctionFacts>,
     /// The functions that read variadic arguments, by file and offset.
     variadic_readers: FxHashSet<(usize, u32)>,
@@ -56,6 +57,7 @@ impl<'a> Preanalysis<'a> {
             taken: FxHashMap::default(),
             taken_anywhere: FxHashSet::default(),
             valued: FxHashSet::default(),
+            handlers: Vec::new(),
             functions: FxHashMap::default(),
             variadic_readers: FxHashSet::default(),
             cycles: Vec::new(),
@@ -101,6 +103,7 @@ impl<'a> Preanalysis<'a> {
     ) {
         let symbols = self.symbols;
         self.valued.extend(ast.hooks.iter().map(|(name, _)| symbols.key(file, name).name));
+        self.handlers.extend(ast.handlers.iter().map(|(name, _)| symbols.key(file, name)));
         let locals = locals_of(ast, functions);
         let mut called = vec![false; ast.exprs.len()];
         // The `&` expressions that do not count as taking an address.
@@ -193,6 +196,9 @@ impl<'a> Preanalysis<'a> {
             found.sort_unstable();
             found.dedup();
             callees.push(found);
+        }
+        for handler in self.handlers.iter().filter_map(|handler| number.get(handler)) {
+            callers[*handler].0 += 2;
         }
         let recursive = on_cycles(&callees);
         for (at, name) in order.iter().enumerate() {

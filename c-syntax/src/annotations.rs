@@ -16,6 +16,8 @@ pub enum Annotation {
     /// `cleanup(f)`, with the offset of `f`.
     Cleanup(u32),
     Hook(Hook),
+    Interrupt,
+    Signal,
     Weak,
     Common,
     Noreturn,
@@ -114,6 +116,8 @@ fn attribute(name: &str, string: &str, last: Range) -> Option<Annotation> {
     Some(match name {
         "alias" => Annotation::Alias(last),
         "weak" | "weak_import" => Annotation::Weak,
+        "interrupt" | "interrupt_handler" | "isr" => Annotation::Interrupt,
+        "signal" => Annotation::Signal,
         "common" => Annotation::Common,
         "noreturn" => Annotation::Noreturn,
         "gnu_inline" => Annotation::GnuInline,

@@ -38,8 +38,8 @@ pub fn load(sources: &[Source], options: &Options) -> Result<Program, LoadError>
     link(sources, options, &[], |_, _| {})
 }
 
-/// Like [`load`], but without the definitions that the entry function, constructors and destructors
-/// cannot reach by a call or an address.
+/// Like [`load`], but without the definitions that the entry function, constructors, destructors
+/// and interrupt handlers cannot reach by a call or an address.
 ///
 /// # Errors
 ///
@@ -48,6 +48,7 @@ pub fn load_reachable(sources: &[Source], options: &Options) -> Result<Program, 
     check_lengths(sources)?;
     let mut roots: Vec<&str> = c_libc::imports().collect();
     roots.push(&options.entry);
+    roots.extend(options.firmware.handlers.iter().map(|handler| &*handler.name));
     let unused = lazy_parsing::unused_bodies(sources, &roots);
     link(sources, options, &unused, prune).or_else(|_| link(sources, options, &[], prune))
 }
@@ -76,6 +77,7 @@ fn link(
         )
         .map_err(|error| error.locate(source, options.line_markers))?;
         c_libc::forget_inline_copies(&mut ast, &source.text);
+        ast.handlers.extend(options.firmware.handlers.iter().map(|it| (&*it.name, false)));
         parsed.push(ast);
     }
     let symbols = symbols::Symbols::resolve(sources, &parsed, options);

@@ -109,9 +109,10 @@ impl DefiniteAssignment {
 /// Whether a havoc initialises its variable. Unmodelled values are poison.
 pub(crate) fn gives_value(origin: &HavocOrigin, storage: Storage, nans: bool) -> bool {
     match origin {
-        HavocOrigin::Nondet { .. } | HavocOrigin::Output { .. } | HavocOrigin::LeakedObject(_) => {
-            true
-        }
+        HavocOrigin::Nondet { .. }
+        | HavocOrigin::Output { .. }
+        | HavocOrigin::External(_)
+        | HavocOrigin::LeakedObject(_) => true,
         HavocOrigin::Uninitialised | HavocOrigin::Placement => storage == Storage::Inputs,
         HavocOrigin::Unmodelled { .. } | HavocOrigin::ForeignTarget => false,
         HavocOrigin::NanBits => nans,

@@ -373,6 +373,11 @@ impl<'p> Machine<'p> {
                 _ => 0,
             },
             Query::IsUnknown => 0,
+            Query::IsDevice { bytes } => {
+                let (first, bytes) = (self.eval(pointer)?.number, self.eval(bytes)?.number);
+                let is_inside = self.module.is_device_memory(first, first + bytes.max(1) - 1);
+                (found.is_none() && is_inside).into()
+            }
             Query::Accessible { bytes, write } => {
                 let bytes = self.eval(bytes)?.number;
                 self.range(pointer, bytes, write).is_ok().into()

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //! A cursor that appends code to a module.
 
+use std::collections::BTreeMap;
+
+use cfa::firmware::External;
 use cfa::{
     BinOp, CmpOp, ExprId, HavocOrigin, IntTy, Module, NodeId, Op, RegionId, Scope, Span, VarId,
 };
@@ -26,6 +29,44 @@ impl<'m> Builder<'m> {
         let mut builder = Builder::new(module, start, span);
         build(&mut builder);
         builder.flow_to(end);
+    }
+
+    /// Inserts code before an edge that is no branch. The edge keeps its index.
+    pub(crate) fn before(module: &mut Module, at: usize, build: impl FnOnce(&mut Builder<'_>)) {
+        let cfa::Edge { src, span, .. } = module.graph.edges[at];
+        let mut builder = Builder::new(module, src, span);
+        build(&mut builder);
+        let end = builder.current;
+        module.graph.edges[at].src = end;
+    }
+
+    /// Inserts operations at nodes, ahead of all edges that leave them.
+    pub(crate) fn at_nodes(module: &mut Module, insertions: BTreeMap<NodeId, Vec<Op>>) {
+        let leaving = module.graph.leaving();
+        for (node, ops) in insertions {
+            let edges = leaving.of(node.index());
+            let Some(&first) = edges.first() else { continue };
+            let end = module.graph.chain(node, ops, module.graph.edges[first as usize].span);
+            edges.iter().for_each(|&at| module.graph.edges[at as usize].src = end);
+        }
+    }
+
+    /// Inserts operations between the initialisation of the program and its entry function.
+    pub(crate) fn at_startup(module: &mut Module, ops: Vec<Op>) {
+        let main = &module.funcs[module.main.index()];
+        let (entry, span) = (main.body.expect("it is the entry function").entry, main.span);
+        let (start, startup) = (module.graph.node(module.main, true), module.startup_edges());
+        if module.start == entry {
+            module.start = start;
+        }
+        for at in startup {
+            let edge = &mut module.graph.edges[at];
+            if edge.dst == entry {
+                edge.dst = start;
+            }
+        }
+        let end = module.graph.chain(start, ops, span);
+        module.graph.edge(end, entry, Op::Skip, span);
     }
 
     /// Replaces the operation of an edge by code.
@@ -100,6 +141,24 @@ impl<'m> Builder<'m> {
         let var = self.temporary(ty);
         self.emit(Op::Havoc { var, origin });
         self.module.read(var)
+    }
+
+    /// A condition as a ghost variable, so that reports do not show a branch on it.
+    pub(crate) fn hidden(&mut self, cond: ExprId) -> ExprId {
+        if self.module.exprs.is_constant(cond) {
+            return cond;
+        }
+        let var = self.temporary(self.module.exprs.ty(cond));
+        self.module.vars[var.index()].ghost = true;
+        self.emit(Op::Assign { var, value: cond });
+        self.module.read(var)
+    }
+
+    /// An input that is a truth value.
+    pub(crate) fn choice(&mut self, external: External) -> ExprId {
+        let value = self.havoc(HavocOrigin::External(external), IntTy { bits: 8, signed: false });
+        self.module.vars.last_mut().expect("just created").truth = true;
+        value
     }
 
     pub(crate) fn load(&mut self, addr: ExprId, ty: IntTy, region: RegionId) -> ExprId {

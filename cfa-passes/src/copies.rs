@@ -17,29 +17,31 @@ pub(crate) type Expansions = BTreeMap<usize, Range<usize>>;
 
 /// Expands fills and the copies of units, which the points-to analysis then sees as accesses.
 pub(crate) fn expand_units(module: &mut Module) -> Expansions {
-    let mut expansions = Expansions::new();
-    for at in 0..module.graph.edges.len() {
-        let (first, region) = (module.graph.edges.len(), RegionId::SHARED);
-        match module.graph.edges[at].op.as_object() {
-            Some(&ObjectOp::Copy { to, from, size, shape: CopyShape::Units(bytes) }) => {
-                let ty = IntTy { bits: 8 * bytes, signed: false };
-                Builder::replace(module, at, |code| {
-                    code.counted_loop(size, bytes.into(), |code, offset| {
-                        copy_cell(code, [to, from], offset, Cell { offset: 0, ty, region });
-                    });
+    let edges = 0..module.graph.edges.len();
+    edges.filter_map(|at| Some((at, expand_unit(module, at)?))).collect()
+}
+
+/// Expands an edge if it is such an operation, and returns the new edges.
+pub(crate) fn expand_unit(module: &mut Module, at: usize) -> Option<Range<usize>> {
+    let (first, region) = (module.graph.edges.len(), RegionId::SHARED);
+    match module.graph.edges[at].op.as_object() {
+        Some(&ObjectOp::Copy { to, from, size, shape: CopyShape::Units(bytes) }) => {
+            let ty = IntTy { bits: 8 * bytes, signed: false };
+            Builder::replace(module, at, |code| {
+                code.counted_loop(size, bytes.into(), |code, offset| {
+                    copy_cell(code, [to, from], offset, Cell { offset: 0, ty, region });
                 });
-            }
-            Some(&ObjectOp::Fill { to, value, size }) => Builder::replace(module, at, |code| {
-                code.counted_loop(size, 1, |code, offset| {
-                    let addr = code.module.exprs.offset(to, offset, 1);
-                    code.emit(Op::Store { addr, value, region });
-                });
-            }),
-            _ => continue,
+            });
         }
-        expansions.insert(at, first..module.graph.edges.len());
+        Some(&ObjectOp::Fill { to, value, size }) => Builder::replace(module, at, |code| {
+            code.counted_loop(size, 1, |code, offset| {
+                let addr = code.module.exprs.offset(to, offset, 1);
+                code.emit(Op::Store { addr, value, region });
+            });
+        }),
+        _ => return None,
     }
-    expansions
+    Some(first..module.graph.edges.len())
 }
 
 /// Expands the copies of prefixes. Each byte stays in its region, so the types through which the

@@ -17,6 +17,7 @@
 //! | `arguments` | creates the strings of `argv` |
 //! | `long_jumps` | turns `setjmp` and `longjmp` into returns and branches |
 //! | `tail_recursion` | turns tail calls into loops |
+//! | `firmware` | turns reads of device memory into inputs; lets interrupt and signal handlers run |
 //! | `lifetimes` | marks the ends of blocks; allocates escaping locals dynamically |
 //! | `copies` | expands copies and fills into loads and stores |
 //! | `byte_order` | reverses the bytes of accesses on a big-endian target, where that can be observed |
@@ -34,6 +35,7 @@ mod builder;
 mod byte_order;
 mod checks;
 mod copies;
+mod firmware;
 mod havoc;
 mod lifetimes;
 mod long_jumps;
@@ -56,6 +58,7 @@ use cfa_analysis::memory::{self, Environment, Escape};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 pub use cfa_analysis::memory::Assumption;
+pub use firmware::Interrupts;
 pub use lifetimes::{Local, Scopes};
 pub use long_jumps::{JumpCall, LongJumps};
 pub use orders::{Operand, Sequencing, UNSPECIFIED_ORDER, Unsequenced, is_shared};
@@ -69,6 +72,10 @@ pub struct Annotations {
     pub scopes: Scopes,
     /// The evaluations whose order is unspecified.
     pub sequencing: Sequencing,
+    /// The handlers, and what masks them.
+    pub interrupts: Interrupts,
+    /// For each access that a pass tests for device memory, the node before that test.
+    device_tests: FxHashMap<usize, NodeId>,
     /// The functions that stand for code which is not analysed.
     pub stubs: Vec<Stub>,
     /// The lvalues that have each address: their ends by file and start.
@@ -144,7 +151,7 @@ enum Restart {
 pub fn run(
     mut module: Module,
     mut annotations: Annotations,
-    sites: &Sites,
+    mut sites: Sites,
     options: &Options,
 ) -> Result<Flattened, NeedsExternalsInMemory> {
     let strings = annotations.argument_strings.map(|at| arguments::create_strings(&mut module, at));
@@ -154,6 +161,7 @@ pub fn run(
     if !options.loop_sites {
         tail_recursion::eliminate(&mut module);
     }
+    let preemption = firmware::add_handlers(&mut module, &mut annotations, &mut sites, options);
     addresses::place(&mut module);
     let asks_liveness = |edge: &cfa::Edge| {
         matches!(edge.op.as_object(), Some(ObjectOp::Query { query: Query::Accessible { .. }, .. }))
@@ -163,6 +171,7 @@ pub fn run(
     if tracks_lifetimes {
         lifetimes::mark_ends(&mut module, &annotations.scopes);
     }
+    assumptions.extend(firmware::interleave(&mut module, &mut annotations, preemption.as_ref(), options)?);
     loop {
         let may_restart = tracks_lifetimes && !annotations.scopes.locals.is_empty();
         let pristine = may_restart.then(|| module.clone());
@@ -197,7 +206,8 @@ fn flatten(
         edges.filter(|(_, edge)| is_block_op(edge)).map(|(at, edge)| (at, edge.clone()));
     let block_ops = Vec::from_iter(block_ops);
     let first_generated = module.graph.edges.len();
-    let expansions = copies::expand_units(&mut module);
+    let mut expansions = copies::expand_units(&mut module);
+    expansions.extend(annotations.sequencing.expanded.clone());
     let (reachable, has_memory) = (module.reachable_edges(), has_memory(&module));
     let mut partition =
         memory::partition(&module, &annotations.environment(options)).ok_or(Restart::Externals)?;
@@ -245,6 +255,12 @@ fn flatten(
     for (guard, edge) in &mut guards {
         guard.operands.exprs_mut().into_iter().for_each(|expr| *expr = images[expr.index()]);
         *edge = *instrumentation.origins.get(edge).unwrap_or(edge);
+        // An access to a device passes the checks of the access, and does not skip them.
+        if let Some(&test) = annotations.device_tests.get(edge)
+            && !module.is_model(module.graph.func(test))
+        {
+            guard.node = Some(test);
+        }
     }
     dead_stores.iter_mut().for_each(|(_, op)| substitute(op, &images));
     if assumed.exits_come_first {

@@ -13,6 +13,7 @@ use crate::builder::Builder;
 use crate::copies::for_each_cell;
 
 /// A function whose body performs the side effects of code that is not analysed.
+#[derive(Clone)]
 pub struct Stub {
     /// The function; its entry has no edges yet.
     pub func: FuncId,
@@ -28,6 +29,7 @@ pub struct Stub {
 }
 
 /// A value that may be an address.
+#[derive(Clone)]
 pub struct StubArgument {
     /// Its value within the stub: a constant or a parameter.
     pub pointer: ExprId,

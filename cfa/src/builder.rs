@@ -54,6 +54,11 @@ impl RawGraph {
         self.nodes[node.index()].0
     }
 
+    /// Whether a node is pinned against skip contraction.
+    pub fn is_pinned(&self, node: NodeId) -> bool {
+        self.nodes[node.index()].1
+    }
+
     /// The edges that leave each node.
     pub fn leaving(&self) -> Adjacency {
         Adjacency::new(self.nodes.len(), self.edges.iter().map(|edge| edge.src.index()))

@@ -22,8 +22,17 @@ pub enum Construct {
     /// The last case of a call through a pointer, in which it equals no function of a suitable
     /// type. Only undefined behaviour or a pointer from the environment leads there.
     InvalidCallee,
+    /// A construct that may start a thread or let a handler run.
+    Interfering(Box<Construct>),
     /// Any other construct. The text is only ever shown.
     Other(Arc<str>),
+}
+
+impl Construct {
+    /// Whether functions of the program may run because of it, then or at any later time.
+    pub fn may_interfere(&self) -> bool {
+        matches!(self, Self::Callback { .. } | Self::Interfering(_))
+    }
 }
 
 impl fmt::Display for Construct {
@@ -39,6 +48,7 @@ impl fmt::Display for Construct {
             Self::InvalidCallee => {
                 f.write_str("call through an invalid or incompatible function pointer")
             }
+            Self::Interfering(construct) => construct.fmt(f),
             Self::Other(text) => f.write_str(text),
         }
     }

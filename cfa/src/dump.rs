@@ -37,6 +37,9 @@ impl Program {
             Op::Havoc { var, origin: HavocOrigin::Output { function } } => {
                 format!("{} = output of {function}()", self.var(*var).name)
             }
+            Op::Havoc { var, origin: HavocOrigin::External(external) } => {
+                format!("{} = ? ({})", self.var(*var).name, external.description())
+            }
             Op::Havoc { var, origin } => {
                 let what = origin.unmodelled().map_or(String::new(), |what| format!(" ({what})"));
                 format!("{} = ?{what}", self.var(*var).name)

@@ -99,6 +99,8 @@ pub enum HavocOrigin {
         /// The name of the called function, or `asm`.
         function: Arc<str>,
     },
+    /// An input from a device, or the timing of an interrupt or a signal.
+    External(crate::firmware::External),
     /// A variable without initialiser, or a function that ends without returning a value.
     Uninitialised,
     /// A value that is not modelled (a sine) or unspecified (an evaluation order). The havoc
@@ -138,6 +140,7 @@ impl HavocOrigin {
         match self {
             HavocOrigin::Nondet { .. }
             | HavocOrigin::Output { .. }
+            | HavocOrigin::External(_)
             | HavocOrigin::Uninitialised => None,
             HavocOrigin::ForeignTarget => {
                 Some("which object a pointer from outside the program points to")

@@ -11,7 +11,8 @@
 //! ```
 //!
 //! - IR: [`ir`], [`ids`], [`exprs`], `program`, `step`; [`verify`] checks its invariants.
-//! - Semantics: [`mod@eval`], `machine_model`, `libc`, [`assertions`], [`checks`], [`property`].
+//! - Semantics: [`mod@eval`], `machine_model`, `libc`, [`assertions`], [`checks`], [`property`],
+//!   [`firmware`].
 //! - Analyses: [`loops`], [`liveness`], [`postdominators`], `scc`, `relevance`.
 //! - Transformations: [`builder`], `rewrite`, `slice`, `path_program`, `summarized`.
 //! - Source mapping: [`location`], [`encoding`], [`names`], [`sites`], [`cexpr`], [`dump`].
@@ -25,6 +26,7 @@ pub mod dump;
 pub mod encoding;
 pub mod eval;
 pub mod exprs;
+pub mod firmware;
 mod function_key;
 pub mod ids;
 pub mod ir;

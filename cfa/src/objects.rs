@@ -156,6 +156,11 @@ pub enum Query {
     DynamicSize,
     /// Whether its object is unknown.
     IsUnknown,
+    /// Whether it has no object, and a range at its address lies in [`Module::device_memory`].
+    IsDevice {
+        /// The number of bytes.
+        bytes: ExprId,
+    },
     /// Whether [`Check::Access`] would succeed.
     Accessible {
         /// The number of bytes.
@@ -173,7 +178,11 @@ impl ObjectOp {
             Self::Copy { to, from: other, size, .. } | Self::Fill { to, value: other, size } => {
                 vec![to, other, size]
             }
-            Self::Query { pointer, query: Query::Accessible { bytes, .. }, .. } => {
+            Self::Query {
+                pointer,
+                query: Query::Accessible { bytes, .. } | Query::IsDevice { bytes },
+                ..
+            } => {
                 vec![pointer, bytes]
             }
             Self::Query { pointer, .. } | Self::StorageDead(pointer) | Self::Close(pointer) => {
@@ -268,6 +277,8 @@ pub struct Module {
     pub standard_streams: Vec<ObjectId>,
     /// The function whose allocations are streams.
     pub stream_allocator: Option<FuncId>,
+    /// The addresses of device memory.
+    pub device_memory: Vec<std::ops::RangeInclusive<u64>>,
 }
 
 impl Module {

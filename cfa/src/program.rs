@@ -6,6 +6,7 @@ use std::sync::Arc;
 use crate::builder::{Finished, RawGraph};
 use crate::checks::{Faults, Guard};
 use crate::exprs::Exprs;
+use crate::firmware::Firmware;
 use crate::ids::{EdgeId, ExprId, FuncId, NodeId, RegionId, VarId};
 use crate::ir::{
     Body, Edge, Function, HavocOrigin, Linkage, Node, Object, Op, Region, Scope, Span, Var,
@@ -92,6 +93,8 @@ pub struct Options {
     pub faults: Faults,
     /// The bounds of loops.
     pub unwinding: Unwinding,
+    /// Device memory and interrupt handlers.
+    pub firmware: Firmware,
 }
 
 impl Default for Options {
@@ -108,6 +111,7 @@ impl Default for Options {
             ghost_variables: Vec::new(),
             faults: Faults::new(),
             unwinding: Unwinding::default(),
+            firmware: Firmware::default(),
         }
     }
 }

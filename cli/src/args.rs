@@ -9,6 +9,7 @@ use cfa::Category;
 use clap::{Parser, ValueEnum};
 use cli_docs::SelfDescription;
 
+use crate::input::firmware::FirmwareArgs;
 use crate::input::flags::PreprocessorArgs;
 
 /// The format of a dump.
@@ -334,4 +335,6 @@ pub(crate) struct InputArgs {
     /// requested. By default any allocation may fail; with --spec none does, as in SV-COMP.
     #[arg(long, help_heading = "Environment")]
     pub(crate) no_malloc_may_fail: bool,
+    #[command(flatten)]
+    pub(crate) firmware: FirmwareArgs,
 }

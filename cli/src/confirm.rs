@@ -31,6 +31,9 @@ pub(crate) fn confirm(
     counterexample: &Counterexample,
     harness: &Harness,
 ) -> Result<String, String> {
+    if let Some(obstacle) = report::external::obstacle(program, counterexample) {
+        return Err(obstacle);
+    }
     let (emulator, folder) = (emulator(program.machine)?, WorkDir::new()?);
     let sources = sources(program, &input.property, counterexample, harness, &folder)?;
     let executable = folder.0.path().join("run");

@@ -174,6 +174,9 @@ impl FuzzInput {
             Origin::Function(name) | Origin::Output(name) => {
                 Some(format!("'{name}' gives particular values"))
             }
+            Origin::External(external) => {
+                (input.value != 0).then(|| format!("{} matters", external.description()))
+            }
             Origin::Uninitialised => None,
         });
         let empty =

@@ -2,6 +2,7 @@
 //! Reads the program and the property.
 
 mod database;
+pub(crate) mod firmware;
 pub(crate) mod flags;
 mod precompiled;
 mod probe;
@@ -95,6 +96,7 @@ impl Input {
                 (None, false) => Allocation::MayFail,
             },
             line_markers: false,
+            firmware: args.firmware.resolve(target.machine)?,
             ..Options::default()
         };
         let mut sources = Vec::new();

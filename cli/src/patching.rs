@@ -175,6 +175,10 @@ impl<'a> Job<'a> {
             selection.checks.push([Category::Assertions].into());
         }
         let mut input = Input::read(&args.programs, &selection, &config, false)?;
+        if input.options.firmware != Default::default() {
+            Err("loops that devices or handlers affect cannot be abstracted; use cpa-verify"
+                .to_owned())?;
+        }
         follow_line_markers(&mut input);
         let originals =
             input.units.iter().map(|unit| input::read(&unit.path)).collect::<Result<_, _>>()?;

@@ -3,10 +3,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use cfa::{Program, Step, Var, floats};
+use cfa::{Program, Span, Step, Var, floats};
 use cpa_core::Counterexample;
 
 use crate::environment;
+use crate::external;
 use crate::inputs::{self, Input, Origin};
 use crate::objects::short;
 use crate::source::{Excerpt, SourceMap, is_word};
@@ -41,8 +42,9 @@ pub fn inputs(sources: &SourceMap<'_>, counterexample: &Counterexample) -> Vec<S
         let var = program.var(first.var);
         first.edge == next.edge && var.ty.bits == 8 && !var.truth && is_element(sources, first)
     };
+    let interrupted = external::interrupted(program, counterexample);
     all.chunk_by(is_same_array)
-        .filter_map(|inputs| line(sources, inputs))
+        .filter_map(|inputs| line(sources, &interrupted, inputs))
         .chain(arguments)
         .chain(values.map(|object| format!("getenv() obtains {}", object.literal())))
         .chain(
@@ -86,7 +88,11 @@ fn is_element(sources: &SourceMap<'_>, input: &Input) -> bool {
 }
 
 /// Formats one input, or the bytes of an array; `None` for temporaries and default library choices.
-fn line(sources: &SourceMap<'_>, inputs: &[Input]) -> Option<String> {
+fn line(
+    sources: &SourceMap<'_>,
+    interrupted: &BTreeMap<usize, Span>,
+    inputs: &[Input],
+) -> Option<String> {
     let (program, input) = (sources.program, &inputs[0]);
     let var = program.var(input.var);
     let source = sources.excerpt(program.edge(input.edge).span);
@@ -120,6 +126,18 @@ fn line(sources: &SourceMap<'_>, inputs: &[Input]) -> Option<String> {
                 Some(name) => format!("{place}: {name} = {function}() = {value}"),
                 None => format!("{place}: {function}() = {value}"),
             })
+        }
+        Origin::External(origin) => {
+            let span = input.step.and_then(|step| interrupted.get(&step).copied());
+            let span = span.unwrap_or(program.edge(input.edge).span);
+            let mut at = external::quoted(sources, span);
+            if input.step.is_none()
+                && program.is_dispatcher(program.node(program.edge(input.edge).src).func)
+            {
+                at = "a later step".into();
+            }
+            let text = external::describe(origin, var, input.value, &at)?;
+            Some(format!("{}: {text}", sources.excerpt(span).location))
         }
         Origin::Library(choice) => {
             (input.value != 0).then(|| format!("{place}: {}", choice.describe(input.value)))

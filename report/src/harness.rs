@@ -66,6 +66,7 @@ pub fn harness(program: &Program, property: &Property, counterexample: &Countere
     caveats
         .extend(writers.iter().map(|name| format!("the outputs of '{name}' are not reproduced")));
     caveats.extend(fault_injection::caveats(&inputs));
+    caveats.extend(crate::external::obstacle(program, counterexample));
     let fault = failed_guard(program, counterexample).map(|guard| guard.fault);
     let (wrappers, mut wrapped) = fault_injection::wrappers(program, &inputs, fault);
     wrapped.extend(has_strings.then_some("main"));

@@ -18,6 +18,8 @@ pub enum Origin {
     Output(Arc<str>),
     /// A choice of the environment inside the C library.
     Library(Choice),
+    /// A device, an interrupt or a signal.
+    External(cfa::firmware::External),
     /// The value of a variable that the program has not initialised.
     Uninitialised,
 }
@@ -66,6 +68,7 @@ fn input(program: &Program, edge: EdgeId, step: Option<usize>, value: i128) -> O
         HavocOrigin::Nondet { function } => Choice::of(function)
             .map_or_else(|| Origin::Function(Arc::clone(function)), Origin::Library),
         HavocOrigin::Output { function } => Origin::Output(Arc::clone(function)),
+        HavocOrigin::External(external) => Origin::External(external.clone()),
         HavocOrigin::Uninitialised => Origin::Uninitialised,
         HavocOrigin::Unmodelled { .. }
         | HavocOrigin::ForeignTarget

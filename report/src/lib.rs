@@ -26,6 +26,7 @@ pub mod checks;
 mod constraint;
 pub mod counterexample;
 mod environment;
+pub mod external;
 mod fault_injection;
 mod final_state;
 pub mod graph;

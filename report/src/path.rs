@@ -14,6 +14,7 @@ use cfa::{EdgeId, ExprId, Guard, NodeId, Op, Operands, Program, RegionId, Span, 
 use cpa_core::{Counterexample, Step};
 use itertools::Itertools;
 
+use crate::external;
 use crate::final_state::input_at;
 use crate::inputs::{decimal, inputs};
 use crate::objects::{Objects, Origin, short};
@@ -148,6 +149,8 @@ fn dynamic_slice(events: &mut [Event], mut needed: BTreeSet<Slot>) {
 /// An active call.
 struct Frame {
     call: Span,
+    /// Whether a dispatcher makes it.
+    is_handler: bool,
     /// The variables of an outer activation of the callee.
     saved: Vec<(VarId, i128)>,
 }
@@ -226,8 +229,14 @@ impl<'a> Tracer<'a> {
     }
 
     /// The active calls in the user's code, the innermost first.
-    pub(crate) fn callers(&self) -> impl Iterator<Item = Span> {
+    fn callers(&self) -> impl Iterator<Item = Span> {
         self.stack.iter().rev().map(|frame| frame.call).filter(|&call| self.program.is_users(call))
+    }
+
+    /// Those of them since the latest interruption, if a handler is running.
+    pub(crate) fn own_callers(&self) -> impl Iterator<Item = Span> {
+        let frames = self.stack.iter().rev().take_while(|frame| !frame.is_handler);
+        frames.map(|frame| frame.call).filter(|&call| self.program.is_users(call))
     }
 
     pub(crate) fn eval(&self, expr: ExprId) -> i128 {
@@ -289,13 +298,41 @@ impl<'a> Tracer<'a> {
         let is_guard = matches!(edge.op, Op::Assume { .. })
             && (self.guards.contains(&edge.src)
                 || program.read_by(&edge.op).into_iter().any(is_ghost));
-        if is_guard || program.is_shadow(&edge.op) || edge.op.written().is_some_and(is_ghost) {
+        let is_dispatch = program.is_dispatcher(program.node(edge.src).func)
+            || matches!(edge.op, Op::Call { callee, .. } if program.is_dispatcher(callee));
+        if is_dispatch {
+            self.describe_dispatch(index, step, &mut event);
+        } else if is_guard || program.is_shadow(&edge.op) || edge.op.written().is_some_and(is_ghost)
+        {
             event.defined.clear();
         } else {
             let is_telling = self.describe(index, step, &mut event.step);
             event.is_visible = is_telling && (is_users || event.step.kind == StepKind::Input);
         }
         event
+    }
+
+    /// Of the steps that run a handler, shows only where it begins and ends.
+    fn describe_dispatch(&self, index: usize, step: Step, event: &mut Event) {
+        let (program, shown) = (self.program, &mut event.step);
+        let text = match (step, &program.edge(step.edge()).op) {
+            (_, Op::Havoc { var, origin: HavocOrigin::External(origin) }) => {
+                let call = self.callers().next();
+                let at = call.map(|call| external::quoted(self.sources, call)).unwrap_or_default();
+                shown.kind = StepKind::Input;
+                shown.place = call.map(|call| self.sources.excerpt(call).location);
+                let value = self.inputs.get(&index).copied().unwrap_or(0);
+                external::describe(origin, program.var(*var), value, &at)
+            }
+            (Step::Leave(_), Op::Call { callee, .. }) if !program.is_dispatcher(*callee) => {
+                shown.kind = StepKind::Return;
+                Some("the handler returns".into())
+            }
+            _ => None,
+        };
+        if let Some(text) = text {
+            (shown.text, shown.matters, event.is_visible) = (text, true, true);
+        }
     }
 
     /// Updates the state, and records definitions and uses. `span` is in the user's code.
@@ -347,7 +384,8 @@ impl<'a> Tracer<'a> {
                     .iter()
                     .filter(|(var, _)| program.var(**var).scope == Scope::Local(*callee));
                 let saved = own.map(|(&var, &value)| (var, value)).collect();
-                self.stack.push(Frame { call: edge.span, saved });
+                let is_handler = program.is_dispatcher(program.node(edge.src).func);
+                self.stack.push(Frame { call: edge.span, is_handler, saved });
                 let params = program.func(*callee).params.iter().copied();
                 event.defined.extend(params.clone().map(Slot::Var));
                 return self.vars.extend(params.zip(values));
@@ -424,6 +462,12 @@ impl<'a> Tracer<'a> {
                 shown.values = self.values([*var]);
                 self.source_texts.remove(var);
                 shown.text = format!("{} obtains {}", shown.text, decimal(program.var(*var), seen));
+            }
+            (_, Op::Havoc { var, origin: HavocOrigin::External(origin) }) => {
+                let (seen, at) = (self.inputs.get(&index).copied(), format!("`{}`", shown.text));
+                let text = external::describe(origin, program.var(*var), seen.unwrap_or(0), &at);
+                let Some(text) = text else { return false };
+                (shown.kind, shown.text) = (StepKind::Input, text);
             }
             (_, Op::Havoc { var, origin }) => {
                 let name = short(&program.var(*var).name);

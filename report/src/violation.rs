@@ -7,14 +7,17 @@ use cfa_interp::Interpreter;
 use cpa_core::{Check, CheckKind, Counterexample};
 use itertools::Itertools;
 
-use crate::counterexample;
 use crate::final_state::final_state;
 use crate::objects::{Origin, count, identifier, resolve};
 use crate::path::{PathStep, Tracer};
 use crate::source::{Excerpt, SourceMap, is_word};
+use crate::{counterexample, external};
 
 /// The number of enclosing calls that are pointed out.
 const MAX_CALLERS: usize = 3;
+
+/// The number of places where a handler has run that are pointed out.
+const MAX_INTERRUPTIONS: usize = 2;
 
 /// A counterexample prepared for output.
 #[derive(Clone, Debug, Default)]
@@ -53,10 +56,12 @@ impl Violation {
             _ => guard.and_then(|guard| explainer.detail(guard)),
         };
         let mut related = explainer.related;
-        let callers = tracer.callers().filter(|&call| call != check.span && run.rest.is_none());
+        let callers = tracer.own_callers().filter(|&call| call != check.span && run.rest.is_none());
         for call in callers.unique().take(MAX_CALLERS) {
             related.push((call, "in this call".into()));
         }
+        let interruptions = external::interruptions(program, run).into_iter().rev();
+        related.extend(interruptions.unique().take(MAX_INTERRUPTIONS));
         related.retain(|(span, _)| program.is_users(*span));
         Self {
             detail: detail.unwrap_or_else(|| "it happens here".into()),
@@ -103,6 +108,9 @@ impl Explainer<'_> {
         let text = program.text(guard.span).trim_start_matches('(');
         let (name, after) = text.split_at(text.find(|c| !is_word(c)).unwrap_or(text.len()));
         let named = resolve(program, name, guard.span);
+        if let Some(detail) = self.undeclared_device(guard) {
+            return Some(detail);
+        }
         Some(match (guard.fault, guard.operands) {
             (Fault::NullDereference, _) => "the pointer is null".into(),
             (Fault::InvalidPointer, _) => {
@@ -154,6 +162,24 @@ impl Explainer<'_> {
             }
             (_, Operands::Value(value)) => format!("the operand is {}", self.value(value)?),
             (_, Operands::None) => return None,
+        })
+    }
+
+    /// Describes an access to an address that may be meant as that of a device register.
+    fn undeclared_device(&self, guard: &Guard) -> Option<String> {
+        let Operands::Access { address, .. } = guard.operands else { return None };
+        let (program, value) = (self.program, self.value(address)?);
+        let has_devices = !program.options.firmware.device_memory.is_empty();
+        let is_constant = program.exprs.as_const(address).is_some();
+        let is_bare_metal = !program.machine.is_linux;
+        let may_be_meant = match guard.fault {
+            Fault::InvalidPointer => is_constant || is_bare_metal || has_devices,
+            Fault::NullDereference => is_constant && is_bare_metal,
+            _ => false,
+        };
+        let advice = if has_devices { "extend" } else { "declare it with" };
+        (may_be_meant && value != 0).then(|| {
+            format!("no object is at {value:#x}; if a device is, {advice} --device-memory")
         })
     }
 

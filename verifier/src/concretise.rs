@@ -105,6 +105,9 @@ fn source(program: &Program, edge: EdgeId) -> Option<(bool, String)> {
             origin: HavocOrigin::Nondet { function } | HavocOrigin::Output { function },
             ..
         } => Some((true, function.to_string())),
+        Op::Havoc { origin: HavocOrigin::External(external), .. } => {
+            Some((true, external.description()))
+        }
         Op::Havoc { var, origin: HavocOrigin::Uninitialised } => {
             Some((false, base_name(&program.var(*var).name)))
         }

@@ -3,11 +3,14 @@
 //!
 //! A user-given unwinding bound ends the executions that exceed it, so no engine sees what follows.
 //! Until such a bound is proved sufficient, the proof of a check that may follow it is reported as
-//! [`Reason::Bounded`].
+//! [`Reason::Bounded`]. Likewise, no engine sees the effects of a thread or handler that an
+//! unsupported construct starts. Until that is proved unreachable, no check is proved that may follow
+//! it, or that lies in a function which such code may call.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use cfa::{Fault, NodeId, Op, Program, Property, Span};
+use cfa::{Fault, NodeId, Op, Program, Property};
+use cfa_analysis::CallGraph;
 use cpa_core::{Check, CheckId, CheckKind, Outcome, Reason, Verdict};
 use itertools::Itertools;
 
@@ -19,11 +22,11 @@ pub(crate) struct Decisions<'a> {
     pub(crate) outcomes: BTreeMap<CheckId, Outcome>,
     /// The checks whose targets were reached or proved unreachable.
     settled: BTreeSet<CheckId>,
-    /// The unwinding bounds of the program that are not proved sufficient.
-    bounds: Vec<Check>,
-    /// The locations that may follow one of them, each with its loop.
-    beyond_bounds: BTreeMap<NodeId, Span>,
-    /// The proofs that were reported as bounded.
+    /// The interfering constructs and then the unwinding bounds that are not proved unreachable.
+    obstacles: Vec<Check>,
+    /// The locations that depend on one of them, each with its index.
+    dependent: BTreeMap<NodeId, usize>,
+    /// The proofs that were not reported because of them.
     withheld: Vec<(Check, Outcome)>,
     /// The first unsupported construct that an execution has reached.
     pub(crate) obstacle: Option<Reason>,
@@ -31,20 +34,15 @@ pub(crate) struct Decisions<'a> {
 
 impl<'a> Decisions<'a> {
     pub(crate) fn new(program: &'a Program, checks: &[Check], observer: &'a dyn Observer) -> Self {
-        let mut bounds = Vec::new();
-        if program.options.faults.contains(&Fault::UnwindingBound) {
-            let faults = [Fault::UnwindingBound].into_iter().collect();
-            bounds = Check::all(program, &Property { calls: vec![], labels: vec![], faults });
-            bounds.retain(|check| is_bound(check) && !check.targets.is_empty());
-        }
+        let obstacles = obstacles(program);
         let skipped = |check: &Check| (check.id, Outcome::unknown(Reason::Skipped));
         Self {
             program,
             observer,
             outcomes: checks.iter().map(skipped).collect(),
             settled: BTreeSet::new(),
-            beyond_bounds: following(program, &bounds),
-            bounds,
+            dependent: dependent(program, &obstacles),
+            obstacles,
             withheld: Vec::new(),
             obstacle: None,
         }
@@ -84,10 +82,10 @@ impl<'a> Decisions<'a> {
     /// Records that the targets of `checks` are unreachable.
     pub(crate) fn proved(&mut self, checks: &[&Check], proof: &Outcome) {
         self.settled.extend(checks.iter().map(|check| check.id));
-        let open_bounds = self.bounds.len();
-        self.bounds.retain(|bound| checks.iter().all(|check| check.targets != bound.targets));
-        if self.bounds.len() < open_bounds {
-            self.beyond_bounds = following(self.program, &self.bounds);
+        let open = self.obstacles.len();
+        self.obstacles.retain(|it| checks.iter().all(|check| check.targets != it.targets));
+        if self.obstacles.len() < open {
+            self.dependent = dependent(self.program, &self.obstacles);
             for (check, proof) in std::mem::take(&mut self.withheld) {
                 self.report_proof(&[&check], &proof);
             }
@@ -96,18 +94,25 @@ impl<'a> Decisions<'a> {
     }
 
     fn report_proof(&mut self, checks: &[&Check], proof: &Outcome) {
-        let mut unbounded = Vec::new();
+        let mut independent = Vec::new();
         for &check in checks {
-            let mut nodes = check.targets.iter().chain(&check.tests);
-            let Some(&span) = nodes.find_map(|node| self.beyond_bounds.get(node)) else {
-                unbounded.push(check);
+            let nodes = check.targets.iter().chain(&check.tests);
+            let Some(&index) = nodes.filter_map(|node| self.dependent.get(node)).min() else {
+                independent.push(check);
                 continue;
             };
-            let reason = Reason::Bounded(self.program.location(span).to_string());
+            let Check { kind, span, .. } = &self.obstacles[index];
+            let place = self.program.location(*span).to_string();
+            let reason = match kind {
+                CheckKind::Unsupported(construct) => {
+                    Reason::Unsupported { construct: construct.clone(), place }
+                }
+                _ => Reason::Bounded(place),
+            };
             self.report(&[check], &Outcome::unknown(reason).assuming(proof.assumptions().to_vec()));
             self.withheld.push((check.clone(), proof.clone()));
         }
-        self.report(&unbounded, proof);
+        self.report(&independent, proof);
     }
 }
 
@@ -115,10 +120,42 @@ fn is_bound(check: &Check) -> bool {
     check.kind == CheckKind::Fault(Fault::UnwindingBound)
 }
 
-/// The locations with an interprocedural path from the test of one of `bounds`, each with its loop.
-fn following(program: &Program, bounds: &[Check]) -> BTreeMap<NodeId, Span> {
+/// The checks of the interfering constructs, followed by those of the unwinding bounds.
+fn obstacles(program: &Program) -> Vec<Check> {
+    let interferes =
+        |op: &Op| matches!(op, Op::Unsupported { construct } if construct.may_interfere());
+    if !program.options.faults.contains(&Fault::UnwindingBound)
+        && !program.edges.iter().any(|edge| interferes(&edge.op))
+    {
+        return Vec::new();
+    }
+    let faults = [Fault::UnwindingBound].into_iter().collect();
+    let mut found = Check::all(program, &Property { calls: vec![], labels: vec![], faults });
+    found.retain(|check| match &check.kind {
+        CheckKind::Unsupported(construct) => construct.may_interfere(),
+        _ => is_bound(check) && !check.targets.is_empty(),
+    });
+    found.sort_by_key(is_bound);
+    found
+}
+
+/// The locations of the functions that may be called through a pointer, and of their callees.
+fn callable_from_outside(program: &Program) -> impl Iterator<Item = NodeId> {
+    let functions = program.objects.iter().filter(|object| object.size == 0);
+    let taken = BTreeSet::from_iter(functions.map(|object| &object.name));
+    let roots = program.funcs.iter().positions(|func| taken.contains(&func.name));
+    let callable = CallGraph::new(program).reachable(roots.map(cfa::FuncId::new));
+    program.node_ids().filter(move |&node| callable.contains(&program.node(node).func))
+}
+
+/// The locations that depend on one of the `obstacles`, each with the index of the first: those with
+/// an interprocedural path from its test, and those that a thread or handler may execute.
+fn dependent(program: &Program, obstacles: &[Check]) -> BTreeMap<NodeId, usize> {
     let mut found = BTreeMap::new();
-    if bounds.is_empty() {
+    if obstacles.first().is_some_and(|first| !is_bound(first)) {
+        found.extend(callable_from_outside(program).map(|node| (node, 0)));
+    }
+    if obstacles.is_empty() {
         return found;
     }
     let returns = program.edges.iter().filter_map(|edge| match edge.op {
@@ -127,14 +164,14 @@ fn following(program: &Program, bounds: &[Check]) -> BTreeMap<NodeId, Span> {
     });
     let returns = returns.into_group_map();
     let mut seen = BTreeSet::new();
-    for bound in bounds {
+    for (index, obstacle) in obstacles.iter().enumerate() {
         // A path returns to every caller only from the functions that it has not entered itself.
-        let mut open = Vec::from_iter(bound.tests.iter().map(|&test| (test, true)));
+        let mut open = Vec::from_iter(obstacle.tests.iter().map(|&test| (test, true)));
         while let Some((node, may_return)) = open.pop() {
             if !seen.insert((node, may_return)) {
                 continue;
             }
-            found.entry(node).or_insert(bound.span);
+            found.entry(node).or_insert(index);
             if may_return && let Some(sites) = returns.get(&node) {
                 open.extend(sites.iter().map(|&site| (site, true)));
             }
@@ -142,9 +179,10 @@ fn following(program: &Program, bounds: &[Check]) -> BTreeMap<NodeId, Span> {
                 open.push((edge.dst, may_return));
                 if let Op::Call { callee, .. } = edge.op {
                     open.extend(program.func(callee).body.map(|body| (body.entry, false)));
-                } else if let Op::Unsupported { .. } = edge.op {
+                } else if is_bound(obstacle) && matches!(edge.op, Op::Unsupported { .. }) {
                     // It may lead anywhere.
-                    return program.node_ids().map(|node| (node, bound.span)).collect();
+                    program.node_ids().for_each(|node| _ = found.entry(node).or_insert(index));
+                    return found;
                 }
             }
         }

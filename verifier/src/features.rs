@@ -132,7 +132,9 @@ impl Scanner<'_> {
             | Op::Assign { .. }
             | Op::Call { .. } => None,
             Op::Havoc {
-                origin: HavocOrigin::Nondet { .. } | HavocOrigin::Output { .. }, ..
+                origin:
+                    HavocOrigin::Nondet { .. } | HavocOrigin::Output { .. } | HavocOrigin::External(_),
+                ..
             } => Some(Feature::Inputs),
             Op::Havoc { .. } => None,
             Op::Alloc { .. } => {

@@ -51,6 +51,8 @@ impl Builder<'_, '_> {
         let name = identifier_at(self.source, at);
         match *link {
             Annotation::Hook(hook) => self.ast.hooks.push((name, hook)),
+            Annotation::Interrupt => self.ast.handlers.push((name, true)),
+            Annotation::Signal => self.ast.handlers.push((name, false)),
             Annotation::Cleanup(function) => {
                 let range = (at, at + name.len() as u32);
                 let callee =

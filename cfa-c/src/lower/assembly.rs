@@ -16,18 +16,26 @@ use super::{Lower, Val};
 impl<'a> Lower<'a> {
     pub(super) fn assembly(&mut self, assembly: &Assembly<'a>, range: Range) -> Val {
         let template = Template::new(&assembly.template);
-        let is_barrier = template.is_barrier();
+        let architecture = self.machine.architecture;
+        let is_barrier =
+            template.is_barrier() || self.preemptible && template.only_masks(architecture);
         let (outputs, inputs) = self.assembly_operands(assembly, is_barrier, range);
         if template.traps() {
             self.check_exit(Roots::StaticAndStack, range);
             self.cur = self.fresh();
             return Val::Void;
         }
+        let mut statuses = Vec::new();
+        if self.preemptible {
+            let accesses = template.mask_accesses(architecture, [outputs.len(), inputs.len()]);
+            statuses = self.access_mask(accesses, &inputs, range);
+        }
         let may_call = self.options.undefined_functions == UndefinedFunctions::Competition;
         let is_symbol = |word: &str| {
             self.symbols.definition(self.file, word).is_some() || self.links.is_noreturn(word)
         };
-        if let Some(word) = template.undeclared_effect(may_call, is_symbol) {
+        if let Some(word) = template.undeclared_effect(may_call, is_symbol).filter(|_| !is_barrier)
+        {
             self.unsupported(format!("inline assembly that uses '{word}'"), range);
             return Val::Void;
         }
@@ -64,6 +72,11 @@ impl<'a> Lower<'a> {
                 }
                 continue;
             };
+            if let Some((_, status)) = statuses.iter().rfind(|(output, _)| *output == at) {
+                let value = self.convert_int(status.clone(), &output.ty, range);
+                self.write(output, value, range);
+                continue;
+            }
             let tied = assembly.inputs.iter().position(|(text, _)| text.parse() == Ok(at));
             let value = match tied.map(|input| &inputs[input]) {
                 Some(value @ Val::Int(expr, ty))

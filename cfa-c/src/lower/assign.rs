@@ -18,7 +18,9 @@ impl Lower<'_> {
     pub(super) fn target(&mut self, at: ExprRef) -> Option<(VarId, Type)> {
         match self.ast().expr(at) {
             Expr::Ident(name) => match self.lookup(name) {
-                Some(Binding::Var(var, ty)) => Some((*var, ty.clone())),
+                Some(Binding::Var(var, ty)) if !self.is_volatile_input(at) => {
+                    Some((*var, ty.clone()))
+                }
                 _ => None,
             },
             _ => None,
@@ -128,6 +130,7 @@ impl Lower<'_> {
                 Val::Aggregate(place.clone(), ty)
             }
             (_, value) => {
+                let begin = target.is_atomic.then(|| self.node_of_its_own(range));
                 let value = match op {
                     None => value,
                     Some(op) => {
@@ -155,7 +158,9 @@ impl Lower<'_> {
                     );
                 }
                 let value = self.convert_implicitly(value, &ty, range);
-                self.write(&target, value, range)
+                let value = self.write(&target, value, range);
+                self.end_atomic(begin, range);
+                value
             }
         }
     }
@@ -195,6 +200,7 @@ impl Lower<'_> {
                 }
                 return opaque(ty);
             }
+            let begin = lvalue.is_atomic.then(|| self.node_of_its_own(range));
             let mut old = self.rvalue(lvalue.clone(), range);
             if let (Val::Int(expr, old_ty), Place::Vars(..), true) =
                 (&old, &lvalue.place, used && !prefix)
@@ -205,6 +211,7 @@ impl Lower<'_> {
             let new = self.stepped(op, old.clone(), range);
             let new = self.convert_implicitly(new, &ty, range);
             let new = self.write(&lvalue, new, range);
+            self.end_atomic(begin, range);
             return if prefix { new } else { old };
         };
         let old = self.read(var, &ty);

@@ -26,9 +26,13 @@ impl Lower<'_> {
         }
     }
 
-    /// The assumptions of the code that is reachable from `start`, each with its first use.
+    /// The assumptions of the code that is reachable from `start` or a handler, with their first uses.
     pub(super) fn reachable_assumptions(&self, start: NodeId) -> BTreeMap<Assumption, Span> {
-        let mut found = self.assumption_uses.reachable(&self.graph, &self.funcs, start);
+        let cfa_passes::Interrupts { handlers, signals, .. } = &self.annotations.interrupts;
+        let handlers = handlers.iter().map(|(func, _)| func).chain(signals);
+        let entries = handlers.filter_map(|func| Some(self.funcs[func.index()].body?.entry));
+        let roots = entries.chain([start]).collect();
+        let mut found = self.assumption_uses.reachable(&self.graph, &self.funcs, roots);
         for name in c_libc::names::INTERPOSABLE {
             if let Some(own) = self.symbols.external(name).and_then(|symbol| symbol.definition) {
                 found.insert(Assumption::Interposed(name), own.span);

@@ -187,7 +187,8 @@ impl<'a> Lower<'a> {
                 (Storage::Static, ty) => {
                     let ty = completed_by(self, ty, *init);
                     let full = format!("{}::{name}", self.cx.name);
-                    let taken = self.preanalysis.is_taken(name, (self.file, self.cx.start));
+                    let taken = self.preemptible
+                        || self.preanalysis.is_taken(name, (self.file, self.cx.start));
                     let more = flexible_room(self, &ty, *init);
                     let binding = self.static_binding(&full, name, ty, taken, more);
                     self.bind(name, binding.clone(), Some(name_range.1));

@@ -278,7 +278,7 @@ impl<'a> Lower<'a> {
 
     fn identifier(&mut self, at: ExprRef, name: &str, range: Range) -> Val {
         match self.lookup(name).cloned() {
-            Some(Binding::Var(var, ty)) => self.read(var, &ty),
+            Some(Binding::Var(var, ty)) if !self.is_volatile_input(at) => self.read(var, &ty),
             Some(Binding::Const(value, ty)) => {
                 if c_sema::enumerations::depends_on_version(self, at, name) {
                     self.rely_on_dialect(
@@ -288,7 +288,7 @@ impl<'a> Lower<'a> {
                 }
                 self.constant(value, ty)
             }
-            Some(Binding::Place(..) | Binding::Opaque(_) | Binding::Func(_)) => {
+            Some(Binding::Var(..) | Binding::Place(..) | Binding::Opaque(_) | Binding::Func(_)) => {
                 let lvalue = self.lvalue(at);
                 self.rvalue(lvalue, range)
             }

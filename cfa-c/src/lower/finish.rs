@@ -40,9 +40,10 @@ impl Lower<'_> {
             alignments: self.memory.alignments,
             standard_streams: self.memory.standard_streams,
             stream_allocator: self.memory.stream_allocator,
+            device_memory: options.firmware.device_memory.clone(),
         };
         let sites = Sites { calls: self.calls, labels: self.labels };
-        let flat = cfa_passes::run(module, annotations, &sites, options)?;
+        let flat = cfa_passes::run(module, annotations, sites, options)?;
         let Flattened { module, sites: Sites { calls, labels }, .. } = flat;
 
         let (sources, library) = (self.sources, self.library);

@@ -68,6 +68,7 @@ impl<'a> Lower<'a> {
         let call = &Call { name: &name, ..*call };
         let params = self.signatures[func.index()].params.clone();
         if call.args.len() < params.len()
+            || (!self.machine.is_linux && names::concerns_signals(&name))
             // A test harness replaces a function that reads inputs in all its calls.
             || (call.usage == Usage::Discarded && names::is_side_effect_free(&name) && !c_libc::reads_inputs(&name))
         {
@@ -120,11 +121,14 @@ impl<'a> Lower<'a> {
         if let Some(value) = models.into_iter().find_map(|model| model(self, call)) {
             return Some(value);
         }
-        let (mut out, call) = self.library_call(call);
-        let Some(value) = c_libc::atomic(&mut out, &call) else {
-            return c_libc::expand(&mut out, &call);
+        let (mut out, description) = self.library_call(call);
+        let Some(value) = c_libc::atomic(&mut out, &description) else {
+            return c_libc::expand(&mut out, &description);
         };
         self.atomic_writes.push(self.graph.edges.len());
+        // The operation begins at its call site.
+        let begin = self.calls.last().map(|&(_, node, _)| node).filter(|_| self.preemptible);
+        self.end_atomic(begin, call.range);
         Some(value)
     }
 

@@ -220,7 +220,9 @@ impl<'a> Lower<'a> {
         let escapes = self.feedback.externals_in_memory
             && key.unit.is_none()
             && !self.calls_foreign_pointers();
-        let taken = escapes || self.preanalysis.is_symbol_taken(key);
+        let is_libc = || c_libc::names::GLOBALS.iter().any(|(name, _)| *name == key.name);
+        let taken =
+            escapes || self.preemptible && !is_libc() || self.preanalysis.is_symbol_taken(key);
         let is_scalar = ty.storage(self.machine).is_some();
         let binding = self.static_binding(key.name, key.name, ty, taken, more);
         let is_public =

@@ -13,7 +13,7 @@ use std::rc::Rc;
 
 pub(super) use c_emit::{Place, Slot};
 use cfa::ids::{ExprId, RegionId, VarId};
-use cfa::ir::{BinOp, FloatTy, IntTy, Op};
+use cfa::ir::{BinOp, FloatTy, HavocOrigin, IntTy, Op};
 
 use crate::ast::{Expr, ExprRef, Range, Unary};
 use crate::layout::{Leaf, leaves, non_atomic};
@@ -23,6 +23,8 @@ use super::{Binding, Lower, Val};
 
 /// The maximum number of leaves in an unrolled copy.
 pub(super) const PARTS: usize = 256;
+
+const VOLATILE: HavocOrigin = HavocOrigin::External(cfa::firmware::External::Volatile);
 
 const BYTE: IntTy = IntTy { bits: 8, signed: false };
 
@@ -45,11 +47,15 @@ pub(super) struct Lvalue {
     pub(super) place: Place,
     pub(super) ty: Type,
     pub(super) bits: Option<Bits>,
+    /// Whether a read is an input.
+    pub(super) is_input: bool,
+    /// Whether no handler can interrupt an access or update, which they otherwise could.
+    pub(super) is_atomic: bool,
 }
 
 impl Lvalue {
     pub(super) fn new(place: Place, ty: Type) -> Self {
-        Lvalue { place, ty, bits: None }
+        Lvalue { place, ty, bits: None, is_input: false, is_atomic: false }
     }
 
     fn unmodelled(why: impl Into<Rc<str>>, ty: Type) -> Self {
@@ -60,7 +66,10 @@ impl Lvalue {
 impl<'a> Lower<'a> {
     /// Lowers an expression as an lvalue.
     pub(super) fn lvalue(&mut self, at: ExprRef) -> Lvalue {
-        let lvalue = self.designated_object(at);
+        let mut lvalue = self.designated_object(at);
+        lvalue.is_input = self.is_volatile_input(at)
+            && !matches!(lvalue.place, Place::Memory(address) if self.exprs.as_const(address).is_some());
+        lvalue.is_atomic = self.preemptible && self.qualification(at).top().atomic;
         self.note_lvalue(at, &lvalue);
         lvalue
     }
@@ -241,7 +250,7 @@ impl<'a> Lower<'a> {
             let unit = IntTy { bits: 8 * bytes.next_power_of_two(), signed: false };
             let shift = self.shift_in(8 * bytes, preceding, width);
             let bits = Some(Bits { unit, bytes: Some(bytes), shift, preceding, width });
-            return Lvalue { place: self.offset_place(whole, bit / 8), ty, bits };
+            return Lvalue { bits, ..Lvalue::new(self.offset_place(whole, bit / 8), ty) };
         }
         // On i386 a unit of 64 bits may begin at a multiple of 32.
         let units = [(8u64, 8u64), (16, 16), (32, 32), (64, 64), (64, 32)];
@@ -253,7 +262,10 @@ impl<'a> Lower<'a> {
         let place = self.offset_place(whole, bit / step * step / 8);
         let unit = IntTy { bits: unit as u32, signed: false };
         let shift = self.shift_in(unit.bits, (bit % step) as u32, width);
-        Lvalue { place, ty, bits: Some(Bits { unit, bytes: None, shift, preceding, width }) }
+        Lvalue {
+            bits: Some(Bits { unit, bytes: None, shift, preceding, width }),
+            ..Lvalue::new(place, ty)
+        }
     }
 
     /// The lowest bit of a part of an integer of `whole` bits, given its position in address order.
@@ -263,18 +275,24 @@ impl<'a> Lower<'a> {
 
     /// The value at an lvalue: a scalar is loaded, an array or function becomes its address.
     pub(super) fn rvalue(&mut self, lvalue: Lvalue, range: Range) -> Val {
-        let Lvalue { place, ty, bits } = lvalue;
+        let Lvalue { place, ty, bits, is_input, is_atomic } = lvalue;
         let storage = ty.storage(self.machine);
         match (&ty, place, storage, bits) {
             (_, Place::Unmodelled(why), ..) => Val::Opaque(ty.decayed(), why),
             (_, place, Some(storage), Some(bits)) => {
-                let unit = self.load_unit(&place, bits, range);
+                let mut unit = self.load_unit(&place, bits, range);
+                if is_input {
+                    unit = self.any_integer(VOLATILE, bits.unit, range);
+                }
                 let expr = self.extract_bits(unit, bits.shift, bits.width, storage);
                 self.promoted_field(expr, ty, bits.width, range)
             }
             (_, place, Some(storage), None) => {
+                let begin = is_atomic.then(|| self.node_of_its_own(range));
                 let expr = self.load(&place, storage, ty.format(), range);
-                c_arith::without_padding(&mut self.exprs, Val::Int(expr, ty))
+                self.end_atomic(begin, range);
+                let value = if is_input { self.havoc(VOLATILE, &ty, range) } else { Val::Int(expr, ty) };
+                c_arith::without_padding(&mut self.exprs, value)
             }
             (Type::Array(..) | Type::Vla(..) | Type::Function(_), Place::Memory(addr), ..) => {
                 self.note_decay(&ty, range);

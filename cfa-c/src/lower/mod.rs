@@ -27,6 +27,7 @@ mod emitter;
 mod evaluator;
 mod expr;
 mod finish;
+mod firmware;
 mod function;
 mod globals;
 mod heap;
@@ -193,6 +194,8 @@ struct Lower<'a> {
     links: Links<'a>,
     /// Whether the code being lowered runs before the entry function.
     before_start: bool,
+    /// The result of [`Lower::is_preemptible`].
+    preemptible: bool,
     memory: Memory,
     multiword: multiword::Multiword,
     inits: Vec<Init>,
@@ -326,6 +329,7 @@ fn lowering<'a>(
         preanalysis: Preanalysis::new(asts, symbols, options, c_libc::places_read),
         links: Links(symbols),
         before_start: false,
+        preemptible: false,
         memory: Memory::default(),
         multiword: multiword::Multiword::default(),
         inits: Vec::new(),
@@ -374,6 +378,7 @@ impl<'a> Lower<'a> {
     /// One pass of the lowering: the program, or the feedback with which it must be repeated.
     fn program(mut self, options: &Options) -> Result<Result<Program, Feedback>, LoadError> {
         self.tables.forward_enums = self.feedback.forward_enums.clone();
+        self.preemptible = self.is_preemptible();
         let (pending, mut file_scopes) = self.file_scopes()?;
         let entry = self.symbols.entry();
         let is_entry = |f: &&Pending<'_>| {
@@ -400,6 +405,7 @@ impl<'a> Lower<'a> {
         if self.feedback.forward_enums.is_empty() && !self.tables.forward_enums.is_empty() {
             return Ok(Err(Feedback { forward_enums: self.tables.forward_enums, ..self.feedback }));
         }
+        self.find_handlers()?;
         let (start, feedback) = (self.initialisation(main), self.feedback.clone());
         let repeat = |NeedsExternalsInMemory| Feedback { externals_in_memory: true, ..feedback };
         Ok(self.finish(start, main, options).map_err(repeat))

@@ -67,10 +67,12 @@ impl<'a> Lower<'a> {
         let own = self.qualification(at);
         let points_to_volatile =
             |pointer: &ExprRef| self.qualification(*pointer).target().top().volatile;
+        let firmware = &self.options.firmware;
+        let is_input = firmware.volatile_inputs && !matches!(value, Val::Aggregate(..));
         let accesses = match self.ast().expr(at) {
             _ if matches!(value, Val::Aggregate(_, ty) if self.has_volatile_member(ty)) => true,
             Expr::Update { target, .. } | Expr::Assign(_, target, _) => {
-                self.qualification(*target).top().volatile
+                self.qualification(*target).top().volatile && !is_input
             }
             Expr::Cast(_, arg) => {
                 value.pointee().is_some() && points_to_volatile(arg) && !own.target().top().volatile
@@ -78,10 +80,17 @@ impl<'a> Lower<'a> {
             Expr::Call(callee, args) => {
                 args.iter().any(points_to_volatile) && !self.is_user_function(*callee)
             }
-            _ => own.top().volatile && !matches!(own, Qualification::Array(_)),
+            _ => own.top().volatile && !is_input && !matches!(own, Qualification::Array(_)),
         };
         if accesses && self.unevaluated_at.is_none() {
-            self.rely_on(Assumption::Volatile, self.expr_range(at));
+            let assumption = if firmware.volatile_inputs {
+                Assumption::VolatileScalars
+            } else if firmware.device_memory.is_empty() {
+                Assumption::Volatile
+            } else {
+                Assumption::VolatileOutsideDevices
+            };
+            self.rely_on(assumption, self.expr_range(at));
         }
         // The value of a statement expression outlives the scope of its names.
         if matches!(own, Qualification::Pointer(..) | Qualification::Array(_)) {

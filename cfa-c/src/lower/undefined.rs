@@ -68,8 +68,12 @@ impl<'a> Lower<'a> {
         } else {
             self.options.undefined_functions
         };
+        let firmware = &self.options.firmware;
+        let mut masking = firmware.critical_sections.iter().chain(&firmware.mask_functions);
+        let is_special = is_special && !masking.any(|it| it.mask == name || it.unmask == name);
         let supported = match meaning {
             _ if func.is_none() && names::may_be_operator(name) => false,
+            _ if names::starts_concurrency(name) => false,
             UndefinedFunctions::Error => false,
             UndefinedFunctions::Havoc | UndefinedFunctions::Competition => {
                 !(is_special || in_library && may_write)
@@ -82,7 +86,12 @@ impl<'a> Lower<'a> {
         if !supported {
             let call =
                 if in_library { Construct::UnmodelledCall } else { Construct::UndefinedCall };
-            self.unsupported(call(name.into()), range);
+            let is_function = |value: &Val| matches!(value.pointee(), Some(Type::Function(_)));
+            let mut construct = call(name.into());
+            if names::starts_concurrency(name) || values.iter().any(is_function) {
+                construct = Construct::Interfering(construct.into());
+            }
+            self.unsupported(construct, range);
         } else if in_library {
             self.unmodelled_effects(name, side_effect_free, range);
         } else if !side_effect_free {

@@ -120,11 +120,16 @@ impl Instrumenter<'_> {
                 self.module.exprs.ite(is_other, zero, size)
             }
             Query::IsUnknown => is_unknown,
+            Query::IsDevice { bytes } => {
+                let is_inside = self.module.is_device_range(pointer, bytes);
+                let is_number = self.module.exprs.not(has_object);
+                self.module.exprs.and(is_number, is_inside)
+            }
             Query::Accessible { bytes, write } => self.is_accessible(at, pointer, bytes, write),
         };
         let value = self.module.exprs.cast(value, self.module.machine.size_type());
         self.before(at, Op::Assign { var, value });
-        if !matches!(query, Query::DynamicSize | Query::IsUnknown) {
+        if !matches!(query, Query::DynamicSize | Query::IsUnknown | Query::IsDevice { .. }) {
             let origin = HavocOrigin::Unmodelled { what: "bounds of an unknown object".into() };
             self.before(at, ObjectOp::When(is_unknown, Op::Havoc { var, origin }).into());
         }

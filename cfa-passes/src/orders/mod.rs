@@ -48,6 +48,10 @@ pub struct Sequencing {
     pub errno: Option<(VarId, FuncId)>,
     /// The globals for instrumentation, whose accesses cause no conflict.
     pub ghost_state: Vec<VarId>,
+    /// The functions that run handlers. Their calls are no part of an operand.
+    pub(crate) dispatchers: Vec<FuncId>,
+    /// The copies and fills that were expanded early.
+    pub(crate) expanded: Expansions,
 }
 
 /// Two unsequenced evaluations, at least one of which contains a call.
@@ -127,7 +131,9 @@ pub(crate) fn resolve(
     for at in module.reachable_edges() {
         dead[at] = false;
         let func = module.func_of(at);
-        if sequencing.errno.is_none_or(|(_, clobber)| clobber != func) {
+        if sequencing.errno.is_none_or(|(_, clobber)| clobber != func)
+            && !sequencing.dispatchers.contains(&func)
+        {
             direct[func.index()].add(&shared_effects(module, sequencing, at, &partition.fresh));
         }
     }

@@ -1,13 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Runs the `console` blocks of Markdown files in a copy of `examples/cmake`. Each command must
+//! Runs the `console` blocks of Markdown files in a copy of a project in `examples`. Each command must
 //! succeed, and its output must contain the lines that follow it.
 
 use std::path::Path;
 use std::process::Command;
 
 fn check(markdown: &str) {
+    check_in("cmake", markdown);
+}
+
+fn check_in(project: &str, markdown: &str) {
     let directory = tempfile::tempdir().unwrap();
-    let project = concat!(env!("CARGO_MANIFEST_DIR"), "/../examples/cmake/.");
+    let project = &format!("{}/../examples/{project}/.", env!("CARGO_MANIFEST_DIR"));
     assert!(
         Command::new("cp").args(["-R", project]).arg(directory.path()).status().unwrap().success()
     );
@@ -42,6 +46,13 @@ fn the_guide_without_a_harness() {
     let target = include_str!("../../../examples/cmake/proofs/fuzz.c");
     assert!(guide.contains(target.split_once('\n').unwrap().1));
     check(guide);
+}
+
+#[test]
+fn the_guide_for_firmware() {
+    if crate::targets::compiler("arm-none-eabi-gcc").is_some() {
+        check_in("firmware", include_str!("../../../docs/guide-firmware.md"));
+    }
 }
 
 #[test]

@@ -1,0 +1,394 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Execution contexts: the program itself, and the handlers of each priority.
+//!
+//! A function that runs in several contexts is copied for each. So an interrupted function is never
+//! entered again, its local objects stay apart, and the dispatchers add no recursion.
+
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet};
+
+use cfa::firmware::{DISPATCHER, External};
+use cfa::objects::Check;
+use cfa::{
+    Body, ExprId, ExprKind, FuncId, Function, HavocOrigin, IntTy, Linkage, Module, NodeId,
+    ObjectId, ObjectOp, Op, Scope, Span, VarId,
+};
+use cfa_analysis::CallGraph;
+use rustc_hash::{FxHashMap, FxHashSet};
+
+use super::masks::Masks;
+use crate::builder::Builder;
+use crate::{Annotations, Local, Operand, Sites, Unsequenced};
+
+/// The code that runs at one priority.
+pub(super) struct Context {
+    pub(super) functions: BTreeSet<FuncId>,
+    /// The dispatcher of the handlers that may interrupt it, if there are any.
+    pub(super) dispatcher: Option<Dispatcher>,
+}
+
+/// A function that runs handlers.
+#[derive(Clone, Copy)]
+pub(super) struct Dispatcher {
+    func: FuncId,
+    /// Whether one of its handlers is not masked.
+    pub(super) is_active: ExprId,
+}
+
+impl Dispatcher {
+    fn call(self) -> Op {
+        Op::Call { callee: self.func, args: Vec::new(), result: None }
+    }
+
+    /// Calls it if it is active. With that test in the caller, no summary of the function has to
+    /// tell masked states from others.
+    pub(super) fn emit(self, code: &mut Builder<'_>) {
+        code.when(self.is_active, |code| code.emit(self.call()));
+    }
+}
+
+/// A function that a dispatcher calls.
+#[derive(Clone)]
+struct Root {
+    func: FuncId,
+    /// The input that decides whether it runs.
+    cause: External,
+    /// Its own mask.
+    mask: Option<VarId>,
+    /// The source that stands for its call.
+    span: Span,
+}
+
+/// The contexts in ascending order of urgency. No function belongs to two of them.
+pub(super) fn separate(
+    module: &mut Module,
+    annotations: &mut Annotations,
+    sites: &mut Sites,
+    masks: &Masks,
+) -> Vec<Context> {
+    let mut levels = levels(module, annotations, sites, masks);
+    let mut taken = call_graph(module).reachable([module.main]);
+    let mut contexts = vec![Context { functions: taken.clone(), dispatcher: None }];
+    for roots in &mut levels {
+        let needed = call_graph(module).reachable(roots.iter().map(|root| root.func));
+        let mut renaming = Renaming::new(module, needed.intersection(&taken).copied());
+        renaming.apply(module, &needed);
+        renaming.annotate(module, annotations, sites);
+        roots.iter_mut().for_each(|root| root.func = renaming.func(root.func));
+        let functions = BTreeSet::from_iter(needed.into_iter().map(|func| renaming.func(func)));
+        taken.extend(&functions);
+        contexts.push(Context { functions, dispatcher: None });
+    }
+    for (at, context) in contexts.iter_mut().enumerate().take(levels.len()) {
+        let dispatcher = dispatcher(module, &levels[at..].concat(), masks);
+        annotations.sequencing.dispatchers.push(dispatcher.func);
+        context.dispatcher = Some(dispatcher);
+    }
+    let entry = module.funcs[module.main.index()].body.expect("it is the entry function").entry;
+    let call = contexts[0].dispatcher.expect("there is a handler").call();
+    let first = module.graph.edges.len();
+    Builder::at_nodes(module, [(entry, vec![call])].into());
+    // No step of the source precedes this call.
+    let main = module.funcs[module.main.index()].span;
+    module.graph.edges[first].span = Span { end: main.start, ..main };
+    contexts
+}
+
+fn call_graph(module: &Module) -> CallGraph {
+    let operations = module.graph.edges.iter().map(|edge| (module.graph.func(edge.src), &edge.op));
+    CallGraph::from_operations(module.funcs.len(), operations)
+}
+
+/// The handlers by priority, the least urgent first.
+fn levels(
+    module: &Module,
+    annotations: &Annotations,
+    sites: &Sites,
+    masks: &Masks,
+) -> Vec<Vec<Root>> {
+    let mut by_priority: BTreeMap<_, Vec<Root>> = BTreeMap::new();
+    for &(func, ref handler) in &annotations.interrupts.handlers {
+        by_priority.entry(Reverse(handler.priority)).or_default().push(Root {
+            func,
+            cause: External::Interrupt(handler.name.as_str().into()),
+            mask: handler.irq.map(|irq| masks.of_irq[&irq]),
+            span: module.funcs[func.index()].span,
+        });
+    }
+    let signals = annotations.interrupts.signals.map(|func| {
+        let mut calls = sites.calls.iter();
+        let installation = calls.find(|(name, ..)| matches!(&**name, "signal" | "sigaction"));
+        let span = installation.map_or(module.funcs[module.main.index()].span, |call| call.2);
+        vec![Root { func, cause: External::SignalArrives, mask: None, span }]
+    });
+    signals.into_iter().chain(by_priority.into_values()).collect()
+}
+
+/// Generates a function that runs any sequence of the `roots` that the masks permit.
+fn dispatcher(module: &mut Module, roots: &[Root], masks: &Masks) -> Dispatcher {
+    let func = FuncId::new(module.funcs.len());
+    let body = Body { entry: module.graph.node(func, true), exit: module.graph.node(func, true) };
+    // The span is empty, so that no source text is attributed to the function.
+    let span = Span { end: roots[0].span.start, ..roots[0].span };
+    module.funcs.push(Function {
+        name: module.names.fresh(DISPATCHER),
+        linkage: Linkage::Internal,
+        params: Vec::new(),
+        ret: None,
+        body: Some(body),
+        span,
+    });
+    let mut code = Builder::new(module, body.entry, span);
+    let head = code.fresh();
+    code.flow_to(head);
+    let unmasked = masks.are_clear(code.module);
+    code.branch(unmasked, body.exit);
+    let (mut next, mut has_enabled) = (code.current, module.exprs.truth_const(false));
+    for root in roots {
+        let mut code = Builder::new(module, next, root.span);
+        next = code.fresh();
+        let mut is_enabled = code.module.exprs.truth_const(true);
+        if let Some(mask) = root.mask {
+            let mask = code.module.read(mask);
+            is_enabled = code.module.exprs.not(mask);
+        }
+        has_enabled = code.module.exprs.or(has_enabled, is_enabled);
+        code.branch(is_enabled, next);
+        let runs = code.choice(root.cause.clone());
+        code.branch(runs, next);
+        run(&mut code, root, masks);
+        code.flow_to(head);
+    }
+    module.graph.edge(next, body.exit, Op::Skip, span);
+    Dispatcher { func, is_active: module.exprs.and(unmasked, has_enabled) }
+}
+
+fn run(code: &mut Builder<'_>, root: &Root, masks: &Masks) {
+    let mask = masks.set_in_handlers(code.module);
+    let set_mask = |code: &mut Builder<'_>, value| {
+        if let Some(var) = mask {
+            let value = code.module.exprs.constant(code.module.vars[var.index()].ty, value);
+            code.emit(Op::Assign { var, value });
+        }
+    };
+    let mut args = Vec::new();
+    if root.cause == External::SignalArrives {
+        let origin = HavocOrigin::External(External::SignalNumber);
+        let number = code.havoc(origin, IntTy { bits: 8, signed: false });
+        args.push(code.module.exprs.cast(number, code.module.machine.int()));
+    }
+    set_mask(code, 1);
+    code.emit(Op::Call { callee: root.func, args, result: None });
+    set_mask(code, 0);
+}
+
+/// The copies that one context has of functions and of what belongs to them.
+#[derive(Default)]
+struct Renaming {
+    funcs: BTreeMap<FuncId, FuncId>,
+    vars: FxHashMap<VarId, VarId>,
+    objects: FxHashMap<ObjectId, ObjectId>,
+    nodes: FxHashMap<NodeId, NodeId>,
+    edges: BTreeMap<usize, usize>,
+    exprs: FxHashMap<ExprId, ExprId>,
+}
+
+impl Renaming {
+    /// Copies functions with their variables, objects and nodes.
+    fn new(module: &mut Module, shared: impl Iterator<Item = FuncId>) -> Self {
+        let copies = (module.funcs.len()..).map(FuncId::new);
+        let mut this = Self { funcs: shared.zip(copies).collect(), ..Self::default() };
+        let results = this.returned_parts(module);
+        for (index, var) in module.vars.clone().into_iter().enumerate() {
+            let (id, scope) = (VarId::new(index), this.scope(var.scope));
+            if scope != var.scope || results.contains(&id) {
+                this.vars.insert(id, VarId::new(module.vars.len()));
+                module.vars.push(cfa::Var { name: module.names.fresh(&var.name), scope, ..var });
+            }
+        }
+        for (index, object) in module.objects.clone().into_iter().enumerate() {
+            let scope = this.scope(object.scope);
+            if scope != object.scope {
+                this.objects.insert(ObjectId::new(index), ObjectId::new(module.objects.len()));
+                let name = module.names.fresh(&object.name);
+                module.objects.push(cfa::Object { name, scope, ..object });
+            }
+        }
+        for node in (0..module.graph.len()).map(NodeId::new) {
+            if let Some(&func) = this.funcs.get(&module.graph.func(node)) {
+                let is_pinned = module.graph.is_pinned(node);
+                this.nodes.insert(node, module.graph.node(func, is_pinned));
+            }
+        }
+        for original in this.funcs.keys() {
+            let mut function = module.funcs[original.index()].clone();
+            function.params.iter_mut().chain(&mut function.ret).for_each(|it| *it = this.var(*it));
+            function.body = function
+                .body
+                .map(|body| Body { entry: this.nodes[&body.entry], exit: this.nodes[&body.exit] });
+            module.funcs.push(function);
+        }
+        this
+    }
+
+    /// The global temporaries in which the copied functions return structures.
+    fn returned_parts(&self, module: &Module) -> FxHashSet<VarId> {
+        let written = |at: usize| module.graph.edges[at].op.written();
+        let own = (0..module.graph.edges.len())
+            .filter(|&at| self.funcs.contains_key(&module.func_of(at)))
+            .filter_map(written);
+        let state = FxHashSet::from_iter(module.startup_edges().into_iter().filter_map(written));
+        own.filter(|var| {
+            let cfa::Var { scope, temporary, ghost, .. } = module.vars[var.index()];
+            scope == Scope::Global && temporary && !ghost && !state.contains(var)
+        })
+        .collect()
+    }
+
+    fn func(&self, func: FuncId) -> FuncId {
+        *self.funcs.get(&func).unwrap_or(&func)
+    }
+
+    fn var(&self, var: VarId) -> VarId {
+        *self.vars.get(&var).unwrap_or(&var)
+    }
+
+    fn scope(&self, scope: Scope) -> Scope {
+        match scope {
+            Scope::Local(func) => Scope::Local(self.func(func)),
+            Scope::Global => Scope::Global,
+        }
+    }
+
+    fn expr(&mut self, module: &mut Module, id: ExprId) -> ExprId {
+        if let Some(&known) = self.exprs.get(&id) {
+            return known;
+        }
+        let ty = module.exprs.ty(id);
+        let image = if let ExprKind::Var(var) = module.exprs.get(id).kind {
+            module.exprs.var(self.var(var), ty)
+        } else if let Some((object, offset)) = module.exprs.as_address(id) {
+            module.exprs.address(*self.objects.get(&object).unwrap_or(&object), offset.into(), ty)
+        } else {
+            let old = Vec::from_iter(module.exprs.operands(id));
+            let new = Vec::from_iter(old.iter().map(|&operand| self.expr(module, operand)));
+            if new == old { id } else { module.exprs.with_operands(id, &new) }
+        };
+        if module.pointers.contains(&id) {
+            module.pointers.insert(image);
+        }
+        self.exprs.insert(id, image);
+        image
+    }
+
+    fn operation(&mut self, module: &mut Module, op: &mut Op) {
+        op.operands_mut().into_iter().for_each(|expr| *expr = self.expr(module, *expr));
+        match op {
+            Op::Assign { var, .. }
+            | Op::Havoc { var, .. }
+            | Op::Load { var, .. }
+            | Op::Alloc { var, .. } => *var = self.var(*var),
+            Op::Call { callee, result, .. } => {
+                (*callee, *result) = (self.func(*callee), result.map(|var| self.var(var)));
+            }
+            Op::Object(op) => match &mut **op {
+                ObjectOp::Query { var, .. } => *var = self.var(*var),
+                ObjectOp::StorageLive(id) => *id = *self.objects.get(id).unwrap_or(id),
+                ObjectOp::Check(Check::Guard { operands, .. }) => {
+                    operands.exprs_mut().into_iter().for_each(|it| *it = self.expr(module, *it));
+                }
+                _ => {}
+            },
+            Op::Skip | Op::Assume { .. } | Op::Unsupported { .. } => {}
+            Op::Store { .. } | Op::Zero { .. } | Op::Free { .. } => {}
+        }
+    }
+
+    /// Gives the copies their edges, and lets the other functions of the context refer to them.
+    fn apply(&mut self, module: &mut Module, context: &BTreeSet<FuncId>) {
+        for at in 0..module.graph.edges.len() {
+            if !context.contains(&module.func_of(at)) {
+                continue;
+            }
+            let cfa::Edge { src, dst, mut op, span } = module.graph.edges[at].clone();
+            self.operation(module, &mut op);
+            let Some((&src, &dst)) = self.nodes.get(&src).zip(self.nodes.get(&dst)) else {
+                module.graph.edges[at].op = op;
+                continue;
+            };
+            let copy = module.graph.edges.len();
+            module.graph.edge(src, dst, op, span);
+            self.edges.insert(at, copy);
+            if let Some(&align) = module.alignments.get(&at) {
+                module.alignments.insert(copy, align);
+            }
+        }
+    }
+
+    /// Extends what is known about the source to the copies.
+    fn annotate(&mut self, module: &mut Module, annotations: &mut Annotations, sites: &mut Sites) {
+        let Annotations { scopes, sequencing, stubs, lvalues, prechecked, .. } = annotations;
+        for (address, local) in scopes.locals.clone() {
+            let func = self.func(local.func);
+            scopes.locals.insert(self.expr(module, address), Local { func, ..local });
+        }
+        for mut stub in stubs.clone() {
+            let Some(&func) = self.funcs.get(&stub.func) else { continue };
+            stub.func = func;
+            stub.arguments.iter_mut().for_each(|it| it.pointer = self.expr(module, it.pointer));
+            stubs.push(stub);
+        }
+        for (original, image) in self.exprs.iter().filter(|(original, image)| original != image) {
+            lvalues.extend(lvalues.get(original).cloned().map(|spans| (*image, spans)));
+        }
+        for (original, &copy) in &self.vars {
+            scopes.declared_at.extend(scopes.declared_at.get(original).map(|&at| (copy, at)));
+        }
+        let node = |node: &NodeId| self.nodes.get(node).copied();
+        let func = |func: &FuncId| self.funcs.get(func).copied();
+        extend(&mut scopes.block_variables, |(var, block)| Some((*self.vars.get(var)?, *block)));
+        extend(&mut scopes.returns, node);
+        extend(&mut sites.calls, |(name, at, span)| Some((name.clone(), node(at)?, *span)));
+        extend(&mut sites.labels, |(name, at)| Some((name.clone(), node(at)?)));
+        extend(prechecked, func);
+        extend(&mut sequencing.exiting, func);
+        extend(&mut sequencing.sorts, |(sort, name)| Some((func(sort)?, name.clone())));
+        extend(&mut sequencing.argument_arrays, |array| self.objects.get(array).copied());
+        let groups = sequencing.pairs.iter().map(|pair| pair.group + 1).max().unwrap_or(0);
+        extend(&mut sequencing.pairs, |pair| {
+            Some(Unsequenced {
+                node: node(&pair.node)?,
+                group: groups + pair.group,
+                left: self.operand(&pair.left)?,
+                right: self.operand(&pair.right)?,
+                span: pair.span,
+            })
+        });
+    }
+
+    fn operand(&self, operand: &Operand) -> Option<Operand> {
+        let edges = |range: &std::ops::Range<usize>| {
+            let copies = Vec::from_iter(self.edges.range(range.clone()).map(|(_, &copy)| copy));
+            // An empty range keeps its position among the others.
+            let mut later = self.edges.range(range.start..).map(|(_, &copy)| copy);
+            let start = later.next().or(self.edges.values().next_back().map(|last| last + 1));
+            start.map(|start| start..start + copies.len())
+        };
+        Some(Operand {
+            edges: edges(&operand.edges)?,
+            end: *self.nodes.get(&operand.end)?,
+            saves: edges(&operand.saves)?,
+            globals: operand.globals.clone(),
+            in_memory: operand.in_memory,
+        })
+    }
+}
+
+/// Adds the images of those items of a collection that have one.
+fn extend<T, C: Extend<T>>(items: &mut C, image: impl FnMut(&T) -> Option<T>)
+where
+    for<'c> &'c C: IntoIterator<Item = &'c T>,
+{
+    let images = Vec::from_iter((&*items).into_iter().filter_map(image));
+    items.extend(images);
+}

@@ -1,0 +1,152 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Device memory and preemption by handlers, as a transformation into a sequential program.
+//!
+//! A *dispatcher* is a generated function that runs handlers any number of times unless they are
+//! masked. It is called after each step that conflicts with a handler; all other steps commute with
+//! the handlers (Schlich, Noll, Brauer and Brutschy, *Reduction of Interrupt Handler Executions for
+//! Model Checking Embedded Software*, 2009).
+//!
+//! | Module | Role |
+//! |---|---|
+//! | `masks` | the state that keeps handlers from running |
+//! | `contexts` | a copy of each function for each priority at which it runs; the dispatchers |
+//! | `survey` | the regions that each edge accesses |
+//! | `devices` | accesses to device memory |
+//! | `preemption` | the calls of the dispatchers; accesses that are not atomic |
+
+mod contexts;
+mod devices;
+mod masks;
+mod preemption;
+mod survey;
+
+use cfa::firmware::{Firmware, Handler};
+use cfa::{Architecture, Construct, FuncId, Module, NodeId, Op, Options, VarId};
+use itertools::Itertools;
+
+use self::contexts::Context;
+use self::masks::Masks;
+use crate::builder::Builder;
+use crate::{Annotations, NeedsExternalsInMemory, Sites, addresses};
+
+/// What the front end knows about handlers. Each variable that they may share with other code must
+/// be an object, so that its accesses are loads and stores.
+#[derive(Default)]
+pub struct Interrupts {
+    /// The interrupt handlers.
+    pub handlers: Vec<(FuncId, Handler)>,
+    /// The model that runs the handler of the signal whose number it is given.
+    pub signals: Option<FuncId>,
+    /// The ghost variable for the processor's interrupt mask, if inline assembly accesses it.
+    pub mask: Option<VarId>,
+    /// The first and last nodes of the atomic operations.
+    pub atomic: Vec<[NodeId; 2]>,
+}
+
+/// The state between the two parts of the transformation.
+pub(crate) struct Preemption {
+    masks: Masks,
+    /// The program itself, and then the handlers in ascending order of urgency.
+    contexts: Vec<Context>,
+}
+
+/// Adds the masks, the dispatchers and the copies of functions. It precedes the placement of objects.
+pub(crate) fn add_handlers(
+    module: &mut Module,
+    annotations: &mut Annotations,
+    sites: &mut Sites,
+    options: &Options,
+) -> Option<Preemption> {
+    let Interrupts { handlers, signals, .. } = &annotations.interrupts;
+    if handlers.is_empty() && signals.is_none() {
+        return None;
+    }
+    if options.loop_sites {
+        refuse(module, "loop abstraction in a program with interrupt or signal handlers");
+        return None;
+    }
+    let priorities = handlers.iter().map(|(_, handler)| handler.priority).unique().count();
+    if !addresses::have_room(module, priorities + usize::from(signals.is_some())) {
+        refuse(module, "handlers whose local objects exceed the address space");
+        return None;
+    }
+    let masks = Masks::new(module, &annotations.interrupts, sites, &options.firmware);
+    let contexts = contexts::separate(module, annotations, sites, &masks);
+    Some(Preemption { masks, contexts })
+}
+
+/// Redirects the accesses to device memory, and calls the dispatchers. Returns what is assumed.
+pub(crate) fn interleave(
+    module: &mut Module,
+    annotations: &mut Annotations,
+    preemption: Option<&Preemption>,
+    options: &Options,
+) -> Result<Vec<String>, NeedsExternalsInMemory> {
+    let mut assumptions = Vec::from_iter(about_devices(&options.firmware));
+    if !module.device_memory.is_empty() {
+        if addresses::overlap_devices(module) {
+            refuse(module, "device memory that leaves no room for the objects of the program");
+        }
+        let bits = preemption.map_or(&[][..], |preemption| &preemption.masks.register_bits);
+        devices::redirect(module, annotations, bits, options)?;
+    }
+    if let Some(Preemption { masks, contexts }) = preemption {
+        preemption::insert(module, annotations, masks, contexts, options)?;
+        let initially = masks.initialise(module, &contexts[0]);
+        assumptions.extend(about_handlers(module, &annotations.interrupts));
+        assumptions.extend(initially);
+    }
+    Ok(assumptions)
+}
+
+/// Makes every execution begin with an unsupported construct, on which all checks depend.
+fn refuse(module: &mut Module, what: &str) {
+    let construct = Construct::Interfering(Box::new(what.into()));
+    Builder::at_startup(module, vec![Op::Unsupported { construct }]);
+}
+
+fn about_devices(firmware: &Firmware) -> Option<String> {
+    let ranges = firmware.device_memory.iter();
+    let ranges = ranges.map(|range| format!("{:#x}-{:#x}", range.start(), range.end())).join(", ");
+    (!ranges.is_empty()).then(|| {
+        format!(
+            "device memory ({ranges}) holds no object, may be accessed anywhere, and yields any \
+             value at each read; no device writes to other memory"
+        )
+    })
+}
+
+fn about_handlers(module: &Module, interrupts: &Interrupts) -> Vec<String> {
+    let mut assumptions = vec![format!(
+        "accesses to what handlers share happen as written, from left to right, and are atomic up \
+         to {} bits",
+        preemption::atomic_bits(module)
+    )];
+    if interrupts.signals.is_some() {
+        assumptions.push(
+            "a signal that has a handler and is not blocked may arrive at any time, except while \
+             another one that has arrived is handled"
+                .into(),
+        );
+    }
+    let handlers = Vec::from_iter(interrupts.handlers.iter().map(|(_, handler)| handler));
+    if handlers.is_empty() {
+        return assumptions;
+    }
+    let names = handlers.iter().map(|handler| format!("'{}'", handler.name)).unique().join(", ");
+    let nesting = if handlers.iter().map(|handler| handler.priority).all_equal() {
+        "no handler is interrupted"
+    } else {
+        "a handler is interrupted only by those with a lower priority number"
+    };
+    assumptions.push(format!(
+        "the only interrupt handlers are {names}; each may run whenever interrupts are not \
+         masked, whatever its device is set to, and {nesting}"
+    ));
+    if module.machine.architecture == Architecture::Arm {
+        let unnumbered = handlers.iter().any(|handler| handler.irq.is_none());
+        let ignored = if unnumbered { ", nor does the NVIC one without irq=N" } else { "" };
+        assumptions.push(format!("BASEPRI and FAULTMASK mask no handler{ignored}"));
+    }
+    assumptions
+}

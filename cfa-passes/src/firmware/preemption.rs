@@ -1,0 +1,277 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The points at which handlers run: after each step that conflicts with one of them.
+//!
+//! An access that is wider than the processor's word is a sequence of such steps.
+
+use cfa::firmware::External;
+use cfa::objects::CopyShape;
+use cfa::{
+    AllocKind, Architecture, BinOp, CmpOp, Construct, ExprId, FuncId, IntTy, Module, ObjectOp, Op,
+    Options, RegionId, Scope, UnOp, VarId,
+};
+use cfa_analysis::Effects;
+use rustc_hash::{FxHashMap, FxHashSet};
+
+use super::contexts::{Context, Dispatcher};
+use super::masks::Masks;
+use super::survey::Survey;
+use crate::builder::Builder;
+use crate::{Annotations, NeedsExternalsInMemory};
+
+/// The width of the widest access that takes one instruction.
+pub(super) fn atomic_bits(module: &Module) -> u32 {
+    match module.machine.architecture {
+        Architecture::Avr => 8,
+        _ => module.machine.pointer_bits,
+    }
+}
+
+pub(super) fn insert(
+    module: &mut Module,
+    annotations: &mut Annotations,
+    masks: &Masks,
+    contexts: &[Context],
+    options: &Options,
+) -> Result<(), NeedsExternalsInMemory> {
+    let survey = Survey::new(module, annotations, options)?;
+    let conflicts = Conflicts::new(&survey, annotations, masks, contexts);
+    for at in survey.select(module, annotations, |at| conflicts.has_conflict(at)) {
+        let func = module.func_of(at);
+        let dispatcher = contexts[conflicts.context_of[&func]].dispatcher;
+        let dispatcher = dispatcher.expect("only code that can be interrupted has conflicts");
+        Builder::after(module, at, |code| dispatcher.emit(code));
+        if !module.is_model(func) {
+            split(module, at, dispatcher);
+        }
+        // What was checked at its call may no longer hold.
+        annotations.prechecked.remove(&func);
+    }
+    if let Some(mask) = masks.set_in_handlers(module) {
+        let is_in_handler = |func| conflicts.context_of.get(&func).is_some_and(|&index| index > 0);
+        refuse_nesting(module, mask, is_in_handler);
+    }
+    Ok(())
+}
+
+/// Decides which steps do not commute with the handlers that may interrupt them.
+struct Conflicts<'s> {
+    survey: &'s Survey,
+    masks: &'s Masks,
+    context_of: FxHashMap<FuncId, usize>,
+    /// For each context, what the more urgent ones access.
+    handlers: Vec<Effects>,
+    /// For each context, whether those may access an object that is not static and not their own.
+    see_lifetimes: Vec<bool>,
+    /// The effects of the stubs, each of which is one step.
+    stubs: FxHashMap<FuncId, Effects>,
+    /// The functions whose return ends the lifetime of an object.
+    has_objects: FxHashSet<FuncId>,
+}
+
+impl<'s> Conflicts<'s> {
+    fn new(
+        survey: &'s Survey,
+        annotations: &Annotations,
+        masks: &'s Masks,
+        contexts: &[Context],
+    ) -> Self {
+        let (module, mut context_of) = (&survey.module, FxHashMap::default());
+        for (index, context) in contexts.iter().enumerate() {
+            context_of.extend(context.functions.iter().map(|&func| (func, index)));
+        }
+        let mut this = Self {
+            survey,
+            masks,
+            context_of,
+            handlers: vec![Effects::default(); contexts.len()],
+            see_lifetimes: Vec::new(),
+            stubs: annotations.stubs.iter().map(|stub| (stub.func, Effects::default())).collect(),
+            has_objects: annotations.scopes.locals.values().map(|local| local.func).collect(),
+        };
+        for at in module.reachable_edges() {
+            let (func, effects) = (module.func_of(at), this.effects(at));
+            let context = this.context_of.get(&func).copied().unwrap_or(0);
+            this.handlers[..context].iter_mut().for_each(|handlers| handlers.add(&effects));
+            this.stubs.entry(func).and_modify(|stub| stub.add(&effects));
+            if matches!(module.graph.edges[at].op, Op::Alloc { kind, .. } if kind != AllocKind::Heap)
+            {
+                this.has_objects.insert(func);
+            }
+        }
+        for handlers in &mut this.handlers[..contexts.len() - 1] {
+            handlers.reads.extend(masks.all());
+        }
+        this.see_lifetimes = (0..contexts.len()).map(|at| this.sees_lifetimes(at)).collect();
+        this
+    }
+
+    /// What an edge does to global variables and to memory.
+    fn effects(&self, at: usize) -> Effects {
+        let (module, mut effects) = (&self.survey.module, Effects::default());
+        let op = &module.graph.edges[at].op;
+        effects.add_operation(&module.exprs, op);
+        let is_global = |var: &VarId| module.vars[var.index()].scope == Scope::Global;
+        effects.reads.retain(is_global);
+        effects.writes.retain(is_global);
+        let regions = self.survey.partition.of_edges.get(&at).into_iter().flatten();
+        match op.as_object() {
+            Some(ObjectOp::Copy { shape: CopyShape::Prefix(_), .. }) => {
+                effects.loads.extend(regions.clone());
+                effects.stores.extend(regions);
+            }
+            Some(ObjectOp::Close(_)) => effects.frees = true,
+            _ if matches!(op, Op::Zero { .. }) => effects.stores.extend(regions),
+            _ => {}
+        }
+        effects
+    }
+
+    fn sees_lifetimes(&self, context: usize) -> bool {
+        let (module, handlers) = (&self.survey.module, &self.handlers[context]);
+        let is_interrupted_local = |addr: &u64| {
+            let index = module.objects.binary_search_by_key(addr, |object| object.addr);
+            index.is_ok_and(|index| match module.objects[index].scope {
+                Scope::Local(func) => self.context_of.get(&func) == Some(&context),
+                Scope::Global => false,
+            })
+        };
+        handlers.frees
+            || handlers.loads.iter().chain(&handlers.stores).any(|region| {
+                let region = &self.survey.partition.regions[region.index()];
+                region.others || region.objects.iter().any(is_interrupted_local)
+            })
+    }
+
+    fn has_conflict(&self, at: usize) -> bool {
+        let module = &self.survey.module;
+        let Some(&context) = self.context_of.get(&module.func_of(at)) else { return false };
+        let (op, handlers) = (&module.graph.edges[at].op, &self.handlers[context]);
+        if self.masks.is_set_by(module, op) {
+            return false;
+        }
+        let mut own = self.effects(at);
+        let ends_lifetime = match (op, op.as_object()) {
+            (Op::Call { callee, .. }, _) => {
+                self.stubs.get(callee).into_iter().for_each(|stub| own.add(stub));
+                self.has_objects.contains(callee)
+            }
+            (_, Some(ObjectOp::StorageDead(_))) => true,
+            _ => own.frees,
+        };
+        let is_dynamic = |region: &RegionId| self.survey.partition.regions[region.index()].others;
+        overwrites(&own, handlers)
+            || overwrites(handlers, &own)
+            || ends_lifetime && self.see_lifetimes[context]
+            || handlers.frees && own.loads.iter().chain(&own.stores).any(is_dynamic)
+    }
+}
+
+/// Whether `writer` writes something that `other` accesses. An unsupported construct may write all.
+fn overwrites(writer: &Effects, other: &Effects) -> bool {
+    let accesses = || other.vars().next().is_some() || !other.regions().is_empty();
+    writer.unsupported && accesses()
+        || !writer.writes.is_disjoint(&other.reads)
+        || !writer.writes.is_disjoint(&other.writes)
+        || !writer.stores.is_disjoint(&other.loads)
+        || !writer.stores.is_disjoint(&other.stores)
+}
+
+/// Lets handlers run between the words of a wide access. While they are masked, it stays one step.
+///
+/// Each step accesses the whole object and takes or changes one word of it, so the regions are those
+/// of the program.
+fn split(module: &mut Module, at: usize, dispatcher: Dispatcher) {
+    let cfa::Edge { op, dst, .. } = module.graph.edges[at].clone();
+    let (addr, ty) = match op {
+        Op::Load { var, addr, .. } => (addr, module.vars[var.index()].ty),
+        Op::Store { addr, value, .. } => (addr, module.exprs.ty(value)),
+        _ => return,
+    };
+    let width = atomic_bits(module);
+    if ty.bits <= width {
+        return;
+    }
+    Builder::before(module, at, |code| {
+        let atomic = code.fresh();
+        code.branch(dispatcher.is_active, atomic);
+        let (region, words) = (RegionId::SHARED, words(code, ty, width));
+        match op {
+            Op::Load { var, .. } => {
+                let mut value = code.load(addr, ty, region);
+                // The words that are not yet read.
+                let mut rest = code.module.exprs.constant(ty, -1);
+                for &word in &words[..words.len() - 1] {
+                    dispatcher.emit(code);
+                    rest = code.module.exprs.binary(BinOp::BitXor, rest, word);
+                    let current = code.load(addr, ty, region);
+                    value = merge(code, value, current, rest);
+                }
+                code.emit(Op::Assign { var, value });
+            }
+            Op::Store { value, .. } => {
+                for (index, &word) in words.iter().enumerate() {
+                    if index > 0 {
+                        dispatcher.emit(code);
+                    }
+                    let current = code.load(addr, ty, region);
+                    let value = merge(code, current, value, word);
+                    code.emit(Op::Store { addr, value, region });
+                }
+            }
+            _ => unreachable!("only accesses are split"),
+        }
+        code.flow_to(dst);
+        code.current = atomic;
+    });
+}
+
+/// The masks of the words of a type in the order of their accesses, which begins at either end.
+fn words(code: &mut Builder<'_>, ty: IntTy, width: u32) -> Vec<ExprId> {
+    let (descends, exprs) = (code.choice(External::HighPartFirst), &mut code.module.exprs);
+    let shifts = (0..ty.bits).step_by(width as usize);
+    let masks = Vec::from_iter(shifts.map(|shift| exprs.constant(ty, ((1 << width) - 1) << shift)));
+    let pairs = masks.iter().zip(masks.iter().rev());
+    pairs.map(|(&low, &high)| exprs.ite(descends, high, low)).collect()
+}
+
+/// `old` with the bits of `mask` taken from `new`. If that equals one of them, it is that one, so
+/// that a pointer keeps its object.
+fn merge(code: &mut Builder<'_>, old: ExprId, new: ExprId, mask: ExprId) -> ExprId {
+    let var = code.temporary(code.module.exprs.ty(old));
+    let exprs = &mut code.module.exprs;
+    let others = exprs.unary(UnOp::BitNot, mask);
+    let [kept, taken] =
+        [(old, others), (new, mask)].map(|(a, b)| exprs.binary(BinOp::BitAnd, a, b));
+    let mixture = exprs.binary(BinOp::BitOr, kept, taken);
+    let cases = [
+        (exprs.cmp(CmpOp::Eq, old, new), new),
+        (exprs.cmp(CmpOp::Eq, mixture, new), new),
+        (exprs.cmp(CmpOp::Eq, mixture, old), old),
+    ];
+    let end = code.fresh();
+    for (cond, value) in cases {
+        let (cond, otherwise) = (code.hidden(cond), code.fresh());
+        code.branch(cond, otherwise);
+        code.emit(Op::Assign { var, value });
+        code.flow_to(end);
+        code.current = otherwise;
+    }
+    code.emit(Op::Assign { var, value: mixture });
+    code.flow_to(end);
+    code.module.read(var)
+}
+
+/// Makes it unsupported that a handler clears the mask which the processor has set for it.
+fn refuse_nesting(module: &mut Module, mask: VarId, is_in_handler: impl Fn(FuncId) -> bool) {
+    for at in 0..module.graph.edges.len() {
+        if module.graph.edges[at].op.written() == Some(mask) && is_in_handler(module.func_of(at)) {
+            Builder::after(module, at, |code| {
+                let is_set = code.module.read(mask);
+                let is_clear = code.module.exprs.not(is_set);
+                let what = "interrupt handler that unmasks interrupts".into();
+                let construct = Construct::Interfering(Box::new(what));
+                code.when(is_clear, |code| code.emit(Op::Unsupported { construct }));
+            });
+        }
+    }
+}

@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+//! A points-to analysis ahead of the other passes, which tells what each edge accesses.
+
+use cfa::{Module, Options};
+use cfa_analysis::memory::{self, Partition};
+
+use crate::copies::{self, Expansions};
+use crate::{Annotations, NeedsExternalsInMemory, regions, stubs};
+
+pub(super) struct Survey {
+    /// A copy of the module with regions and with the bodies of stubs, but without dead stores. Its
+    /// copies and fills are expanded. It has the edges of the original at the same indices.
+    pub(super) module: Module,
+    pub(super) partition: Partition,
+    /// The reachable edges of the original.
+    edges: Vec<usize>,
+    expansions: Expansions,
+}
+
+impl Survey {
+    pub(super) fn new(
+        original: &Module,
+        annotations: &Annotations,
+        options: &Options,
+    ) -> Result<Self, NeedsExternalsInMemory> {
+        let mut module = original.clone();
+        let expansions = copies::expand_units(&mut module);
+        let partition = memory::partition(&module, &annotations.environment(options))
+            .ok_or(NeedsExternalsInMemory)?;
+        stubs::define(&mut module, &annotations.stubs, &partition);
+        regions::assign(&mut module, &partition);
+        let (mut edges, startup) = (original.reachable_edges(), original.startup_edges());
+        edges.retain(|at| startup.binary_search(at).is_err());
+        Ok(Self { module, partition, edges, expansions })
+    }
+
+    /// The edges of `original`, after its startup, whose counterparts here satisfy a predicate. A
+    /// copy or fill with such a step is expanded, and those steps stand for it.
+    pub(super) fn select(
+        &self,
+        original: &mut Module,
+        annotations: &mut Annotations,
+        is_selected: impl Fn(usize) -> bool,
+    ) -> Vec<usize> {
+        let mut selected = Vec::new();
+        for &at in &self.edges {
+            let Some(steps) = self.expansions.get(&at) else {
+                selected.extend(is_selected(at).then_some(at));
+                continue;
+            };
+            if steps.clone().any(&is_selected) {
+                let own = copies::expand_unit(original, at).expect("it was expanded here");
+                let pairs = own.clone().zip(steps.clone());
+                selected.extend(pairs.filter(|&(_, step)| is_selected(step)).map(|(own, _)| own));
+                annotations.sequencing.expanded.insert(at, own);
+            }
+        }
+        selected
+    }
+}

@@ -1,0 +1,8 @@
+// expect: TRUE
+// run: --target arm-none-eabi --interrupt slow --interrupt fast
+// run: --target arm-none-eabi --interrupt slow --interrupt fast,priority=1
+void __VERIFIER_assert(int);
+static int low, high;
+void slow(void) { low = 1, high = 1, low = 0, high = 0; }
+void fast(void) { __VERIFIER_assert(low == high); }
+int main(void) {}

@@ -1,0 +1,11 @@
+// expect: FALSE
+// run: --target arm-none-eabi --interrupt tick
+void __VERIFIER_assert(int);
+void *memcpy(void *, const void *, unsigned);
+static char shared[2];
+void tick(void) { shared[0] = shared[1] = 1; }
+int main(void) {
+  char copy[2];
+  memcpy(copy, shared, 2);
+  __VERIFIER_assert(copy[0] == copy[1]);
+}

@@ -1,0 +1,13 @@
+// expect: FALSE
+// run: --target arm-none-eabi --interrupt tick --confirm
+// run: --target arm-none-eabi --interrupt tick --checks assertions
+// run: --interrupt tick
+// output: tick() interrupts after `count++`
+void __VERIFIER_assert(int);
+static int count, has_run;
+void tick(void) { if (!has_run) has_run = 1, count += 10; }
+
+int main(void) {
+  count++;
+  if (has_run) __VERIFIER_assert(count == 11);
+}

@@ -1,0 +1,4 @@
+// expect: ERROR
+// run: --interrupt tock
+// output: no function 'tock'
+int main(void) {}

@@ -1,0 +1,13 @@
+// expect: UNKNOWN
+// run: --target arm-none-eabi --interrupt tick
+// output: may unmask interrupts by 'msr'
+void __VERIFIER_assert(int);
+static int count, has_run;
+void tick(void) { if (!has_run) has_run = 1, count += 10; }
+
+int main(void) {
+  __asm__("cpsid i");
+  __asm__("movs r0, #0; msr primask, r0");
+  count++;
+  if (has_run) __VERIFIER_assert(count == 11);
+}
