@@ -101,6 +101,12 @@ impl<'c> State<'c> {
                 return next.push(self);
             }
         }
+        if let Operands::Index { index, length } = operands
+            && self.context.has_handlers()
+        {
+            let (index, length) = (self.exact_value(index), self.exact_value(length));
+            index.minus(&length).iter().for_each(|it| self.context.note_comparison(&it.shifted(1)));
+        }
         let (before, mut branches) =
             ((!fault.is_fatal()).then(|| self.clone()), Branches::default());
         self.branch(cond, &mut branches);

@@ -128,6 +128,9 @@ impl Footprint {
 pub(crate) struct Tables {
     /// Whether each variable occurs with pointer type.
     pub(crate) is_pointer: Vec<bool>,
+    /// Whether interrupt or signal handlers run. An index then lives across their calls, in loops
+    /// that have no condition on it, so widening needs other thresholds.
+    pub(crate) has_handlers: bool,
     /// Whether each variable is read anywhere.
     pub(crate) is_read: Vec<bool>,
     /// The number of operators in each expression, counted with repetitions.
@@ -153,7 +156,9 @@ impl Tables {
             .flat_map(|id| exprs.vars(id))
             .chain(results)
             .for_each(|var| is_read[var.index()] = true);
-        Self { is_pointer, is_read, tree_sizes: exprs.tree_sizes(), is_arithmetic }
+        let has_handlers =
+            module.funcs.iter().any(|it| it.name.starts_with(cfa::firmware::DISPATCHER));
+        Self { is_pointer, has_handlers, is_read, tree_sizes: exprs.tree_sizes(), is_arithmetic }
     }
 }
 
@@ -225,6 +230,10 @@ impl<'m> Context<'m> {
 
     pub(crate) fn is_pointer(&self, var: VarId) -> bool {
         self.tables.is_pointer[var.index()]
+    }
+
+    pub(crate) fn has_handlers(&self) -> bool {
+        self.tables.has_handlers
     }
 
     pub(crate) fn is_global(&self, var: VarId) -> bool {

@@ -377,7 +377,9 @@ impl Join<'_, '_> {
         };
         let old = upper(0, -INFINITY);
         let new = if old >= limit { old } else { upper(1, old) };
-        let is_constant = instances[1].is_some_and(|it| it.terms().is_empty());
+        let is_constant = |side: usize| instances[side].is_some_and(|it| it.terms().is_empty());
+        // What has been constant so far has not been compared, and so has no thresholds yet.
+        let is_constant = is_constant(1) || is_constant(0) && self.sides[0].context.has_handlers();
         if new <= old || is_constant && widening.follows_constants {
             old.max(new)
         } else {

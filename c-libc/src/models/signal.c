@@ -8,30 +8,30 @@ static void __end_atomic(void) { return; }
 
 // The handler that takes only the number of its signal, or a null pointer.
 static void **__plain_handler(int number) {
-  static void *handlers[65];
-  return &handlers[number];
+  static void *handlers[64];
+  return &handlers[number & 63];
 }
 
 // The handler that was installed with SA_SIGINFO, or a null pointer.
 static void **__detailed_handler(int number) {
-  static void *handlers[65];
-  return &handlers[number];
+  static void *handlers[64];
+  return &handlers[number & 63];
 }
 
 static char *__is_ignored(int number) {
-  static char ignored[65];
-  return &ignored[number];
+  static char ignored[64];
+  return &ignored[number & 63];
 }
 
 static int *__signal_flags(int number) {
-  static int flags[65];
-  return &flags[number];
+  static int flags[64];
+  return &flags[number & 63];
 }
 
 // The signals that are blocked while the handler runs.
 static unsigned long long *__handler_mask(int number) {
-  static unsigned long long masks[65];
-  return &masks[number];
+  static unsigned long long masks[64];
+  return &masks[number & 63];
 }
 
 static unsigned long long *__blocked_signals(void) {

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --target arm-none-eabi --interrupt tick
+// run: --target arm-none-eabi --interrupt tick --checks assertions
 // output: may unmask interrupts by 'msr'
 void __VERIFIER_assert(int);
 static int count, has_run;
