@@ -2,6 +2,7 @@
 CC = arm-none-eabi-gcc
 CFLAGS = -mcpu=cortex-m3 -mthumb -Os -Wall
 SOURCES = main.c uart.c
+OPTIONS = --timelimit 30s
 
 all: $(SOURCES:.c=.o)
 

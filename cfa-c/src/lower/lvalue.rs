@@ -291,7 +291,8 @@ impl<'a> Lower<'a> {
                 let begin = is_atomic.then(|| self.node_of_its_own(range));
                 let expr = self.load(&place, storage, ty.format(), range);
                 self.end_atomic(begin, range);
-                let value = if is_input { self.havoc(VOLATILE, &ty, range) } else { Val::Int(expr, ty) };
+                let value =
+                    if is_input { self.havoc(VOLATILE, &ty, range) } else { Val::Int(expr, ty) };
                 c_arith::without_padding(&mut self.exprs, value)
             }
             (Type::Array(..) | Type::Vla(..) | Type::Function(_), Place::Memory(addr), ..) => {
