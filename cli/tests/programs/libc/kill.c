@@ -1,9 +1,9 @@
 // expect: UNKNOWN
 // run: --64 --preset bmc-incremental
-// output: 'raise' of the C library
+// output: 'kill' of the C library
 #include <signal.h>
 void reach_error(void);
 int main(void) {
-  raise(SIGKILL);
+  kill(0, SIGKILL);
   reach_error();
 }
