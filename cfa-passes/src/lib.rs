@@ -171,7 +171,12 @@ pub fn run(
     if tracks_lifetimes {
         lifetimes::mark_ends(&mut module, &annotations.scopes);
     }
-    assumptions.extend(firmware::interleave(&mut module, &mut annotations, preemption.as_ref(), options)?);
+    assumptions.extend(firmware::interleave(
+        &mut module,
+        &mut annotations,
+        preemption.as_ref(),
+        options,
+    )?);
     loop {
         let may_restart = tracks_lifetimes && !annotations.scopes.locals.is_empty();
         let pristine = may_restart.then(|| module.clone());

@@ -94,7 +94,7 @@ pub(super) fn separate(
     contexts
 }
 
-fn call_graph(module: &Module) -> CallGraph {
+pub(super) fn call_graph(module: &Module) -> CallGraph {
     let operations = module.graph.edges.iter().map(|edge| (module.graph.func(edge.src), &edge.op));
     CallGraph::from_operations(module.funcs.len(), operations)
 }

@@ -65,6 +65,13 @@ pub(crate) fn add_handlers(
         refuse(module, "loop abstraction in a program with interrupt or signal handlers");
         return None;
     }
+    let roots = handlers.iter().map(|(func, _)| func).chain(signals).copied();
+    let in_handlers = contexts::call_graph(module).reachable(roots);
+    let mut jumps = annotations.long_jumps.jumps.iter();
+    if jumps.any(|jump| in_handlers.contains(&module.func_of(jump.edge))) {
+        refuse(module, "'longjmp' in an interrupt or signal handler");
+        return None;
+    }
     let priorities = handlers.iter().map(|(_, handler)| handler.priority).unique().count();
     if !addresses::have_room(module, priorities + usize::from(signals.is_some())) {
         refuse(module, "handlers whose local objects exceed the address space");

@@ -1,0 +1,13 @@
+// expect: UNKNOWN
+// output: 'longjmp' in an interrupt or signal handler
+#include <assert.h>
+#include <setjmp.h>
+#include <signal.h>
+
+static jmp_buf start;
+static void restart(int number) { longjmp(start, 1); }
+
+int main(void) {
+  assert(!setjmp(start));
+  signal(SIGINT, restart);
+}
