@@ -25,6 +25,10 @@ pub enum Assumption {
     StaticAssertion,
     /// Floating-point products are rounded.
     NoFusion,
+    /// The first function satisfies the contract of the second.
+    Contract([String; 2]),
+    /// A fault does not matter where a pragma disables its check.
+    DisabledCheck(cfa::Fault),
     /// The named weak symbol is null.
     UndefinedWeak(String),
     /// Calls of the named function ignore its inline definition.
@@ -62,9 +66,14 @@ impl fmt::Display for Assumption {
                 "an uninitialised pointer points to no object, whatever is assumed about it",
             ),
             Self::NoFusion => f.write_str("no floating-point multiplication is fused with an addition, as with -ffp-contract=off"),
+            Self::Contract([function, name]) if function == name => write!(f, "'{function}' satisfies its contract"),
+            Self::Contract([function, name]) => write!(f, "'{function}' satisfies the contract of '{name}'"),
             Self::StaticAssertion => f.write_str("static assertions that cannot be evaluated hold"),
             Self::Library(text) => f.write_str(text),
-Self::DefaultDialect(text) => write!(f, "{text}, as in gcc 12; name your compiler with --cc"),
+            Self::DisabledCheck(fault) => {
+                write!(f, "the check '{}' is not needed where a pragma disables it", fault.name())
+            }
+            Self::DefaultDialect(text) => write!(f, "{text}, as in gcc 12; name your compiler with --cc"),
             Self::NoModel(name) => write!(
                 f,
                 "'{name}' of the C library, which is not modelled, returns, changes only \

@@ -14,6 +14,7 @@
 //! |---|---|
 //! | `prepass`, `text` | rewriting of GNU and legacy syntax, with an offset map |
 //! | [`attributes`], [`annotations`] | attributes and pragmas that affect layout or symbols |
+//! | [`check_pragmas`] | pragmas that turn checks on and off |
 //! | `parse`, `grammar`, `tree` | tree-sitter driver and a compact copy of its tree |
 //! | `repair` | resolution of the typedef-name ambiguity |
 //! | `builder`, [`ast`], `prefix_notation` | AST construction, definition and printing |
@@ -27,6 +28,7 @@ pub mod annotations;
 pub mod ast;
 pub mod attributes;
 mod builder;
+pub mod check_pragmas;
 mod embed;
 pub mod error;
 mod grammar;

@@ -62,7 +62,7 @@ impl Category {
     /// The faults that the category selects.
     pub fn faults(self) -> impl Iterator<Item = Fault> {
         Fault::ALL.iter().copied().filter(move |&fault| match fault {
-            Fault::UnfreedMemory | Fault::UnwindingBound => false,
+            Fault::UnfreedMemory | Fault::UnwindingBound | Fault::OutsideFrame => false,
             Fault::DivisionOverflow if self == Self::Overflow => true,
             _ => fault.category() == self,
         })
@@ -123,6 +123,7 @@ macro_rules! faults {
 faults! {
     UnreachableReached: Assertions, "unreachable-reached", 617, "execution of code marked unreachable";
     UnwindingBound: Assertions, "unwinding-bound", 834, "loop that exceeds its unwinding bound";
+    OutsideFrame: Assertions, "outside-frame", 573, "write or free that the contract does not list";
     NullDereference: Memory, "null-dereference", 476, "null pointer dereference";
     InvalidPointer: Memory, "invalid-pointer", 824, "access through an invalid pointer";
     UnknownPointer: Memory, "unknown-pointer", 822, "use of a pointer whose object is unknown";

@@ -69,7 +69,9 @@ pub use machine_model::{
 };
 pub use numeric::floats;
 pub use objects::{Module, ObjectOp, PointerExpr, removed_by_passes};
-pub use program::{Allocation, MAX_ARGC, Options, Program, Source, UndefinedFunctions, Unwinding};
+pub use program::{
+    Allocation, CONTRACT_PREFIX, MAX_ARGC, Options, Program, Source, UndefinedFunctions, Unwinding,
+};
 pub use property::{Property, PropertyError};
 pub use rewrite::Rewriter;
 pub use scc::{components, on_cycles};

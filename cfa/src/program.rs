@@ -95,7 +95,14 @@ pub struct Options {
     pub unwinding: Unwinding,
     /// Device memory and interrupt handlers.
     pub firmware: Firmware,
+    /// Whether the objects with static storage that are not `const` start with any values.
+    pub nondet_static: bool,
+    /// The most targets of a frame condition, if contracts have been applied whose writes are checked.
+    pub frame_slots: Option<usize>,
 }
+
+/// The prefix of the function that takes the place of one with a contract.
+pub const CONTRACT_PREFIX: &str = "__contract_";
 
 impl Default for Options {
     fn default() -> Self {
@@ -112,6 +119,8 @@ impl Default for Options {
             faults: Faults::new(),
             unwinding: Unwinding::default(),
             firmware: Firmware::default(),
+            nondet_static: false,
+            frame_slots: None,
         }
     }
 }

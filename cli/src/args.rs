@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 use std::path::PathBuf;
 
+use c_contracts::Use;
 use c_syntax::substitution::Selector;
 use cfa::Category;
 use clap::{Parser, ValueEnum};
@@ -290,6 +291,30 @@ pub(crate) struct InputArgs {
     /// Use the function NEW wherever the program uses OLD, except in the bodies of these two.
     #[arg(long, value_name = "OLD=NEW", value_parser = replacement, help_heading = "Environment")]
     pub(crate) replace_function: Vec<(Selector, Selector)>,
+    /// A source file whose functions take the place of those with the same names; may be repeated.
+    #[arg(long, value_name = "FILE", help_heading = "Environment")]
+    pub(crate) stub: Vec<PathBuf>,
+    /// Let all static objects that are not `const` start with any values.
+    #[arg(long, help_heading = "Environment")]
+    pub(crate) nondet_static: bool,
+    /// Check a function against its contract, or against that of another one. Static objects start
+    /// with any values, and no harness is needed.
+    #[arg(
+        long,
+        alias = "enforce-contract-rec",
+        value_name = "FUNCTION[/CONTRACT]",
+        help_heading = "Contracts"
+    )]
+    pub(crate) enforce_contract: Vec<Use>,
+    /// Replace the calls of a function by its contract.
+    #[arg(long, value_name = "FUNCTION[/CONTRACT]", help_heading = "Contracts")]
+    pub(crate) replace_call_with_contract: Vec<Use>,
+    /// Replace the calls of all functions that have a contract and are not enforced.
+    #[arg(long, help_heading = "Contracts")]
+    pub(crate) replace_all_calls: bool,
+    /// Replace the loops that have a contract by it, and check it.
+    #[arg(long, help_heading = "Contracts")]
+    pub(crate) apply_loop_contracts: bool,
     /// A compiler option such as -fwrapv, -funsigned-char, -fshort-enums, -fshort-wchar or
     /// -fpack-struct.
     #[arg(short = 'f', value_name = "FLAG", help_heading = "Compiling")]

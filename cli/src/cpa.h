@@ -15,6 +15,31 @@ void __assert_fail(const char *, const char *, unsigned, const char *) __attribu
 #define cpa_assert(condition) \
   ((condition) ? (void)0 : __assert_fail(#condition, __FILE__, __LINE__, __func__))
 
+/* Contracts. Any other compiler sees nothing of them. */
+#ifdef __CPA_VERIFY__
+#define cpa_requires(...) __CPROVER_requires(__VA_ARGS__)
+#define cpa_ensures(...) __CPROVER_ensures(__VA_ARGS__)
+#define cpa_assigns(...) __CPROVER_assigns(__VA_ARGS__)
+#define cpa_frees(...) __CPROVER_frees(__VA_ARGS__)
+#define cpa_invariant(...) __CPROVER_loop_invariant(__VA_ARGS__)
+#define cpa_decreases(...) __CPROVER_decreases(__VA_ARGS__)
+#define cpa_result __CPROVER_return_value
+#define cpa_old(value) __CPROVER_old(value)
+#define cpa_loop_entry(value) __CPROVER_loop_entry(value)
+#define cpa_is_fresh(pointer, size) __CPROVER_is_fresh(pointer, size)
+#define cpa_bytes(pointer, size) __CPROVER_object_upto(pointer, size)
+#define cpa_object(pointer) __CPROVER_object_whole(pointer)
+#define cpa_forall(i, from, to, holds) __CPROVER_forall { size_t i; ((size_t)(from) <= i && i < (size_t)(to)) ==> (holds) }
+#define cpa_exists(i, from, to, holds) __CPROVER_exists { size_t i; (size_t)(from) <= i && i < (size_t)(to) && (holds) }
+#else
+#define cpa_requires(...)
+#define cpa_ensures(...)
+#define cpa_assigns(...)
+#define cpa_frees(...)
+#define cpa_invariant(...)
+#define cpa_decreases(...)
+#endif
+
 /* CPA_STATIC(list_c, grow) names the static function grow of list.c. Declare it before use. */
 #define CPA_STATIC(file, name) __CPROVER_file_local_##file##_##name
 

@@ -15,6 +15,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use c_syntax::check_pragmas::CheckPragmas;
 use c_syntax::substitution::Substitutions;
 use cfa::location::LineTable;
 use cfa::{
@@ -63,7 +64,7 @@ impl Input {
         physical_lines: bool,
     ) -> Result<Self, String> {
         let mut remarks = Remarks::default();
-        let mut units = units::select(paths, args, &mut remarks)?;
+        let mut units = units::select(&[paths, &args.stub].concat(), args, &mut remarks)?;
         let wrapv = units[0].compiler.wrapv;
         if wrapv && args.spec.is_some() {
             return Err("-fwrapv cannot be used with --spec; use --checks, or -fno-wrapv".into());
@@ -81,6 +82,7 @@ impl Input {
                 .insert("'inline' and integer constants mean the same in C90 as in C11".into());
         }
         let mut options = Options {
+            nondet_static: args.nondet_static,
             machine: target.machine,
             dialect,
             entry: args.entry_function.as_ref().unwrap_or(&config.entry_function).clone(),
@@ -109,7 +111,11 @@ impl Input {
         let substitutions = Substitutions {
             removed: args.remove_function_body.clone(),
             replaced: args.replace_function.clone(),
+            stubs: args.stub.clone(),
         };
+        remarks.assumptions.extend(args.stub.iter().map(|path| {
+            format!("the stubs in {} behave like the functions that they replace", path.display())
+        }));
         for function in &substitutions.removed {
             remarks
                 .assumptions
@@ -134,6 +140,27 @@ impl Input {
             .faults
             .extend((options.unwinding != Default::default()).then_some(Fault::UnwindingBound));
         options.faults = property.faults.clone();
+        let contracts = c_contracts::Selection {
+            enforced: args.enforce_contract.clone(),
+            replaced: args.replace_call_with_contract.clone(),
+            replaces_all: args.replace_all_calls,
+            applies_loops: args.apply_loop_contracts,
+        };
+        let notes = c_contracts::apply(&mut sources, &contracts, &mut options);
+        remarks.notes.extend(notes.map_err(|error| match error {
+            LoadError::Substitution(message) => message,
+            _ => format!("Parsing failed: {error}"),
+        })?);
+        property.faults = options.faults.clone();
+        for source in &sources {
+            let pragmas = CheckPragmas::of(&source.text).map_err(|error| {
+                format!("Parsing failed: {}", error.locate(source, options.line_markers))
+            })?;
+            property.faults.extend(pragmas.enabled());
+            remarks.notes.extend(pragmas.ignored.iter().map(|setting| {
+                format!("'#pragma CPROVER check {setting}' has no effect; --checks decides")
+            }));
+        }
         let is_measured = target.dialect.is_some();
         Ok(Self {
             units,

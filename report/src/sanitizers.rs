@@ -46,7 +46,10 @@ fn phrases(fault: Fault) -> &'static [&'static str] {
         Fault::UnreachableReached => &["unreachable program point"],
         Fault::NullDereference => &["null pointer", "address points to the zero page"],
         Fault::InvalidPointer => &["SEGV"],
-        Fault::UnknownPointer | Fault::UncheckedCall | Fault::UnwindingBound => &[],
+        Fault::UnknownPointer
+        | Fault::UncheckedCall
+        | Fault::UnwindingBound
+        | Fault::OutsideFrame => &[],
         Fault::IncompatibleCall | Fault::IncompatibleObject => &[],
         Fault::UseAfterFree => &["heap-use-after-free"],
         Fault::UseAfterScope => &["stack-use-after-"],

@@ -53,6 +53,8 @@ pub struct Substitutions {
     pub removed: Vec<Selector>,
     /// Uses of the first function, other than in the bodies of the two, refer to the second.
     pub replaced: Vec<(Selector, Selector)>,
+    /// The units whose external definitions override those of the others.
+    pub stubs: Vec<PathBuf>,
 }
 
 impl Substitutions {
@@ -72,11 +74,14 @@ impl Substitutions {
         let tokens = texts.filter(|text| text.contains(MANGLED)).flat_map(|text| tokenize(text));
         let mangled: BTreeSet<&str> =
             tokens.map(|token| token.text).filter(|word| word.starts_with(MANGLED)).collect();
-        if mangled.is_empty() && self.removed.is_empty() && self.replaced.is_empty() {
+        let has_requests =
+            !(self.removed.is_empty() && self.replaced.is_empty() && self.stubs.is_empty());
+        if mangled.is_empty() && !has_requests {
             return Ok(options.entry.clone());
         }
         let mut editor = Editor::new(sources, options, is_reserved)?;
         self.removed.iter().try_for_each(|function| editor.remove(function))?;
+        editor.override_with(&self.stubs)?;
         mangled.iter().try_for_each(|name| editor.resolve(name))?;
         self.replaced.iter().try_for_each(|(old, new)| editor.replace(old, new))?;
         let entry = editor.exported.get(&options.entry).unwrap_or(&options.entry).clone();
@@ -290,6 +295,31 @@ impl<'a> Editor<'a> {
         Ok(())
     }
 
+    /// Removes the other definitions of the external functions that stubs define.
+    fn override_with(&mut self, stubs: &[PathBuf]) -> Result<(), LoadError> {
+        let is_stub = |unit: &Unit<'_>| {
+            let selector =
+                |path: &PathBuf| Selector { path: Some(path.clone()), name: String::new() };
+            stubs.iter().any(|path| selector(path).covers(unit.source))
+        };
+        let external = |unit: &Unit<'_>, name: &str| {
+            Some(unit.outline.find(name)).filter(|it| it.definition().is_some() && !it.is_static())
+        };
+        let mut names = BTreeSet::new();
+        for unit in self.units.iter().filter(|unit| is_stub(unit)) {
+            let functions = unit.outline.functions().map(|(name, _)| name);
+            names.extend(functions.filter(|name| external(unit, name).is_some()));
+        }
+        for unit in self.units.iter_mut().filter(|unit| !is_stub(unit)) {
+            for name in &names {
+                let Some(found) = external(unit, name) else { continue };
+                unit.externalise(&found)?;
+                found.declarations.iter().for_each(|one| unit.remove_body(one));
+            }
+        }
+        Ok(())
+    }
+
     /// Makes copies of a static function one external function, and returns its name: the plain
     /// one unless that means something else.
     fn export(&mut self, copies: &[Match]) -> Result<String, LoadError> {
@@ -320,17 +350,10 @@ impl<'a> Editor<'a> {
     /// Binds the occurrences of a mangled name to the static function.
     fn resolve(&mut self, mangled: &str) -> Result<(), LoadError> {
         let references = self.spelled(mangled);
-        let is_defined = references.iter().any(|one| one.found.definition().is_some());
         let mut copies = self.definitions(self.statics(mangled))?;
         if copies.is_empty() {
-            let place =
-                |one: &Match| Some(self.units[one.unit].location(one.found.uses.first()?.start));
-            return match references.iter().find_map(place).filter(|_| !is_defined) {
-                Some(at) => refuse(format!(
-                    "{at}: '{mangled}' denotes no static function; check the name, and pass its file"
-                )),
-                None => Ok(()),
-            };
+            // It stays undefined, which matters only if it is called.
+            return Ok(());
         }
         // A unit that has a copy of its own refers to that one.
         copies.sort_by_key(|copy| references.iter().all(|one| one.unit != copy.unit));

@@ -68,7 +68,9 @@ impl Lower<'_> {
 
     fn redirect(&mut self, var: VarId, value: ExprId, range: Range) -> bool {
         let Some(edge) = self.last_result(value) else { return false };
-        if self.exprs.ty(value) != self.vars[var.index()].ty {
+        let data = &self.vars[var.index()];
+        let is_checked = data.scope == cfa::Scope::Global && self.is_in_frames(&data.name);
+        if self.exprs.ty(value) != data.ty || is_checked {
             return false;
         }
         // The size of an object is still needed after its allocation.

@@ -364,7 +364,7 @@ impl<'a> Lower<'a> {
         {
             return self.assumption(func, args[0], range);
         }
-        if let Some(value) = self.cprover(call) {
+        if let Some(value) = self.cprover(call).or_else(|| self.contract_intrinsic(call)) {
             return value;
         }
         if let Some(value) = self.compile_time(name, args, range) {
@@ -477,7 +477,10 @@ impl<'a> Lower<'a> {
             None if suffix == "char" => Type::Int(self.plain_char),
             None => nondet_type(suffix, self.machine).unwrap_or(Type::int(self.machine)),
         };
-        let is_truth = ty == Type::Bool || matches!(suffix, "bool" | "_Bool");
+        // Old tasks of the competition declare that function with the type `int`.
+        let is_competition =
+            self.options.undefined_functions == cfa::UndefinedFunctions::Competition;
+        let is_truth = ty == Type::Bool || is_competition && matches!(suffix, "bool" | "_Bool");
         let origin = HavocOrigin::Nondet { function: Arc::from(name) };
         if ty == Type::Void {
             self.unsupported(format!("call of '{name}', which returns nothing"), range);
@@ -486,7 +489,9 @@ impl<'a> Lower<'a> {
         if ty.is_multiword() {
             return self.unmodelled_words(&format!("result of '{name}'"), &ty, range);
         }
-        let Some(storage) = ty.storage(self.machine) else { return opaque(ty) };
+        let Some(storage) = ty.storage(self.machine) else {
+            return self.any_value(HavocOrigin::Output { function: name.into() }, &ty, range);
+        };
         let storage = if is_truth { IntTy { bits: 8, signed: false } } else { storage };
         let var = self.temporary(storage);
         self.emit(Op::Havoc { var, origin }, range);

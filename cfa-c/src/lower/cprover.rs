@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The harness language of CBMC: implication, bounded quantifiers and equality of structures.
 
+use cfa::objects::Query;
 use cfa::{BinOp, CmpOp, IntTy, Op, Scope as VarScope, VarId};
 
 use super::call::Call;
 use super::{Init, Lower, Rank, Scope, Val};
-use crate::ast::{Binary, Expr, ExprRef, Range, Stmt};
+use crate::ast::{Binary, Expr, ExprRef, Range, Stmt, Unary};
 use crate::types::Type;
 
 /// The most scalar members of structures that are compared.
@@ -14,7 +15,30 @@ const MAX_MEMBERS: usize = 64;
 impl<'a> Lower<'a> {
     /// Lowers a call of one of CBMC's built-in functions; `None` for other functions.
     pub(super) fn cprover(&mut self, call: &Call<'_, 'a>) -> Option<Val> {
-        match (call.name.strip_prefix("__CPROVER_")?, call.args) {
+        let name = match call.name {
+            "__VERIFIER_nondet_memory" => "havoc_slice",
+            name => name.strip_prefix("__CPROVER_")?,
+        };
+        match (name, call.args) {
+            ("havoc_slice", [_, _]) | ("havoc_object", [_]) => {
+                let (range, word) = (call.range, Type::Int(self.machine.size_type()));
+                let values = self.values(call, &[Type::Pointer(Type::Void.into()), word.clone()]);
+                let mut start = self.integer(values[0].clone(), range).0;
+                let size = match values.get(1) {
+                    Some(size) => self.integer(size.clone(), range).0,
+                    None => {
+                        let size = self.query(Query::Size, start, range);
+                        let offset = self.query(Query::Offset, start, range);
+                        let zero = self.exprs.constant(self.machine.size_type(), 0);
+                        let back = self.exprs.binary(BinOp::Sub, zero, offset);
+                        start = self.exprs.offset(start, back, 1);
+                        size
+                    }
+                };
+                self.check_range(start, size, true, range);
+                self.havoc_bytes(start, size, 1, range);
+                Some(Val::Void)
+            }
             (name @ ("forall" | "exists"), &[block]) => {
                 let depth = self.scopes.len();
                 self.scopes.push(Scope::of(call.range));
@@ -96,26 +120,44 @@ impl<'a> Lower<'a> {
         else {
             return None;
         };
+        let body = match self.ast().expr(body) {
+            Expr::Block(only)
+                if let [only] = only[..]
+                    && let Stmt::Expr(inner) = *self.ast().stmt(only) =>
+            {
+                inner
+            }
+            _ => body,
+        };
         let (name, alive) = (decl.items.first()?.0.name()?.0, self.cx.alive);
         self.unevaluated(|lower| lower.local_declaration(decl));
         self.cx.alive = alive;
         let &super::Binding::Var(var, Type::Int(ty)) = self.lookup(name)? else { return None };
+        // The parts of the body, each with the truth that it has for the values that matter.
         let mut open = vec![match *self.ast().expr(body) {
-            _ if !is_universal => body,
-            Expr::Cond(premise, None, conclusion) if self.is_implication(premise, conclusion) => {
-                premise
+            Expr::Cond(premise, None, conclusion)
+                if is_universal && self.is_implication(premise, conclusion) =>
+            {
+                (premise, true)
             }
-            _ => return None,
+            _ => (body, !is_universal),
         }];
         let (mut start, mut limit) = ((!ty.signed).then(|| self.exprs.constant(ty, 0)), None);
-        while let Some(conjunct) = open.pop() {
-            let (less, greater) = match *self.ast().expr(conjunct) {
-                Expr::Binary(Binary::And, left, right) => {
-                    open.extend([right, left]);
+        while let Some((part, truth)) = open.pop() {
+            let (less, greater) = match (self.ast().expr(part), truth) {
+                (&Expr::Binary(Binary::And, left, right), true)
+                | (&Expr::Binary(Binary::Or, left, right), false) => {
+                    open.extend([(right, truth), (left, truth)]);
                     continue;
                 }
-                Expr::Binary(Binary::Lt | Binary::Le, less, greater)
-                | Expr::Binary(Binary::Gt | Binary::Ge, greater, less) => (less, greater),
+                (&Expr::Unary(Unary::Not, inner), _) => {
+                    open.push((inner, !truth));
+                    continue;
+                }
+                (&Expr::Binary(Binary::Lt | Binary::Le, less, greater), true)
+                | (&Expr::Binary(Binary::Gt | Binary::Ge, greater, less), true)
+                | (&Expr::Binary(Binary::Lt | Binary::Le, greater, less), false)
+                | (&Expr::Binary(Binary::Gt | Binary::Ge, less, greater), false) => (less, greater),
                 _ => break,
             };
             let is_bound = |variable, other| {
@@ -123,7 +165,7 @@ impl<'a> Lower<'a> {
                     && !self.mentions(other, name)
             };
             if is_bound(less, greater) {
-                limit.get_or_insert(conjunct);
+                limit.get_or_insert((part, truth));
             } else if is_bound(greater, less) && self.type_of(less) == Type::Int(ty)
                 || matches!(self.ast().expr(less), Expr::Number("0"))
                     && matches!(self.ast().expr(greater), Expr::Ident(own) if *own == name)
@@ -141,7 +183,10 @@ impl<'a> Lower<'a> {
         let is_negative = self.exprs.outside(current, 0, ty.max());
         self.assume(is_negative, test, compare, range);
         self.cur = compare;
-        self.branch(limit, test, exhausted);
+        match limit {
+            (limit, true) => self.branch(limit, test, exhausted),
+            (limit, false) => self.branch(limit, exhausted, test),
+        }
         self.cur = test;
         if is_universal {
             self.branch(body, next, found)

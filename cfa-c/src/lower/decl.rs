@@ -3,6 +3,7 @@
 
 use c_sema::declarations::Declarations;
 use c_sema::initialisers::{completed_by, flexible_room};
+use c_sema::qualification::Qualifications;
 use cfa::ids::ExprId;
 use cfa::ir::{HavocOrigin, Op, Scope as VarScope};
 use rustc_hash::FxHashMap;
@@ -35,6 +36,7 @@ impl<'a> Lower<'a> {
     /// Records the initialisation of an object with static storage duration.
     pub(super) fn static_init(
         &mut self,
+        name: &str,
         binding: &Binding,
         is_extern: bool,
         init: Option<ExprRef>,
@@ -57,9 +59,13 @@ impl<'a> Lower<'a> {
         if known.is_some_and(|at| self.inits[at].rank >= rank) {
             return;
         }
+        let is_arbitrary = self.options.nondet_static
+            && self.file < self.library
+            && !name.starts_with(super::contracts::PREFIX)
+            && !self.name_qualification(name).top().constant;
         let ops = self.captured(|lower| match init {
             // An undefined external object has an arbitrary value, as all memory has initially.
-            None if is_extern => {
+            _ if is_arbitrary || rank == Rank::Declared => {
                 if let Place::Vars(slots, _) = &place {
                     for slot in slots.iter() {
                         lower.emit(
@@ -192,7 +198,7 @@ impl<'a> Lower<'a> {
                     let more = flexible_room(self, &ty, *init);
                     let binding = self.static_binding(&full, name, ty, taken, more);
                     self.bind(name, binding.clone(), Some(name_range.1));
-                    self.static_init(&binding, false, *init, *range);
+                    self.static_init(name, &binding, false, *init, *range);
                     self.protect_constant(name, &binding);
                 }
                 (Storage::None, ty) => {

@@ -298,6 +298,10 @@ impl<'a> Lower<'a> {
             None => match name {
                 "true" | "false" => self.constant((name == "true").into(), Type::Bool),
                 "NULL" | "nullptr" => self.constant(0, Type::Pointer(Type::Void.into())),
+                "__CPROVER_max_malloc_size" => self.constant(
+                    self.machine.largest_object().into(),
+                    Type::Int(self.machine.size_type()),
+                ),
                 "__func__" | "__FUNCTION__" | "__PRETTY_FUNCTION__" => {
                     let lvalue = self.lvalue(at);
                     self.rvalue(lvalue, range)

@@ -194,7 +194,7 @@ impl<'a> Lower<'a> {
             }
         };
         self.bind(name, binding.clone(), Some(range.1));
-        self.static_init(&binding, !prevails, init.filter(|_| prevails), range);
+        self.static_init(name, &binding, !prevails, init.filter(|_| prevails), range);
         if prevails {
             self.protect_constant(name, &binding);
         }

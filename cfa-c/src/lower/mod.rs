@@ -19,6 +19,7 @@ mod call;
 mod caller;
 mod checks;
 mod context;
+mod contracts;
 mod control;
 mod copy;
 mod cprover;
@@ -223,6 +224,7 @@ struct Lower<'a> {
     checks: checks::Checks,
     /// The state of each uninterpreted function, by name and signature.
     applications: FxHashMap<(String, Vec<cfa::IntTy>), Vec<VarId>>,
+    saved_frames: contracts::SavedFrames,
     libc: libc::Libc,
     options: &'a Options,
     /// The representation of plain `char`.
@@ -346,8 +348,15 @@ fn lowering<'a>(
         atomic_writes: Vec::new(),
         scans: Vec::new(),
         library,
-        checks: checks::Checks::new(&options.faults),
+        checks: checks::Checks::new(
+            &options.faults,
+            sources
+                .iter()
+                .map(|it| c_syntax::check_pragmas::CheckPragmas::of(&it.text).unwrap_or_default())
+                .collect(),
+        ),
         applications: FxHashMap::default(),
+        saved_frames: FxHashMap::default(),
         libc: libc::Libc::new(asts, options),
         options,
         plain_char: options.machine.plain_char(),
@@ -491,6 +500,12 @@ impl<'a> Lower<'a> {
 
     /// Appends an operation at the current node.
     fn emit(&mut self, op: Op, range: Range) {
+        self.check_frame(&op, range);
+        self.emit_unchecked(op, range);
+    }
+
+    /// Appends an operation that no frame condition restricts.
+    fn emit_unchecked(&mut self, op: Op, range: Range) {
         let next = self.fresh();
         self.edge(self.cur, next, op, range);
         self.cur = next;

@@ -230,6 +230,7 @@ impl<'a> Lower<'a> {
         let align = self.object_alignment(name, extent.map_or(1, |(_, align)| align));
         if let Some(size) = constant
             && !recursive
+            && self.options.frame_slots.is_none()
             && (filled || !repeats || parts.is_some())
         {
             let unique = self.names.fresh(&full);

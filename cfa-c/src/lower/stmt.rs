@@ -87,6 +87,11 @@ impl<'a> Lower<'a> {
             Stmt::Labeled(name, inner) => {
                 self.place_label(*name, range)?;
                 self.checks.last_label = range.0;
+                if name.0.starts_with("__CPROVER_ASYNC_") {
+                    let thread =
+                        cfa::Construct::from(format!("the thread at the label '{}'", name.0));
+                    self.unsupported(cfa::Construct::Interfering(thread.into()), range);
+                }
                 if self.checks.has_memory() {
                     // A jump to the label leaves the labelled block.
                     self.emit(Op::Skip, range);

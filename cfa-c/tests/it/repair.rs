@@ -174,14 +174,16 @@ fn records_are_packed() {
             + 100 * sizeof(struct C) + 1000 * sizeof(struct D) + 10000 * sizeof(struct E) + 100000 * sizeof(struct F)
             + 1000000 * sizeof(struct G); }";
     assert_eq!(result(text), 6 + 60 + 800 + 5000 + 50000 + 800_000 + 3_000_000);
+    let text = "struct A { char c; int x : 3 __attribute__((aligned(8))); }; int main(void) { return sizeof(struct A); }";
+    assert_eq!(result(text), 16);
+    let text = "#pragma pack(2)\nstruct A { int x __attribute__((aligned(8))); }; int main(void) { return sizeof(struct A); }";
+    assert_eq!(result(text), 4);
     let unknown = [
-        "struct A { char c; int x : 3 __attribute__((aligned(8))); }; int main(void) { return sizeof(struct A); }",
         "struct A { char c; int *__attribute__((aligned(8))) x; }; int main(void) { return sizeof(struct A); }",
         "struct A { char c; int x __attribute__((aligned(8), aligned(2))); }; int main(void) { return sizeof(struct A); }",
         "typedef int T __attribute__((aligned(8))); int main(void) { return sizeof(struct { T x; }); }",
         "int x __attribute__((mode(OI))); int main(void) { return x; }",
         "int f(int x __attribute__((vector_size(16)))) { return x; } int main(void) { return f(1); }",
-        "#pragma pack(2)\nstruct A { int x __attribute__((aligned(8))); }; int main(void) { return sizeof(struct A); }",
     ];
     for text in unknown {
         let program = load(text);
@@ -303,7 +305,7 @@ fn alignment() {
         assert_eq!(result(&text), 3, "{text}");
     }
     let text = "#pragma pack(2)\nstruct A { _Alignas(8) int x; }; int main(void) { return sizeof(struct A); }";
-    assert!(load(text).edges.iter().any(|edge| matches!(edge.op, Op::Unsupported { .. })));
+    assert_eq!(result(text), 4);
 }
 
 #[test]

@@ -56,6 +56,11 @@ fn the_guide_for_firmware() {
 }
 
 #[test]
+fn the_guide_for_contracts() {
+    check_in(".", &include_str!("../../../docs/contracts.md").replace(" examples/", " "));
+}
+
+#[test]
 fn the_guide_for_cbmc() {
     check(include_str!("../../../docs/coming-from-cbmc.md"));
 }

@@ -9,6 +9,8 @@ mod preconditions;
 mod queries;
 mod subscripts;
 
+use c_emit::Assumption;
+use c_syntax::check_pragmas::CheckPragmas;
 use cfa::objects::Check;
 use cfa::{ExprId, Fault, Faults, IntTy, Operands, Roots, Scope, Span, VarId};
 use rustc_hash::{FxHashMap, FxHashSet};
@@ -21,7 +23,11 @@ use crate::types::Type;
 /// What the lowering records for checks.
 #[derive(Default)]
 pub(super) struct Checks {
+    /// The faults that are checked anywhere, and those that need no pragma for it.
     faults: Faults,
+    selected: Faults,
+    /// By file.
+    pragmas: Vec<CheckPragmas>,
     /// How subscript expressions are used, unless they are read.
     uses: FxHashMap<Span, Use>,
     /// The array that was last converted to a pointer, and its length.
@@ -35,8 +41,10 @@ pub(super) struct Checks {
 }
 
 impl Checks {
-    pub(super) fn new(faults: &Faults) -> Self {
-        Self { faults: faults.clone(), ..Self::default() }
+    pub(super) fn new(selected: &Faults, pragmas: Vec<CheckPragmas>) -> Self {
+        let enabled = pragmas.iter().flat_map(CheckPragmas::enabled);
+        let faults = enabled.chain(selected.iter().copied()).collect();
+        Self { faults, selected: selected.clone(), pragmas, ..Self::default() }
     }
 
     pub(super) fn has(&self, fault: Fault) -> bool {
@@ -59,7 +67,7 @@ impl Checks {
 
 impl Lower<'_> {
     /// Whether the current code is executed at run time.
-    fn is_evaluated(&self) -> bool {
+    pub(super) fn is_evaluated(&self) -> bool {
         self.unevaluated_at.is_none() && !self.before_start && !self.at_file_scope()
     }
 
@@ -75,9 +83,24 @@ impl Lower<'_> {
     }
 
     fn check(&mut self, check: Check, range: Range) {
-        if self.is_evaluated() {
+        let is_on = match check {
+            Check::Guard { fault, .. } => self.is_on(fault, range),
+            Check::InBounds(_) => self.is_on(Fault::PointerLeavesObject, range),
+            _ => true,
+        };
+        if is_on && self.is_evaluated() {
             self.emit(check.into(), range);
         }
+    }
+
+    /// Whether the options and the pragmas ask for a check at a place.
+    fn is_on(&mut self, fault: Fault, range: Range) -> bool {
+        let is_selected = self.checks.selected.contains(&fault);
+        let setting = self.checks.pragmas.get(self.file).and_then(|it| it.setting(fault, range.0));
+        if is_selected && setting == Some(false) {
+            self.rely_on(Assumption::DisabledCheck(fault), range);
+        }
+        setting.unwrap_or(is_selected)
     }
 
     /// Emits a guard for a fault that occurs if `cond` is non-zero.

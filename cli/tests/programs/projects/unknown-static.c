@@ -1,4 +1,4 @@
-// expect: ERROR
-// output: unknown-static.c:4:
-// output: denotes no static function
-int main(void) { __CPROVER_file_local_a_c_f(); }
+// expect: UNKNOWN
+// output: call of '__CPROVER_file_local_a_c_f', which has no body
+void reach_error(void);
+int main(void) { if (__CPROVER_file_local_a_c_f()) reach_error(); }

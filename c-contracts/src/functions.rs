@@ -1,0 +1,425 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Function contracts. Each use of a function is redirected to a generated one with the same type.
+
+use c_syntax::ast::{Declarator, Expr, Item, Param, Stmt, Storage, TypeSpec};
+use c_syntax::error::{LoadError, ParseError};
+use cfa::Options;
+use itertools::Itertools;
+
+use crate::clauses::{Group, Kind, RESULT};
+use crate::conditions::{Conditions, Mode, PRECONDITION};
+use crate::frames::{self, Frame};
+use crate::tokens;
+use crate::unit::Unit;
+use crate::{Selection, Use};
+
+/// The generated entry function.
+const ENTRY: &str = "__cpa_contract_entry";
+
+/// A declaration or definition of a function at file scope.
+#[derive(Clone, Copy)]
+struct Declaration<'u, 't> {
+    name: &'t str,
+    offset: usize,
+    is_static: bool,
+    is_definition: bool,
+    spec: &'u TypeSpec<'t>,
+    declarator: &'u Declarator<'t>,
+}
+
+fn declarations<'u, 't>(unit: &'u Unit<'t>) -> impl Iterator<Item = Declaration<'u, 't>> {
+    let of = |storage, spec, declarator: &'u Declarator<'t>, is_definition| {
+        let (name, (offset, _)) = declarator
+            .name()
+            .filter(|_| declarator.is_function() && storage != Storage::Typedef)?;
+        let (offset, is_static) = (offset as usize, storage == Storage::Static);
+        Some(Declaration { name, offset, is_static, is_definition, spec, declarator })
+    };
+    unit.ast.items.iter().flat_map(move |item| match item {
+        Item::Function { storage, spec, declarator, .. } => {
+            Vec::from_iter(of(*storage, spec, declarator, true))
+        }
+        Item::Decl(decl) => {
+            decl.items.iter().filter_map(|it| of(decl.storage, &decl.spec, &it.0, false)).collect()
+        }
+    })
+}
+
+/// The indices of the first token of a declaration, and of its `;` or `{`.
+fn header(unit: &Unit<'_>, declaration: Declaration<'_, '_>) -> std::ops::Range<usize> {
+    let name = unit.token_at(declaration.offset);
+    let start = unit.tokens[..name]
+        .iter()
+        .rposition(|it| [";", "}"].contains(&it.text))
+        .map_or(0, |at| at + 1);
+    let length = unit.tokens[name..].iter().position(|it| [";", "{"].contains(&it.text));
+    start..length.map_or(unit.tokens.len(), |length| name + length)
+}
+
+/// The text of a declaration up to its `;` or `{`, for a function of another name.
+fn renamed(unit: &Unit<'_>, declaration: Declaration<'_, '_>, name: &str) -> String {
+    let (range, at) = (header(unit, declaration), unit.token_at(declaration.offset));
+    let [before, after] = [range.start..at, at + 1..range.end].map(|range| &unit.tokens[range]);
+    let before =
+        Vec::from_iter(before.iter().copied().filter(|it| {
+            !["static", "extern", "inline", "__inline", "__inline__"].contains(&it.text)
+        }));
+    format!("{} {name}{}", tokens::text(&before), tokens::text(after))
+}
+
+/// A declaration with its clauses.
+struct Contract<'u, 't> {
+    unit: &'u Unit<'t>,
+    declaration: Declaration<'u, 't>,
+    group: &'u Group<'t>,
+}
+
+fn contracts<'u, 't>(unit: &'u Unit<'t>) -> Result<Vec<Contract<'u, 't>>, ParseError> {
+    let all = Vec::from_iter(declarations(unit));
+    let attach = |group: &'u Group<'t>| {
+        let before = all[..all.partition_point(|it| it.offset < group.start())].last();
+        let is_adjacent =
+            |it: &&Declaration<'_, '_>| header(unit, **it).end >= unit.token_at(group.start());
+        let declaration = *before.filter(is_adjacent).ok_or_else(|| {
+            ParseError::new(
+                group.start() as u32,
+                "a contract that belongs to no function",
+                "put it after the parameters of one",
+            )
+        })?;
+        Ok(Contract { unit, declaration, group })
+    };
+    unit.groups.iter().filter(|group| !group.is_in_function).map(attach).collect()
+}
+
+impl<'t> Contract<'_, 't> {
+    fn params(&self) -> impl Iterator<Item = &Param<'t>> {
+        let is_void = |it: &&Param<'_>| matches!((&it.spec, &it.declarator), (TypeSpec::Words(words), Declarator::Abstract) if *words == ["void"]);
+        self.declaration
+            .declarator
+            .params()
+            .unwrap_or_default()
+            .iter()
+            .filter(move |it| !is_void(it))
+    }
+
+    /// The names of the parameters, separated by commas.
+    fn arguments(&self) -> Result<String, ParseError> {
+        let is_variadic =
+            self.unit.tokens[header(self.unit, self.declaration)].iter().any(|it| it.text == "...");
+        let names: Option<Vec<_>> =
+            self.params().map(|param| Some(param.declarator.name()?.0)).collect();
+        names.filter(|_| !is_variadic).map(|names| names.join(", ")).ok_or_else(|| {
+            let construct = "a contract of a function with unnamed or variable arguments";
+            ParseError::new(self.declaration.offset as u32, construct, "name all its parameters")
+        })
+    }
+
+    fn has_result(&self) -> bool {
+        let is_plain = matches!(self.declaration.declarator, Declarator::Function(inner, ..) if matches!(**inner, Declarator::Name(..)));
+        !(is_plain
+            && matches!(self.declaration.spec.unqualified(), TypeSpec::Words(words) if *words == ["void"]))
+    }
+
+    /// A function whose body has a variable for the result and ends with its return.
+    fn function(&self, name: &str, is_static: bool, body: &str) -> Result<String, ParseError> {
+        let (marker, header) =
+            (self.unit.marker(self.declaration.offset), renamed(self.unit, self.declaration, name));
+        let (result, returned) = match self.has_result() {
+            true => (format!("__typeof__({name}({})) {RESULT};", self.arguments()?), RESULT),
+            false => (String::new(), ""),
+        };
+        let storage = if is_static { "static" } else { "" };
+        Ok(format!("{marker}{storage} {header} {{ {result} {body}{marker}return {returned}; }}"))
+    }
+
+    /// The statements that stand for a call.
+    fn replacement(&self) -> Result<String, ParseError> {
+        let (mut conditions, targets) =
+            (Conditions::new(self.unit, 0), frames::targets(self.group)?);
+        let frame = Frame { unit: self.unit, number: 0, targets: &targets };
+        let requires = conditions.statements(self.group.of(Kind::Requires), PRECONDITION);
+        let ensures = conditions.statements(self.group.of(Kind::Ensures), Mode::Assume);
+        let result =
+            if self.has_result() { format!("__cpa_havoc({RESULT});") } else { String::new() };
+        Ok([
+            conditions.declarations(),
+            requires,
+            conditions.saves(),
+            frame.evaluate(),
+            frame.havoc("__cpa_havoc"),
+            result,
+            ensures,
+        ]
+        .join(" "))
+    }
+
+    /// The statements that check a call of `function`. A recursive call is replaced by the contract.
+    fn enforcement(&self, function: &str) -> Result<String, ParseError> {
+        let (mut conditions, targets) =
+            (Conditions::new(self.unit, 1), frames::targets(self.group)?);
+        let frame = Frame { unit: self.unit, number: 1, targets: &targets };
+        let requires = conditions.statements(self.group.of(Kind::Requires), Mode::Assume);
+        let ensures = conditions
+            .statements(self.group.of(Kind::Ensures), Mode::Assert("__CPROVER_postcondition"));
+        let result = if self.has_result() { format!("{RESULT} = ") } else { String::new() };
+        let marker = self.unit.marker(self.declaration.offset);
+        let call = format!("{marker}{result}{function}({});", self.arguments()?);
+        Ok([
+            conditions.declarations(),
+            requires,
+            conditions.saves(),
+            frame.evaluate(),
+            frame.open(),
+            call,
+            frame.close(),
+            ensures,
+        ]
+        .join(" "))
+    }
+
+    /// A block that calls a function with any arguments; pointers are invalid.
+    fn arbitrary_call(&self, function: &str) -> Result<String, ParseError> {
+        let declare = |param: &Param<'t>| {
+            let name = param.declarator.name().map_or("", |it| it.0);
+            if !matches!(param.declarator, Declarator::Name(..)) {
+                return format!("void *{name};");
+            }
+            let tokens = &self.unit.tokens[self.unit.token_at(param.at as usize)..];
+            let end = tokens.iter().position(|it| it.text == name).map_or(0, |at| at + 1);
+            format!("{}; __cpa_havoc({name});", tokens::text(&tokens[..end]))
+        };
+        let marker = self.unit.marker(self.declaration.offset);
+        Ok(format!(
+            "{marker}{{ {} {function}({}); }}",
+            self.params().map(declare).join(" "),
+            self.arguments()?
+        ))
+    }
+}
+
+/// The text that is generated for one function in one unit.
+struct Generated {
+    text: String,
+    frame_slots: Option<usize>,
+    /// A call of the checking function with any arguments.
+    call: Option<String>,
+}
+
+fn generate(
+    contract: &Contract<'_, '_>,
+    used: &Use,
+    is_enforced: bool,
+    is_static: bool,
+) -> Result<Generated, ParseError> {
+    let Use { function, contract: name } = used;
+    if !is_enforced {
+        let body = format!(
+            "__cpa_assume_contract(\"{function}\", \"{name}\"); {}",
+            contract.replacement()?
+        );
+        let text = contract.function(&stand_in(function), is_static, &body)?;
+        return Ok(Generated { text, frame_slots: None, call: None });
+    }
+    let body = format!(
+        "static _Bool __cpa_is_active; if (__cpa_is_active) {{ {} }} else {{ __cpa_is_active = 1; {} __cpa_is_active = 0; }}",
+        if is_recursive(contract.unit, function) {
+            contract.replacement()?
+        } else {
+            format!("__cpa_unsupported(\"indirect recursion of '{function}' in another file\");")
+        },
+        contract.enforcement(function)?
+    );
+    Ok(Generated {
+        text: contract.function(&stand_in(function), is_static, &body)?,
+        frame_slots: Some(frames::targets(contract.group)?.len()),
+        call: Some(contract.arbitrary_call(&stand_in(function))?),
+    })
+}
+
+/// Whether a function is named in its own body, or in that of a function which it names.
+fn is_recursive(unit: &Unit<'_>, function: &str) -> bool {
+    let bodies = Vec::from_iter(unit.ast.items.iter().filter_map(|item| match item {
+        Item::Function { declarator, body, .. } => {
+            Some((declarator.name()?.0, unit.ast.stmt_range(*body)))
+        }
+        Item::Decl(_) => None,
+    }));
+    let (mut open, mut seen) = (vec![function], Vec::new());
+    while let Some(caller) = open.pop() {
+        let tokens = bodies.iter().filter(|it| it.0 == caller).flat_map(|it| unit.tokens_of(it.1));
+        for token in tokens {
+            if token.text == function {
+                return true;
+            }
+            if !seen.contains(&token.text) && bodies.iter().any(|it| it.0 == token.text) {
+                seen.push(token.text);
+                open.push(token.text);
+            }
+        }
+    }
+    false
+}
+
+/// The name of the function that takes the place of one with a contract.
+pub(crate) fn stand_in(function: &str) -> String {
+    format!("{}{function}", cfa::CONTRACT_PREFIX)
+}
+
+/// Makes all uses of a function in a unit denote its stand-in.
+fn redirect(unit: &mut Unit<'_>, function: &str) {
+    let Some(first) = declarations(unit).find(|it| it.name == function) else { return };
+    let (name, range) = (stand_in(function), header(unit, first));
+    let storage = if first.is_static { "static" } else { "" };
+    let (offset, prototype) = match first.is_definition {
+        true => {
+            (unit.tokens[range.start].start, format!("{storage} {};", renamed(unit, first, &name)))
+        }
+        false => (
+            tokens::end(&unit.tokens[range.end]),
+            format!("{storage} __typeof__({function}) {name};"),
+        ),
+    };
+    let hidden = hiding_scopes(unit, function);
+    let uses = unit.ast.exprs.iter().filter(|(expr, (start, _))| {
+        matches!(expr, Expr::Ident(used) if *used == function)
+            && !hidden.iter().any(|it| (it.0..it.1).contains(start))
+    });
+    let starts = Vec::from_iter(
+        uses.map(|(_, range)| {
+            unit.tokens[unit.token_at(range.0 as usize)..]
+                .iter()
+                .find(|it| it.text == function)
+                .map_or(0, |it| it.start)
+        })
+        .unique(),
+    );
+    unit.insert(offset, &prototype);
+    starts.into_iter().for_each(|start| unit.replace(start..start + function.len(), &name));
+}
+
+/// The ranges in which a parameter or a local variable has the name of a function.
+fn hiding_scopes(unit: &Unit<'_>, function: &str) -> Vec<(u32, u32)> {
+    let hides =
+        |it: &Declarator<'_>| !it.is_function() && it.name().is_some_and(|it| it.0 == function);
+    let by_parameters = unit.ast.items.iter().filter_map(|item| match item {
+        Item::Function { declarator, range, .. } => {
+            declarator.params()?.iter().any(|it| hides(&it.declarator)).then_some(*range)
+        }
+        Item::Decl(_) => None,
+    });
+    let by_locals = unit.ast.stmts.iter().filter_map(|(stmt, (_, end))| {
+        let inner = match stmt {
+            Stmt::Block(inner) | Stmt::Case(_, inner) => &inner[..],
+            Stmt::For { init, .. } => init.as_slice(),
+            _ => return None,
+        };
+        let declares = |&&it: &&_| matches!(unit.ast.stmt(it), Stmt::Decl(decl) if decl.items.iter().any(|it| hides(&it.0)));
+        inner.iter().find(declares).map(|&it| (unit.ast.stmt_range(it).0, *end))
+    });
+    by_parameters.chain(by_locals).collect()
+}
+
+/// The selected functions, each with whether it is enforced.
+fn selected(units: &[Unit<'_>], selection: &Selection) -> Result<Vec<(Use, bool)>, LoadError> {
+    let enforced = selection.enforced.iter().map(|used| (used.clone(), true));
+    let mut all =
+        Vec::from_iter(enforced.chain(selection.replaced.iter().map(|used| (used.clone(), false))));
+    for unit in units {
+        let found = contracts(unit).map_err(|error| unit.locate(error))?;
+        all.extend(
+            found
+                .iter()
+                .filter(|_| selection.replaces_all)
+                .map(|it| (it.declaration.name.into(), false)),
+        );
+        all.extend(found.iter().flat_map(|it| it.group.obeyed()).map(|name| (name.into(), false)));
+    }
+    Ok(all.into_iter().unique_by(|(used, _)| used.function.clone()).collect())
+}
+
+/// Enforces and replaces the selected functions.
+pub(crate) fn apply(
+    units: &mut [Unit<'_>],
+    selection: &Selection,
+    options: &mut Options,
+    notes: &mut Vec<String>,
+) -> Result<(), LoadError> {
+    let defines = |unit: &Unit<'_>, name: &str| {
+        declarations(unit).any(|it| it.is_definition && it.name == name)
+    };
+    let mut calls = Vec::new();
+    for (used, is_enforced) in selected(units, selection)? {
+        let Use { function, contract: name } = &used;
+        if is_enforced && !units.iter().any(|unit| defines(unit, function)) {
+            return Err(LoadError::Substitution(format!(
+                "no file defines '{function}', whose contract is to be enforced"
+            )));
+        }
+        let has_contract = |unit: &Unit<'_>| {
+            contracts(unit).is_ok_and(|all| all.iter().any(|it| it.declaration.name == name))
+        };
+        let is_implicit = is_enforced && function == name && !units.iter().any(has_contract);
+        if is_implicit {
+            notes.push(format!("'{name}' has no contract; it is checked against the empty one, which lets it write nothing"));
+        }
+        let empty = Group { clauses: Vec::new(), is_in_function: false };
+        let (mut has_external, mut has_any) = (false, false);
+        // The unit with the definition comes first.
+        let order = (0..units.len()).sorted_by_key(|&at| !defines(&units[at], function));
+        for at in order {
+            let unit = &units[at];
+            let is_static =
+                declarations(unit).find(|it| it.name == function).is_some_and(|it| it.is_static);
+            let mut found = contracts(unit).map_err(|error| unit.locate(error))?;
+            let definitions = declarations(unit).filter(|it| is_implicit && it.is_definition);
+            found.extend(definitions.map(|declaration| Contract {
+                unit,
+                declaration,
+                group: &empty,
+            }));
+            let Some(contract) = found.iter().rfind(|it| it.declaration.name == name) else {
+                continue;
+            };
+            if !is_static && std::mem::replace(&mut has_external, true) {
+                continue;
+            }
+            let generated = generate(contract, &used, is_enforced, is_static)
+                .map_err(|error| unit.locate(error))?;
+            calls.extend(generated.call.filter(|_| !has_any).map(|call| (at, call)));
+            has_any = true;
+            let unit = &mut units[at];
+            unit.appendix += &generated.text;
+            unit.frame_slots = unit.frame_slots.max(generated.frame_slots);
+            if is_static {
+                redirect(unit, function);
+            }
+        }
+        if !has_any {
+            return Err(LoadError::Substitution(format!(
+                "no file has a contract of '{name}'; check its name, and the macros that contracts depend on"
+            )));
+        }
+        for unit in units.iter_mut().filter(|_| has_external) {
+            if declarations(unit).find(|it| it.name == function).is_some_and(|it| !it.is_static) {
+                redirect(unit, function);
+            }
+        }
+    }
+    let is_enforced = selection.enforced.iter().any(|used| used.function == options.entry);
+    let is_missing = options.entry == "main" && !units.iter().any(|unit| defines(unit, "main"));
+    match &calls[..] {
+        [(at, call)] if is_enforced || is_missing => {
+            units[*at].appendix += &format!("\nvoid {ENTRY}(void) {call}");
+            options.entry = ENTRY.into();
+        }
+        [_, _, ..] if is_enforced || is_missing => {
+            return Err(LoadError::Substitution(
+                "without a harness, only one contract can be enforced in a run".into(),
+            ));
+        }
+        _ => {}
+    }
+    options.nondet_static |= !calls.is_empty();
+    Ok(())
+}

@@ -1,0 +1,220 @@
+// SPDX-License-Identifier: Apache-2.0
+//! What a loop writes, by its syntax.
+//!
+//! The local variables are complete, since nothing checks the writes to them. All else is a guess for
+//! a loop without `assigns`, and is checked like a clause.
+
+use c_syntax::ast::{
+    Ast, Binary, Declarator, Expr, ExprRef, Item, Range, Stmt, Storage, TypeSpec, Unary,
+};
+
+use crate::frames::Extent;
+use crate::tokens;
+use crate::unit::Unit;
+
+/// The repeated part of a loop.
+pub(crate) struct Region<'u, 't> {
+    pub(crate) unit: &'u Unit<'t>,
+    pub(crate) range: Range,
+}
+
+fn contains(outer: Range, inner: Range) -> bool {
+    outer.0 <= inner.0 && inner.1 <= outer.1
+}
+
+/// Where a name is declared, for a use of it.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Origin {
+    Global,
+    /// In the function around the loop, or with static storage in the loop.
+    Local,
+    /// Anew in each iteration.
+    Loop,
+}
+
+impl<'u, 't> Region<'u, 't> {
+    fn ast(&self) -> &'u Ast<'t> {
+        &self.unit.ast
+    }
+
+    fn exprs(&self) -> impl Iterator<Item = &'u Expr<'t>> {
+        self.ast().exprs.iter().filter(|it| contains(self.range, it.1)).map(|it| &it.0)
+    }
+
+    fn text(&self, at: ExprRef) -> String {
+        format!("({})", tokens::text(self.unit.tokens_of(self.ast().expr_range(at))))
+    }
+
+    fn origin(&self, name: &str, used: Range) -> Origin {
+        let is_named =
+            |it: &Declarator<'_>| it.name().is_some_and(|it| it.0 == name && it.1.0 <= used.0);
+        let scopes =
+            self.ast().stmts.iter().filter(|it| contains(it.1, used)).flat_map(|(stmt, _)| {
+                match stmt {
+                    Stmt::Block(inner) | Stmt::Case(_, inner) => &inner[..],
+                    Stmt::For { init, .. } => init.as_slice(),
+                    _ => &[],
+                }
+            });
+        let blocks =
+            self.ast().exprs.iter().filter(|it| contains(it.1, used)).flat_map(|(expr, _)| {
+                match expr {
+                    Expr::Block(inner) => &inner[..],
+                    _ => &[],
+                }
+            });
+        let declared = scopes.chain(blocks).filter_map(|&at| match self.ast().stmt(at) {
+            Stmt::Decl(decl) if decl.items.iter().any(|it| is_named(&it.0)) => {
+                let range = self.ast().stmt_range(at);
+                Some((
+                    range.0,
+                    match decl.storage {
+                        Storage::Extern => Origin::Global,
+                        _ if contains(self.range, range) => Origin::Loop,
+                        _ => Origin::Local,
+                    },
+                ))
+            }
+            _ => None,
+        });
+        let is_parameter = || {
+            self.ast().items.iter().any(|item| {
+                matches!(item, Item::Function { declarator, range, .. }
+                    if contains(*range, used) && declarator.params().is_some_and(|all| all.iter().any(|it| is_named(&it.declarator))))
+            })
+        };
+        declared
+            .max()
+            .map_or_else(|| if is_parameter() { Origin::Local } else { Origin::Global }, |it| it.1)
+    }
+
+    /// Whether a name denotes a local variable at the start of the loop.
+    pub(crate) fn is_local(&self, name: &str) -> bool {
+        self.origin(name, (self.range.0, self.range.0)) == Origin::Local
+    }
+
+    /// Whether a variable with static storage is declared in the loop.
+    pub(crate) fn declares_static(&self) -> bool {
+        self.ast().stmts.iter().any(|(stmt, range)| {
+            let is_constant = |spec: &TypeSpec<'_>| matches!(spec, TypeSpec::Qualified(_, it) if it.constant);
+            contains(self.range, *range) && matches!(stmt, Stmt::Decl(it) if it.storage == Storage::Static && !is_constant(&it.spec))
+        })
+    }
+
+    /// The lvalues that are assigned.
+    fn assigned(&self) -> impl Iterator<Item = ExprRef> {
+        self.exprs().flat_map(|expr| match expr {
+            Expr::Assign(_, target, _) | Expr::Update { target, .. } => vec![*target],
+            Expr::Assembly(assembly) => assembly.outputs.iter().map(|it| it.1).collect(),
+            _ => Vec::new(),
+        })
+    }
+
+    /// The variable of which an lvalue is a part, unless it is declared in the loop.
+    fn variable(&self, lvalue: ExprRef) -> Option<(&'t str, Origin)> {
+        match *self.ast().expr(lvalue) {
+            Expr::Ident(name) => Some((name, self.origin(name, self.ast().expr_range(lvalue))))
+                .filter(|it| it.1 != Origin::Loop),
+            Expr::Member { object, arrow: false, .. } => self.variable(object),
+            _ => None,
+        }
+    }
+
+    /// The variables that are assigned as a whole or in part, without pointers.
+    pub(crate) fn locals(&self) -> Vec<Extent> {
+        let variables = self.assigned().filter_map(|lvalue| self.variable(lvalue));
+        variables.filter(|it| it.1 == Origin::Local).map(|it| Extent::Local(it.0.into())).collect()
+    }
+
+    /// A guess at all else that the loop writes.
+    pub(crate) fn guessed(&self) -> Vec<Extent> {
+        let changing = Vec::from_iter(self.assigned().filter_map(|it| Some(self.variable(it)?.0)));
+        let guess = Guess { region: self, changing };
+        let mut found = Vec::from_iter(self.assigned().filter_map(|lvalue| guess.lvalue(lvalue)));
+        for expr in self.exprs() {
+            let Expr::Call(callee, arguments) = expr else { continue };
+            let written =
+                arguments.iter().enumerate().filter(|(at, _)| self.may_write(*callee, *at));
+            found.extend(written.filter_map(|(_, &argument)| guess.pointer(argument)));
+        }
+        found
+    }
+
+    /// Whether the prototype of a function has a pointer to writable memory at a position.
+    fn may_write(&self, callee: ExprRef, position: usize) -> bool {
+        let Expr::Ident(name) = *self.ast().expr(callee) else { return false };
+        let declarators = self.ast().items.iter().flat_map(|item| match item {
+            Item::Function { declarator, .. } => vec![declarator],
+            Item::Decl(decl) => decl.items.iter().map(|it| &it.0).collect(),
+        });
+        let mut prototypes = declarators.filter(|it| it.name().is_some_and(|it| it.0 == name));
+        prototypes.find_map(|it| it.params()?.get(position)).is_some_and(|param| {
+            let is_constant = matches!(&param.spec, TypeSpec::Qualified(_, it) if it.constant);
+            !is_constant
+                && matches!(param.declarator, Declarator::Pointer(..) | Declarator::Array(..))
+        })
+    }
+}
+
+struct Guess<'r, 'u, 't> {
+    region: &'r Region<'u, 't>,
+    /// The variables that the loop assigns.
+    changing: Vec<&'t str>,
+}
+
+impl Guess<'_, '_, '_> {
+    /// Whether an expression means the same before the loop and in each iteration.
+    fn is_fixed(&self, at: ExprRef) -> bool {
+        let range = self.region.ast().expr_range(at);
+        self.region.ast().exprs.iter().filter(|it| contains(range, it.1)).all(|(expr, used)| {
+            match *expr {
+                Expr::Ident(name) => {
+                    !self.changing.contains(&name)
+                        && self.region.origin(name, *used) != Origin::Loop
+                }
+                Expr::Call(..) | Expr::Assign(..) | Expr::Update { .. } => false,
+                _ => true,
+            }
+        })
+    }
+
+    /// A target that includes an lvalue in all iterations.
+    fn lvalue(&self, at: ExprRef) -> Option<Extent> {
+        match self.region.variable(at) {
+            Some((name, Origin::Global)) => return Some(Extent::Lvalue(name.into())),
+            Some((name, _)) => return Some(Extent::Local(name.into())),
+            None if self.is_fixed(at) => return Some(Extent::Lvalue(self.region.text(at))),
+            None => {}
+        }
+        match *self.region.ast().expr(at) {
+            Expr::Member { object, arrow: false, .. } => self.lvalue(object),
+            Expr::Member { object: pointer, .. }
+            | Expr::Index(pointer, _)
+            | Expr::Unary(Unary::Deref, pointer) => self.pointer(pointer),
+            _ => None,
+        }
+    }
+
+    /// A target that includes what a pointer or an array gives access to.
+    fn pointer(&self, at: ExprRef) -> Option<Extent> {
+        match *self.region.ast().expr(at) {
+            Expr::Unary(Unary::AddrOf, lvalue) => match *self.region.ast().expr(lvalue) {
+                Expr::Index(array, _) => self.pointer(array),
+                _ => self.lvalue(lvalue),
+            },
+            Expr::Cast(_, inner)
+            | Expr::Binary(Binary::Add | Binary::Sub, inner, _)
+            | Expr::Update { target: inner, .. } => self.pointer(inner),
+            Expr::Ident(_) => {
+                self.region.variable(at).map(|(name, _)| Extent::Elements(name.into()))
+            }
+            Expr::Member { .. } | Expr::Index(..) | Expr::Unary(Unary::Deref, _)
+                if self.is_fixed(at) =>
+            {
+                Some(Extent::Elements(self.region.text(at)))
+            }
+            Expr::Member { .. } | Expr::Index(..) => self.lvalue(at),
+            _ => None,
+        }
+    }
+}

@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: Apache-2.0
+//! A translation unit, its contracts, and the edits that are made to it.
+
+use std::ops::Range;
+
+use c_syntax::ast::Ast;
+use c_syntax::error::{LoadError, ParseError};
+use c_syntax::tokens::Token;
+use cfa::Source;
+use cfa::location::LineTable;
+
+use crate::clauses::Group;
+use crate::tokens::{self, Tokens};
+
+pub(crate) struct Unit<'t> {
+    source: &'t Source,
+    line_markers: bool,
+    lines: LineTable,
+    /// The text without its contracts, with its tokens and its syntax tree.
+    plain: &'t str,
+    pub(crate) tokens: Vec<Token<'t>>,
+    pub(crate) ast: Ast<'t>,
+    pub(crate) groups: Vec<Group<'t>>,
+    /// Replacements; those at one offset are made in their order.
+    edits: Vec<(Range<usize>, String)>,
+    /// The functions that follow the text.
+    pub(crate) appendix: String,
+    /// The most targets of a frame condition that is checked, if there is one.
+    pub(crate) frame_slots: Option<usize>,
+}
+
+impl<'t> Unit<'t> {
+    pub(crate) fn new(
+        source: &'t Source,
+        plain: &'t str,
+        groups: Vec<Group<'t>>,
+        line_markers: bool,
+    ) -> Result<Self, LoadError> {
+        let ast = c_syntax::parse_with_recovery(plain, Vec::new());
+        Ok(Self {
+            source,
+            line_markers,
+            lines: LineTable::new(plain, line_markers),
+            plain,
+            tokens: tokens::tokenize(plain),
+            ast: ast.map_err(|error| error.locate(source, line_markers))?,
+            groups,
+            edits: Vec::new(),
+            appendix: String::new(),
+            frame_slots: None,
+        })
+    }
+
+    pub(crate) fn locate(&self, error: ParseError) -> LoadError {
+        error.locate(self.source, self.line_markers)
+    }
+
+    /// The index of the first token at or after an offset.
+    pub(crate) fn token_at(&self, offset: usize) -> usize {
+        self.tokens.partition_point(|token| token.start < offset)
+    }
+
+    /// The tokens of a node of the syntax tree, with the parentheses that its range cuts off.
+    pub(crate) fn tokens_of(&self, (start, end): c_syntax::ast::Range) -> &Tokens<'t> {
+        let (mut first, mut last) = (self.token_at(start as usize), self.token_at(end as usize));
+        let (mut depth, mut least) = (0, 0);
+        for token in &self.tokens[first..last] {
+            depth += tokens::nesting(token);
+            least = least.min(depth);
+        }
+        first -= least.unsigned_abs() as usize;
+        last += (depth - least) as usize;
+        &self.tokens[first..last]
+    }
+
+    /// Text after which what follows has the location of an offset.
+    pub(crate) fn marker(&self, offset: usize) -> String {
+        let cfa::Location { file, line, column } =
+            self.lines.location(&self.source.name, offset as u32);
+        let file = file.replace('\\', "\\\\").replace('"', "\\\"");
+        format!("\n# {line} \"{file}\"\n{}", " ".repeat(column as usize - 1))
+    }
+
+    pub(crate) fn replace(&mut self, range: Range<usize>, text: &str) {
+        let text = format!("{text}{}", self.marker(range.end));
+        self.edits.push((range, text));
+    }
+
+    pub(crate) fn insert(&mut self, offset: usize, text: &str) {
+        self.replace(offset..offset, text);
+    }
+
+    /// The edited text.
+    pub(crate) fn finish(mut self) -> String {
+        self.edits.sort_by_key(|(range, _)| (range.start, range.end));
+        let (mut text, mut done) = (String::new(), 0);
+        for (range, new) in &self.edits {
+            text.extend([&self.plain[done..range.start], new]);
+            done = range.end;
+        }
+        text + &self.plain[done..] + &self.appendix + "\n"
+    }
+}

@@ -1,0 +1,404 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The intrinsics that `c-contracts` generates, and the checks of frame conditions.
+//!
+//! The current frame is ghost state: a few ranges of objects, and the address of an object that was
+//! allocated when it began. Addresses grow in the reference placement, so the objects above that one
+//! are newer than the frame, and may be written. For that, all locals in memory are allocated dynamically.
+//!
+//! | Intrinsic, with the prefix `__cpa_` | Effect |
+//! |---|---|
+//! | `havoc(x)`, `havoc_bytes(p, n)` | any values; a pointer becomes invalid |
+//! | `havoc_within(x)` | likewise, but a pointer keeps its object |
+//! | `save(x, e)`, `adopt(x, e)` | `x = e` for any type if `e` can be read; `x = e` if `x` is a pointer |
+//! | `address(x)`, `size(x)`, `object(x)`, `is_array(x)` | `&x` or null; `sizeof x`; the object of a pointer or 0 |
+//! | `allocate(n)`, `is_freeable(p)` | a new heap object; whether `free` accepts a pointer |
+//! | `frame_push(id)`, `frame_pop(id)` | begins an empty frame; restores the one before |
+//! | `frame_may_write(k, p, n)`, `frame_may_free(k, p)` | sets a slot of the frame |
+//! | `assume_contract("f", "c")`, `unsupported("what")`, `stop()` | an assumption; an unsupported edge; no successor |
+
+use c_emit::{Assumption, Emitter};
+use c_sema::environment::Environment;
+use cfa::objects::{CopyShape, Query};
+use cfa::{
+    AllocKind, BinOp, CmpOp, ExprId, Fault, FuncId, HavocOrigin, ObjectOp, Op, Operands, Scope,
+    VarId,
+};
+use rustc_hash::FxHashMap;
+
+use super::call::Call;
+use super::lvalue::{Lvalue, Place};
+use super::{Lower, Val};
+use crate::ast::{ExprRef, Range};
+use crate::layout::{leaves, size_align};
+use crate::types::Type;
+
+/// The prefix of the intrinsics, and of the variables of generated code.
+pub(super) const PREFIX: &str = "__cpa_";
+
+/// The frames of functions have lower numbers.
+const FIRST_LOOP: i128 = 2;
+
+/// Objects with more scalar parts are havocked by a copy.
+const MAX_PARTS: usize = 32;
+
+/// The variables in which each `frame_push` has saved the frame before.
+pub(super) type SavedFrames = FxHashMap<(FuncId, i128), Vec<VarId>>;
+
+impl<'a> Lower<'a> {
+    /// Lowers a call of an intrinsic for contracts; `None` for other functions.
+    pub(super) fn contract_intrinsic(&mut self, call: &Call<'_, 'a>) -> Option<Val> {
+        let (name, range, word) =
+            (call.name.strip_prefix(PREFIX)?, call.range, self.machine.size_type());
+        let ast = self.ast();
+        let text = |at| String::from_utf8(c_libc::literal_format(ast, at)?).ok();
+        let pointer = Type::Pointer(Type::Void.into());
+        match (name, call.args) {
+            ("havoc" | "havoc_within", &[target]) => {
+                let target = self.lvalue(target);
+                self.havoc_lvalue(&target, name == "havoc_within", range);
+            }
+            ("havoc_bytes", &[start, size]) => {
+                let [start, size] = [start, size].map(|it| self.word(it, range));
+                self.havoc_bytes(start, size, 1, range);
+            }
+            ("save", &[target, value]) => self.save(target, value, range),
+            ("adopt", &[target, value]) => {
+                if matches!(self.type_of(target), Type::Pointer(_)) {
+                    self.assign(None, target, value, range);
+                }
+            }
+            ("address", &[target]) => {
+                return Some(match self.lvalue(target).place {
+                    Place::Memory(address) => Val::Int(address, pointer),
+                    _ => self.constant(0, pointer),
+                });
+            }
+            ("size", &[target]) => {
+                let ty = self.type_of(target);
+                if matches!(ty, Type::Void | Type::Function(_)) {
+                    let remedy = "name the bytes with __CPROVER_object_upto";
+                    self.reject(range.0, "a target without a size", remedy);
+                }
+                return self.size_of(&ty).map(|size| Val::Int(size, Type::Int(word)));
+            }
+            ("is_array", &[target]) => {
+                let is_array =
+                    matches!(self.type_of(target), Type::Array(_, Some(_)) | Type::Vla(..));
+                return Some(self.constant(is_array.into(), Type::int(self.machine)));
+            }
+            ("object", &[target]) if matches!(self.type_of(target), Type::Pointer(_)) => {
+                let value = self.word(target, range);
+                return Some(Val::Int(self.query(Query::Object, value, range), Type::Int(word)));
+            }
+            ("object", [_]) => return Some(self.constant(0, Type::Int(word))),
+            ("allocate", &[size]) => {
+                let (size, var) = (self.word(size, range), self.typed_temporary(&pointer));
+                let is_huge = self.exprs.outside(size, 0, self.machine.largest_object().into());
+                let (never, next) = (self.fresh(), self.fresh());
+                self.assume(is_huge, never, next, range);
+                self.cur = next;
+                self.alloc(var, size, AllocKind::Heap, range);
+                return Some(self.read(var, &pointer));
+            }
+            ("is_freeable", &[value]) => {
+                let value = self.word(value, range);
+                let holds = self.is_freeable(value, range);
+                return Some(self.int_value(holds));
+            }
+            ("frame_push" | "frame_pop", &[id]) => {
+                let id = self.constant_value(id)?;
+                self.switch_frame(id, name == "frame_push", range);
+            }
+            ("frame_may_write" | "frame_may_free", &[slot, start, ref size @ ..]) => {
+                let slot = usize::try_from(self.constant_value(slot)?).ok()?;
+                let (start, size) =
+                    (self.word(start, range), size.first().map(|&it| self.word(it, range)));
+                self.set_slot(slot, start, size, range)?;
+            }
+            ("assume_contract", &[function, contract]) => {
+                self.rely_on(Assumption::Contract([text(function)?, text(contract)?]), range);
+            }
+            ("unsupported", &[what]) => self.unsupported(text(what)?, range),
+            ("stop", []) => self.cur = self.fresh(),
+            _ => return None,
+        }
+        Some(Val::Void)
+    }
+
+    /// The value of a pointer or of a size.
+    fn word(&mut self, at: ExprRef, range: Range) -> ExprId {
+        let value = self.value(at);
+        let value = self.integer(value, range).0;
+        self.exprs.cast(value, self.machine.size_type())
+    }
+
+    fn is_freeable(&mut self, pointer: ExprId, range: Range) -> ExprId {
+        let bytes = self.exprs.constant(self.machine.size_type(), 0);
+        let [is_live, size, offset] =
+            [Query::Accessible { bytes, write: true }, Query::DynamicSize, Query::Offset]
+                .map(|query| self.query(query, pointer, range));
+        let (is_dynamic, is_at_start) = (self.exprs.and(is_live, size), self.exprs.not(offset));
+        let (is_valid, is_null) =
+            (self.exprs.and(is_dynamic, is_at_start), self.exprs.not(pointer));
+        self.exprs.or(is_null, is_valid)
+    }
+
+    fn save(&mut self, target: ExprRef, value: ExprRef, range: Range) {
+        let source = self.is_lvalue(value).then(|| self.unevaluated(|lower| lower.lvalue(value)));
+        if source.is_none_or(|it| it.bits.is_some() || matches!(it.place, Place::Vars(..))) {
+            self.assign(None, target, value, range);
+            return;
+        }
+        let (from, to) = (self.lvalue(value), self.lvalue(target));
+        let (Place::Memory(address), Some(bytes)) = (&from.place, self.size_of(&from.ty)) else {
+            return self.unsupported("earlier value of an object of unknown size", range);
+        };
+        let is_readable = self.query(Query::Accessible { bytes, write: false }, *address, range);
+        let after = self.emitter(range).enter_if(is_readable);
+        match to.place {
+            Place::Memory(to) if from.ty.is_variably_modified() => {
+                let shape = CopyShape::Units(1);
+                self.emit(ObjectOp::Copy { to, from: *address, size: bytes, shape }.into(), range);
+            }
+            _ if from.ty.storage(self.machine).is_some() => {
+                let value = self.rvalue(from, range);
+                self.memory.note_type(&value);
+                let value = self.convert_int(value, &to.ty, range);
+                self.write(&to, value, range);
+            }
+            _ => self.copy(&to.place, &from.place, &from.ty, range),
+        }
+        self.flow_to(after, range);
+    }
+
+    fn havoc_lvalue(&mut self, target: &Lvalue, keeps_object: bool, range: Range) {
+        let input = HavocOrigin::Nondet { function: "havoc".into() };
+        if let (Type::Pointer(_), true) = (&target.ty, keeps_object) {
+            return self.move_pointer(target, range);
+        }
+        if target.ty.is_real() && target.ty.storage(self.machine).is_some() {
+            let value = self.havoc(input, &target.ty, range);
+            let value = self.integer(value, range).0;
+            self.write(target, value, range);
+            return;
+        }
+        let limit = if matches!(target.place, Place::Vars(..)) { usize::MAX } else { MAX_PARTS };
+        match (leaves(&target.ty, &self.records, self.machine, limit), &target.place) {
+            (Some(parts), _) => {
+                for part in parts {
+                    let (var, place) =
+                        (self.temporary(part.ty), self.offset_place(&target.place, part.offset));
+                    self.vars[var.index()].float = part.float;
+                    let origin = if self.checks.has(Fault::UninitializedRead) {
+                        HavocOrigin::Output { function: "havoc".into() }
+                    } else {
+                        HavocOrigin::Uninitialised
+                    };
+                    self.emit(Op::Havoc { var, origin }, range);
+                    let value = self.exprs.var(var, part.ty);
+                    self.store_at(&place, value, range);
+                }
+            }
+            (None, &Place::Memory(start)) if let Some(size) = self.size_of(&target.ty) => {
+                let extent = size_align(target.ty.innermost_element(), &self.records, self.machine);
+                self.havoc_bytes(
+                    start,
+                    size,
+                    extent.map_or(1, |it| it.1.clamp(1, 8) as u32),
+                    range,
+                );
+            }
+            _ => self.unsupported("havoc of an object of unknown size", range),
+        }
+    }
+
+    /// Gives a pointer any offset in its object. One without an object becomes unknown.
+    fn move_pointer(&mut self, target: &Lvalue, range: Range) {
+        let old = self.rvalue(target.clone(), range);
+        self.memory.note_type(&old);
+        let old = self.integer(old, range).0;
+        let object = self.query(Query::Object, old, range);
+        let (has_object, has_none, after) = (self.fresh(), self.fresh(), self.fresh());
+        self.assume(object, has_object, has_none, range);
+        self.cur = has_object;
+        let distance = Type::Int(self.machine.size_type());
+        let distance =
+            self.havoc(HavocOrigin::Nondet { function: "havoc".into() }, &distance, range);
+        let distance = self.integer(distance, range).0;
+        let moved = self.exprs.offset(old, distance, 1);
+        self.write(target, moved, range);
+        self.flow_to(after, range);
+        self.cur = has_none;
+        let what = "pointer that a loop with a contract assigns".into();
+        let unknown = self.havoc(HavocOrigin::Unmodelled { what }, &target.ty, range);
+        let unknown = self.integer(unknown, range).0;
+        self.write(target, unknown, range);
+        self.flow_to(after, range);
+    }
+
+    /// Copies the arbitrary contents of a new object, in units of so many bytes.
+    pub(super) fn havoc_bytes(&mut self, to: ExprId, size: ExprId, unit: u32, range: Range) {
+        let var = self.typed_temporary(&Type::Pointer(Type::Void.into()));
+        self.alloc(var, size, AllocKind::Static, range);
+        let from = self.exprs.var(var, self.machine.size_type());
+        self.memory.pointers.insert(from);
+        self.emit(ObjectOp::Copy { to, from, size, shape: CopyShape::Units(unit) }.into(), range);
+    }
+
+    /// The address at which the frame began, or 0; whether a loop encloses it; then the object, start
+    /// and end of each slot.
+    fn frame(&mut self, range: Range) -> Vec<VarId> {
+        let count = 2 + 3 * self.options.frame_slots.unwrap_or(0);
+        self.state_of("(frame)", vec![self.machine.size_type(); count], range)
+    }
+
+    fn switch_frame(&mut self, id: i128, begins: bool, range: Range) {
+        let (frame, word, key) = (self.frame(range), self.machine.size_type(), (self.cx.func, id));
+        if !self.saved_frames.contains_key(&key) {
+            let name = format!("{}::__frame", self.cx.name);
+            let saved =
+                frame.iter().map(|_| self.ghost(&name, word, Scope::Local(key.0))).collect();
+            self.saved_frames.insert(key, saved);
+        }
+        for (&current, saved) in frame.iter().zip(self.saved_frames[&key].clone()) {
+            let [old, restored] = [current, saved].map(|var| self.exprs.var(var, word));
+            if begins {
+                let zero = self.exprs.constant(word, 0);
+                self.emit(Op::Assign { var: saved, value: old }, range);
+                let value = if current == frame[1] { old } else { zero };
+                self.emit(Op::Assign { var: current, value }, range);
+            } else {
+                self.emit(Op::Assign { var: current, value: restored }, range);
+            }
+        }
+        if begins {
+            let (var, one) = (self.temporary(word), self.exprs.constant(word, 1));
+            self.alloc(var, one, AllocKind::Heap, range);
+            let addr = self.exprs.var(var, word);
+            self.memory.pointers.insert(addr);
+            let value = self.query(Query::Object, addr, range);
+            self.emit_unchecked(Op::Free { addr }, range);
+            self.emit(Op::Assign { var: frame[0], value }, range);
+            if id >= FIRST_LOOP {
+                self.emit(Op::Assign { var: frame[1], value: one }, range);
+            }
+        }
+    }
+
+    /// Lets `size` bytes be written or, without a size, an object be freed: that is a range from 1 to 0.
+    fn set_slot(
+        &mut self,
+        slot: usize,
+        start: ExprId,
+        size: Option<ExprId>,
+        range: Range,
+    ) -> Option<()> {
+        let vars = self.frame(range).get(2 + 3 * slot..5 + 3 * slot)?.to_vec();
+        let [object, offset] =
+            [Query::Object, Query::Offset].map(|it| self.query(it, start, range));
+        let [low, high] = match size {
+            Some(size) => [offset, self.exprs.binary(BinOp::Add, offset, size)],
+            None => [1, 0].map(|bound| self.exprs.constant(self.machine.size_type(), bound)),
+        };
+        for (var, value) in vars.into_iter().zip([object, low, high]) {
+            self.emit(Op::Assign { var, value }, range);
+        }
+        Some(())
+    }
+
+    /// Whether the current frame must permit writes to a variable or object with static storage.
+    pub(super) fn is_in_frames(&self, name: &str) -> bool {
+        self.options.frame_slots.is_some()
+            && self.file < self.library
+            && !name.starts_with('(')
+            && !name.contains(PREFIX)
+    }
+
+    /// Checks that the current frame permits an operation that is about to be emitted.
+    pub(super) fn check_frame(&mut self, op: &Op, range: Range) {
+        if self.options.frame_slots.is_none() || !self.is_evaluated() {
+            return;
+        }
+        let word = self.machine.size_type();
+        let (pointer, size) = match (op, op.as_object()) {
+            (&Op::Store { addr, value, .. }, _) => {
+                (addr, Some(self.exprs.constant(word, (self.exprs.ty(value).bits / 8).into())))
+            }
+            (&Op::Zero { addr: to, size, .. }, _)
+            | (_, Some(&(ObjectOp::Copy { to, size, .. } | ObjectOp::Fill { to, size, .. }))) => {
+                (to, Some(size))
+            }
+            (&Op::Free { addr }, _) => (addr, None),
+            (&Op::Assign { var, .. }, _) => {
+                let data = &self.vars[var.index()];
+                if data.scope == Scope::Global
+                    && !data.temporary
+                    && self.needs_permission(&data.name.clone(), range)
+                {
+                    let begin = self.frame(range)[0];
+                    let is_active = self.exprs.var(begin, word);
+                    self.guard(Fault::OutsideFrame, is_active, Operands::None, range);
+                }
+                return;
+            }
+            _ => return,
+        };
+        let object = self.declared_object(pointer).map(|it| it.name.clone());
+        if object.is_none_or(|name| self.needs_permission(&name, range)) {
+            let is_forbidden = self.is_outside_frame(pointer, size, range);
+            self.guard(Fault::OutsideFrame, is_forbidden, Operands::None, range);
+        }
+    }
+
+    /// Whether the frame must list a static object that is about to be written.
+    ///
+    /// No contract of a caller can list a static local. Its value is arbitrary when a function is
+    /// checked, but a loop would have to change it.
+    fn needs_permission(&mut self, name: &str, range: Range) -> bool {
+        let is_private = name.contains("::");
+        if is_private && self.is_in_frames(name) {
+            let in_loop = self.frame(range)[1];
+            let in_loop = self.exprs.var(in_loop, self.machine.size_type());
+            let after = self.emitter(range).enter_if(in_loop);
+            self.unsupported("write to a static local in a loop with a contract", range);
+            self.flow_to(after, range);
+        }
+        !is_private && self.is_in_frames(name)
+    }
+
+    fn is_outside_frame(&mut self, pointer: ExprId, size: Option<ExprId>, range: Range) -> ExprId {
+        let word = self.machine.size_type();
+        let frame =
+            Vec::from_iter(self.frame(range).into_iter().map(|var| self.exprs.var(var, word)));
+        let [object, offset] =
+            [Query::Object, Query::Offset].map(|it| self.query(it, pointer, range));
+        let exprs = &mut self.exprs;
+        // A pointer without an object fails another check.
+        let is_old = exprs.cmp(CmpOp::Lt, object, frame[0]);
+        let mut is_outside = exprs.and(object, is_old);
+        is_outside = size.map_or(is_outside, |size| exprs.and(size, is_outside));
+        for slot in frame[2..].chunks(3) {
+            let is_covered = match size {
+                Some(size) => {
+                    let end = exprs.binary(BinOp::Add, offset, size);
+                    let (from, to) =
+                        (exprs.cmp(CmpOp::Le, slot[1], offset), exprs.cmp(CmpOp::Le, end, slot[2]));
+                    exprs.and(from, to)
+                }
+                None => exprs.cmp(CmpOp::Lt, slot[2], slot[1]),
+            };
+            let is_same = exprs.cmp(CmpOp::Eq, object, slot[0]);
+            let is_listed = exprs.and(is_same, is_covered);
+            let is_other = exprs.not(is_listed);
+            is_outside = exprs.and(is_outside, is_other);
+        }
+        // One branch, and one step of a counterexample.
+        let var = self.ghost(
+            &format!("{}::__outside", self.cx.name),
+            cfa::IntTy::INT,
+            Scope::Local(self.cx.func),
+        );
+        self.emit_unchecked(Op::Assign { var, value: is_outside }, range);
+        self.exprs.var(var, cfa::IntTy::INT)
+    }
+}

@@ -1,0 +1,11 @@
+// expect: FALSE
+// run: --checks unsigned-overflow
+unsigned nondet_unsigned(void);
+int main(void) {
+  unsigned tick = nondet_unsigned();
+#pragma CPROVER check push
+#pragma CPROVER check disable "unsigned-overflow"
+  tick++;
+#pragma CPROVER check pop
+  tick++;
+}
