@@ -44,6 +44,7 @@ pub fn has_global_effects(name: &str) -> bool {
              fork vfork _Fork daemon execl execle execlp execv execve execvp execvpe fexecve syscall
              setjmp _setjmp sigsetjmp longjmp _longjmp siglongjmp pthread_cancel dlopen clearenv
              raise gsignal kill killpg tgkill pthread_kill sigqueue pause sigpause
+             sigblock sigsetmask sighold sigrelse sigignore sigset pthread_sigmask sigsuspend
              fesetround fesetenv fesetmode feupdateenv feenableexcept",
         )
     });
@@ -144,8 +145,7 @@ pub fn assumption(name: &str) -> Option<&'static str> {
         "getopt" | "getopt_long" => "the environment variable POSIXLY_CORRECT is not set",
         "strerror" => "a message of 'strerror' is any text of at most 49 characters, as in glibc",
         "signal" | "sigaction" | "sigprocmask" | "raise" => {
-            "no signal is ignored or blocked at the start, and a handler that 'signal' installs \
-             stays installed"
+            "no signal is ignored or blocked at the start"
         }
         "qsort" => "the comparator of 'qsort' defines a total order",
         "fesetround" => {

@@ -50,17 +50,26 @@ impl<'t> Template<'t> {
         self.0.iter().flatten().all(|word| BARRIERS.contains(word))
     }
 
-    /// Its accesses to the processor's interrupt mask, given the numbers of its outputs and inputs.
+    /// The accesses of a template to the processor's interrupt mask, given the number of its outputs
+    /// and the values of those inputs that are constant.
     ///
     /// # Errors
     ///
     /// The mnemonic of an instruction that may unmask interrupts and is not understood.
     pub fn mask_accesses(
-        &self,
+        template: &'t str,
         architecture: Architecture,
-        operands: [usize; 2],
+        outputs: usize,
+        inputs: &[Option<i128>],
     ) -> Result<Vec<MaskAccess>, &'t str> {
-        interrupt_masks::accesses(&self.0, architecture, operands)
+        let comment = match architecture {
+            Architecture::Arm => '@',
+            Architecture::Avr => ';',
+            _ => '#',
+        };
+        let lines = template.lines().filter_map(|line| line.split(comment).next());
+        let statements = Vec::from_iter(lines.flat_map(|line| Self::new(line).0));
+        interrupt_masks::accesses(&statements, architecture, outputs, inputs)
     }
 
     /// Whether it only accesses that mask, waits, or orders memory accesses.

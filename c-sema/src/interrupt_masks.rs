@@ -60,8 +60,9 @@ enum Instruction<'t> {
     Write(Update, &'t str),
 }
 
-/// The accesses of the `statements` of a template that has so many outputs and inputs. A sequence
-/// that saves the register, only masks, and restores it has no effect.
+/// The accesses of the `statements` of a template with so many outputs, and inputs that may be
+/// `constants`. A sequence that
+/// saves the register, only masks, and restores it has no effect.
 ///
 /// # Errors
 ///
@@ -69,8 +70,10 @@ enum Instruction<'t> {
 pub(crate) fn accesses<'t>(
     statements: &[Vec<&'t str>],
     architecture: Architecture,
-    [outputs, inputs]: [usize; 2],
+    outputs: usize,
+    constants: &[Option<i128>],
 ) -> Result<Vec<MaskAccess>, &'t str> {
+    let inputs = constants.len();
     // The index of `%1` or `%z1` among `count` operands from `first` on; `%[name]` is the only one.
     let index = |word: &str, first: usize, count: usize| {
         let digits = word.strip_prefix('%')?.trim_start_matches(char::is_alphabetic);
@@ -82,8 +85,26 @@ pub(crate) fn accesses<'t>(
     let mut saved: Vec<(String, usize)> = Vec::new();
     for words in statements {
         let lower = Vec::from_iter(words.iter().map(|word| word.to_ascii_lowercase()));
-        let lower = Vec::from_iter(lower.iter().map(String::as_str));
-        for instruction in decode(architecture, &lower).ok_or(words[0])? {
+        let mut lower = Vec::from_iter(lower.iter().map(String::as_str));
+        lower.dedup_by(|name, percent| *percent == "%" && !name.is_empty());
+        // The address of SREG may be an operand.
+        if let (Architecture::Avr, ["out" | "sts", port, _] | ["in", _, port]) =
+            (architecture, &mut lower[..])
+            && port.starts_with('%')
+            && let input = index(port, outputs, inputs)
+            && input.is_none_or(|at| matches!(constants[at], None | Some(0x3f | 0x5f)))
+        {
+            input.and_then(|at| constants[at]).ok_or(words[0])?;
+            *port = "0x3f";
+        }
+        let instructions = decode(architecture, &lower).ok_or(words[0])?;
+        let is_result = |word: &&str| {
+            index(word, 0, outputs).is_some_and(|it| found.contains(&MaskAccess::Read(it)))
+        };
+        if instructions.is_empty() && lower.get(1).is_some_and(is_result) {
+            return Err(words[0]);
+        }
+        for instruction in instructions {
             match instruction {
                 Instruction::Read(word) => match index(word, 0, outputs) {
                     Some(output) => {
@@ -109,7 +130,21 @@ pub(crate) fn accesses<'t>(
             }
         }
     }
-    Ok(found)
+    let branch = statements.iter().find(|words| may_skip(architecture, words[0]));
+    match branch {
+        Some(words) if !found.is_empty() => Err(words[0]),
+        _ => Ok(found),
+    }
+}
+
+/// Whether an instruction may keep a later one from being executed.
+fn may_skip(architecture: Architecture, mnemonic: &str) -> bool {
+    let prefixes: &[&str] = match architecture {
+        Architecture::Arm => &["b", "cb", "it", "tb"],
+        Architecture::Avr => &["br", "sbr", "sbic", "sbis", "cpse", "rjmp", "jmp"],
+        _ => &["b", "j"],
+    };
+    prefixes.iter().any(|prefix| mnemonic.to_ascii_lowercase().starts_with(prefix))
 }
 
 /// Whether a statement only accesses the mask, waits, or orders memory accesses.
@@ -159,7 +194,14 @@ fn decode<'w>(architecture: Architecture, words: &[&'w str]) -> Option<Vec<Instr
         (Architecture::Avr, ["out", "__sreg__" | "0x3f" | "63", from]) => {
             vec![Write(Update::Assign, from)]
         }
-        (Architecture::Avr, ["reti" | "bset", ..]) => return None,
+        (Architecture::Avr, ["reti" | "bset", ..] | ["sts", "0x5f" | "95" | "0x3f" | "63", _]) => {
+            return None;
+        }
+        (
+            Architecture::Arm | Architecture::Avr | Architecture::RiscV,
+            [".byte" | ".short" | ".hword" | ".word" | ".long" | ".2byte" | ".4byte", ..]
+            | [".inst" | ".inst.n" | ".inst.w" | ".insn", ..],
+        ) => return None,
         (Architecture::RiscV, [mnemonic, operands @ ..]) if mnemonic.starts_with("csr") => {
             let is_status = |word: &&str| matches!(*word, "mstatus" | "0x300");
             let update = match mnemonic.trim_end_matches('i').chars().next_back() {
@@ -194,7 +236,7 @@ mod tests {
         text: &str,
         counts: [usize; 2],
     ) -> Option<Vec<MaskAccess>> {
-        Template::new(text).mask_accesses(architecture, counts).ok()
+        Template::mask_accesses(text, architecture, counts[0], &vec![None; counts[1]]).ok()
     }
 
     #[test]
@@ -219,5 +261,23 @@ mod tests {
     fn unknown_values_are_refused() {
         assert_eq!(parse(Architecture::Arm, "msr primask, r0", [0, 0]), None);
         assert_eq!(parse(Architecture::RiscV, "csrs %0, %1", [0, 2]), None);
+        assert_eq!(parse(Architecture::Arm, ".short 0xb662", [0, 0]), None);
+        assert_eq!(parse(Architecture::Arm, "beq 1f\n cpsid i\n1:", [0, 0]), None);
+        assert_eq!(parse(Architecture::Arm, "mrs %0, primask; eor %0, %0, #1", [1, 0]), None);
+        assert_eq!(parse(Architecture::Avr, "sts 0x5f, %0", [0, 1]), None);
+    }
+
+    #[test]
+    fn comments_are_no_instructions() {
+        assert_eq!(parse(Architecture::Arm, "@ was; cpsid i", [0, 0]), Some(vec![]));
+        assert_eq!(parse(Architecture::Avr, "nop ; cli", [0, 0]), Some(vec![]));
+    }
+
+    #[test]
+    fn a_port_may_be_an_operand() {
+        let at = |port| Template::mask_accesses("out %0, %1", Architecture::Avr, 0, &[port, None]);
+        assert_eq!(at(Some(0x3f)), Ok(vec![Write(Update::Assign, Input(1))]));
+        assert_eq!(at(Some(5)), Ok(vec![]));
+        assert_eq!(at(None), Err("out"));
     }
 }

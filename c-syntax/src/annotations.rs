@@ -18,6 +18,8 @@ pub enum Annotation {
     Hook(Hook),
     Interrupt,
     Signal,
+    /// A section that the start-up code does not clear.
+    NoInit,
     Weak,
     Common,
     Noreturn,
@@ -44,7 +46,7 @@ pub struct Hook {
 }
 
 /// Unsupported attributes that implicitly change the program's behaviour.
-const UNSUPPORTED: [&str; 4] = ["ifunc", "weakref", "ms_struct", "symver"];
+const UNSUPPORTED: [&str; 5] = ["assume", "ifunc", "weakref", "ms_struct", "symver"];
 
 /// Sections whose content is called at the start or end of a program.
 const SECTIONS: [&str; 7] =
@@ -118,6 +120,8 @@ fn attribute(name: &str, string: &str, last: Range) -> Option<Annotation> {
         "weak" | "weak_import" => Annotation::Weak,
         "interrupt" | "interrupt_handler" | "isr" => Annotation::Interrupt,
         "signal" => Annotation::Signal,
+        "noinit" => Annotation::NoInit,
+        "section" if is_part(string, ".noinit") => Annotation::NoInit,
         "common" => Annotation::Common,
         "noreturn" => Annotation::Noreturn,
         "gnu_inline" => Annotation::GnuInline,

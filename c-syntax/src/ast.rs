@@ -378,6 +378,8 @@ pub struct Ast<'a> {
     pub hooks: Vec<(&'a str, Hook)>,
     /// The interrupt handlers, each with whether it has the attribute `interrupt`.
     pub handlers: Vec<(&'a str, bool)>,
+    /// The static objects that keep their values over a reset.
+    pub uninitialised: Vec<&'a str>,
     /// The call `f(&x)` of each `cleanup(f)`, by the offset of the declared name `x`.
     pub cleanups: FxHashMap<u32, ExprRef>,
     /// The overloads among which a call chooses, by the index of its callee.

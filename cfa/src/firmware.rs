@@ -34,6 +34,8 @@ pub struct Handler {
     pub priority: u8,
     /// Its number in the NVIC of a Cortex-M, if it runs only while it is enabled there.
     pub irq: Option<u16>,
+    /// Whether it ignores the processor's mask, as NMI, HardFault and FIQ do.
+    pub is_unmaskable: bool,
 }
 
 /// The names of two functions between whose calls no handler runs.

@@ -103,6 +103,8 @@ pub struct MachineModel {
     pub excess_precision: bool,
     /// Whether the compiler may fuse a floating-point multiplication with an addition.
     pub fuses: bool,
+    /// Whether the I/O registers of an AVR start at the address 0, as on XMEGA, and not at 0x20.
+    pub has_low_ports: bool,
 }
 
 /// The name of the data model, such as `LP64`.
@@ -139,6 +141,7 @@ impl MachineModel {
         packing: Packing::Natural,
         excess_precision: false,
         fuses: false,
+        has_low_ports: false,
     };
 
     /// i386 Linux with SSE arithmetic.

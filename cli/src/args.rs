@@ -319,6 +319,13 @@ pub(crate) struct InputArgs {
     /// -fpack-struct.
     #[arg(short = 'f', value_name = "FLAG", help_heading = "Compiling")]
     pub(crate) flags: Vec<String>,
+    /// The level of optimisation. Like -W and -g, it is accepted so that a build's flags can be passed.
+    #[arg(short = 'O', value_name = "LEVEL", help_heading = "Compiling")]
+    pub(crate) optimisation: Vec<String>,
+    #[arg(short = 'W', hide = true)]
+    pub(crate) warnings: Vec<String>,
+    #[arg(short = 'g', hide = true)]
+    debugging: bool,
     /// A compiler option for the target, such as -mcpu=cortex-m4 or -mmcu=atmega328p.
     #[arg(short = 'm', value_name = "FLAG", help_heading = "Compiling")]
     pub(crate) machine_flags: Vec<String>,

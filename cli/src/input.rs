@@ -108,6 +108,10 @@ impl Input {
                 read.is_preprocessed || (follows_markers && origin(&read.text).is_some());
             sources.push(Source { name: unit.path.display().to_string(), text: read.text });
         }
+        if sources.iter().any(|source| source.text.contains("__progmem__")) {
+            let text = "objects in program memory are read only by the functions for that";
+            remarks.assumptions.insert(text.into());
+        }
         let substitutions = Substitutions {
             removed: args.remove_function_body.clone(),
             replaced: args.replace_function.clone(),

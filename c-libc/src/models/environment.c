@@ -11,21 +11,29 @@ char *__initial_value(void) {
   return value;
 }
 
-// Where the value of a variable is kept. The name ends after `length` characters. If the variable
-// has not been used before, it gets its initial value only if that `is_read`.
-char **__variable(const char *name, size_t length, _Bool is_read) {
-  static struct variable { struct variable *next; char *name, *value; } *used;
-  for (struct variable *known = used; known; known = known->next)
-    if (!strncmp(known->name, name, length) && !known->name[length]) return &known->value;
-  struct variable *added = __new_object(sizeof *added, sizeof(void *));
+char *__copy_of_name(const char *name, size_t length) {
   char *copy = __new_object(length + 1, 1);
   for (size_t i = 0; i < length; i++) copy[i] = name[i];
   copy[length] = 0;
+  return copy;
+}
+
+// Where the value of a variable is kept, and after it its name. The name ends after `length` characters.
+// If the variable has not been used before, it gets its initial value only if that `is_read`.
+char **__variable(const char *name, size_t length, _Bool is_read) {
+  static struct variable { char *texts[2]; struct variable *next; } *used;
+  for (struct variable *known = used; known; known = known->next) {
+    const char *own = known->texts[1];
+    if (strncmp(own, name, length) || (own[length] && own[length] != '=')) continue;
+    if (!is_read && own[length]) known->texts[1] = __copy_of_name(name, length);
+    return known->texts;
+  }
+  struct variable *added = __new_object(sizeof *added, sizeof(void *));
   added->next = used;
-  added->name = copy;
-  added->value = is_read ? __initial_value() : 0;
+  added->texts[1] = __copy_of_name(name, length);
+  added->texts[0] = is_read ? __initial_value() : 0;
   used = added;
-  return &added->value;
+  return added->texts;
 }
 
 char *getenv(const char *name) { return *name ? *__variable(name, strlen(name), 1) : 0; }
@@ -57,10 +65,12 @@ int unsetenv(const char *name) {
   return 0;
 }
 
-// The value remains a part of the caller's string.
+// The name and the value remain parts of the caller's string.
 int putenv(char *definition) {
   char *sign = strchr(definition, '=');
   if (!sign) return unsetenv(definition);
-  *__variable(definition, sign - definition, 0) = sign + 1;
+  char **kept = __variable(definition, sign - definition, 0);
+  kept[0] = sign + 1;
+  kept[1] = definition;
   return 0;
 }

@@ -53,6 +53,7 @@ impl Builder<'_, '_> {
             Annotation::Hook(hook) => self.ast.hooks.push((name, hook)),
             Annotation::Interrupt => self.ast.handlers.push((name, true)),
             Annotation::Signal => self.ast.handlers.push((name, false)),
+            Annotation::NoInit => self.ast.uninitialised.push(name),
             Annotation::Cleanup(function) => {
                 let range = (at, at + name.len() as u32);
                 let callee =

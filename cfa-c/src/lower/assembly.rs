@@ -27,7 +27,16 @@ impl<'a> Lower<'a> {
         }
         let mut statuses = Vec::new();
         if self.preemptible {
-            let accesses = template.mask_accesses(architecture, [outputs.len(), inputs.len()]);
+            let constants = Vec::from_iter(inputs.iter().map(|input| match *input {
+                Val::Int(value, _) => self.exprs.as_const(value),
+                _ => None,
+            }));
+            let accesses = Template::mask_accesses(
+                &assembly.template,
+                architecture,
+                outputs.len(),
+                &constants,
+            );
             statuses = self.access_mask(accesses, &inputs, range);
         }
         let may_call = self.options.undefined_functions == UndefinedFunctions::Competition;

@@ -55,6 +55,8 @@ struct Root {
     cause: External,
     /// Its own mask.
     mask: Option<VarId>,
+    /// Whether it ignores the mask of the processor.
+    is_unmaskable: bool,
     /// The source that stands for its call.
     span: Span,
 }
@@ -112,6 +114,7 @@ fn levels(
             func,
             cause: External::Interrupt(handler.name.as_str().into()),
             mask: handler.irq.map(|irq| masks.of_irq[&irq]),
+            is_unmaskable: handler.is_unmaskable,
             span: module.funcs[func.index()].span,
         });
     }
@@ -119,7 +122,7 @@ fn levels(
         let mut calls = sites.calls.iter();
         let installation = calls.find(|(name, ..)| matches!(&**name, "signal" | "sigaction"));
         let span = installation.map_or(module.funcs[module.main.index()].span, |call| call.2);
-        vec![Root { func, cause: External::SignalArrives, mask: None, span }]
+        vec![Root { func, cause: External::SignalArrives, mask: None, is_unmaskable: false, span }]
     });
     signals.into_iter().chain(by_priority.into_values()).collect()
 }
@@ -141,7 +144,8 @@ fn dispatcher(module: &mut Module, roots: &[Root], masks: &Masks) -> Dispatcher 
     let mut code = Builder::new(module, body.entry, span);
     let head = code.fresh();
     code.flow_to(head);
-    let unmasked = masks.are_clear(code.module);
+    let are_maskable = roots.iter().all(|root| !root.is_unmaskable);
+    let unmasked = masks.are_clear(code.module, are_maskable);
     code.branch(unmasked, body.exit);
     let (mut next, mut has_enabled) = (code.current, module.exprs.truth_const(false));
     for root in roots {
@@ -151,6 +155,10 @@ fn dispatcher(module: &mut Module, roots: &[Root], masks: &Masks) -> Dispatcher 
         if let Some(mask) = root.mask {
             let mask = code.module.read(mask);
             is_enabled = code.module.exprs.not(mask);
+        }
+        if !are_maskable && !root.is_unmaskable {
+            let is_unmasked = masks.are_clear(code.module, true);
+            is_enabled = code.module.exprs.and(is_enabled, is_unmasked);
         }
         has_enabled = code.module.exprs.or(has_enabled, is_enabled);
         code.branch(is_enabled, next);

@@ -17,8 +17,8 @@ const FLAG: IntTy = IntTy { bits: 8, signed: false };
 const ATOMIC: [[&str; 2]; 2] =
     [["__VERIFIER_atomic_begin", "__VERIFIER_atomic_end"], ["__begin_atomic", "__end_atomic"]];
 
-/// The address of AVR's status register, and the number of its global interrupt enable bit.
-const SREG: (u64, u32) = (0x5f, 7);
+/// The number of the global interrupt enable bit in AVR's status register.
+const SREG_I: u32 = 7;
 /// The addresses of the first set-enable and clear-enable registers of a Cortex-M's NVIC.
 const NVIC_ISER: u64 = 0xe000_e100;
 const NVIC_ICER: u64 = 0xe000_e180;
@@ -66,7 +66,7 @@ impl Masks {
         let (mut processor, mut register_bits) = (interrupts.mask, Vec::new());
         if module.machine.architecture == Architecture::Avr {
             let mask = processor.unwrap_or_else(|| module.ghost("(masked)", FLAG, Scope::Global));
-            let (address, bit) = SREG;
+            let (address, bit) = (sreg_address(module), SREG_I);
             register_bits.push(RegisterBit { address, bit, mask, on_write: OnWrite::Assign });
             module.device_memory.push(address..=address);
             processor = Some(mask);
@@ -102,10 +102,10 @@ impl Masks {
         self.global.iter().chain(self.of_irq.values()).copied()
     }
 
-    /// Whether no mask for all handlers is set.
-    pub(super) fn are_clear(&self, module: &mut Module) -> ExprId {
+    /// Whether no mask for all handlers is set; that of the processor counts only `with_processor`.
+    pub(super) fn are_clear(&self, module: &mut Module, with_processor: bool) -> ExprId {
         let mut result = module.exprs.truth_const(true);
-        for &var in &self.global {
+        for &var in self.global.iter().filter(|&&it| with_processor || Some(it) != self.processor) {
             let value = module.read(var);
             let is_clear = module.exprs.not(value);
             result = module.exprs.and(result, is_clear);
@@ -151,11 +151,15 @@ impl Masks {
         }));
         Builder::at_startup(module, ops);
         if module.machine.architecture == Architecture::Avr {
-            state += &format!(", SREG is at {:#x}", SREG.0);
+            state += &format!(", SREG is at {:#x}", sreg_address(module));
         }
         (self.processor.is_some() || !self.of_irq.is_empty())
             .then(|| format!("{state}, and functions without a body do not unmask them"))
     }
+}
+
+fn sreg_address(module: &Module) -> u64 {
+    if module.machine.has_low_ports { 0x3f } else { 0x5f }
 }
 
 /// The values that some functions assign to a variable.

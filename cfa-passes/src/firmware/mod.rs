@@ -126,13 +126,14 @@ fn about_devices(firmware: &Firmware) -> Option<String> {
 fn about_handlers(module: &Module, interrupts: &Interrupts) -> Vec<String> {
     let mut assumptions = vec![format!(
         "accesses to what handlers share happen as written, from left to right, and are atomic up \
-         to {} bits",
+         to {} bits, even if misaligned",
         preemption::atomic_bits(module)
     )];
     if interrupts.signals.is_some() {
         assumptions.push(
             "a signal that has a handler and is not blocked may arrive at any time, except while \
-             another one that has arrived is handled"
+             another one that has arrived is handled; 'abort' runs no blocked handler, and the \
+             context that a handler gets is zeros"
                 .into(),
         );
     }
@@ -153,7 +154,9 @@ fn about_handlers(module: &Module, interrupts: &Interrupts) -> Vec<String> {
     if module.machine.architecture == Architecture::Arm {
         let unnumbered = handlers.iter().any(|handler| handler.irq.is_none());
         let ignored = if unnumbered { ", nor does the NVIC one without irq=N" } else { "" };
-        assumptions.push(format!("BASEPRI and FAULTMASK mask no handler{ignored}"));
+        assumptions.push(format!(
+            "BASEPRI and FAULTMASK mask no handler{ignored}; 'cpsid i' masks each one without nmi"
+        ));
     }
     assumptions
 }

@@ -145,12 +145,7 @@ impl Entry {
         for flag in arguments.extract_if(.., |flag| ignored.contains(flag)) {
             remarks.assumptions.insert(format!("the program behaves the same without {flag}"));
         }
-        // With that macro, glibc's headers replace modelled functions by their internals.
-        if arguments.iter().rfind(|flag| flag.starts_with("-O")).is_some_and(|flag| flag != "-O0") {
-            remarks
-                .assumptions
-                .insert("the program does not depend on the macro __OPTIMIZE__".into());
-        }
+        remarks.assumptions.extend(flags::about_optimisation(&arguments));
         let mut compiler = Compiler::default();
         flags::interpret(&mut compiler, &arguments, &self.directory).map_err(|flag| {
             format!(

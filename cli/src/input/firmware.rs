@@ -22,8 +22,8 @@ pub(crate) struct FirmwareArgs {
     volatile_inputs: bool,
     /// An interrupt handler, which may run at any time unless interrupts are masked; may be repeated.
     /// With `irq` it must also be enabled in the NVIC. It interrupts the handlers that have a greater
-    /// `priority`, which is 0 by default.
-    #[arg(long, value_name = "NAME[,irq=N][,priority=N]", value_parser = handler)]
+    /// `priority`, which is 0 by default. With `nmi` it ignores the processor's mask.
+    #[arg(long, value_name = "NAME[,irq=N][,priority=N][,nmi]", value_parser = handler)]
     #[arg(help_heading = "Firmware")]
     interrupt: Vec<Handler>,
     /// Two functions that begin and end a critical section, in which no handler runs. Sections nest.
@@ -48,12 +48,15 @@ impl FirmwareArgs {
         if let Some(name) = self.interrupt.iter().map(|handler| &handler.name).duplicates().next() {
             return Err(format!("--interrupt {name} is given twice; keep one"));
         }
-        for Handler { name, priority, irq } in &self.interrupt {
+        for Handler { name, priority, irq, is_unmaskable } in &self.interrupt {
             let processor = machine.processor();
             if irq.is_some() && machine.architecture != Architecture::Arm {
                 return Err(format!("--interrupt {name}: {processor} has no NVIC; omit irq"));
             }
             let masks_all = matches!(machine.architecture, Architecture::Avr | Architecture::RiscV);
+            if *is_unmaskable && masks_all {
+                return Err(format!("--interrupt {name}: nmi is not supported on {processor}"));
+            }
             if *priority != 0 && masks_all {
                 return Err(format!(
                     "--interrupt {name}: handlers do not nest on {processor}; omit priority"
@@ -117,9 +120,10 @@ fn handler(text: &str) -> Result<Handler, String> {
             Some(("priority", value)) => {
                 handler.priority = value.parse().map_err(|_| "priority must be from 0 to 255")?;
             }
+            None if part == "nmi" => handler.is_unmaskable = true,
             _ => {
                 return Err(
-                    "expected irq=N or priority=N; repeat the option for each handler".into()
+                    "expected irq=N, priority=N or nmi; repeat the option for each handler".into(),
                 );
             }
         }

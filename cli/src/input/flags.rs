@@ -99,6 +99,13 @@ const NEUTRAL: &str = "-- -c -S -o* -g* -M* -W* -w -L* -l* -O* -pedantic* -pipe 
     -fdefer-pop -fstrict-volatile-bitfields -fcallgraph-info* -fcyclomatic-complexity -save-temps* \
     -fpch-*";
 
+/// What is assumed because `-O` is not passed on. With it, glibc's headers replace modelled functions
+/// by their internals.
+pub(super) fn about_optimisation(arguments: &[String]) -> Option<String> {
+    let level = arguments.iter().rfind(|flag| flag.starts_with("-O"))?;
+    (level != "-O0").then(|| "the program does not depend on the macro __OPTIMIZE__".into())
+}
+
 fn is_among(patterns: &str, flag: &str) -> bool {
     let positive = flag.replacen("-fno-", "-f", 1).replacen("-mno-", "-m", 1);
     patterns.split(' ').any(|pattern| {

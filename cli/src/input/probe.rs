@@ -77,7 +77,8 @@ const PROPERTIES: [&str; 17] = [
 /// It is small enough for the size of an array on every target.
 const STANDARD: &str = "STANDARD % 10000 + STANDARD / 200000 * 10000";
 /// One that is not defined counts as 0.
-const MACROS: [&str; 14] = [
+const MACROS: [&str; 15] = [
+    "__AVR_SFR_OFFSET__",
     "__GNUC__",
     "__clang_major__",
     "__linux__",
@@ -217,6 +218,7 @@ impl Answers {
             unsigned_bit_fields: self.holds(UNSIGNED_FIELD),
             packing: self.packing(),
             excess_precision: self.holds("__FLT_EVAL_METHOD__ != 0 && __FLT_EVAL_METHOD__ != 16"),
+            has_low_ports: architecture == Architecture::Avr && !self.holds("__AVR_SFR_OFFSET__"),
             fuses: architecture == Architecture::PowerPc
                 || ["__FP_FAST_FMAF", "__ARM_FEATURE_FMA", "__FMA__", "__riscv_flen"]
                     .iter()

@@ -30,12 +30,21 @@ pub(super) fn select(
         None => paths.iter().map(plain).collect(),
     };
     replace_included(&mut units);
+    let groups = [
+        ("m", &args.machine_flags),
+        ("f", &args.flags),
+        ("O", &args.optimisation),
+        ("W", &args.warnings),
+    ];
+    let given = groups
+        .iter()
+        .flat_map(|(letter, values)| values.iter().map(move |it| format!("-{letter}{it}")));
+    let given = Vec::from_iter(given);
+    remarks.assumptions.extend(flags::about_optimisation(&given));
     for Unit { compiler, .. } in &mut units {
         compiler.executable = args.cc.clone().or(compiler.executable.take());
         compiler.standard = args.std.clone().or(compiler.standard.take());
         compiler.preprocessor.extend_from_slice(&args.preprocessor.0);
-        let given = args.machine_flags.iter().map(|it| format!("-m{it}"));
-        let given = Vec::from_iter(given.chain(args.flags.iter().map(|it| format!("-f{it}"))));
         flags::interpret(compiler, &given, Path::new("")).map_err(|flag| {
             format!("{flag} is not supported and may change the meaning of the program")
         })?;

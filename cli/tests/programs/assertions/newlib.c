@@ -1,4 +1,5 @@
 // expect: FALSE
+// output: assertions       0         1
 // run: --confirm
 // output: Confirmed:
 int __VERIFIER_nondet_int(void);
