@@ -67,7 +67,9 @@ impl<'t> Template<'t> {
             Architecture::Avr => ';',
             _ => '#',
         };
-        let lines = template.lines().filter_map(|line| line.split(comment).next());
+        let pieces = template.split("/*").filter_map(|piece| piece.rsplit("*/").next());
+        let lines = pieces.flat_map(str::lines).filter_map(|line| line.split("//").next());
+        let lines = lines.filter_map(|line| line.split(comment).next());
         let statements = Vec::from_iter(lines.flat_map(|line| Self::new(line).0));
         interrupt_masks::accesses(&statements, architecture, outputs, inputs)
     }

@@ -203,7 +203,7 @@ fn decode<'w>(architecture: Architecture, words: &[&'w str]) -> Option<Vec<Instr
             | [".inst" | ".inst.n" | ".inst.w" | ".insn", ..],
         ) => return None,
         (Architecture::RiscV, [mnemonic, operands @ ..]) if mnemonic.starts_with("csr") => {
-            let is_status = |word: &&str| matches!(*word, "mstatus" | "0x300");
+            let is_status = |word: &&str| matches!(*word, "mstatus" | "0x300" | "768");
             let update = match mnemonic.trim_end_matches('i').chars().next_back() {
                 Some('s') => Update::Set,
                 Some('c') => Update::Clear,
@@ -271,6 +271,8 @@ mod tests {
     fn comments_are_no_instructions() {
         assert_eq!(parse(Architecture::Arm, "@ was; cpsid i", [0, 0]), Some(vec![]));
         assert_eq!(parse(Architecture::Avr, "nop ; cli", [0, 0]), Some(vec![]));
+        let expected = vec![Write(Update::Clear, Immediate(1))];
+        assert_eq!(parse(Architecture::Arm, "/* on */ cpsie i", [0, 0]), Some(expected));
     }
 
     #[test]

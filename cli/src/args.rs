@@ -93,6 +93,16 @@ pub(crate) struct Args {
     ])]
     pub(crate) programs: Vec<PathBuf>,
 
+    /// Run the proofs of a project file. `--project FILE --help` lists the options for that.
+    #[arg(long, value_name = "FILE.toml")]
+    project: Option<PathBuf>,
+    /// Print the digest of the input, for the cache of a project, and exit.
+    #[arg(long, hide = true)]
+    pub(crate) print_digest: bool,
+    /// Fail unless the input has this digest.
+    #[arg(long, hide = true)]
+    pub(crate) expect_digest: Option<String>,
+
     #[command(flatten)]
     pub(crate) input: InputArgs,
     /// The greatest length of the input of a fuzz target, and of the arrays and strings that are

@@ -40,6 +40,11 @@ const TICK: Duration = Duration::from_millis(20);
 /// Runs `cpa-verify`; the first argument is the program name. Once the arguments are accepted, it
 /// ends the process instead of returning.
 pub fn main(arguments: impl Iterator<Item = String>) -> ExitCode {
+    let arguments = Vec::from_iter(arguments);
+    if arguments.iter().any(|it| it == "--project" || it.starts_with("--project=")) {
+        return run_project(arguments).into();
+    }
+    let arguments = arguments.into_iter();
     limits::bound_reservations();
     crate::crash::report_fatal_signals();
     let args = match Args::try_parse_from(arguments.map(expand_preset).map(input::flags::respell)) {
@@ -63,6 +68,22 @@ pub fn main(arguments: impl Iterator<Item = String>) -> ExitCode {
 }
 
 /// Returns the exit code.
+fn run_project(arguments: Vec<String>) -> u8 {
+    let args = match project::Args::try_parse_from(arguments) {
+        Ok(args) => args,
+        Err(error) => {
+            let _ = error.print();
+            return error.use_stderr().into();
+        }
+    };
+    let verifier = std::env::current_exe().map_err(|error| format!("cannot find itself: {error}"));
+    verifier.and_then(|verifier| project::run(&args, &verifier)).unwrap_or_else(|message| {
+        eprintln!("Error: {message}");
+        1
+    })
+}
+
+/// Returns the exit code.
 fn run(args: &Args) -> Result<i32, Failure> {
     let text = if args.print_options {
         Config::documentation().join("\n")
@@ -73,7 +94,14 @@ fn run(args: &Args) -> Result<i32, Failure> {
     } else if let Some(text) = args.description.text::<Args>() {
         text
     } else {
-        return supervise(&Arc::new(Session::new(args, configuration(args)?)?));
+        let session = Session::new(args, configuration(args)?)?;
+        if args.expect_digest.as_ref().is_some_and(|expected| *expected != session.digest()) {
+            return Err(Failure::Input("the input has just changed; run it again".into()));
+        }
+        if !args.print_digest {
+            return supervise(&Arc::new(session));
+        }
+        session.digest()
     };
     print(text.trim_end()).map(|()| 0)
 }

@@ -87,6 +87,15 @@ impl Session {
         })
     }
 
+    /// A digest of all that was read from files or measured: with the arguments, it determines the task.
+    pub(crate) fn digest(&self) -> String {
+        let Input { sources, options, property, remarks, .. } = &self.input;
+        let configuration = self.args.config.as_ref().and_then(|path| input::read(path).ok());
+        let settings =
+            format!("{options:?} {property:?} {configuration:?} {:?}", remarks.assumptions);
+        project::digest(sources.iter().flat_map(|it| [&it.name, &it.text]).chain([&settings]))
+    }
+
     /// Does what the arguments request. Returns `None` if the analysis was abandoned meanwhile.
     pub(crate) fn run(&self) -> Result<Option<Reply>, Failure> {
         let Self { args, input, config, .. } = self;

@@ -129,6 +129,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ),
     ("report", &["cfa", "cpa-core", "c-syntax", "c-libc", "cfa-c", "cfa-interp"]),
     ("cli-docs", &[]),
+    ("project", &[]),
     (
         "cli",
         &[
@@ -140,6 +141,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "c-syntax",
             "c-harness",
             "c-contracts",
+            "project",
             "c-libc",
             "cfa-c",
             "loopabs",

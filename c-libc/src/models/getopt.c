@@ -63,6 +63,7 @@ int __next_option(int count, char **vector, const char *letters, _Bool has_names
   optarg = 0;
   char mode = *letters, *at = restarts ? 0 : rest;
   if (mode == '+' || mode == '-') letters++;
+  else if (__has_label("getopt", "__posix_getopt")) mode = '+';
   rest = 0;
   if (!at) {
     int result = __seek_option(count, vector, mode, restarts);

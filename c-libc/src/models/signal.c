@@ -134,7 +134,7 @@ void *signal(int number, void *handler) {
   __begin_atomic();
   void *old = __disposition(number);
   // SA_RESETHAND and SA_NODEFER, or else SA_RESTART.
-  if (__has_system_v_signal()) __set_action(number, handler, (int)0xc0000000, 0);
+  if (__has_label("signal", "__sysv_signal")) __set_action(number, handler, (int)0xc0000000, 0);
   else __set_action(number, handler, 0x10000000, __signal_bit(number));
   __end_atomic();
   return old;

@@ -8,7 +8,7 @@
 //! | `__set_errno(v)`, `__clobber_errno()` | writes `errno`, if the program uses it |
 //! | `__set_global("x", v)`, `__clobber_global("x")` | the same for a variable of the library |
 //! | `__rounding_mode()`, `__set_rounding_mode(v)` | the floating-point rounding mode |
-//! | `__has_system_v_signal()` | whether glibc's headers select that variant, as with `-std=c99` |
+//! | `__has_label("f", "g")` | whether a header selects the variant `g` of a function, as for a strict standard |
 //! | `__has_checks()` | whether any run-time error is checked |
 //! | `__copy(to, from, n)`, `__fill(to, byte, n)` | the operations of the IR; the ranges must be checked |
 //! | `__new_stream()` | a pointer to a new `FILE` |
@@ -80,9 +80,11 @@ impl<'a> Lower<'a> {
                     self.constant(self.machine.big_endian.into(), Type::int(self.machine)),
                 );
             }
-            "__has_system_v_signal" => {
-                let mut labels = (0..self.library).map(|file| self.symbols.label(file, "signal"));
-                let is_selected = labels.any(|label| label == Some("__sysv_signal"));
+            "__has_label" => {
+                let (function, wanted) = (text?, literal_format(self.ast(), args[1])?);
+                let labels =
+                    (0..self.library).filter_map(|file| self.symbols.label(file, &function));
+                let is_selected = labels.map(str::as_bytes).any(|label| label == wanted);
                 return Some(self.constant(is_selected.into(), Type::int(self.machine)));
             }
             "__has_checks" => {

@@ -61,6 +61,14 @@ fn the_guide_for_contracts() {
 }
 
 #[test]
+fn the_guide_for_projects() {
+    let guide = include_str!("../../../docs/projects.md");
+    assert!(guide.contains(include_str!("../../../examples/project/proofs.toml")));
+    check_in(".", &guide.replace(" examples/", " "));
+    check_in(".", include_str!("project-files.md"));
+}
+
+#[test]
 fn the_guide_for_cbmc() {
     check(include_str!("../../../docs/coming-from-cbmc.md"));
 }

@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The project file. Each setting stands for an option of the verifier.
+
+use std::collections::BTreeMap;
+use std::path::Path;
+
+use serde::Deserialize;
+use toml::Spanned;
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct File {
+    #[serde(default)]
+    defaults: Settings,
+    #[serde(default)]
+    proofs: BTreeMap<Spanned<String>, Settings>,
+}
+
+/// The lists of a proof extend those of the defaults; its other settings replace them.
+#[derive(Deserialize, Default)]
+#[serde(deny_unknown_fields, default, rename_all = "kebab-case")]
+struct Settings {
+    sources: Vec<Spanned<String>>,
+    stubs: Vec<Spanned<String>>,
+    include: Vec<Spanned<String>>,
+    compile_commands: Option<Spanned<String>>,
+    define: Vec<String>,
+    entry: Option<String>,
+    enforce: Option<String>,
+    replace: Vec<String>,
+    loop_contracts: Option<bool>,
+    checks: Option<Vec<String>>,
+    timelimit: Option<String>,
+    memlimit: Option<String>,
+    arguments: Vec<String>,
+}
+
+/// One run of the verifier.
+pub(crate) struct Proof {
+    pub(crate) name: String,
+    /// Where it is declared, as `file:line:column`.
+    pub(crate) place: String,
+    /// Its arguments, with paths relative to the project file.
+    pub(crate) arguments: Vec<String>,
+    /// The function whose contract it enforces.
+    pub(crate) enforced: Option<String>,
+    /// Why it cannot be run.
+    pub(crate) problem: Option<String>,
+}
+
+/// The directory in which the proofs of a project file run.
+pub(crate) fn directory(path: &Path) -> &Path {
+    path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."))
+}
+
+/// The proofs of a project file, by name.
+pub(crate) fn read(path: &Path) -> Result<Vec<Proof>, String> {
+    let text = crate::read(path)?;
+    let place = |offset: usize| {
+        let before = &text[..offset];
+        let column = offset - before.rfind('\n').map_or(0, |at| at + 1) + 1;
+        format!("{}:{}:{column}", path.display(), before.matches('\n').count() + 1)
+    };
+    let File { defaults, proofs } = toml::from_str(&text).map_err(|error| {
+        format!("{}: {}", place(error.span().map_or(0, |span| span.start)), error.message())
+    })?;
+    if proofs.is_empty() {
+        return Err(format!("{}: there is no proof; add a table [proofs.NAME]", place(0)));
+    }
+    let proof = |(name, own): (&Spanned<String>, &Settings)| {
+        let (place_of_name, name) = (place(name.span().start), name.get_ref().clone());
+        if name.is_empty() || !name.chars().all(|it| it.is_alphanumeric() || "_-.".contains(it)) {
+            return Err(format!(
+                "{place_of_name}: use only letters, digits, '_', '-' and '.' in a name"
+            ));
+        }
+        let mut paths = defaults.paths().chain(own.paths());
+        let missing = paths.find(|it| !directory(path).join(it.get_ref()).exists());
+        Ok(Proof {
+            name,
+            place: place_of_name,
+            arguments: arguments(&defaults, own),
+            enforced: own.enforce.clone().or(defaults.enforce.clone()),
+            problem: missing.map(|it| {
+                let at = place(it.span().start);
+                format!("{at}: '{}' does not exist; paths are relative to this file", it.get_ref())
+            }),
+        })
+    };
+    proofs.iter().map(proof).collect()
+}
+
+impl Settings {
+    fn paths(&self) -> impl Iterator<Item = &Spanned<String>> {
+        self.sources.iter().chain(&self.stubs).chain(&self.include).chain(&self.compile_commands)
+    }
+}
+
+fn arguments(defaults: &Settings, own: &Settings) -> Vec<String> {
+    let mut arguments = Vec::new();
+    for settings in [defaults, own] {
+        arguments.extend(settings.sources.iter().map(|it| it.get_ref().clone()));
+        arguments.extend(settings.stubs.iter().map(|it| format!("--stub={}", it.get_ref())));
+        arguments.extend(settings.include.iter().map(|it| format!("-I{}", it.get_ref())));
+        arguments.extend(settings.define.iter().map(|it| format!("-D{it}")));
+        let replaced = settings.replace.iter();
+        arguments.extend(replaced.map(|it| format!("--replace-call-with-contract={it}")));
+        arguments.extend_from_slice(&settings.arguments);
+    }
+    let mut add = |option: &str, get: fn(&Settings) -> Option<String>| {
+        arguments.extend(get(own).or(get(defaults)).map(|value| format!("--{option}={value}")));
+    };
+    add("compile-commands", |it| Some(it.compile_commands.as_ref()?.get_ref().clone()));
+    add("function", |it| {
+        it.entry.clone().or_else(|| Some(it.enforce.as_ref()?.split('/').next()?.into()))
+    });
+    add("enforce-contract", |it| it.enforce.clone());
+    add("checks", |it| Some(it.checks.as_ref()?.join(",")));
+    add("timelimit", |it| it.timelimit.clone());
+    add("memlimit", |it| it.memlimit.clone());
+    if own.loop_contracts.or(defaults.loop_contracts) == Some(true) {
+        arguments.push("--apply-loop-contracts".into());
+    }
+    arguments
+}

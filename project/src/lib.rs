@@ -1,0 +1,170 @@
+// SPDX-License-Identifier: Apache-2.0
+//! `cpa-verify --project`: all proofs of a project in one command.
+//!
+//! Each proof is a process of its own, so that none can stop the others. This crate knows the verifier
+//! only by its command line and its results in SARIF.
+//!
+//! ```
+//! use clap::Parser;
+//!
+//! let args = project::Args::try_parse_from(["cpa-verify", "--project", "absent.toml"]).unwrap();
+//! assert!(project::run(&args, "cpa-verify".as_ref()).unwrap_err().starts_with("absent.toml"));
+//! ```
+//!
+//! | Module | Contents |
+//! |---|---|
+//! | `file` | the project file, and the arguments of each proof |
+//! | `runner`, `cache` | running one proof; results by the digest of their inputs |
+//! | `outcome`, `baseline` | what a result says; the findings that are known already |
+//! | `reports` | the table, JUnit, SARIF and the HTML index |
+
+mod baseline;
+mod cache;
+mod file;
+mod outcome;
+mod reports;
+mod runner;
+
+use std::io::Write;
+use std::num::NonZeroUsize;
+use std::path::{Path, PathBuf};
+
+use rayon::iter::{ParallelBridge, ParallelIterator};
+
+use crate::baseline::Baseline;
+pub use crate::cache::digest;
+use crate::file::Proof;
+use crate::outcome::{Outcome, Verdict};
+use crate::runner::Runner;
+
+/// Runs the proofs of a project file in parallel.
+///
+/// Exit codes: 0 if all are proved or their findings are in the baseline; otherwise 2 if a proof cannot
+/// be run, 10 if a check is violated, or else 20. 1 for wrong arguments or a wrong project file.
+#[derive(clap::Parser, Debug)]
+#[command(name = "cpa-verify", max_term_width = 100)]
+pub struct Args {
+    /// The project file.
+    #[arg(long, value_name = "FILE.toml")]
+    project: PathBuf,
+    /// The proofs to run, by name or by a pattern with `*`; by default all.
+    #[arg(value_name = "PROOF")]
+    names: Vec<glob::Pattern>,
+    /// The number of proofs that run at once; one per core by default.
+    #[arg(long, short, value_name = "N")]
+    jobs: Option<NonZeroUsize>,
+    /// Run only each N-th of the selected proofs, starting with the K-th.
+    #[arg(long, value_name = "K/N", value_parser = shard)]
+    shard: Option<Shard>,
+    /// A directory in which results are kept and found again. It may be shared.
+    #[arg(long, value_name = "DIR")]
+    cache: Option<PathBuf>,
+    /// Write junit.xml, results.sarif, index.html and a report of each proof to a directory.
+    #[arg(long, value_name = "DIR")]
+    output_path: Option<PathBuf>,
+    /// Fail only on open or violated checks that this file does not list.
+    #[arg(long, value_name = "FILE")]
+    baseline: Option<PathBuf>,
+    /// Write the open and violated checks to a file, and accept them.
+    #[arg(long, value_name = "FILE", conflicts_with_all = ["baseline", "shard", "names"])]
+    write_baseline: Option<PathBuf>,
+    /// Print the command of each selected proof, and exit.
+    #[arg(long)]
+    list: bool,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Shard {
+    /// From 0.
+    index: usize,
+    count: usize,
+}
+
+fn shard(text: &str) -> Result<Shard, &'static str> {
+    let numbers = text.split_once('/').and_then(|(k, n)| k.parse().ok().zip(n.parse().ok()));
+    match numbers {
+        Some((number, count)) if (1..=count).contains(&number) => {
+            Ok(Shard { index: number - 1, count })
+        }
+        _ => Err("expected K/N with K from 1 to N"),
+    }
+}
+
+/// Runs the selected proofs with a `verifier`, prints the table, and returns the exit code.
+///
+/// # Errors
+/// One message with its place if the project file or the baseline is wrong, a name selects no proof,
+/// or a result cannot be written.
+pub fn run(args: &Args, verifier: &Path) -> Result<u8, String> {
+    let all = file::read(&args.project)?;
+    let proofs = select(&all, args)?;
+    if args.list {
+        let line = |proof: &&Proof| format!("{}: {}\n", proof.name, proof.arguments.join(" "));
+        return print(&String::from_iter(proofs.iter().map(line))).map(|()| 0);
+    }
+    let mut baseline = match &args.baseline {
+        Some(path) => Baseline::parse(&read(path)?),
+        None => Baseline::default(),
+    };
+    let outcomes = run_all(&proofs, &Runner::new(verifier, args)?, args.jobs)?;
+    if args.write_baseline.is_some() {
+        baseline = Baseline::of(&outcomes);
+    }
+    print(&reports::table(&outcomes, &baseline, all.len()))?;
+    if let Some(path) = &args.write_baseline {
+        write(path, &baseline.to_string())?;
+    }
+    if let Some(directory) = &args.output_path {
+        reports::write_all(directory, &outcomes, &baseline)?;
+    }
+    Ok(match outcomes.iter().map(|it| baseline.judge(it)).max() {
+        None | Some(Verdict::Proved) => 0,
+        Some(Verdict::Open) => 20,
+        Some(Verdict::Violated) => 10,
+        Some(Verdict::Error) => 2,
+    })
+}
+
+fn select<'p>(all: &'p [Proof], args: &Args) -> Result<Vec<&'p Proof>, String> {
+    let is_unused = |name: &&glob::Pattern| !all.iter().any(|proof| name.matches(&proof.name));
+    if let Some(name) = args.names.iter().find(is_unused) {
+        return Err(format!("{}: no proof is named '{name}'; see --list", args.project.display()));
+    }
+    let named = all.iter().filter(|proof| {
+        args.names.is_empty() || args.names.iter().any(|name| name.matches(&proof.name))
+    });
+    let Shard { index, count } = args.shard.unwrap_or(Shard { index: 0, count: 1 });
+    Ok(named.skip(index).step_by(count).collect())
+}
+
+fn run_all<'p>(
+    proofs: &[&'p Proof],
+    runner: &Runner,
+    jobs: Option<NonZeroUsize>,
+) -> Result<Vec<Outcome<'p>>, String> {
+    let pool = rayon::ThreadPoolBuilder::new().num_threads(jobs.map_or(0, NonZeroUsize::get));
+    let pool = pool.build().map_err(|error| format!("cannot start threads: {error}"))?;
+    let progress = indicatif::ProgressBar::new(proofs.len() as u64);
+    let run = |proof: &&'p Proof| {
+        let outcome = runner.run(proof);
+        progress.inc(1);
+        outcome
+    };
+    let mut outcomes: Vec<_> = pool.install(|| proofs.iter().par_bridge().map(run).collect());
+    progress.finish_and_clear();
+    outcomes.sort_by_key(|outcome| &outcome.proof.name);
+    Ok(outcomes)
+}
+
+fn read(path: &Path) -> Result<String, String> {
+    std::fs::read_to_string(path).map_err(|error| format!("{}: {error}", path.display()))
+}
+
+fn write(path: &Path, text: &str) -> Result<(), String> {
+    std::fs::write(path, text).map_err(|error| format!("{}: {error}", path.display()))
+}
+
+fn print(text: &str) -> Result<(), String> {
+    let written = std::io::stdout().write_all(text.as_bytes());
+    written.map_err(|error| format!("cannot write the result: {error}"))
+}

@@ -1,0 +1,152 @@
+// SPDX-License-Identifier: Apache-2.0
+//! What the result of one proof says.
+
+use std::time::Duration;
+
+use serde::{Deserialize, Serialize};
+use serde_json::Value;
+
+use crate::file::Proof;
+
+/// What a run of the verifier has written.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Output {
+    properties: Properties,
+    /// The run of its SARIF log.
+    pub(crate) run: Value,
+    pub(crate) report: Option<String>,
+}
+
+/// The properties of a run that a project needs.
+#[derive(Serialize, Deserialize)]
+struct Properties {
+    verdict: String,
+    assumptions: Vec<String>,
+    lines: Lines,
+}
+
+impl Output {
+    pub(crate) fn new(sarif: &str, report: Option<String>) -> serde_json::Result<Self> {
+        let log: Value = serde_json::from_str(sarif)?;
+        let run = log["runs"][0].clone();
+        Ok(Self { properties: Properties::deserialize(&run["properties"])?, run, report })
+    }
+
+    /// The warnings, and last the reason for UNKNOWN.
+    pub(crate) fn notifications(&self) -> impl Iterator<Item = &str> {
+        let all = self.run["invocations"][0]["toolExecutionNotifications"].as_array();
+        all.into_iter().flatten().filter_map(|it| it["message"]["text"].as_str())
+    }
+}
+
+#[derive(Serialize, Deserialize, Clone, Copy, Default)]
+pub(crate) struct Lines {
+    pub(crate) proved: u64,
+    pub(crate) violated: u64,
+    pub(crate) open: u64,
+}
+
+/// In ascending order of urgency.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) enum Verdict {
+    Proved,
+    Open,
+    Violated,
+    Error,
+}
+
+impl Verdict {
+    pub(crate) fn name(self) -> &'static str {
+        match self {
+            Self::Proved => "TRUE",
+            Self::Open => "UNKNOWN",
+            Self::Violated => "FALSE",
+            Self::Error => "ERROR",
+        }
+    }
+}
+
+/// A check that is open or violated, or another reason why a proof has failed.
+pub(crate) struct Finding {
+    pub(crate) verdict: Verdict,
+    /// It survives edits outside the function of the check.
+    pub(crate) fingerprint: String,
+    pub(crate) message: String,
+}
+
+pub(crate) struct Outcome<'p> {
+    pub(crate) proof: &'p Proof,
+    /// The error has its place.
+    pub(crate) output: Result<Output, String>,
+    /// The wall time, unless the result is from the cache.
+    pub(crate) time: Option<Duration>,
+}
+
+impl Outcome<'_> {
+    pub(crate) fn verdict(&self) -> Verdict {
+        match self.output.as_ref().map(|output| output.properties.verdict.as_str()) {
+            Ok(text) if text.contains("result: TRUE") => Verdict::Proved,
+            Ok(text) if text.contains("result: FALSE") => Verdict::Violated,
+            Ok(_) => Verdict::Open,
+            Err(_) => Verdict::Error,
+        }
+    }
+
+    pub(crate) fn lines(&self) -> Lines {
+        self.output.as_ref().map(|output| output.properties.lines).unwrap_or_default()
+    }
+
+    /// The functions whose calls were replaced by their contracts, each as `FUNCTION[/CONTRACT]`.
+    pub(crate) fn assumed_contracts(&self) -> impl Iterator<Item = String> {
+        let assumptions = self.output.iter().flat_map(|output| &output.properties.assumptions);
+        assumptions.filter_map(|text| match text.split('\'').collect::<Vec<_>>()[..] {
+            ["", function, " satisfies the contract of ", contract, ..] => {
+                Some(format!("{function}/{contract}"))
+            }
+            ["", function, rest, ..] if rest.starts_with(" satisfies its contract") => {
+                Some(function.into())
+            }
+            _ => None,
+        })
+    }
+
+    /// The most urgent first. There is one unless the verdict is TRUE.
+    pub(crate) fn findings(&self) -> Vec<Finding> {
+        let verdict = self.verdict();
+        let whole =
+            |message: &str| Finding { verdict, fingerprint: "-".into(), message: message.into() };
+        let output = match &self.output {
+            Ok(output) => output,
+            Err(error) => return vec![whole(error)],
+        };
+        let results = output.run["results"].as_array().into_iter().flatten();
+        let mut findings = Vec::from_iter(results.filter_map(finding));
+        if verdict != Verdict::Proved && findings.iter().all(|it| it.verdict != verdict) {
+            findings.push(whole(output.notifications().last().unwrap_or("it is not proved")));
+        }
+        findings.sort_by_key(|it| std::cmp::Reverse(it.verdict));
+        findings
+    }
+}
+
+fn finding(result: &Value) -> Option<Finding> {
+    let verdict = match result["kind"].as_str()? {
+        "fail" => Verdict::Violated,
+        "open" => Verdict::Open,
+        _ => return None,
+    };
+    let text = |value: &Value| value.as_str().unwrap_or_default().to_owned();
+    let location = &result["locations"][0]["physicalLocation"];
+    let place = format!(
+        "{}:{}",
+        text(&location["artifactLocation"]["uri"]),
+        location["region"]["startLine"]
+    );
+    let fingerprint = result["partialFingerprints"]["check/v1"].as_str();
+    Some(Finding {
+        verdict,
+        fingerprint: fingerprint
+            .map_or_else(|| format!("{place}/{}", text(&result["ruleId"])), Into::into),
+        message: format!("{place}: {}", text(&result["message"]["text"])),
+    })
+}

@@ -1,0 +1,158 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The results of all proofs: as a table, in JUnit's XML, in SARIF, and as a page.
+
+use std::collections::BTreeSet;
+use std::path::Path;
+
+use quick_xml::escape::escape;
+use serde_json::json;
+
+use crate::baseline::Baseline;
+use crate::outcome::{Lines, Outcome, Output, Verdict};
+
+/// The most findings of one proof that are printed.
+const MAX_FINDINGS: usize = 3;
+
+const HEADINGS: [&str; 6] = ["Proof", "Result", "proved", "violated", "open", "time"];
+
+fn cells(outcome: &Outcome<'_>) -> [String; 6] {
+    let Lines { proved, violated, open } = outcome.lines();
+    [
+        outcome.proof.name.clone(),
+        outcome.verdict().name().into(),
+        proved.to_string(),
+        violated.to_string(),
+        open.to_string(),
+        outcome.time.map_or("cached".into(), |time| format!("{:.1} s", time.as_secs_f64())),
+    ]
+}
+
+/// The contracts that are used, and that none of these proofs has proved.
+fn unproved_contracts(outcomes: &[Outcome<'_>]) -> BTreeSet<String> {
+    let mut used = BTreeSet::from_iter(outcomes.iter().flat_map(Outcome::assumed_contracts));
+    for outcome in outcomes.iter().filter(|it| it.verdict() == Verdict::Proved) {
+        if let Some(contract) = &outcome.proof.enforced {
+            used.remove(contract);
+        }
+    }
+    used
+}
+
+/// The lines below the table; `total` is the number of proofs in the project.
+fn conclusion(outcomes: &[Outcome<'_>], baseline: &Baseline, total: usize) -> Vec<String> {
+    let mut lines = Vec::new();
+    for outcome in outcomes {
+        let (name, findings) = (&outcome.proof.name, baseline.new_findings(outcome));
+        lines
+            .extend(findings.iter().take(MAX_FINDINGS).map(|it| format!("{name}: {}", it.message)));
+        if findings.len() > MAX_FINDINGS {
+            lines.push(format!("{name}: and {} more checks", findings.len() - MAX_FINDINGS));
+        }
+        let warnings = outcome.output.iter().flat_map(Output::notifications);
+        let warnings = warnings.filter(|&text| findings.iter().all(|it| it.message != text));
+        lines.extend(warnings.map(|warning| format!("{name}: {warning}")));
+    }
+    let contracts = unproved_contracts(outcomes).into_iter();
+    lines.extend(
+        contracts.map(|it| format!("The contract of '{it}' is used, but not proved in this run")),
+    );
+    let count = |verdict| outcomes.iter().filter(|it| it.verdict() == verdict).count();
+    let counts = [Verdict::Proved, Verdict::Violated, Verdict::Open, Verdict::Error]
+        .map(|verdict| format!("{} {}", count(verdict), verdict.name()));
+    let accepted = outcomes.iter().filter(|it| baseline.judge(it) == Verdict::Proved).count();
+    let mut last = format!("{} of {total} proofs: {}", outcomes.len(), counts.join(", "));
+    if accepted > count(Verdict::Proved) {
+        last += &format!("; the baseline accepts {}", accepted - count(Verdict::Proved));
+    }
+    lines.push(last);
+    lines
+}
+
+pub(crate) fn table(outcomes: &[Outcome<'_>], baseline: &Baseline, total: usize) -> String {
+    let rows =
+        Vec::from_iter([HEADINGS.map(String::from)].into_iter().chain(outcomes.iter().map(cells)));
+    let width = rows.iter().map(|row| row[0].chars().count()).max().unwrap_or(0);
+    let format = |[name, result, proved, violated, open, time]: &[String; 6]| {
+        format!("{name:width$}  {result:7}  {proved:>6}  {violated:>8}  {open:>5}  {time:>7}\n")
+    };
+    let table = String::from_iter(rows.iter().map(format));
+    format!("{table}\n{}\n", conclusion(outcomes, baseline, total).join("\n"))
+}
+
+fn junit(outcomes: &[Outcome<'_>], baseline: &Baseline) -> String {
+    let case = |outcome: &Outcome<'_>| {
+        let findings = baseline.new_findings(outcome);
+        let details = Vec::from_iter(findings.iter().map(|it| it.message.as_str())).join("\n");
+        let body = findings.first().map_or(String::new(), |first| {
+            let element = if first.verdict == Verdict::Error { "error" } else { "failure" };
+            let (kind, message) = (first.verdict.name(), escape(&first.message));
+            format!(
+                "<{element} type=\"{kind}\" message=\"{message}\">{}</{element}>",
+                escape(&details)
+            )
+        });
+        let (name, time) = (&outcome.proof.name, outcome.time.unwrap_or_default().as_secs_f64());
+        format!(
+            "  <testcase classname=\"proofs\" name=\"{name}\" time=\"{time:.3}\">{body}</testcase>\n"
+        )
+    };
+    let count = |verdict| outcomes.iter().filter(|it| baseline.judge(it) == verdict).count();
+    format!(
+        "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n\
+         <testsuite name=\"cpa-verify\" tests=\"{}\" failures=\"{}\" errors=\"{}\">\n{}</testsuite>\n",
+        outcomes.len(),
+        count(Verdict::Open) + count(Verdict::Violated),
+        count(Verdict::Error),
+        String::from_iter(outcomes.iter().map(case))
+    )
+}
+
+/// One run for each proof that has results.
+fn sarif(outcomes: &[Outcome<'_>]) -> String {
+    let runs = outcomes.iter().filter_map(|outcome| {
+        let mut run = outcome.output.as_ref().ok()?.run.clone();
+        run["automationDetails"] = json!({"id": format!("{}/", outcome.proof.name)});
+        Some(run)
+    });
+    json!({"version": "2.1.0", "runs": Vec::from_iter(runs)}).to_string()
+}
+
+fn report<'o>(outcome: &'o Outcome<'_>) -> Option<(String, &'o str)> {
+    let page = outcome.output.as_ref().ok()?.report.as_deref()?;
+    Some((format!("proof-{}.html", outcome.proof.name), page))
+}
+
+fn index(outcomes: &[Outcome<'_>], baseline: &Baseline) -> String {
+    let row = |outcome: &Outcome<'_>| {
+        let mut cells = cells(outcome);
+        if let Some((file, _)) = report(outcome) {
+            cells[0] = format!("<a href=\"{file}\">{}</a>", cells[0]);
+        }
+        format!("<tr class=\"{}\"><td>{}\n", outcome.verdict().name(), cells.join("<td>"))
+    };
+    let remarks = conclusion(outcomes, baseline, outcomes.len());
+    format!(
+        "<!DOCTYPE html>\n<html lang=\"en\"><meta charset=\"utf-8\"><title>Proofs</title>\n<style>\
+         body {{ font-family: sans-serif; margin: 2em }} td, th {{ padding: .2em 1em; text-align: left }} \
+         .FALSE, .ERROR {{ background: #fdd }} .UNKNOWN {{ background: #ffd }}</style>\n\
+         <h1>Proofs</h1>\n<table><tr><th>{}\n{}</table>\n{}",
+        HEADINGS.join("<th>"),
+        String::from_iter(outcomes.iter().map(row)),
+        String::from_iter(remarks.iter().map(|line| format!("<p>{}\n", escape(line))))
+    )
+}
+
+pub(crate) fn write_all(
+    directory: &Path,
+    outcomes: &[Outcome<'_>],
+    baseline: &Baseline,
+) -> Result<(), String> {
+    std::fs::create_dir_all(directory)
+        .map_err(|error| format!("{}: {error}", directory.display()))?;
+    for (file, page) in outcomes.iter().filter_map(report) {
+        crate::write(&directory.join(file), page)?;
+    }
+    crate::write(&directory.join("junit.xml"), &junit(outcomes, baseline))?;
+    crate::write(&directory.join("results.sarif"), &sarif(outcomes))?;
+    crate::write(&directory.join("index.html"), &index(outcomes, baseline))
+}
