@@ -437,7 +437,7 @@ mod tests {
             read("%[^]%d]x%d"),
             [(Stored::Text { most: None, word: false }, Unconstrained::Never), number("int")]
         );
-        assert_eq!(read("%zu%hhx%f"), [number("ulong"), number("uchar"), number("float")]);
+        assert_eq!(read("%zu%hhx%f"), [number("size_t"), number("uchar"), number("float")]);
         for text in ["%n", "%p", "%Lf", "%2$d", "%ms", "%5c", "%", "%[a", "%l", "%0s"] {
             assert_eq!(format(text), None, "{text}");
         }

@@ -71,7 +71,9 @@ impl<'p> PointsTo<'p> {
         for &(at, edge) in &input.edges {
             if let Op::Alloc { kind, .. } = edge.op {
                 let usual = match kind {
-                    AllocKind::Heap => u64::from(input.pointer_bits / 4),
+                    AllocKind::Heap => {
+                        u64::from(input.pointer_bits / 4).min(module.machine.greatest_align.into())
+                    }
                     AllocKind::Arguments => u64::from(input.pointer_bits / 8),
                     AllocKind::Static | AllocKind::Stack | AllocKind::VariableLength => 1,
                 };
