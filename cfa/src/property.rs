@@ -6,7 +6,7 @@ use std::fmt;
 
 use thiserror::Error;
 
-use crate::assertions::{FAILURE, REPLACEABLE_HANDLERS};
+use crate::assertions::REPLACEABLE_HANDLERS;
 use crate::checks::{Category, Fault, Faults};
 use crate::ids::NodeId;
 use crate::program::Program;
@@ -182,15 +182,6 @@ impl Program {
             .calls
             .iter()
             .filter(|(name, ..)| property.calls.iter().any(|wanted| **wanted == **name));
-        // The call of a failure handler and the failure that it marks are one target.
-        let mut handlers = std::collections::HashSet::new();
-        let calls = calls.filter(|(name, _, span)| {
-            let is_repeated = **name == *FAILURE && handlers.remove(span);
-            if **name != *FAILURE && REPLACEABLE_HANDLERS.contains(&&**name) {
-                handlers.insert(*span);
-            }
-            !is_repeated
-        });
         let labels = self
             .labels
             .iter()

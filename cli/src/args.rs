@@ -95,7 +95,7 @@ pub(crate) struct Args {
 
     /// Run the proofs of a project file. `--project FILE --help` lists the options for that.
     #[arg(long, value_name = "FILE.toml")]
-    project: Option<PathBuf>,
+    pub(crate) project: Option<PathBuf>,
     /// Print the digest of the input, for the cache of a project, and exit.
     #[arg(long, hide = true)]
     pub(crate) print_digest: bool,

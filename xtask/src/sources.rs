@@ -10,7 +10,8 @@ const LICENCE: &str = "// SPDX-License-Identifier: Apache-2.0";
 const MAX_LINES: usize = 700;
 
 /// Crates that may perform I/O.
-const IO_CRATES: &[&str] = &["report", "verifier", "cli", "bench-harness", "xtask", "scripts"];
+const IO_CRATES: &[&str] =
+    &["report", "verifier", "cli", "project", "bench-harness", "xtask", "scripts"];
 
 /// Names forbidden in all other crates.
 const IO_NAMES: &[&str] = &[

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Calls of bodyless assertion functions. Every failure passes a call site of [`FAILURE`].
 
-use cfa::assertions::{AssertionFunction, FAILURE};
+use cfa::UndefinedFunctions;
+use cfa::assertions::{AssertionFunction, FAILURE, REPLACEABLE_HANDLERS};
 use cfa::ids::FuncId;
 
 use crate::ast::{Expr, ExprRef, Range};
@@ -33,7 +34,10 @@ impl Lower<'_> {
         let kind = AssertionFunction::called(name, values.len())?;
         let signature = func.map(|func| self.signatures[func.index()].clone());
         let after = self.fresh();
-        if name != FAILURE {
+        // Such a handler is a target by its name, so its failure would be reported twice. Only a
+        // property of the competition may name it without `FAILURE`.
+        let is_competition = self.options.undefined_functions == UndefinedFunctions::Competition;
+        if name != FAILURE && (is_competition || !REPLACEABLE_HANDLERS.contains(&name)) {
             self.call_site(name, range);
         }
         if kind == AssertionFunction::Conditional {

@@ -241,7 +241,7 @@ impl<'a> Lower<'a> {
         let value = self.typed_temporary(&int);
         self.annotations.long_jumps.targets.push(JumpCall { edge, buffer, value });
         let saves_mask = values.get(1).is_some_and(|&it| self.exprs.as_const(it) != Some(0));
-        if saves_mask && self.library_function("__blocked_signals").is_some() {
+        if saves_mask && self.library_function("sigprocmask").is_some() {
             let has_jumped = self.exprs.var(value, self.machine.int());
             let after = c_emit::Emitter::enter_if(&mut self.emitter(call.range), has_jumped);
             self.unsupported("'siglongjmp' that restores the signal mask", call.range);
