@@ -81,9 +81,19 @@ impl Check {
             }
         };
         let listed = |names: &[String], name: &str| names.iter().any(|listed| listed == name);
+        let mut previous = None;
         for (name, node, span) in
             program.calls.iter().filter(|call| listed(&property.calls, &call.0))
         {
+            // The failure that follows the call of a failure handler repeats its check.
+            let is_failure = **name == *cfa::assertions::FAILURE;
+            let is_handler =
+                !is_failure && cfa::assertions::REPLACEABLE_HANDLERS.contains(&&**name);
+            if std::mem::replace(&mut previous, is_handler.then_some(*span)) == Some(*span)
+                && is_failure
+            {
+                continue;
+            }
             // A call within an error function repeats the check of its callers.
             let func = program.node(*node).func;
             if func == program.main || !listed(&property.calls, &program.func(func).name) {

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Calls of bodyless assertion functions. Every failure passes a call site of [`FAILURE`].
 
-use cfa::UndefinedFunctions;
-use cfa::assertions::{AssertionFunction, FAILURE, REPLACEABLE_HANDLERS};
+use cfa::assertions::{AssertionFunction, FAILURE};
 use cfa::ids::FuncId;
 
 use crate::ast::{Expr, ExprRef, Range};
@@ -34,10 +33,7 @@ impl Lower<'_> {
         let kind = AssertionFunction::called(name, values.len())?;
         let signature = func.map(|func| self.signatures[func.index()].clone());
         let after = self.fresh();
-        // Such a handler is a target by its name, so its failure would be reported twice. Only a
-        // property of the competition may name it without `FAILURE`.
-        let is_competition = self.options.undefined_functions == UndefinedFunctions::Competition;
-        if name != FAILURE && (is_competition || !REPLACEABLE_HANDLERS.contains(&name)) {
+        if name != FAILURE {
             self.call_site(name, range);
         }
         if kind == AssertionFunction::Conditional {
