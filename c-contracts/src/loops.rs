@@ -120,8 +120,11 @@ fn code(
             target.extent = Extent::Local(name.clone());
         }
     }
-    let guessed =
-        if group.of(Kind::Assigns).next().is_none() { region.guessed() } else { Vec::new() };
+    let is_inferred = group.of(Kind::Assigns).next().is_none();
+    let guessed = if is_inferred { region.guessed() } else { Vec::new() };
+    let infer = |change: i32| {
+        if is_inferred { format!("__cpa_frame_infer({change});") } else { String::new() }
+    };
     for extent in region.locals().into_iter().chain(guessed) {
         if targets.iter().all(|target| target.extent != extent) {
             targets.push(Target { extent, condition: "1".into(), offset: group.start() });
@@ -157,9 +160,9 @@ fn code(
             "if ({entered}) {{ {step} {} {same_objects} __cpa_stop(); }} {entered} = 1; \
              if ({is_entered}) {{ {base} {} {assumed} {} }} {}",
             variant.check,
-            frame.havoc("__cpa_havoc_within"),
+            [infer(1), frame.havoc("__cpa_havoc_within"), infer(-1)].concat(),
             variant.saves,
-            frame.open(),
+            frame.open() + &infer(1),
         ),
         exit: frame.close(),
         slots: targets.len(),

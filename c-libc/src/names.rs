@@ -136,7 +136,8 @@ pub fn assumption(name: &str) -> Option<&'static str> {
         }
         "open" | "openat" | "creat" | "dup" | "pipe" | "fileno" | "socket" | "socketpair"
         | "accept" | "accept4" => {
-            "a new descriptor is any number below 1024, the default limit of Linux"
+            "a new descriptor is any number below 1024, the default limit of Linux; the system has \
+             no state, so a counterexample may need results that cannot occur together"
         }
         "getenv" | "secure_getenv" => {
             "the value of an environment variable has less than 131072 bytes, as on Linux, and only \

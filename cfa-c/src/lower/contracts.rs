@@ -13,6 +13,7 @@
 //! | `address(x)`, `size(x)`, `object(x)`, `is_array(x)` | `&x` or null; `sizeof x`; the object of a pointer or 0 |
 //! | `allocate(n)`, `is_freeable(p)` | a new heap object; whether `free` accepts a pointer |
 //! | `frame_push(id)`, `frame_pop(id)` | begins an empty frame; restores the one before |
+//! | `frame_infer(n)` | adds to a counter; while that is not 0, a write outside the frame is unsupported |
 //! | `frame_may_write(k, p, n)`, `frame_may_free(k, p)` | sets a slot of the frame |
 //! | `assume_contract("f", "c")`, `unsupported("what")`, `stop()` | an assumption; an unsupported edge; no successor |
 
@@ -108,6 +109,12 @@ impl<'a> Lower<'a> {
             ("frame_push" | "frame_pop", &[id]) => {
                 let id = self.constant_value(id)?;
                 self.switch_frame(id, name == "frame_push", range);
+            }
+            ("frame_infer", &[change]) => {
+                let (var, change) = (self.frame(range)[2], self.word(change, range));
+                let old = self.exprs.var(var, word);
+                let value = self.exprs.binary(BinOp::Add, old, change);
+                self.emit(Op::Assign { var, value }, range);
             }
             ("frame_may_write" | "frame_may_free", &[slot, start, ref size @ ..]) => {
                 let slot = usize::try_from(self.constant_value(slot)?).ok()?;
@@ -245,10 +252,10 @@ impl<'a> Lower<'a> {
         self.emit(ObjectOp::Copy { to, from, size, shape: CopyShape::Units(unit) }.into(), range);
     }
 
-    /// The address at which the frame began, or 0; whether a loop encloses it; then the object, start
-    /// and end of each slot.
+    /// The address at which the frame began, or 0; whether a loop encloses it; whether it is inferred;
+    /// then the object, start and end of each slot.
     fn frame(&mut self, range: Range) -> Vec<VarId> {
-        let count = 2 + 3 * self.options.frame_slots.unwrap_or(0);
+        let count = 3 + 3 * self.options.frame_slots.unwrap_or(0);
         self.state_of("(frame)", vec![self.machine.size_type(); count], range)
     }
 
@@ -293,7 +300,7 @@ impl<'a> Lower<'a> {
         size: Option<ExprId>,
         range: Range,
     ) -> Option<()> {
-        let vars = self.frame(range).get(2 + 3 * slot..5 + 3 * slot)?.to_vec();
+        let vars = self.frame(range).get(3 + 3 * slot..6 + 3 * slot)?.to_vec();
         let [object, offset] =
             [Query::Object, Query::Offset].map(|it| self.query(it, start, range));
         let [low, high] = match size {
@@ -337,7 +344,7 @@ impl<'a> Lower<'a> {
                 {
                     let begin = self.frame(range)[0];
                     let is_active = self.exprs.var(begin, word);
-                    self.guard(Fault::OutsideFrame, is_active, Operands::None, range);
+                    self.forbid(is_active, range);
                 }
                 return;
             }
@@ -346,8 +353,21 @@ impl<'a> Lower<'a> {
         let object = self.declared_object(pointer).map(|it| it.name.clone());
         if object.is_none_or(|name| self.needs_permission(&name, range)) {
             let is_forbidden = self.is_outside_frame(pointer, size, range);
-            self.guard(Fault::OutsideFrame, is_forbidden, Operands::None, range);
+            self.forbid(is_forbidden, range);
         }
+    }
+
+    /// A write outside the frame is an error, unless the frame is only a guess.
+    fn forbid(&mut self, is_outside: ExprId, range: Range) {
+        if self.has_inferred_frames {
+            let is_inferred = self.frame(range)[2];
+            let is_inferred = self.exprs.var(is_inferred, self.machine.size_type());
+            let cond = self.exprs.and(is_inferred, is_outside);
+            let after = self.emitter(range).enter_if(cond);
+            self.unsupported("write that needs an assigns clause in a loop contract", range);
+            self.flow_to(after, range);
+        }
+        self.guard(Fault::OutsideFrame, is_outside, Operands::None, range);
     }
 
     /// Whether the frame must list a static object that is about to be written.
@@ -377,7 +397,7 @@ impl<'a> Lower<'a> {
         let is_old = exprs.cmp(CmpOp::Lt, object, frame[0]);
         let mut is_outside = exprs.and(object, is_old);
         is_outside = size.map_or(is_outside, |size| exprs.and(size, is_outside));
-        for slot in frame[2..].chunks(3) {
+        for slot in frame[3..].chunks(3) {
             let is_covered = match size {
                 Some(size) => {
                     let end = exprs.binary(BinOp::Add, offset, size);

@@ -225,6 +225,8 @@ struct Lower<'a> {
     /// The state of each uninterpreted function, by name and signature.
     applications: FxHashMap<(String, Vec<cfa::IntTy>), Vec<VarId>>,
     saved_frames: contracts::SavedFrames,
+    /// Whether a loop has a contract without `assigns`.
+    has_inferred_frames: bool,
     libc: libc::Libc,
     options: &'a Options,
     /// The representation of plain `char`.
@@ -357,6 +359,8 @@ fn lowering<'a>(
         ),
         applications: FxHashMap::default(),
         saved_frames: FxHashMap::default(),
+        has_inferred_frames: options.frame_slots.is_some()
+            && sources.iter().any(|it| it.text.contains("__cpa_frame_infer")),
         libc: libc::Libc::new(asts, options),
         options,
         plain_char: options.machine.plain_char(),
