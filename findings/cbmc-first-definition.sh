@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 # goto-cc 6.6.0 links two strong definitions of a function and keeps the first, so the verdict depends
 # on the order of the files. Proofs of aws-c-common rely on this to install stubs, and
-# contrib/cbmc-proofs reproduces it. Seen: "SUCCESSFUL FAILED". Needs a Debian host.
+# --link-as-goto-cc reproduces it. Seen: "SUCCESSFUL FAILED". Needs a Debian host.
 set -euo pipefail
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT

@@ -93,7 +93,7 @@ pub(crate) struct Args {
     ])]
     pub(crate) programs: Vec<PathBuf>,
 
-    /// Run the proofs of a project file. `--project FILE --help` lists the options for that.
+    /// Run the proofs of a project file, or of a directory of the CBMC starter kit. `--project FILE --help` lists the options for that.
     #[arg(long, value_name = "FILE.toml")]
     pub(crate) project: Option<PathBuf>,
     /// Print the digest of the input, for the cache of a project, and exit.
@@ -304,6 +304,10 @@ pub(crate) struct InputArgs {
     /// A source file whose functions take the place of those with the same names; may be repeated.
     #[arg(long, value_name = "FILE", help_heading = "Environment")]
     pub(crate) stub: Vec<PathBuf>,
+    /// Keep the first of several definitions of a function, and let --remove-function-body name
+    /// functions that do not exist.
+    #[arg(long, help_heading = "Environment")]
+    pub(crate) link_as_goto_cc: bool,
     /// Let all static objects that are not `const` start with any values.
     #[arg(long, help_heading = "Environment")]
     pub(crate) nondet_static: bool,

@@ -116,6 +116,7 @@ impl Input {
             removed: args.remove_function_body.clone(),
             replaced: args.replace_function.clone(),
             stubs: args.stub.clone(),
+            links_as_goto_cc: args.link_as_goto_cc,
         };
         remarks.assumptions.extend(args.stub.iter().map(|path| {
             format!("the stubs in {} behave like the functions that they replace", path.display())

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The project file. Each setting stands for an option of the verifier.
 
-use std::collections::BTreeMap;
-use std::path::Path;
+use std::collections::{BTreeMap, BTreeSet};
+use std::path::{Path, PathBuf};
 
 use serde::Deserialize;
 use toml::Spanned;
@@ -36,25 +36,68 @@ struct Settings {
 }
 
 /// One run of the verifier.
+#[derive(Clone, Default)]
 pub(crate) struct Proof {
     pub(crate) name: String,
-    /// Where it is declared, as `file:line:column`.
+    /// Where it is declared: `file:line:column`, or its Makefile.
     pub(crate) place: String,
-    /// Its arguments, with paths relative to the project file.
+    /// Where it runs.
+    pub(crate) directory: PathBuf,
     pub(crate) arguments: Vec<String>,
-    /// The function whose contract it enforces.
-    pub(crate) enforced: Option<String>,
+    /// The functions whose contracts it enforces.
+    pub(crate) enforced: Vec<String>,
+    /// Whether its settings have yet to be imported from a Makefile.
+    pub(crate) has_makefile: bool,
+    /// The settings of that without which it runs.
+    pub(crate) not_honoured: BTreeSet<String>,
     /// Why it cannot be run.
     pub(crate) problem: Option<String>,
 }
 
+/// The proofs whose Makefiles are in the subdirectories of a directory, or else in itself.
+fn discover(root: &Path) -> Result<Vec<Proof>, String> {
+    let at_root = |error: std::io::Error| format!("{}: {error}", root.display());
+    let entries = root.read_dir().map_err(at_root)?.map(|entry| Ok(entry?.path()));
+    let mut directories = entries.collect::<Result<Vec<_>, _>>().map_err(at_root)?;
+    directories.retain(|it| it.join("Makefile").exists());
+    if directories.is_empty() {
+        if !root.join("Makefile").exists() {
+            return Err(format!(
+                "{}: there is no Makefile in it or its subdirectories",
+                root.display()
+            ));
+        }
+        directories.push(root.canonicalize().map_err(at_root)?);
+    }
+    directories.sort();
+    let proof = |directory: PathBuf| Proof {
+        name: directory
+            .file_name()
+            .unwrap_or_default()
+            .to_string_lossy()
+            .replace(|it| !is_in_names(it), "_"),
+        place: directory.join("Makefile").display().to_string(),
+        directory,
+        has_makefile: true,
+        ..Proof::default()
+    };
+    Ok(directories.into_iter().map(proof).collect())
+}
+
+fn is_in_names(character: char) -> bool {
+    character.is_alphanumeric() || "_-.".contains(character)
+}
+
 /// The directory in which the proofs of a project file run.
-pub(crate) fn directory(path: &Path) -> &Path {
+fn directory(path: &Path) -> &Path {
     path.parent().filter(|parent| !parent.as_os_str().is_empty()).unwrap_or(Path::new("."))
 }
 
-/// The proofs of a project file, by name.
+/// The proofs of a project file or of a directory, by name.
 pub(crate) fn read(path: &Path) -> Result<Vec<Proof>, String> {
+    if path.is_dir() {
+        return discover(path);
+    }
     let text = crate::read(path)?;
     let place = |offset: usize| {
         let before = &text[..offset];
@@ -69,7 +112,7 @@ pub(crate) fn read(path: &Path) -> Result<Vec<Proof>, String> {
     }
     let proof = |(name, own): (&Spanned<String>, &Settings)| {
         let (place_of_name, name) = (place(name.span().start), name.get_ref().clone());
-        if name.is_empty() || !name.chars().all(|it| it.is_alphanumeric() || "_-.".contains(it)) {
+        if name.is_empty() || !name.chars().all(is_in_names) {
             return Err(format!(
                 "{place_of_name}: use only letters, digits, '_', '-' and '.' in a name"
             ));
@@ -80,11 +123,13 @@ pub(crate) fn read(path: &Path) -> Result<Vec<Proof>, String> {
             name,
             place: place_of_name,
             arguments: arguments(&defaults, own),
-            enforced: own.enforce.clone().or(defaults.enforce.clone()),
+            enforced: Vec::from_iter(own.enforce.clone().or(defaults.enforce.clone())),
+            directory: directory(path).into(),
             problem: missing.map(|it| {
                 let at = place(it.span().start);
                 format!("{at}: '{}' does not exist; paths are relative to this file", it.get_ref())
             }),
+            ..Proof::default()
         })
     };
     proofs.iter().map(proof).collect()

@@ -14,6 +14,7 @@
 //! | Module | Contents |
 //! |---|---|
 //! | `file` | the project file, and the arguments of each proof |
+//! | `starter_kit` | the arguments for a Makefile of the CBMC starter kit |
 //! | `runner`, `cache` | running one proof; results by the digest of their inputs |
 //! | `outcome`, `baseline` | what a result says; the findings that are known already |
 //! | `reports` | the table, JUnit, SARIF and the HTML index |
@@ -24,12 +25,13 @@ mod file;
 mod outcome;
 mod reports;
 mod runner;
+mod starter_kit;
 
 use std::io::Write;
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 
-use rayon::iter::{ParallelBridge, ParallelIterator};
+use rayon::iter::{IntoParallelIterator, ParallelBridge, ParallelIterator};
 
 use crate::baseline::Baseline;
 pub use crate::cache::digest;
@@ -44,12 +46,15 @@ use crate::runner::Runner;
 #[derive(clap::Parser, Debug)]
 #[command(name = "cpa-verify", max_term_width = 100)]
 pub struct Args {
-    /// The project file.
-    #[arg(long, value_name = "FILE.toml")]
+    /// The project file, or a directory with proofs of the CBMC starter kit.
+    #[arg(long, value_name = "PATH")]
     project: PathBuf,
     /// The proofs to run, by name or by a pattern with `*`; by default all.
     #[arg(value_name = "PROOF")]
     names: Vec<glob::Pattern>,
+    /// The CPU time limit of each proof that has none of its own, such as 20s.
+    #[arg(long, value_name = "TIME")]
+    timelimit: Option<String>,
     /// The number of proofs that run at once; one per core by default.
     #[arg(long, short, value_name = "N")]
     jobs: Option<NonZeroUsize>,
@@ -97,9 +102,13 @@ fn shard(text: &str) -> Result<Shard, &'static str> {
 /// or a result cannot be written.
 pub fn run(args: &Args, verifier: &Path) -> Result<u8, String> {
     let all = file::read(&args.project)?;
-    let proofs = select(&all, args)?;
+    let proofs: Vec<_> = select(&all, args)?.into_par_iter().map(|it| complete(it, args)).collect();
     if args.list {
-        let line = |proof: &&Proof| format!("{}: {}\n", proof.name, proof.arguments.join(" "));
+        let line = |proof: &Proof| {
+            let words = shlex::try_join(proof.arguments.iter().map(String::as_str));
+            let text = proof.problem.clone().or(words.ok()).unwrap_or_default();
+            format!("{}: {text}\n", proof.name)
+        };
         return print(&String::from_iter(proofs.iter().map(line))).map(|()| 0);
     }
     let mut baseline = match &args.baseline {
@@ -137,15 +146,29 @@ fn select<'p>(all: &'p [Proof], args: &Args) -> Result<Vec<&'p Proof>, String> {
     Ok(named.skip(index).step_by(count).collect())
 }
 
+/// A proof with the settings of its Makefile and of the command line.
+fn complete(proof: &Proof, args: &Args) -> Proof {
+    let mut proof = proof.clone();
+    if proof.has_makefile
+        && let Err(message) = starter_kit::import(&mut proof)
+    {
+        proof.problem = Some(format!("{}: {message}", proof.place));
+    }
+    if !proof.arguments.iter().any(|it| it.starts_with("--timelimit")) {
+        proof.arguments.extend(args.timelimit.iter().map(|limit| format!("--timelimit={limit}")));
+    }
+    proof
+}
+
 fn run_all<'p>(
-    proofs: &[&'p Proof],
+    proofs: &'p [Proof],
     runner: &Runner,
     jobs: Option<NonZeroUsize>,
 ) -> Result<Vec<Outcome<'p>>, String> {
     let pool = rayon::ThreadPoolBuilder::new().num_threads(jobs.map_or(0, NonZeroUsize::get));
     let pool = pool.build().map_err(|error| format!("cannot start threads: {error}"))?;
     let progress = indicatif::ProgressBar::new(proofs.len() as u64);
-    let run = |proof: &&'p Proof| {
+    let run = |proof: &'p Proof| {
         let outcome = runner.run(proof);
         progress.inc(1);
         outcome

@@ -139,7 +139,7 @@ fn finding(result: &Value) -> Option<Finding> {
     let location = &result["locations"][0]["physicalLocation"];
     let place = format!(
         "{}:{}",
-        text(&location["artifactLocation"]["uri"]),
+        text(&location["artifactLocation"]["uri"]).trim_start_matches("file://"),
         location["region"]["startLine"]
     );
     let fingerprint = result["partialFingerprints"]["check/v1"].as_str();

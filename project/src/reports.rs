@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The results of all proofs: as a table, in JUnit's XML, in SARIF, and as a page.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
 use quick_xml::escape::escape;
@@ -31,7 +31,7 @@ fn cells(outcome: &Outcome<'_>) -> [String; 6] {
 fn unproved_contracts(outcomes: &[Outcome<'_>]) -> BTreeSet<String> {
     let mut used = BTreeSet::from_iter(outcomes.iter().flat_map(Outcome::assumed_contracts));
     for outcome in outcomes.iter().filter(|it| it.verdict() == Verdict::Proved) {
-        if let Some(contract) = &outcome.proof.enforced {
+        for contract in &outcome.proof.enforced {
             used.remove(contract);
         }
     }
@@ -52,6 +52,15 @@ fn conclusion(outcomes: &[Outcome<'_>], baseline: &Baseline, total: usize) -> Ve
         let warnings = warnings.filter(|&text| findings.iter().all(|it| it.message != text));
         lines.extend(warnings.map(|warning| format!("{name}: {warning}")));
     }
+    let mut settings = BTreeMap::new();
+    for setting in outcomes.iter().flat_map(|outcome| &outcome.proof.not_honoured) {
+        *settings.entry(setting).or_insert(0) += 1;
+    }
+    lines.extend(
+        settings.iter().map(|(setting, count)| {
+            format!("Not honoured: {setting} (in {count} of these proofs)")
+        }),
+    );
     let contracts = unproved_contracts(outcomes).into_iter();
     lines.extend(
         contracts.map(|it| format!("The contract of '{it}' is used, but not proved in this run")),

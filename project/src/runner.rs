@@ -7,12 +7,11 @@ use std::time::Instant;
 
 use crate::Args;
 use crate::cache::{Cache, digest};
-use crate::file::{self, Proof};
+use crate::file::Proof;
 use crate::outcome::{Outcome, Output};
 
 pub(crate) struct Runner {
     verifier: PathBuf,
-    directory: PathBuf,
     /// With the digest of the verifier's executable.
     cache: Option<(Cache, String)>,
     writes_reports: bool,
@@ -28,7 +27,6 @@ impl Runner {
         };
         Ok(Self {
             verifier: verifier.into(),
-            directory: file::directory(&args.project).into(),
             cache: args.cache.as_ref().map(open).transpose()?,
             writes_reports: args.output_path.is_some(),
         })
@@ -78,7 +76,11 @@ impl Runner {
     /// The standard output of the verifier, or its first error.
     fn execute(&self, proof: &Proof, more: &[String]) -> Result<String, String> {
         let mut command = Command::new(&self.verifier);
-        command.args(&proof.arguments).args(more).current_dir(&self.directory).stdin(Stdio::null());
+        command
+            .args(&proof.arguments)
+            .args(more)
+            .current_dir(&proof.directory)
+            .stdin(Stdio::null());
         let output =
             command.output().map_err(|error| format!("cannot start the verifier: {error}"))?;
         if output.status.success() {

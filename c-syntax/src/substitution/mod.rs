@@ -55,6 +55,8 @@ pub struct Substitutions {
     pub replaced: Vec<(Selector, Selector)>,
     /// The units whose external definitions override those of the others.
     pub stubs: Vec<PathBuf>,
+    /// Whether the first of several definitions prevails, and functions to remove need not exist.
+    pub links_as_goto_cc: bool,
 }
 
 impl Substitutions {
@@ -76,11 +78,13 @@ impl Substitutions {
             tokens.map(|token| token.text).filter(|word| word.starts_with(MANGLED)).collect();
         let has_requests =
             !(self.removed.is_empty() && self.replaced.is_empty() && self.stubs.is_empty());
-        if mangled.is_empty() && !has_requests {
+        if mangled.is_empty() && !has_requests && !self.links_as_goto_cc {
             return Ok(options.entry.clone());
         }
         let mut editor = Editor::new(sources, options, is_reserved)?;
-        self.removed.iter().try_for_each(|function| editor.remove(function))?;
+        let removed =
+            if self.links_as_goto_cc { &editor.unwanted(&self.removed) } else { &self.removed };
+        removed.iter().try_for_each(|function| editor.remove(function))?;
         editor.override_with(&self.stubs)?;
         mangled.iter().try_for_each(|name| editor.resolve(name))?;
         self.replaced.iter().try_for_each(|(old, new)| editor.replace(old, new))?;
@@ -293,6 +297,30 @@ impl<'a> Editor<'a> {
             }
         }
         Ok(())
+    }
+
+    /// The definitions that are `removed`, and those that repeat an earlier external one.
+    fn unwanted(&self, removed: &[Selector]) -> Vec<Selector> {
+        let (mut unwanted, mut defined) = (Vec::new(), BTreeSet::new());
+        for unit in &self.units {
+            for (name, at) in unit.outline.functions() {
+                let before = unit.outline.within(&(0..at)).iter().rev();
+                let specifiers =
+                    before.map(|it| it.text).take_while(|it| !matches!(*it, ";" | "}"));
+                let specifiers = Vec::from_iter(specifiers);
+                let is_static = specifiers.contains(&"static");
+                let is_inline = specifiers.iter().any(|it| it.trim_matches('_') == "inline");
+                let name = if is_static { unit.mangle(name, at) } else { name.into() };
+                if defined.contains(&name) && (is_static || !is_inline)
+                    || removed.iter().any(|it| it.name == name && it.covers(unit.source))
+                {
+                    unwanted.push(Selector { path: Some(unit.source.name.clone().into()), name });
+                } else if !is_static && !is_inline {
+                    defined.insert(name);
+                }
+            }
+        }
+        unwanted
     }
 
     /// Removes the other definitions of the external functions that stubs define.
