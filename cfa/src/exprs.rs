@@ -588,7 +588,12 @@ impl Exprs {
 
 /// Whether every value of `inner` is a value of `outer`.
 pub fn contains(outer: IntTy, inner: IntTy) -> bool {
-    outer.min() <= inner.min() && inner.max() <= outer.max()
+    // By their widths, since the greatest value of a type with 128 bits may not be representable.
+    if outer.signed == inner.signed {
+        inner.bits <= outer.bits
+    } else {
+        outer.signed && inner.bits < outer.bits
+    }
 }
 
 /// The value of an expression without variables; none if it has variables or is undefined.

@@ -5,16 +5,20 @@
 use std::path::Path;
 use std::process::Command;
 
-use crate::targets::{assert_has, compiler, run, verify};
+use crate::targets::{assert_has, run, verify};
 
-/// The installed compilers among these that implement C23.
+/// The installed compilers among these that implement C23. Debian 12 has none, so none is required.
 fn current(names: &[&str]) -> Vec<String> {
     let is_current = |cc: &String| {
         let mut command = Command::new(cc);
         command.args(["-std=gnu23", "-fsyntax-only", "-x", "c", "/dev/null"]);
-        command.output().is_ok_and(|output| output.status.success())
+        let is_current = command.output().is_ok_and(|output| output.status.success());
+        if !is_current {
+            eprintln!("skipping the tests of {cc}, which is not installed or lacks C23");
+        }
+        is_current
     };
-    names.iter().filter_map(|name| compiler(name)).filter(is_current).collect()
+    names.iter().map(|&name| name.to_owned()).filter(is_current).collect()
 }
 
 const ALL: [&str; 3] = ["gcc-15", "gcc-16", "clang"];

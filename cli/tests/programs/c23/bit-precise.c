@@ -21,6 +21,7 @@ int main(void) {
   union { unsigned short bytes; sample value; } overlay = { 0x0fff };
   int table[8uwb] = { [7] = 1 };
   __VERIFIER_assert(overlay.value == 4095 && table[(unsigned _BitInt(3))15] && *(table + 7wb));
+  __VERIFIER_assert((sample)(unsigned __int128)0x1001 == 1);
   _BitInt(6) sum;
   __VERIFIER_assert(__builtin_add_overflow(31, 1, &sum) && sum == -32);
   switch (s) {
