@@ -10,7 +10,7 @@ use crate::clauses::{Group, Kind, RESULT};
 use crate::conditions::{Conditions, Mode, PRECONDITION};
 use crate::frames::{self, Frame};
 use crate::tokens;
-use crate::unit::Unit;
+use crate::unit::{FunctionName, Unit};
 use crate::{Selection, Use};
 
 /// The generated entry function.
@@ -28,21 +28,17 @@ struct Declaration<'u, 't> {
 }
 
 fn declarations<'u, 't>(unit: &'u Unit<'t>) -> impl Iterator<Item = Declaration<'u, 't>> {
-    let of = |storage, spec, declarator: &'u Declarator<'t>, is_definition| {
-        let (name, (offset, _)) = declarator
-            .name()
-            .filter(|_| declarator.is_function() && storage != Storage::Typedef)?;
-        let (offset, is_static) = (offset as usize, storage == Storage::Static);
-        Some(Declaration { name, offset, is_static, is_definition, spec, declarator })
+    unit.functions.iter().map(|name| declaration(unit, name))
+}
+
+fn declaration<'u, 't>(unit: &'u Unit<'t>, name: &FunctionName<'t>) -> Declaration<'u, 't> {
+    let FunctionName { name, offset, item, declarator } = *name;
+    let (storage, spec, declarator, is_definition) = match &unit.ast.items[item] {
+        Item::Function { storage, spec, declarator, .. } => (*storage, spec, declarator, true),
+        Item::Decl(decl) => (decl.storage, &decl.spec, &decl.items[declarator].0, false),
     };
-    unit.ast.items.iter().flat_map(move |item| match item {
-        Item::Function { storage, spec, declarator, .. } => {
-            Vec::from_iter(of(*storage, spec, declarator, true))
-        }
-        Item::Decl(decl) => {
-            decl.items.iter().filter_map(|it| of(decl.storage, &decl.spec, &it.0, false)).collect()
-        }
-    })
+    let is_static = storage == Storage::Static;
+    Declaration { name, offset, is_static, is_definition, spec, declarator }
 }
 
 /// The indices of the first token of a declaration, and of its `;` or `{`.
@@ -75,12 +71,13 @@ struct Contract<'u, 't> {
 }
 
 fn contracts<'u, 't>(unit: &'u Unit<'t>) -> Result<Vec<Contract<'u, 't>>, ParseError> {
-    let all = Vec::from_iter(declarations(unit));
     let attach = |group: &'u Group<'t>| {
-        let before = all[..all.partition_point(|it| it.offset < group.start())].last();
+        let before =
+            unit.functions[..unit.functions.partition_point(|it| it.offset < group.start())].last();
+        let before = before.map(|name| declaration(unit, name));
         let is_adjacent =
-            |it: &&Declaration<'_, '_>| header(unit, **it).end >= unit.token_at(group.start());
-        let declaration = *before.filter(is_adjacent).ok_or_else(|| {
+            |it: &Declaration<'_, '_>| header(unit, *it).end >= unit.token_at(group.start());
+        let declaration = before.filter(is_adjacent).ok_or_else(|| {
             ParseError::new(
                 group.start() as u32,
                 "a contract that belongs to no function",

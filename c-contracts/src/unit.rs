@@ -3,7 +3,7 @@
 
 use std::ops::Range;
 
-use c_syntax::ast::Ast;
+use c_syntax::ast::{Ast, Item, Storage};
 use c_syntax::error::{LoadError, ParseError};
 use c_syntax::tokens::Token;
 use cfa::Source;
@@ -11,6 +11,33 @@ use cfa::location::LineTable;
 
 use crate::clauses::Group;
 use crate::tokens::{self, Tokens};
+
+/// The name in a declaration or definition of a function at file scope.
+#[derive(Clone, Copy)]
+pub(crate) struct FunctionName<'t> {
+    pub(crate) name: &'t str,
+    pub(crate) offset: usize,
+    /// The index of the item, and of the declarator in it.
+    pub(crate) item: usize,
+    pub(crate) declarator: usize,
+}
+
+fn function_names<'t>(ast: &Ast<'t>) -> Vec<FunctionName<'t>> {
+    let mut names = Vec::new();
+    for (item, content) in ast.items.iter().enumerate() {
+        let declarators = match content {
+            Item::Function { declarator, .. } => vec![declarator],
+            Item::Decl(decl) if decl.storage == Storage::Typedef => continue,
+            Item::Decl(decl) => decl.items.iter().map(|it| &it.0).collect(),
+        };
+        for (declarator, it) in declarators.into_iter().enumerate() {
+            if let Some((name, (offset, _))) = it.name().filter(|_| it.is_function()) {
+                names.push(FunctionName { name, offset: offset as usize, item, declarator });
+            }
+        }
+    }
+    names
+}
 
 pub(crate) struct Unit<'t> {
     source: &'t Source,
@@ -20,6 +47,7 @@ pub(crate) struct Unit<'t> {
     plain: &'t str,
     pub(crate) tokens: Vec<Token<'t>>,
     pub(crate) ast: Ast<'t>,
+    pub(crate) functions: Vec<FunctionName<'t>>,
     pub(crate) groups: Vec<Group<'t>>,
     /// Replacements; those at one offset are made in their order.
     edits: Vec<(Range<usize>, String)>,
@@ -37,13 +65,15 @@ impl<'t> Unit<'t> {
         line_markers: bool,
     ) -> Result<Self, LoadError> {
         let ast = c_syntax::parse_with_recovery(plain, Vec::new());
+        let ast = ast.map_err(|error| error.locate(source, line_markers))?;
         Ok(Self {
             source,
             line_markers,
             lines: LineTable::new(plain, line_markers),
             plain,
             tokens: tokens::tokenize(plain),
-            ast: ast.map_err(|error| error.locate(source, line_markers))?,
+            functions: function_names(&ast),
+            ast,
             groups,
             edits: Vec::new(),
             appendix: String::new(),

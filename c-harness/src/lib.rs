@@ -101,6 +101,9 @@ pub fn generate(
     bounds: Bounds,
 ) -> Result<Option<Harness>, Error> {
     let name = options.entry.as_str();
+    if name != FUZZ_TARGET && sources.iter().all(|it| is_never_given_parameters(&it.text, name)) {
+        return Ok(None);
+    }
     let mut found = definitions(sources, name);
     found.sort_by_key(|definition| definition.precedence);
     let Definition { unit: index, ast, item, .. } = match &found[..] {
@@ -119,6 +122,16 @@ pub fn generate(
     harness.map(Some).map_err(|Unsupported(reason)| {
         let lines = cfa::location::LineTable::new(&source.text, options.line_markers);
         Error { at: lines.location(&source.name, callee.offset), function: name.into(), reason }
+    })
+}
+
+/// Whether `()` or `(void)` follows a name wherever it occurs, which saves parsing the text.
+fn is_never_given_parameters(text: &str, name: &str) -> bool {
+    let is_marker =
+        |at: usize| text[text[..at].rfind('\n').map_or(0, |it| it + 1)..].starts_with('#');
+    text.match_indices(name).all(|(at, _)| {
+        let rest = text[at + name.len()..].trim_start();
+        rest.starts_with("()") || rest.starts_with("(void)") || is_marker(at)
     })
 }
 

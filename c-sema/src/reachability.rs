@@ -121,7 +121,10 @@ fn live_symbols<'a>(
             let Expr::Ident(name) = *expr else { continue };
             let target = symbols.key(file, name);
             let Some(section) = section_at(sections, range.0) else {
-                worklist.push(target);
+                // The operand of `sizeof` or `typeof`, for which a function needs no body.
+                if symbols.get(target).is_none_or(|symbol| !symbol.is_function) {
+                    worklist.push(target);
+                }
                 continue;
             };
             // The environment can reach an internal object through an external one.

@@ -15,13 +15,17 @@ fn words(text: &[u8]) -> impl DoubleEndedIterator<Item = &[u8]> {
     text.split(|&c| !c.is_ascii_alphanumeric() && c != b'_').filter(|word| !word.is_empty())
 }
 
+fn is_static_assertion(word: &[u8]) -> bool {
+    matches!(word, b"_Static_assert" | b"static_assert")
+}
+
 /// The word before the first bracket or initialiser of a declaration.
 fn declared_name(text: &[u8]) -> &[u8] {
     let end = text.iter().position(|c| b"([=".contains(c)).unwrap_or(0);
     words(&text[..end]).next_back().unwrap_or_default()
 }
 
-/// The words of a text outside braces.
+/// The words of a text outside braces and evident lists of parameters.
 fn outer_words(text: &[u8]) -> impl Iterator<Item = &[u8]> {
     let mut depth = 0usize;
     let outer = text.split_inclusive(|c| b"{}".contains(c)).filter(move |part| {
@@ -29,12 +33,27 @@ fn outer_words(text: &[u8]) -> impl Iterator<Item = &[u8]> {
         depth = if part.ends_with(b"{") { depth + 1 } else { depth.saturating_sub(1) };
         is_outer
     });
-    outer.flat_map(words)
+    outer.flat_map(|part| part.split(|&c| c == b'(')).flat_map(|part| {
+        let end = part.iter().position(|&c| c == b')').filter(|_| starts_with_type(part));
+        words(&part[end.unwrap_or(0)..])
+    })
 }
 
-/// The first word after each `&`.
+/// Whether a text starts with a word and another word or `*`, as no declarator does.
+fn starts_with_type(text: &[u8]) -> bool {
+    let text = text.trim_ascii_start();
+    let length = text.iter().take_while(|&&c| c.is_ascii_alphanumeric() || c == b'_').count();
+    let next = text[length..].trim_ascii_start().first();
+    length > 0 && next.is_some_and(|&c| c.is_ascii_alphabetic() || b"_*".contains(&c))
+}
+
+/// The first word after each `&` that is no part of `&&`.
 fn addressed_words(text: &[u8]) -> impl Iterator<Item = &[u8]> {
-    text.split(|&c| c == b'&').skip(1).filter_map(|rest| words(rest).next())
+    let mut end = 0;
+    text.chunk_by(|a, b| (*a == b'&') == (*b == b'&')).filter_map(move |run| {
+        end += run.len();
+        words(&text[end..]).next().filter(|_| run[0] == b'&' && run.len() % 2 == 1)
+    })
 }
 
 /// For each source, the bodies of the functions that no chain of names connects to one of `roots`.
@@ -57,7 +76,7 @@ pub fn unused_bodies(sources: &[Source], roots: &[&str]) -> Vec<Vec<Range>> {
                 definitions.entry(declared_name(object)).or_default().push(object);
             }
             let bytes = start as usize..end as usize;
-            if source.text[bytes.clone()].contains("tatic_assert") {
+            if words(source.text[bytes.clone()].as_bytes()).any(is_static_assertion) {
                 open.push(name);
             }
             definitions.entry(name).or_default().push(&base[bytes.clone()]);

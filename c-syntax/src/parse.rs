@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The parser driver: reparses until the tree-sitter tree is consistent with the typedefs in scope.
 
-use tree_sitter::Parser;
+use tree_sitter::{InputEdit, Parser, Point};
 
 use crate::annotations::Annotation;
 use crate::attributes::LayoutAttribute;
@@ -56,10 +56,13 @@ fn parse_with<'s, 'g>(
     }
     let mut parser = Parser::new();
     parser.set_language(&grammar.language).expect("the grammar fits this tree-sitter");
+    let mut previous: Option<(tree_sitter::Tree, Text)> = None;
     for _ in 0..MAX_ITERATIONS {
         let text = Text::new(&prepass.base, &edits);
-        let tree =
-            Tree::new(&parser.parse(&text.bytes, None).expect("no cancellation is set"), grammar);
+        let reusable =
+            previous.take().and_then(|(tree, old)| edited(tree, &old.bytes, &text.bytes));
+        let raw = parser.parse(&text.bytes, reusable.as_ref()).expect("no cancellation is set");
+        let tree = Tree::new(&raw, grammar);
         let before = edits.changes();
         let names = repair::check(&tree, &text, source, known, grammar, &mut edits)?;
         if edits.changes() == before {
@@ -88,12 +91,37 @@ fn parse_with<'s, 'g>(
                 typeofs,
             });
         }
+        previous = Some((raw, text));
     }
     Err(ParseError::new(
         0,
         "an unresolved ambiguity between types and expressions",
         "simplify parentheses around names",
     ))
+}
+
+/// The tree of the `old` text, with the lines marked that differ in the `new` one, so that only those
+/// are parsed again. `None` if it has errors or the lines do not correspond.
+fn edited(mut tree: tree_sitter::Tree, old: &[u8], new: &[u8]) -> Option<tree_sitter::Tree> {
+    let [old, new] = [old, new].map(|text| Vec::from_iter(text.split(|&byte| byte == b'\n')));
+    if old.len() != new.len() || tree.root_node().has_error() {
+        return None;
+    }
+    let mut start = 0;
+    for (row, (old, new)) in old.into_iter().zip(new).enumerate() {
+        if old != new {
+            tree.edit(&InputEdit {
+                start_byte: start,
+                old_end_byte: start + old.len(),
+                new_end_byte: start + new.len(),
+                start_position: Point::new(row, 0),
+                old_end_position: Point::new(row, old.len()),
+                new_end_position: Point::new(row, new.len()),
+            });
+        }
+        start += new.len() + 1;
+    }
+    Some(tree)
 }
 
 /// Rewrites `typeof(..)` to `sizeof(..);` and blanks everything else, preserving offsets. Both

@@ -41,50 +41,60 @@ impl Edits {
     }
 }
 
+/// A run of at least so many blanks is shortened to one. The lexer is slow, and comments, attributes
+/// and skipped bodies, which are blanked, make up most of a text.
+const LONG_BLANK: usize = 12;
+
 /// The edited text.
 #[derive(Clone, Debug)]
 pub(crate) struct Text {
     pub(crate) bytes: Vec<u8>,
     /// The segments of the edited text: edited offset, source offset, source length.
     pieces: Vec<(u32, u32, u32)>,
-    shifted: bool,
 }
 
 impl Text {
     /// Applies the edits to `base`, which has the offsets of the source.
     pub(crate) fn new(base: &[u8], edits: &Edits) -> Self {
-        let mut bytes = Vec::with_capacity(base.len() + 16);
-        let mut pieces = vec![(0, 0, u32::MAX)];
-        let mut shifted = false;
+        let mut text = Self { bytes: Vec::new(), pieces: vec![(0, 0, u32::MAX)] };
         let mut done = 0u32;
-        for (&(start, _), (end, text)) in &edits.by_start {
+        for (&(start, _), (end, new)) in &edits.by_start {
             if start < done {
                 continue;
             }
-            bytes.extend_from_slice(&base[done as usize..start as usize]);
+            text.append(&base[done as usize..start as usize], done);
             let old = (end - start) as usize;
-            let here = offset(bytes.len());
-            bytes.extend_from_slice(text.as_bytes());
-            if text.len() < old {
-                bytes.resize(bytes.len() + old - text.len(), b' ');
-            }
-            if text.len() > old {
-                shifted = true;
-                pieces.push((here, start, end - start));
-                pieces.push((offset(bytes.len()), *end, u32::MAX));
+            if new.len() > old {
+                text.pieces.push((offset(text.bytes.len()), start, end - start));
+                text.bytes.extend_from_slice(new.as_bytes());
+                text.pieces.push((offset(text.bytes.len()), *end, u32::MAX));
+            } else {
+                let mut padded = new.clone().into_bytes();
+                padded.resize(old, b' ');
+                text.append(&padded, start);
             }
             done = *end;
         }
-        bytes.extend_from_slice(&base[done as usize..]);
-        Self { bytes, pieces, shifted }
+        text.append(&base[done as usize..], done);
+        text
+    }
+
+    /// Appends bytes that stand at an offset of the source.
+    fn append(&mut self, bytes: &[u8], mut source: u32) {
+        for run in bytes.chunk_by(|a, b| a.is_ascii_whitespace() == b.is_ascii_whitespace()) {
+            source += offset(run.len());
+            if run[0].is_ascii_whitespace() && run.len() >= LONG_BLANK {
+                self.bytes.push(if run.contains(&b'\n') { b'\n' } else { b' ' });
+                self.pieces.push((offset(self.bytes.len()), source, u32::MAX));
+            } else {
+                self.bytes.extend_from_slice(run);
+            }
+        }
     }
 
     /// Maps an edited offset to a source offset.
     pub(crate) fn original(&self, at: usize) -> u32 {
         let at = offset(at);
-        if !self.shifted {
-            return at;
-        }
         let (start, source, length) =
             self.pieces[self.pieces.partition_point(|piece| piece.0 <= at) - 1];
         source + (at - start).min(length)
