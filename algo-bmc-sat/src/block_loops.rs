@@ -4,17 +4,17 @@
 
 use cfa::liveness::DeadVars;
 use cfa::{BinOp, CmpOp, EdgeId, ExprId, ExprKind, Loop, Op, Program, RegionId, VarId};
-use smt_sat::Op::{Add, Sub, Ult};
+use smt_sat::Op::{Add, And, Sub, Ult};
 use smt_sat::Word;
 
 use crate::executor::Executor;
 use crate::memory::{Data, Source};
 use crate::state::State;
 
-/// A loop with at most this constant number of iterations is unrolled, which preserves field sensitivity.
+/// A loop over at most this constant number of bytes is unrolled, which preserves field sensitivity.
 const MAX_UNROLLED: u64 = 64;
 
-/// A store of one byte in each iteration.
+/// A store of one unit in each iteration.
 struct Transfer {
     region: RegionId,
     to: ExprId,
@@ -28,6 +28,8 @@ struct Transfer {
 pub(crate) struct BlockLoop {
     counter: VarId,
     bound: ExprId,
+    /// The increment of the counter, which is also the size of a unit in bytes.
+    unit: u64,
     /// Whether addresses decrease.
     descends: bool,
     transfers: Vec<Transfer>,
@@ -82,8 +84,9 @@ impl BlockLoop {
             return None;
         };
         let ExprKind::Binary(BinOp::Add, old, step) = exprs.get(value).kind else { return None };
+        let unit = exprs.as_const(step).filter(|step| [1, 2, 4, 8].contains(step))? as u32;
+        let cell = |region| program.region(region).width.unwrap_or(8);
         let counts_up = old == index
-            && exprs.as_const(step) == Some(1)
             && exprs.get(index).kind == ExprKind::Var(counter)
             && exprs.ty(index) == program.machine.size_type();
         let varies = Vec::from_iter(ops.iter().filter_map(|op| op.written()));
@@ -99,20 +102,20 @@ impl BlockLoop {
             match **op {
                 Op::Load { var, addr, region }
                     if program.var(var).temporary
-                        && program.var(var).ty.bits == 8
+                        && program.var(var).ty.bits == 8 * unit
                         && !is_written(region) =>
                 {
                     loads.push((var, addr, region))
                 }
                 Op::Store { addr: to, value, region }
-                    if exprs.ty(value).bits == 8 && !is_written(region) =>
+                    if exprs.ty(value).bits == 8 * unit && !is_written(region) =>
                 {
                     let load =
                         loads.iter().rfind(|load| Some(load.0) == exprs.converted_var(value));
                     let (value, from) = match load {
                         Some(&(_, address, from)) => (address, Some(from)),
-                        None if stride(value)? == 0 => (value, None),
-                        None => return None,
+                        None if stride(value)? == 0 && cell(region) == 8 * unit => (value, None),
+                        _ => return None,
                     };
                     transfers.push(Transfer { region, to, value, from });
                 }
@@ -136,8 +139,8 @@ impl BlockLoop {
         });
         let descends = strides.first() == Some(&-1);
         let are_contiguous = strides.iter().all(|&stride| stride == if descends { -1 } else { 1 });
-        let block = Self { counter, bound, descends, transfers };
-        (are_dead && are_independent && are_contiguous).then_some(block)
+        let block = Self { counter, bound, unit: unit.into(), descends, transfers };
+        (are_dead && are_independent && are_contiguous && (unit == 1 || !descends)).then_some(block)
     }
 }
 
@@ -145,7 +148,8 @@ impl Executor<'_> {
     /// Executes all iterations at once, unless there are few or one may read what an earlier one wrote.
     pub(crate) fn transfer_block(&mut self, it: &BlockLoop, state: &mut State) {
         let (start, end) = (self.get(state, it.counter), self.evaluate(state, it.bound));
-        if self.circuit.value(start) != Some(0)
+        let excess = self.circuit.apply_constant(And, end, it.unit - 1);
+        if [start, excess].iter().any(|&word| self.circuit.value(word) != Some(0))
             || self.circuit.value(end).is_some_and(|end| end <= MAX_UNROLLED)
         {
             return;
@@ -189,7 +193,11 @@ impl Executor<'_> {
             writes.push((
                 transfer.region,
                 to,
-                Data::Copy(sources.iter().map(source).collect(), from),
+                Data::Copy {
+                    sources: sources.iter().map(source).collect(),
+                    region: from,
+                    width: self.cell_width(transfer.region),
+                },
             ));
         }
         writes.iter().for_each(|(region, to, data)| self.fill(state, *region, *to, end, data));

@@ -110,8 +110,9 @@ impl Encoding {
     ) -> Result<Option<Unrolling>, Stop> {
         self.stop_with(cx);
         let mut executor = Executor::new(cx, problem, bounds, self, limit);
-        match executor.function(problem.program.entry, State::default()) {
-            Ok(_) => Ok(executor.finish()),
+        let exits = executor.function(problem.program.entry, State::default());
+        match exits.and_then(|_| executor.instantiate_quantifiers()) {
+            Ok(()) => Ok(executor.finish()),
             Err(_) if executor.exceeds_limit() => Ok(None),
             Err(stop) => Err(stop),
         }

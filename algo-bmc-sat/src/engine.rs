@@ -32,6 +32,8 @@ pub(crate) struct Bounds {
     weights: BTreeMap<NodeId, u64>,
     /// Whether accesses are followed out of their objects.
     pub(crate) crosses_objects: bool,
+    /// Whether loops are unrolled although they could be [instantiated](crate::quantifiers).
+    pub(crate) unrolls_quantifiers: bool,
     /// Whether the user has bounded every loop, so that some bounds must suffice.
     is_finite: bool,
 }
@@ -130,6 +132,10 @@ impl SatBmc {
     fn decide(&mut self, cx: &Cx, unrolling: &mut Unrolling) -> Result<Option<Verdict>, Stop> {
         // An incomplete unrolling is searched for shallow errors only.
         let is_complete = unrolling.cuts.is_empty();
+        if unrolling.has_quantifiers && !is_complete {
+            self.bounds.unrolls_quantifiers = true;
+            return Ok(None);
+        }
         let conflicts = (!is_complete).then(|| FEW_CONFLICTS << (2 * self.unrollings).min(18));
         loop {
             unrolling.ends.retain(|&(end, _)| self.matters(end));
@@ -144,6 +150,12 @@ impl SatBmc {
                 return Ok(None);
             }
             match self.conclude(cx, end, unrolling, &mut model)? {
+                // The cells that no instance reads are zero in the replay, which often suits them.
+                Verdict::Unknown(_) if unrolling.has_quantifiers => {
+                    self.refute_easy_ends(cx, unrolling)?;
+                    self.bounds.unrolls_quantifiers = true;
+                    return Ok(None);
+                }
                 Verdict::Unknown(reason) if self.spurious < MAX_SPURIOUS => {
                     self.obstacle.get_or_insert(reason);
                 }
@@ -235,6 +247,22 @@ impl SatBmc {
         Ok(None)
     }
 
+    /// Shares the proofs that a complete unrolling yields with little effort.
+    fn refute_easy_ends(&mut self, cx: &Cx, unrolling: &mut Unrolling) -> Result<(), Stop> {
+        let mut reached = BTreeSet::new();
+        for (end, bit) in std::mem::take(&mut unrolling.ends) {
+            cx.check()?;
+            if reached.contains(&end)
+                || !matches!(self.encoding.check(&[bit], Some(FEW_CONFLICTS)), Answer::Unsat)
+            {
+                reached.insert(end);
+                unrolling.ends.push((end, bit));
+            }
+        }
+        self.publish_proofs(unrolling);
+        Ok(())
+    }
+
     /// Shares the targets at which a complete unrolling no longer ends, unless it hides paths.
     fn publish_proofs(&self, unrolling: &Unrolling) {
         if self.obstacle.is_some() || unrolling.ends.iter().any(|&(end, _)| self.hides_paths(end)) {
@@ -304,7 +332,7 @@ impl SatBmc {
         Ok(match run.filter(|run| cfa_interp::replay(program, run, target).is_ok()) {
             Some(run) => Verdict::False(run),
             None => {
-                self.spurious += 1;
+                self.spurious += u64::from(!unrolling.has_quantifiers);
                 let place = program.place(target);
                 Verdict::Unknown(Reason::Imprecise(format!(
                     "the path to {place} cannot be executed"

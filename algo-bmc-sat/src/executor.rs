@@ -18,6 +18,7 @@ use crate::loops::Scans;
 use crate::memory::Arrays;
 use crate::oracle::Oracle;
 use crate::pointers::{Object, Targets};
+use crate::quantifiers::{Quantifier, ReadingLoop};
 use crate::state::State;
 
 /// Counterexamples preferably have objects and copies of fewer bytes.
@@ -57,6 +58,8 @@ pub(crate) struct Unrolling {
     cut_paths: Vec<Word>,
     /// Whether the result of a floating-point operation was left arbitrary.
     pub(crate) is_approximate: bool,
+    /// Whether loops were replaced by some instances of quantifiers, so that a model may be spurious.
+    pub(crate) has_quantifiers: bool,
     /// Whether states were partitioned at some location.
     pub(crate) is_partitioned: bool,
     /// The number of words, gates and executed basic blocks.
@@ -89,6 +92,10 @@ pub(crate) struct Executor<'e> {
     pub(crate) indeterminate: FxHashSet<Word>,
     pub(crate) memo: FxHashMap<ExprId, Word>,
     pub(crate) block_loops: FxHashMap<NodeId, Option<Rc<BlockLoop>>>,
+    pub(crate) reading_loops: FxHashMap<NodeId, Option<Rc<ReadingLoop>>>,
+    pub(crate) quantifiers: Vec<Quantifier<'e>>,
+    /// Whether loads yield any value.
+    pub(crate) ignores_memory: bool,
     inputs: u32,
     /// The number of basic blocks executed.
     blocks: usize,
@@ -148,6 +155,9 @@ impl<'e> Executor<'e> {
             indeterminate: FxHashSet::default(),
             memo: FxHashMap::default(),
             block_loops: FxHashMap::default(),
+            reading_loops: FxHashMap::default(),
+            quantifiers: Vec::new(),
+            ignores_memory: false,
             inputs: 0,
             blocks: 0,
             limit,

@@ -24,6 +24,7 @@
 //! | `engine`, `oracle` | queries, growing bounds, counterexamples |
 //! | `encoding` | the choice whether to partition |
 //! | `executor`, `loops` | unrolling |
+//! | `quantifiers`, `linear` | loops that only read, instantiated where their cells matter |
 //! | `operations`, `expressions` | the semantics of edges, as words |
 //! | `state`, `path_condition`, `cursors` | symbolic states, their merging and their partitioning |
 //! | `pointers`, `memory`, `block_loops` | dereferencing, arrays, and `memcpy`-like loops |
@@ -34,12 +35,14 @@ mod encoding;
 mod engine;
 mod executor;
 mod expressions;
+mod linear;
 mod loops;
 mod memory;
 mod operations;
 mod oracle;
 mod path_condition;
 mod pointers;
+mod quantifiers;
 mod state;
 
 pub use engine::SatBmc;

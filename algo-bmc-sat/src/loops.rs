@@ -16,6 +16,7 @@ use crate::block_loops::BlockLoop;
 use crate::engine::Bounds;
 use crate::executor::{Executor, Frontier};
 use crate::pointers::Object;
+use crate::quantifiers::ReadingLoop;
 use crate::state::State;
 
 /// The size in bytes up to which the traversal of an object counts as a scan.
@@ -115,11 +116,11 @@ impl Waitlist {
     }
 }
 
-impl Executor<'_> {
+impl<'e> Executor<'e> {
     /// Unrolls a loop and adds the states that leave it to `outer`.
     pub(crate) fn unroll(
         &mut self,
-        it: &Loop,
+        it: &'e Loop,
         mut states: Vec<State>,
         outer: &mut Frontier,
     ) -> Result<(), Stop> {
@@ -131,6 +132,18 @@ impl Executor<'_> {
         };
         if let Some(block) = self.block_loops.entry(it.head).or_insert_with(recognise).clone() {
             states.iter_mut().for_each(|state| self.transfer_block(&block, state));
+        }
+        if !self.bounds.unrolls_quantifiers {
+            let recognise = || ReadingLoop::recognise(self.program, self.dead, it).map(Rc::new);
+            if let Some(reading) =
+                self.reading_loops.entry(it.head).or_insert_with(recognise).clone()
+            {
+                for state in std::mem::take(&mut states) {
+                    if !self.quantify(it, &reading, &state, outer)? {
+                        states.push(state);
+                    }
+                }
+            }
         }
         self.heads.push(it.head);
         let mut waiting = Waitlist { states, reached: None, is_ordered: self.breadth > 1 };
@@ -170,6 +183,19 @@ impl Executor<'_> {
             self.scans.refuted.insert(head);
         }
         may_repeat
+    }
+
+    /// Executes the body of a loop that is not active, and returns the states that are back at its head.
+    pub(crate) fn iterate_once(
+        &mut self,
+        it: &Loop,
+        state: State,
+        outer: &mut Frontier,
+    ) -> Result<Vec<State>, Stop> {
+        self.heads.push(it.head);
+        let iteration = self.iterate(it, 0, vec![state], outer)?;
+        self.heads.pop();
+        Ok(iteration.arrivals)
     }
 
     /// Executes the body once for each state, in a loop that was `entered` at a time of [`Scans`].

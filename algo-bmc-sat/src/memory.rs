@@ -15,7 +15,7 @@ use crate::executor::Executor;
 use crate::state::State;
 
 /// An access with at most this many possible offsets is split into cases.
-const MAX_CASES: usize = 64;
+pub(crate) const MAX_CASES: usize = 64;
 /// A read of more consecutive cells is a binary decision on the bits of the offset.
 const MAX_CHAIN: usize = 16;
 
@@ -41,8 +41,12 @@ pub(crate) struct Block {
 #[derive(Clone)]
 pub(crate) enum Data {
     Value(Word),
-    /// The bytes of the source whose condition holds, in a region.
-    Copy(Rc<[Source]>, RegionId),
+    /// The contents of the source whose condition holds, in a region, for cells of `width` bits.
+    Copy {
+        sources: Rc<[Source]>,
+        region: RegionId,
+        width: u32,
+    },
 }
 
 pub(crate) struct Source {
@@ -75,6 +79,8 @@ pub(crate) struct Arrays {
     reads: FxHashMap<(Location, ArrayId, Word), Word>,
     /// The offsets at which the initial contents were read, with the inputs for them.
     pub(crate) initial: BTreeMap<Location, Vec<(Word, Word)>>,
+    /// Those reads in their order, until quantifiers are matched against them.
+    pub(crate) triggers: Vec<(Location, Word)>,
     /// The extents of the objects of those reads.
     pub(crate) extents: BTreeMap<u64, u64>,
 }
@@ -210,6 +216,7 @@ impl Executor<'_> {
             self.indeterminate.insert(input);
         }
         self.unrolling.arrays.extents.insert(location.base, self.objects[&location.base].extent);
+        self.unrolling.arrays.triggers.push((location, offset));
         let earlier = self.unrolling.arrays.initial.entry(location).or_default();
         let value = earlier.iter().rfold(input, |otherwise, &(at, input)| {
             let same = self.circuit.apply(Op::Eq, offset, at);
@@ -235,17 +242,43 @@ impl Executor<'_> {
         let value = match &write.data {
             _ if hits == Word::FALSE => return before(self),
             Data::Value(value) => *value,
-            Data::Copy(sources, region) => {
+            &Data::Copy { ref sources, region, width } => {
                 let distance = distance.expect("a copy has a length");
-                let cases = Vec::from_iter(sources.iter().map(|source| {
-                    let from = self.circuit.apply(Op::Add, source.start, distance);
-                    (source.cond, self.read(source.location, &source.block, from))
-                }));
-                self.choose(*region, cases, 8)
+                let cases = Vec::from_iter(
+                    sources
+                        .iter()
+                        .map(|source| (source.cond, self.copied(source, distance, width))),
+                );
+                self.choose(region, cases, width)
             }
         };
         let before = if hits == Word::TRUE { value } else { before(self) };
         self.circuit.ite(hits, value, before)
+    }
+
+    /// The `width` bits at a distance from the start of a source, whose cells may have another width.
+    fn copied(&mut self, source: &Source, distance: Word, width: u32) -> Word {
+        let cell = self.cell_width(source.location.region);
+        let read = |this: &mut Self, distance| {
+            let offset = this.circuit.apply(Op::Add, source.start, distance);
+            this.read(source.location, &source.block, offset)
+        };
+        if cell <= width {
+            let parts = Vec::from_iter((0..width / cell).map(|byte| {
+                let distance = self.circuit.apply_constant(Op::Add, distance, byte.into());
+                read(self, distance)
+            }));
+            return self.circuit.concat(&parts);
+        }
+        let within = u64::from(cell / 8 - 1);
+        let (aligned, byte) = (
+            self.circuit.apply_constant(Op::And, distance, !within),
+            self.circuit.apply_constant(Op::And, distance, within),
+        );
+        let (whole, byte) = (read(self, aligned), self.circuit.resize(byte, cell, false));
+        let bit = self.circuit.apply_constant(Op::Mul, byte, 8);
+        let shifted = self.circuit.apply(Op::Lshr, whole, bit);
+        self.circuit.extract(shifted, 0, width)
     }
 
     pub(crate) fn write(&mut self, state: &mut State, location: Location, write: Write) {

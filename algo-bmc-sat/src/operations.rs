@@ -63,6 +63,7 @@ impl Executor<'_> {
                 }
                 result = Some(self.circuit.resize(input, width, false));
             }
+            Op::Load { .. } if self.ignores_memory => result = Some(self.fresh(width)),
             Op::Load { region, .. } => {
                 result = Some(self.load((edge, &state), region, operands[0], width))
             }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Scanners: verdicts, the size of their encodings, and the convergence that the engine reports.
 
+mod quantifiers;
+
 use std::cell::RefCell;
 use std::rc::Rc;
 

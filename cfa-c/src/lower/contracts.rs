@@ -39,7 +39,7 @@ pub(super) const PREFIX: &str = "__cpa_";
 /// The frames of functions have lower numbers.
 const FIRST_LOOP: i128 = 2;
 
-/// Objects with more scalar parts are havocked by a copy.
+/// Objects with more scalar parts are havocked and saved by a copy.
 const MAX_PARTS: usize = 32;
 
 /// The variables in which each `frame_push` has saved the frame before.
@@ -163,8 +163,10 @@ impl<'a> Lower<'a> {
         let is_readable = self.query(Query::Accessible { bytes, write: false }, *address, range);
         let after = self.emitter(range).enter_if(is_readable);
         match to.place {
-            Place::Memory(to) if from.ty.is_variably_modified() => {
-                let shape = CopyShape::Units(1);
+            Place::Memory(to)
+                if leaves(&from.ty, &self.records, self.machine, MAX_PARTS).is_none() =>
+            {
+                let shape = CopyShape::Units(self.unit_of(&from.ty));
                 self.emit(ObjectOp::Copy { to, from: *address, size: bytes, shape }.into(), range);
             }
             _ if from.ty.storage(self.machine).is_some() => {
@@ -207,16 +209,16 @@ impl<'a> Lower<'a> {
                 }
             }
             (None, &Place::Memory(start)) if let Some(size) = self.size_of(&target.ty) => {
-                let extent = size_align(target.ty.innermost_element(), &self.records, self.machine);
-                self.havoc_bytes(
-                    start,
-                    size,
-                    extent.map_or(1, |it| it.1.clamp(1, 8) as u32),
-                    range,
-                );
+                self.havoc_bytes(start, size, self.unit_of(&target.ty), range);
             }
             _ => self.unsupported("havoc of an object of unknown size", range),
         }
+    }
+
+    /// The number of bytes in which an object of a type is copied at a time.
+    fn unit_of(&self, ty: &Type) -> u32 {
+        let extent = size_align(ty.innermost_element(), &self.records, self.machine);
+        extent.map_or(1, |(_, alignment)| alignment.clamp(1, 8) as u32)
     }
 
     /// Gives a pointer any offset in its object. One without an object becomes unknown.
