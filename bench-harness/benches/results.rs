@@ -46,6 +46,8 @@ fn records(tasks: usize, seed: usize) -> Vec<Record> {
             measured_by: Some("polling".into()),
             statistics: BTreeMap::from([("Number of CEGAR refinements".into(), (at % 50) as f64)]),
             validation: None,
+            checksum: None,
+            planned: None,
             log: None,
         }
     };

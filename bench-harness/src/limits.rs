@@ -63,6 +63,15 @@ pub(crate) enum Termination {
     Interrupted,
 }
 
+impl Termination {
+    /// Whether the tool ended by a signal from outside, or says so by its exit code. `scancel` signals
+    /// all processes of a job, so the tool may end before the harness knows why.
+    pub(crate) fn is_cancellation(self) -> bool {
+        let signals = [libc::SIGHUP, libc::SIGINT, libc::SIGTERM, libc::SIGKILL];
+        signals.iter().any(|&it| self == Self::Signal(it) || self == Self::Exited(128 + it))
+    }
+}
+
 /// Termination reason and resource usage of a run.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Outcome {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Records the machine, tool versions, limits and a task checksum in `NAME.setup.json`.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::hash::Hasher;
 use std::path::Path;
@@ -13,6 +13,7 @@ use serde_json::{Value, json};
 use crate::configuration::Job;
 use crate::files::cannot;
 use crate::runner::RunSettings;
+use crate::task::Task;
 
 /// Writes the provenance next to `results`, unless that is a device.
 pub(crate) fn write(results: &Path, jobs: &[Job], plan: &RunSettings) -> Result<()> {
@@ -39,16 +40,6 @@ fn setup(jobs: &[Job], plan: &RunSettings) -> Value {
         });
         tasks.entry((&task.name, &task.property)).or_insert(task);
     }
-    let mut hash = fnv::FnvHasher::default();
-    // The length delimits each field.
-    let mut add = |bytes: &[u8]| hash.write(&[bytes, &(bytes.len() as u64).to_le_bytes()].concat());
-    for task in tasks.values() {
-        add(task.name.as_bytes());
-        add(task.property.as_bytes());
-        for file in task.inputs.iter().chain([&task.property_file]) {
-            add(&fs::read(file).unwrap_or_default());
-        }
-    }
     json!({
         "cpa_bench": env!("CARGO_PKG_VERSION"),
         "started_unix_s": SystemTime::now().duration_since(SystemTime::UNIX_EPOCH).map_or(0, |d| d.as_secs()),
@@ -60,8 +51,39 @@ fn setup(jobs: &[Job], plan: &RunSettings) -> Value {
         "why_not_by_cgroup": plan.cgroups.reason(),
         "configurations": configurations,
         "tasks": tasks.len(),
-        "tasks_fnv1a": format!("{:016x}", hash.finish()),
+        "tasks_fnv1a": checksum(tasks.into_values()),
     })
+}
+
+/// The FNV-1a hash of tasks: their definitions, their files, and the headers that these include by a
+/// relative path in quotes.
+pub(crate) fn checksum<'t>(tasks: impl IntoIterator<Item = &'t Task>) -> String {
+    let mut hash = fnv::FnvHasher::default();
+    // The length delimits each field.
+    let mut add = |bytes: &[u8]| hash.write(&[bytes, &(bytes.len() as u64).to_le_bytes()].concat());
+    for task in tasks {
+        let Task { name, property, expected, data_model, .. } = task;
+        add(format!("{name} {property} {expected:?} {data_model:?}").as_bytes());
+        let mut open = Vec::from_iter(task.inputs.iter().chain([&task.property_file]).cloned());
+        let mut seen = BTreeSet::new();
+        while let Some(file) = open.pop() {
+            if seen.insert(file.canonicalize().unwrap_or_default()) {
+                let bytes = fs::read(&file).unwrap_or_default();
+                add(&bytes);
+                let text = String::from_utf8_lossy(&bytes);
+                open.extend(
+                    text.lines().filter_map(included).map(|name| file.with_file_name(name)),
+                );
+            }
+        }
+    }
+    format!("{:016x}", hash.finish())
+}
+
+/// The name in a line `#include "NAME"`.
+fn included(line: &str) -> Option<&str> {
+    let operand = line.trim_start().strip_prefix('#')?.trim_start().strip_prefix("include")?;
+    operand.split('"').nth(1)
 }
 
 /// The name, kernel, processor, cores and memory of this machine.

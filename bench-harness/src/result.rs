@@ -120,6 +120,13 @@ pub struct Record {
     /// The validation result, with `--validate`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub validation: Option<ValidationResult>,
+    /// The checksum of the task when the run started. A run that was killed from outside has none, so
+    /// `--resume` repeats it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub checksum: Option<String>,
+    /// The number of runs in all shards of its experiment.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub planned: Option<usize>,
     /// The output of the run, relative to the folder of the result file.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub log: Option<PathBuf>,

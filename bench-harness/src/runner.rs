@@ -19,13 +19,13 @@ use signal_hook::flag;
 use crate::answer::{Answer, Verdict};
 use crate::cgroup::Cgroups;
 use crate::configuration::{ABSTRACTED, Configuration, Job};
-use crate::console::Progress;
+use crate::console::{Progress, note};
 use crate::files::relative;
 use crate::limits::{Outcome, Supervisor, Termination};
 use crate::result::{Key, Record, Status, Writer};
 use crate::summary::Counts;
 use crate::task::Task;
-use crate::{result, sys, validation};
+use crate::{provenance, result, sys, validation};
 
 /// Settings shared by all runs.
 #[derive(Debug)]
@@ -44,6 +44,8 @@ pub(crate) struct RunSettings {
     pub cgroups: Cgroups,
     /// Whether the evidence for each verdict is checked.
     pub validate: bool,
+    /// The number of runs in all shards.
+    pub planned: usize,
 }
 
 /// Starts the jobs in order and writes each record as soon as its run ends. Returns fewer records
@@ -102,6 +104,7 @@ fn catch_interrupts() -> Result<Arc<AtomicBool>> {
 fn run_one(plan: &RunSettings, job: &Job, stop: &dyn Fn() -> bool) -> Result<Option<Record>> {
     let Job { configuration, task } = job;
     let Configuration { tool, limits, .. } = &**configuration;
+    let checksum = provenance::checksum([task]);
     // Each run gets an empty working directory.
     let scratch = tempfile::tempdir()?;
     let work = scratch.path().join("work");
@@ -128,7 +131,8 @@ fn run_one(plan: &RunSettings, job: &Job, stop: &dyn Fn() -> bool) -> Result<Opt
             after_abstraction(first, || run_on(&abstracted, command, &path))?
         }
     };
-    if outcome.end == Termination::Interrupted {
+    let mut is_cancelled = outcome.end.is_cancellation();
+    if outcome.end == Termination::Interrupted || (is_cancelled && stop()) {
         return Ok(None);
     }
     let (status, reason) = result::judge(task.expected.as_ref(), &answer, &outcome, limits);
@@ -138,6 +142,7 @@ fn run_one(plan: &RunSettings, job: &Job, stop: &dyn Fn() -> bool) -> Result<Opt
         if outcome.end == Termination::Interrupted {
             return Ok(None);
         }
+        is_cancelled |= outcome.end.is_cancellation();
         checked = Some(validation::judge(&answer, &second, &outcome, seconds(outcome.cpu)));
     }
     Ok(Some(Record {
@@ -165,6 +170,8 @@ fn run_one(plan: &RunSettings, job: &Job, stop: &dyn Fn() -> bool) -> Result<Opt
         measured_by: Some(plan.cgroups.name().into()),
         statistics: answer.statistics,
         validation: checked,
+        checksum: (!is_cancelled).then_some(checksum),
+        planned: Some(plan.planned),
         log: plan.logs.is_some().then(|| relative(&path, &plan.results)),
     }))
 }
@@ -203,11 +210,16 @@ fn seconds(duration: Duration) -> f64 {
     (duration.as_secs_f64() * 1e4).round() / 1e4
 }
 
-/// The jobs without a record. Fails if a record has different options or limits.
-pub(crate) fn remaining(jobs: Vec<Job>, records: &[Record], path: &Path) -> Result<Vec<Job>> {
+/// The jobs without a record that still holds; the other records of the jobs are removed. Fails if a
+/// record has different options or limits.
+pub(crate) fn remaining(
+    jobs: Vec<Job>,
+    records: &mut Vec<Record>,
+    path: &Path,
+) -> Result<Vec<Job>> {
     let configurations: BTreeMap<String, &Configuration> =
         jobs.iter().map(|job| (job.configuration.column(), &*job.configuration)).collect();
-    for record in records {
+    for record in &*records {
         let known = configurations.get(&record.column().unwrap_or_default());
         // Records of other configurations are kept unchecked.
         let same = known.is_none_or(|configuration| {
@@ -217,6 +229,20 @@ pub(crate) fn remaining(jobs: Vec<Job>, records: &[Record], path: &Path) -> Resu
         });
         let message = "was made with other limits or options; use those, or another --output";
         ensure!(same, "{} {message}", path.display());
+    }
+    let (by_key, all) =
+        (BTreeMap::from_iter(jobs.iter().map(|job| (job.key(), job))), records.len());
+    records.retain(|record| {
+        by_key.get(&record.key()).is_none_or(|Job { configuration, task }| {
+            record.tool == configuration.tool.name
+                && record.checksum == Some(provenance::checksum([task]))
+        })
+    });
+    if records.len() < all {
+        let count = all - records.len();
+        note(&format!(
+            "{count} runs are repeated: they were killed, or their task or tool has changed"
+        ));
     }
     let done: BTreeSet<Key> = records.iter().map(Record::key).collect();
     Ok(jobs.into_iter().filter(|job| !done.contains(&job.key())).collect())

@@ -317,6 +317,15 @@ fn hiding_scopes(unit: &Unit<'_>, function: &str) -> Vec<(u32, u32)> {
     by_parameters.chain(by_locals).collect()
 }
 
+/// The functions that have a contract and a definition, in alphabetical order.
+pub(crate) fn enforceable(units: &[Unit<'_>]) -> Result<Vec<String>, LoadError> {
+    let all = selected(units, &Selection { replaces_all: true, ..Selection::default() })?;
+    let definitions = units.iter().flat_map(declarations).filter(|it| it.is_definition);
+    let defined = Vec::from_iter(definitions.map(|it| it.name));
+    let names = all.into_iter().map(|(used, _)| used.function);
+    Ok(names.filter(|name| defined.contains(&name.as_str())).sorted().collect())
+}
+
 /// The selected functions, each with whether it is enforced.
 fn selected(units: &[Unit<'_>], selection: &Selection) -> Result<Vec<(Use, bool)>, LoadError> {
     let enforced = selection.enforced.iter().map(|used| (used.clone(), true));

@@ -80,6 +80,31 @@ impl Selection {
     }
 }
 
+/// The functions that have a contract and a definition, in alphabetical order.
+///
+/// # Errors
+/// [`LoadError::Syntax`] for a malformed contract.
+pub fn enforceable(sources: &[Source], options: &Options) -> Result<Vec<String>, LoadError> {
+    let (plain, groups) = separate(sources, options)?;
+    let units = sources.iter().zip(&plain).zip(groups);
+    let units = units
+        .map(|((source, plain), groups)| Unit::new(source, plain, groups, options.line_markers));
+    functions::enforceable(&units.collect::<Result<Vec<_>, _>>()?)
+}
+
+/// The text of each source without its contracts, and those.
+fn separate<'t>(
+    sources: &'t [Source],
+    options: &Options,
+) -> Result<(Vec<String>, Vec<Vec<clauses::Group<'t>>>), LoadError> {
+    let found = sources.iter().map(|source| {
+        let groups =
+            clauses::find(&source.text).map_err(|it| it.locate(source, options.line_markers))?;
+        Ok((clauses::removed(&source.text, &groups), groups))
+    });
+    found.collect()
+}
+
 /// Transforms the sources, and returns notes on the contracts that are not used.
 ///
 /// `options` gets what the result needs. If its entry is an enforced function, or is not defined, a
@@ -97,12 +122,7 @@ pub fn apply(
         return Ok(Vec::new());
     }
     let originals = sources.to_vec();
-    let found = originals.iter().map(|source| {
-        let groups =
-            clauses::find(&source.text).map_err(|it| it.locate(source, options.line_markers))?;
-        Ok((clauses::removed(&source.text, &groups), groups))
-    });
-    let (plain, groups): (Vec<_>, Vec<_>) = found.collect::<Result<_, LoadError>>()?;
+    let (plain, groups) = separate(&originals, options)?;
     let has =
         |in_function| groups.iter().flatten().any(|group| group.is_in_function == in_function);
     let mut notes = Vec::new();

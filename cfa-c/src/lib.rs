@@ -20,6 +20,8 @@
 
 mod lower;
 
+use std::collections::BTreeSet;
+
 use c_sema::{layout, literals, qualifiers, reachability, symbols, types};
 use c_syntax::{annotations, ast, error, lazy_parsing};
 use cfa::{Options, Program, Source, verify};
@@ -45,13 +47,77 @@ pub fn load(sources: &[Source], options: &Options) -> Result<Program, LoadError>
 ///
 /// Those of [`load`], except for syntax errors in the bodies of unreachable functions.
 pub fn load_reachable(sources: &[Source], options: &Options) -> Result<Program, LoadError> {
+    let unused = unused_bodies(sources, options)?;
+    link(sources, options, &unused, prune).or_else(|_| link(sources, options, &[], prune))
+}
+
+/// The code that [`load_reachable`] leaves out.
+#[derive(Debug, Default)]
+pub struct UnreachableCode {
+    /// For each source, the bodies of those functions in ascending order.
+    pub bodies: Vec<Vec<ast::Range>>,
+    /// A text for each fact about a symbol to which the expressions in them may contribute.
+    pub effects: BTreeSet<String>,
+}
+
+/// Like [`load_reachable`], but shows `proceed` what is left out, and lowers the rest only if it agrees.
+///
+/// # Errors
+///
+/// Those of [`load_reachable`].
+pub fn load_reachable_if(
+    sources: &[Source],
+    options: &Options,
+    proceed: impl FnOnce(&UnreachableCode) -> bool,
+) -> Result<Option<Program>, LoadError> {
+    let find = |skipped: &[Vec<ast::Range>]| {
+        let mut asts = parse(sources, options, skipped)?;
+        let mut found =
+            UnreachableCode { bodies: asts.iter().map(bodies).collect(), ..Default::default() };
+        let symbols = resolve(sources, options, &mut asts, prune)?;
+        for (file, ast) in asts.iter().enumerate() {
+            let reachable = BTreeSet::from_iter(bodies(ast));
+            found.bodies[file].retain(|body| !reachable.contains(body));
+            for &name in &ast.taken_in_removed_code {
+                if symbols.get(symbols.key(file, name)).is_some() {
+                    found.effects.insert(format!("{file} takes the address of {name}"));
+                }
+            }
+            for (expr, _) in &ast.exprs {
+                let ast::Expr::Ident(name) = *expr else { continue };
+                if symbols.has_divergent_inline(file, name) {
+                    found.effects.insert(format!("{file} has another definition of {name}"));
+                }
+                if symbols.external(name).is_some() && symbols.has_only_weak_references(name) {
+                    found.effects.insert(format!("{name} is weak"));
+                }
+            }
+        }
+        Ok((asts, symbols, found))
+    };
+    let (asts, symbols, found) =
+        find(&unused_bodies(sources, options)?).or_else(|_: LoadError| find(&[]))?;
+    proceed(&found).then(|| lower_with_library(sources, options, asts, &symbols)).transpose()
+}
+
+fn bodies(ast: &ast::Ast<'_>) -> Vec<ast::Range> {
+    let body = |item: &ast::Item<'_>| match item {
+        ast::Item::Function { body, .. } => Some(ast.stmt_range(*body)),
+        ast::Item::Decl(_) => None,
+    };
+    ast.items.iter().filter_map(body).collect()
+}
+
+fn unused_bodies(sources: &[Source], options: &Options) -> Result<Vec<Vec<ast::Range>>, LoadError> {
     check_lengths(sources)?;
     let mut roots: Vec<&str> = c_libc::imports().collect();
     roots.push(&options.entry);
     roots.extend(options.firmware.handlers.iter().map(|handler| &*handler.name));
-    let unused = lazy_parsing::unused_bodies(sources, &roots);
-    link(sources, options, &unused, prune).or_else(|_| link(sources, options, &[], prune))
+    Ok(lazy_parsing::unused_bodies(sources, &roots))
 }
+
+/// What is done to the syntax trees once their symbols are known.
+type Pruning = for<'a> fn(&mut [ast::Ast<'a>], &symbols::Symbols<'a>);
 
 fn prune<'a>(asts: &mut [ast::Ast<'a>], symbols: &symbols::Symbols<'a>) {
     reachability::prune(asts, symbols, &Vec::from_iter(c_libc::imports()));
@@ -62,12 +128,11 @@ fn check_lengths(sources: &[Source]) -> Result<(), LoadError> {
     long.map_or(Ok(()), |source| Err(LoadError::TooLong(source.name.clone())))
 }
 
-fn link(
-    sources: &[Source],
-    options: &Options,
+fn parse<'a>(
+    sources: &'a [Source],
+    options: &'a Options,
     skipped: &[Vec<ast::Range>],
-    prune: for<'a> fn(&mut [ast::Ast<'a>], &symbols::Symbols<'a>),
-) -> Result<Program, LoadError> {
+) -> Result<Vec<ast::Ast<'a>>, LoadError> {
     let mut parsed = Vec::new();
     check_lengths(sources)?;
     for (file, source) in sources.iter().enumerate() {
@@ -80,22 +145,52 @@ fn link(
         ast.handlers.extend(options.firmware.handlers.iter().map(|it| (&*it.name, false)));
         parsed.push(ast);
     }
-    let symbols = symbols::Symbols::resolve(sources, &parsed, options);
-    symbols.iter().for_each(|symbols| prune(&mut parsed, symbols));
-    for (source, ast) in sources.iter().zip(&parsed) {
+    Ok(parsed)
+}
+
+fn resolve<'a>(
+    sources: &'a [Source],
+    options: &'a Options,
+    parsed: &mut [ast::Ast<'a>],
+    prune: Pruning,
+) -> Result<symbols::Symbols<'a>, LoadError> {
+    let symbols = symbols::Symbols::resolve(sources, parsed, options);
+    symbols.iter().for_each(|symbols| prune(parsed, symbols));
+    for (source, ast) in sources.iter().zip(&*parsed) {
         if let Some(error) = ast.errors.first() {
             return Err(error.clone().locate(source, options.line_markers));
         }
     }
-    let symbols = symbols?;
-    let declared = || lower::declared_types(sources, &parsed, &symbols, options);
-    let library = c_libc::source(&parsed, &symbols, options.machine, declared);
+    symbols
+}
+
+fn link(
+    sources: &[Source],
+    options: &Options,
+    skipped: &[Vec<ast::Range>],
+    prune: Pruning,
+) -> Result<Program, LoadError> {
+    let mut parsed = parse(sources, options, skipped)?;
+    let symbols = resolve(sources, options, &mut parsed, prune)?;
+    lower_with_library(sources, options, parsed, &symbols)
+}
+
+fn lower_with_library(
+    sources: &[Source],
+    options: &Options,
+    parsed: Vec<ast::Ast<'_>>,
+    symbols: &symbols::Symbols<'_>,
+) -> Result<Program, LoadError> {
+    let declared = || lower::declared_types(sources, &parsed, symbols, options);
+    let library = c_libc::source(&parsed, symbols, options.machine, declared);
     let mut all = sources.to_vec();
     all.extend(library);
+    // The trees may now borrow from the library too.
+    let mut parsed = parsed;
     if let Some(library) = all.get(sources.len()) {
         parsed.push(c_syntax::parse(&library.text).expect("the library can be read"));
     }
-    let program = lower::lower(&all, &parsed, &symbols, sources.len(), options)?;
+    let program = lower::lower(&all, &parsed, symbols, sources.len(), options)?;
     if cfg!(debug_assertions)
         && let Err(problem) = verify::verify(&program)
     {

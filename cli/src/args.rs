@@ -96,12 +96,9 @@ pub(crate) struct Args {
     /// Run the proofs of a project file, or of a directory of the CBMC starter kit. `--project FILE --help` lists the options for that.
     #[arg(long, value_name = "FILE.toml")]
     pub(crate) project: Option<PathBuf>,
-    /// Print the digest of the input, for the cache of a project, and exit.
-    #[arg(long, hide = true)]
-    pub(crate) print_digest: bool,
-    /// Fail unless the input has this digest.
-    #[arg(long, hide = true)]
-    pub(crate) expect_digest: Option<String>,
+    /// Print a description of the task for a project, and go on only after a line on standard input.
+    #[arg(long, hide = true, conflicts_with_all = ["dump", "validate_witness"])]
+    pub(crate) describe: bool,
 
     #[command(flatten)]
     pub(crate) input: InputArgs,
@@ -326,6 +323,9 @@ pub(crate) struct InputArgs {
     /// Replace the calls of all functions that have a contract and are not enforced.
     #[arg(long, help_heading = "Contracts")]
     pub(crate) replace_all_calls: bool,
+    /// Print the functions that have a contract and a definition, and exit.
+    #[arg(long, help_heading = "Contracts")]
+    pub(crate) list_contracts: bool,
     /// Replace the loops that have a contract by it, and check it.
     #[arg(long, help_heading = "Contracts")]
     pub(crate) apply_loop_contracts: bool,

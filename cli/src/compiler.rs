@@ -3,7 +3,7 @@
 
 use std::fs::{self, File};
 use std::io;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 
 use cfa::encoding::{decode, encode};
@@ -18,10 +18,21 @@ const NEWLIB: [(&str, &str); 3] = [
     ("stdio.h", include_str!("newlib/stdio.h")),
 ];
 
+/// The compilers that are tried if none is named.
+const DEFAULTS: [&str; 3] = ["cc", "gcc", "clang"];
+
+/// Whether the name in a line marker is that of no file, or of a header that comes with the verifier.
+pub(crate) fn is_built_in(name: &str) -> bool {
+    let is_for_newlib = NEWLIB.iter().any(|(own, _)| name.strip_prefix("newlib/") == Some(own));
+    name.starts_with('<') || name == "cpa.h" || is_for_newlib
+}
+
 /// What the compiler is asked to do.
 #[derive(Clone, Copy)]
 pub(crate) enum Mode {
     Preprocess,
+    /// Preprocess with `-v`; the output is what it then says.
+    Explain,
     CheckSyntax,
     Compile,
 }
@@ -51,9 +62,22 @@ pub(crate) fn is_installed(name: &str) -> bool {
 
 impl Compiler {
     pub(crate) fn executable(&self) -> Result<&str, String> {
-        let default = || ["cc", "gcc", "clang"].into_iter().find(|name| is_installed(name));
+        let default = || DEFAULTS.into_iter().find(|name| is_installed(name));
         let found = self.executable.as_deref().or_else(default);
         Ok(found.ok_or("there is no C compiler (cc, gcc or clang); name one with --cc")?)
+    }
+
+    /// The paths at which the executable is searched.
+    pub(crate) fn candidates(&self) -> Vec<PathBuf> {
+        let names = self.executable.as_deref().map_or(DEFAULTS.into(), |name| vec![name]);
+        let path = std::env::var_os("PATH").unwrap_or_default();
+        let directories = std::env::split_paths(&path).chain([PathBuf::new()]);
+        directories.flat_map(|directory| names.iter().map(move |it| directory.join(it))).collect()
+    }
+
+    /// What the compiler says with `-v` when it preprocesses an empty file.
+    pub(crate) fn verbose_messages(&self) -> Result<String, String> {
+        self.run(Mode::Explain, Path::new("/dev/null"), None)
     }
 
     /// The options that decide the meaning of a preprocessed file.
@@ -107,7 +131,8 @@ impl Compiler {
         match mode {
             Mode::CheckSyntax => command.arg("-fsyntax-only"),
             Mode::Compile => command.args(["-S", "-o", "-"]),
-            Mode::Preprocess => {
+            Mode::Preprocess | Mode::Explain => {
+                command.args(matches!(mode, Mode::Explain).then_some("-v"));
                 fs::write(scratch.path().join("cpa.h"), HEADER).map_err(failed)?;
                 if self.is_bare_metal {
                     let directory = scratch.path().join("newlib");
@@ -126,7 +151,11 @@ impl Compiler {
         let prefix = format!("{}/", scratch.path().display());
         let read = |bytes| decode(bytes).replace(&prefix, "");
         if output.status.success() {
-            return Ok(read(&output.stdout));
+            return Ok(read(if let Mode::Explain = mode {
+                &output.stderr
+            } else {
+                &output.stdout
+            }));
         }
         Err(first_error(&read(&output.stderr)))
     }

@@ -95,13 +95,10 @@ fn run(args: &Args) -> Result<i32, Failure> {
         text
     } else {
         let session = Session::new(args, configuration(args)?)?;
-        if args.expect_digest.as_ref().is_some_and(|expected| *expected != session.digest()) {
-            return Err(Failure::Input("the input has just changed; run it again".into()));
+        match &session.input.enforceable {
+            Some(functions) => functions.join("\n"),
+            None => return supervise(&Arc::new(session)),
         }
-        if !args.print_digest {
-            return supervise(&Arc::new(session));
-        }
-        session.digest()
     };
     print(text.trim_end()).map(|()| 0)
 }

@@ -100,8 +100,8 @@ impl<'a> Entry<'a> {
         }
     }
 
-    /// Parses, links and lowers the program with the harness.
-    pub(crate) fn load(self, loader: Loader) -> Result<Arc<Program>, Failure> {
+    /// Appends the harness to its unit.
+    pub(crate) fn into_linkable(self) -> Linkable<'a> {
         let Self { input, mut sources, mut options, harness } = self;
         let mut assumptions = Vec::new();
         if let Some(harness) = harness {
@@ -109,7 +109,7 @@ impl<'a> Entry<'a> {
             (options.entry, options.line_markers) = (harness.entry, true);
             assumptions = harness.assumptions;
         }
-        input.link(&sources, &options, loader, assumptions)
+        Linkable { input, sources, options, assumptions }
     }
 
     /// Writes the harness as a file that includes its unit. Returns how to verify it.
@@ -150,6 +150,21 @@ impl<'a> Entry<'a> {
         output::write(path, &cfa::encoding::encode(&file))?;
         let path = path.display();
         Ok(format!("Wrote {path}. To verify it, add it to the files and pass --function {entry}."))
+    }
+}
+
+/// The sources with the harness, and what that assumes.
+pub(crate) struct Linkable<'a> {
+    pub(crate) input: &'a Input,
+    pub(crate) sources: Vec<Source>,
+    pub(crate) options: Options,
+    pub(crate) assumptions: Vec<String>,
+}
+
+impl Linkable<'_> {
+    /// Parses, links and lowers the program.
+    pub(crate) fn load(self, loader: Loader) -> Result<Arc<Program>, Failure> {
+        self.input.link(&self.sources, &self.options, loader, self.assumptions)
     }
 }
 

@@ -40,6 +40,11 @@ pub(crate) struct Remarks {
 /// A verification task before parsing.
 pub(crate) struct Input {
     pub(crate) units: Vec<Unit>,
+    /// The files that the command line names, also those that a harness replaces. `None` with a
+    /// compilation database or a task definition, which name further files in ways of their own.
+    pub(crate) named_files: Option<Vec<PathBuf>>,
+    /// The answer to `--list-contracts`.
+    pub(crate) enforceable: Option<Vec<String>>,
     pub(crate) substitutions: Substitutions,
     pub(crate) remarks: Remarks,
     /// The preprocessed text of each unit, before substitutions.
@@ -64,7 +69,8 @@ impl Input {
         physical_lines: bool,
     ) -> Result<Self, String> {
         let mut remarks = Remarks::default();
-        let mut units = units::select(&[paths, &args.stub].concat(), args, &mut remarks)?;
+        let named_files = [paths, &args.stub].concat();
+        let mut units = units::select(&named_files, args, &mut remarks)?;
         let wrapv = units[0].compiler.wrapv;
         if wrapv && args.spec.is_some() {
             return Err("-fwrapv cannot be used with --spec; use --checks, or -fno-wrapv".into());
@@ -151,6 +157,8 @@ impl Input {
             replaces_all: args.replace_all_calls,
             applies_loops: args.apply_loop_contracts,
         };
+        let enforceable = args.list_contracts.then(|| c_contracts::enforceable(&sources, &options));
+        let enforceable = enforceable.transpose().map_err(|it| Failure::from(it).to_string())?;
         let notes = c_contracts::apply(&mut sources, &contracts, &mut options);
         remarks.notes.extend(notes.map_err(|error| match error {
             LoadError::Substitution(message) => message,
@@ -169,6 +177,8 @@ impl Input {
         let is_measured = target.dialect.is_some();
         Ok(Self {
             units,
+            named_files: args.compile_commands.is_none().then_some(named_files),
+            enforceable,
             substitutions,
             remarks,
             sources,
@@ -201,9 +211,17 @@ impl Input {
         loader: Loader,
         assumptions: Vec<String>,
     ) -> Result<Arc<Program>, Failure> {
-        let mut program = loader(sources, options)?;
+        Ok(self.with_assumptions(loader(sources, options)?, assumptions))
+    }
+
+    /// A program with the assumptions of the input, and further ones.
+    pub(crate) fn with_assumptions(
+        &self,
+        mut program: Program,
+        assumptions: Vec<String>,
+    ) -> Arc<Program> {
         program.assumptions.extend(self.remarks.assumptions.iter().cloned().chain(assumptions));
-        Ok(Arc::new(program))
+        Arc::new(program)
     }
 
     /// A summary that says what is checked, and has no results yet.

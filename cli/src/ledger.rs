@@ -4,12 +4,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use cfa::Program;
+use cfa::{EdgeId, Program};
 use cpa_core::{Check, CheckId, CheckKind, Counterexample, Outcome, Reason, Stop, Verdict};
 use itertools::Itertools;
 use report::checks::{CheckResult, Doubt, Status};
 use report::source::{Excerpt, SourceMap};
-use report::summary::Summary;
+use report::summary::{CoveredLine, Summary};
 use report::violation::Violation;
 use verifier::Alarm;
 
@@ -31,6 +31,7 @@ pub(crate) struct Ledger {
     /// One for each check; a cancellation until it gets another.
     outcomes: BTreeMap<CheckId, Arc<Outcome>>,
     pub(crate) unreachable: BTreeSet<CheckId>,
+    pub(crate) infeasible: BTreeSet<EdgeId>,
     pub(crate) alarms: BTreeMap<CheckId, Alarm>,
     /// The number of violated checks.
     pub(crate) violations: usize,
@@ -52,6 +53,7 @@ impl Ledger {
             outcomes: checks.iter().map(|check| (check.id, cancelled.clone())).collect(),
             checks: checks.into(),
             unreachable: BTreeSet::new(),
+            infeasible: BTreeSet::new(),
             alarms: BTreeMap::new(),
             violations: 0,
             is_closed: false,
@@ -139,6 +141,21 @@ impl Ledger {
             summary.verdict = input.violated(program, run.end(program));
         }
         summary
+    }
+
+    /// The lines of the user's functions at which an operation starts.
+    pub(crate) fn coverage(&self) -> Vec<CoveredLine> {
+        let (program, mut lines) = (&*self.program, BTreeMap::<_, bool>::new());
+        let sources = SourceMap::new(program);
+        for edge in program.edge_ids() {
+            let span = program.edge(edge).span;
+            if program.is_users(span) && sources.function_at(span).is_some() {
+                let at = program.location(span);
+                *lines.entry((at.file, at.line)).or_default() |= !self.infeasible.contains(&edge);
+            }
+        }
+        let covered = |((file, line), may_be_reached)| CoveredLine { file, line, may_be_reached };
+        lines.into_iter().map(covered).collect()
     }
 
     fn doubt(&self, check: &Check, reason: &Reason) -> Doubt {

@@ -10,6 +10,7 @@
 //! | [`driver`], `args`, `limits`, `crash` | the process of `cpa-verify` and its watchdog |
 //! | `input`, `compiler` | sources, build flags, task definitions and the property |
 //! | `entry` | generated harnesses and the inputs of fuzz targets |
+//! | `description` | what a proof reaches and reads, for the cache of a project |
 //! | `session` | one invocation, from the input to the summary |
 //! | `monitor`, `progress`, `queries` | the observer: status line, graphs, SMT logs |
 //! | `ledger` | the outcomes of the checks so far |
@@ -23,6 +24,7 @@ mod causes;
 mod compiler;
 mod confirm;
 mod crash;
+mod description;
 pub mod driver;
 mod dump;
 mod entry;

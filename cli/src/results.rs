@@ -52,6 +52,10 @@ impl Results<'_> {
         let notes: BTreeSet<&String> =
             self.search.stages.iter().flat_map(|stage| &stage.notes).collect();
         summary.notes.extend(notes.into_iter().cloned());
+        summary.assumed_contracts = self.assumed_contracts();
+        if self.args.describe && self.args.report.is_some() {
+            summary.coverage = self.ledger.coverage();
+        }
         if self.ledger.checks.is_empty() {
             summary.assumptions = outcome.assumptions().to_vec();
         }
@@ -89,6 +93,24 @@ impl Results<'_> {
             }
         }
         Ok(summary)
+    }
+
+    /// The functions for which a contract stands in, each as `FUNCTION[/CONTRACT]`.
+    fn assumed_contracts(&self) -> Vec<String> {
+        let options = &self.args.input;
+        let defined = self.program.funcs.iter().filter(|func| func.body.is_some());
+        let replaced = defined
+            .filter_map(|func| func.name.strip_prefix(cfa::CONTRACT_PREFIX))
+            .filter(|&name| options.enforce_contract.iter().all(|used| used.function != name));
+        let with_contract = |name: &str| match options
+            .replace_call_with_contract
+            .iter()
+            .find(|used| used.function == name)
+        {
+            Some(used) if used.contract != name => format!("{name}/{}", used.contract),
+            _ => name.into(),
+        };
+        Vec::from_iter(BTreeSet::from_iter(replaced.map(with_contract)))
     }
 
     /// Warnings about a proof that checks less than the user may expect.

@@ -22,7 +22,7 @@ use crate::monitor::{Monitor, Observed};
 use crate::results::Results;
 use crate::timeline::{Phase, Timeline};
 use crate::validate::{self, Validator, Validity};
-use crate::{Failure, dump, limits, output};
+use crate::{Failure, description, dump, limits, output};
 
 /// The most CPU time for deciding whether a proof is vacuous.
 const VACUITY_TIME: Duration = Duration::from_secs(2);
@@ -59,13 +59,15 @@ impl Session {
             query_directory = Some(args.output_path.clone().ok_or(missing)?);
         }
         let mut args = output::with_default_paths(args);
+        let named = args.programs.clone();
         let witness =
             input::task::expand(&mut args.programs, &mut args.input).map_err(Failure::Input)?;
         args.validate_witness = args.validate_witness.or(witness);
         let has_witness =
             args.witness.is_some() || args.validate_witness.is_some() || args.self_check;
-        let input = Input::read(&args.programs, &args.input, &config, has_witness)
+        let mut input = Input::read(&args.programs, &args.input, &config, has_witness)
             .map_err(Failure::Input)?;
+        input.named_files.take_if(|_| args.programs != named);
         args.programs = input.units.iter().map(|unit| unit.path.clone()).collect();
         let monitor = Arc::new(Monitor {
             args: args.clone(),
@@ -87,15 +89,6 @@ impl Session {
         })
     }
 
-    /// A digest of all that was read from files or measured: with the arguments, it determines the task.
-    pub(crate) fn digest(&self) -> String {
-        let Input { sources, options, property, remarks, .. } = &self.input;
-        let configuration = self.args.config.as_ref().and_then(|path| input::read(path).ok());
-        let settings =
-            format!("{options:?} {property:?} {configuration:?} {:?}", remarks.assumptions);
-        project::digest(sources.iter().flat_map(|it| [&it.name, &it.text]).chain([&settings]))
-    }
-
     /// Does what the arguments request. Returns `None` if the analysis was abandoned meanwhile.
     pub(crate) fn run(&self) -> Result<Option<Reply>, Failure> {
         let Self { args, input, config, .. } = self;
@@ -109,7 +102,12 @@ impl Session {
             return Ok(Some(Reply::Text(entry.write(path)?)));
         }
         self.caller.get_or_init(|| entry.caller());
-        let program = &entry.load(loader)?;
+        let linkable = entry.into_linkable();
+        let program = match args.describe {
+            true => description::load(&linkable, args, config)?,
+            false => Some(linkable.load(loader)?),
+        };
+        let Some(program) = &program else { return Ok(Some(Reply::Text(String::new()))) };
         Ok(Some(Reply::Text(match (args.dump, &args.validate_witness) {
             (Some(Dump::Cfa), _) if !config.summarize => dump::write(program, args.format),
             (Some(Dump::Cfa), _) if args.format == DumpFormat::Text => {
@@ -161,9 +159,10 @@ impl Session {
     pub(crate) fn close_ledger(&self, verification: Option<&mut Verification>) -> Option<Ledger> {
         let mut ledger = self.monitor.ledger();
         let ledger = ledger.as_mut().filter(|ledger| !ledger.is_closed)?;
-        if let Some(Verification { checks, unreachable, alarms, .. }) = verification {
+        if let Some(Verification { checks, unreachable, infeasible, alarms, .. }) = verification {
             ledger.record(checks.iter().map(|(&id, outcome)| (id, outcome)));
             ledger.unreachable = std::mem::take(unreachable);
+            ledger.infeasible = std::mem::take(infeasible);
             ledger.alarms = std::mem::take(alarms);
         }
         self.limit_reached.get().inspect(|limit| ledger.explain_cancellation(limit));

@@ -5,45 +5,111 @@
 //! its text, so a damaged or misplaced entry is a miss. Writers need no lock: all results for one key
 //! are valid.
 
-use std::io::{self, Write};
-use std::path::PathBuf;
+use std::fs::{self, File};
+use std::io::{self, Read, Write};
+use std::path::{Path, PathBuf};
+use std::time::SystemTime;
 
-use sha2::{Digest, Sha256};
+use report::witness::file_hash;
+use serde::Serialize;
+use serde::de::DeserializeOwned;
+
+use crate::description::Dependencies;
+use crate::snapshot::{Digests, Snapshot};
 
 /// The SHA-256 of a list of byte strings, in hexadecimal. Different lists have different encodings.
 pub fn digest(parts: impl IntoIterator<Item = impl AsRef<[u8]>>) -> String {
-    let mut hash = Sha256::new();
+    let mut bytes = Vec::new();
     for part in parts {
-        hash.update((part.as_ref().len() as u64).to_le_bytes());
-        hash.update(part);
+        bytes.extend((part.as_ref().len() as u64).to_le_bytes());
+        bytes.extend_from_slice(part.as_ref());
     }
-    hash.finalize().iter().map(|byte| format!("{byte:02x}")).collect()
+    file_hash(&bytes)
 }
 
 pub(crate) struct Cache {
     directory: PathBuf,
+    /// Identifies the build of the verifier.
+    verifier: String,
+    digests: Digests,
 }
 
 impl Cache {
-    pub(crate) fn open(directory: PathBuf) -> io::Result<Self> {
-        std::fs::create_dir_all(&directory).map(|()| Self { directory })
+    pub(crate) fn open(directory: &Path, verifier: &Path) -> Result<Self, String> {
+        let at = |path: &Path, error| format!("{}: {error}", path.display());
+        fs::create_dir_all(directory).map_err(|error| at(directory, error))?;
+        let verifier = build_id(verifier).map_err(|error| at(verifier, error))?;
+        Ok(Self { directory: directory.into(), verifier, digests: Digests::default() })
     }
 
-    pub(crate) fn get(&self, key: &str) -> Option<String> {
-        let entry = std::fs::read_to_string(self.directory.join(key)).ok()?;
+    /// The key for some inputs and this build of the verifier.
+    pub(crate) fn key<const N: usize>(&self, inputs: [&str; N]) -> String {
+        digest(inputs.into_iter().chain([self.verifier.as_str()]))
+    }
+
+    pub(crate) fn get<T: DeserializeOwned>(&self, key: &str) -> Option<T> {
+        let entry = fs::read_to_string(self.directory.join(key)).ok()?;
         let (checksum, text) = entry.split_once('\n')?;
-        (checksum == digest([key, text])).then(|| text.to_owned())
+        serde_json::from_str((checksum == digest([key, text])).then_some(text)?).ok()
     }
 
-    pub(crate) fn put(&self, key: &str, text: &str) -> io::Result<()> {
-        // Others may read it, as the umask permits.
-        let permissions = std::os::unix::fs::PermissionsExt::from_mode(0o666);
-        let mut file =
-            tempfile::Builder::new().permissions(permissions).tempfile_in(&self.directory)?;
-        write!(file, "{}\n{text}", digest([key, text]))?;
-        file.persist(self.directory.join(key))?;
-        Ok(())
+    /// Stores a value, or warns.
+    pub(crate) fn put(&self, key: &str, value: &impl Serialize) {
+        let write = || {
+            let text = serde_json::to_string(value)?;
+            // Others may read it, as the umask permits.
+            let permissions = std::os::unix::fs::PermissionsExt::from_mode(0o666);
+            let mut file =
+                tempfile::Builder::new().permissions(permissions).tempfile_in(&self.directory)?;
+            write!(file, "{}\n{text}", digest([key, &text]))?;
+            file.persist(self.directory.join(key))?;
+            io::Result::Ok(())
+        };
+        if let Err(error) = write() {
+            eprintln!("Warning: cannot write to {}: {error}", self.directory.display());
+        }
     }
+
+    /// The value of [`Cache::put_current`], unless its dependencies have changed.
+    pub(crate) fn get_current<T: DeserializeOwned>(
+        &self,
+        key: &str,
+        directory: &Path,
+    ) -> Option<T> {
+        let (snapshot, value): (Snapshot, T) = self.get(key)?;
+        snapshot.is_current(directory, &self.digests).then_some(value)
+    }
+
+    /// Stores the result of a command in `directory`, unless a dependency has changed since its start.
+    pub(crate) fn put_current(
+        &self,
+        key: &str,
+        directory: &Path,
+        dependencies: Dependencies,
+        start: SystemTime,
+        value: &impl Serialize,
+    ) {
+        if let Some(snapshot) = Snapshot::take(dependencies, directory, start) {
+            self.put(key, &(snapshot, value));
+        }
+    }
+}
+
+/// A digest of the hash that the linker has left at the start of an ELF file, or else of the whole file.
+fn build_id(executable: &Path) -> io::Result<String> {
+    let mut start = Vec::new();
+    File::open(executable)?.take(4096).read_to_end(&mut start)?;
+    // A note has the lengths of its name and its content, its type, the name, and the content.
+    let content = |at: usize| {
+        let rest = start[at..].strip_prefix(&4_u32.to_ne_bytes())?;
+        let (length, rest) = rest.split_first_chunk()?;
+        let rest = rest.strip_prefix(&3_u32.to_ne_bytes())?.strip_prefix(b"GNU\0")?;
+        rest.get(..u32::from_ne_bytes(*length) as usize)
+    };
+    Ok(match (0..start.len()).step_by(4).find_map(content) {
+        Some(id) => file_hash(id),
+        None => file_hash(&fs::read(executable)?),
+    })
 }
 
 #[cfg(test)]
@@ -53,15 +119,15 @@ mod tests {
     #[test]
     fn damaged_and_misplaced_entries_are_misses() {
         let directory = tempfile::tempdir().unwrap();
-        let cache = Cache::open(directory.path().into()).unwrap();
-        cache.put("a", "true\n").unwrap();
-        assert_eq!(cache.get("a").as_deref(), Some("true\n"));
-        let entry = std::fs::read(directory.path().join("a")).unwrap();
-        std::fs::write(directory.path().join("b"), &entry).unwrap();
-        assert_eq!(cache.get("b"), None);
+        let cache = Cache::open(directory.path(), &std::env::current_exe().unwrap()).unwrap();
+        cache.put("a", &123);
+        assert_eq!(cache.get("a"), Some(123));
+        let entry = fs::read(directory.path().join("a")).unwrap();
+        fs::write(directory.path().join("b"), &entry).unwrap();
+        assert_eq!(cache.get::<u32>("b"), None);
         for length in 0..entry.len() {
-            std::fs::write(directory.path().join("a"), &entry[..length]).unwrap();
-            assert_eq!(cache.get("a"), None);
+            fs::write(directory.path().join("a"), &entry[..length]).unwrap();
+            assert_eq!(cache.get::<u32>("a"), None);
         }
     }
 }

@@ -7,6 +7,8 @@ use std::path::{Path, PathBuf};
 use serde::Deserialize;
 use toml::Spanned;
 
+use crate::discovery::Discovery;
+
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct File {
@@ -25,9 +27,11 @@ struct Settings {
     include: Vec<Spanned<String>>,
     compile_commands: Option<Spanned<String>>,
     define: Vec<String>,
+    discover: Option<Spanned<Discovery>>,
     entry: Option<String>,
     enforce: Option<String>,
     replace: Vec<String>,
+    replace_all: Option<bool>,
     loop_contracts: Option<bool>,
     checks: Option<Vec<String>>,
     timelimit: Option<String>,
@@ -54,6 +58,18 @@ pub(crate) struct Proof {
     pub(crate) problem: Option<String>,
 }
 
+impl Proof {
+    /// The last value of an option such as `--cores`.
+    pub(crate) fn option(&self, name: &str) -> Option<&str> {
+        self.arguments.iter().enumerate().rev().find_map(|(at, argument)| {
+            match argument.strip_prefix(name)? {
+                "" => self.arguments.get(at + 1).map(String::as_str),
+                attached => attached.strip_prefix('='),
+            }
+        })
+    }
+}
+
 /// The proofs whose Makefiles are in the subdirectories of a directory, or else in itself.
 fn discover(root: &Path) -> Result<Vec<Proof>, String> {
     let at_root = |error: std::io::Error| format!("{}: {error}", root.display());
@@ -71,17 +87,18 @@ fn discover(root: &Path) -> Result<Vec<Proof>, String> {
     }
     directories.sort();
     let proof = |directory: PathBuf| Proof {
-        name: directory
-            .file_name()
-            .unwrap_or_default()
-            .to_string_lossy()
-            .replace(|it| !is_in_names(it), "_"),
+        name: to_name(&directory.file_name().unwrap_or_default().to_string_lossy()),
         place: directory.join("Makefile").display().to_string(),
         directory,
         has_makefile: true,
         ..Proof::default()
     };
     Ok(directories.into_iter().map(proof).collect())
+}
+
+/// A text with `_` for each character that the name of a proof cannot have.
+pub(crate) fn to_name(text: &str) -> String {
+    text.replace(|it| !is_in_names(it), "_")
 }
 
 fn is_in_names(character: char) -> bool {
@@ -94,7 +111,7 @@ fn directory(path: &Path) -> &Path {
 }
 
 /// The proofs of a project file or of a directory, by name.
-pub(crate) fn read(path: &Path) -> Result<Vec<Proof>, String> {
+pub(crate) fn read(path: &Path, verifier: &Path) -> Result<Vec<Proof>, String> {
     if path.is_dir() {
         return discover(path);
     }
@@ -110,7 +127,8 @@ pub(crate) fn read(path: &Path) -> Result<Vec<Proof>, String> {
     if proofs.is_empty() {
         return Err(format!("{}: there is no proof; add a table [proofs.NAME]", place(0)));
     }
-    let proof = |(name, own): (&Spanned<String>, &Settings)| {
+    let (mut listed, mut discovered) = (Vec::<Proof>::new(), Vec::<Proof>::new());
+    for (name, own) in &proofs {
         let (place_of_name, name) = (place(name.span().start), name.get_ref().clone());
         if name.is_empty() || !name.chars().all(is_in_names) {
             return Err(format!(
@@ -118,11 +136,17 @@ pub(crate) fn read(path: &Path) -> Result<Vec<Proof>, String> {
             ));
         }
         let mut paths = defaults.paths().chain(own.paths());
-        let missing = paths.find(|it| !directory(path).join(it.get_ref()).exists());
-        Ok(Proof {
+        let sources = defaults.sources.iter().chain(&own.sources);
+        let missing = sources.clone().find(|it| expand(directory(path), it).is_empty());
+        let missing =
+            missing.or_else(|| paths.find(|it| !directory(path).join(it.get_ref()).exists()));
+        let sources = Vec::from_iter(sources.flat_map(|it| expand(directory(path), it)));
+        let discovery = own.discover.as_ref().or(defaults.discover.as_ref());
+        let has_contracts = discovery.is_some_and(|it| *it.get_ref() == Discovery::Contracts);
+        let mut proof = Proof {
             name,
             place: place_of_name,
-            arguments: arguments(&defaults, own),
+            arguments: [sources.clone(), options(&defaults, own, has_contracts)].concat(),
             enforced: Vec::from_iter(own.enforce.clone().or(defaults.enforce.clone())),
             directory: directory(path).into(),
             problem: missing.map(|it| {
@@ -130,21 +154,54 @@ pub(crate) fn read(path: &Path) -> Result<Vec<Proof>, String> {
                 format!("{at}: '{}' does not exist; paths are relative to this file", it.get_ref())
             }),
             ..Proof::default()
-        })
-    };
-    proofs.iter().map(proof).collect()
+        };
+        if let Some(discovery) = discovery.filter(|_| proof.problem.is_none()) {
+            let at = place(discovery.span().start);
+            if proof.option("--function").is_some() {
+                return Err(format!(
+                    "{at}: discovery chooses the entries; leave out 'entry' and 'enforce'"
+                ));
+            }
+            match discovery.get_ref().proofs(&proof, &sources, verifier) {
+                Ok(found) => {
+                    discovered.extend(found);
+                    continue;
+                }
+                Err(message) => proof.problem = Some(format!("{at}: {message}")),
+            }
+        }
+        listed.push(proof);
+    }
+    // A table of its own takes the place of a discovered proof.
+    discovered.retain(|found| listed.iter().all(|proof| proof.name != found.name));
+    listed.extend(discovered);
+    listed.sort_by(|one, other| one.name.cmp(&other.name));
+    Ok(listed)
+}
+
+/// The existing paths that a path or a pattern stands for, in alphabetical order.
+fn expand(directory: &Path, pattern: &Spanned<String>) -> Vec<String> {
+    let pattern = pattern.get_ref();
+    if directory.join(pattern).exists() {
+        return vec![pattern.clone()];
+    }
+    let root = directory.canonicalize().unwrap_or_else(|_| directory.into());
+    let whole = Path::new(&glob::Pattern::escape(&root.to_string_lossy())).join(pattern);
+    let found = glob::glob(&whole.to_string_lossy()).into_iter().flatten().flatten();
+    found.map(|path| path.strip_prefix(&root).unwrap_or(&path).display().to_string()).collect()
 }
 
 impl Settings {
+    /// The paths other than the sources.
     fn paths(&self) -> impl Iterator<Item = &Spanned<String>> {
-        self.sources.iter().chain(&self.stubs).chain(&self.include).chain(&self.compile_commands)
+        self.stubs.iter().chain(&self.include).chain(&self.compile_commands)
     }
 }
 
-fn arguments(defaults: &Settings, own: &Settings) -> Vec<String> {
+/// The arguments other than the sources. With `uses_contracts`, all contracts are used by default.
+fn options(defaults: &Settings, own: &Settings, uses_contracts: bool) -> Vec<String> {
     let mut arguments = Vec::new();
     for settings in [defaults, own] {
-        arguments.extend(settings.sources.iter().map(|it| it.get_ref().clone()));
         arguments.extend(settings.stubs.iter().map(|it| format!("--stub={}", it.get_ref())));
         arguments.extend(settings.include.iter().map(|it| format!("-I{}", it.get_ref())));
         arguments.extend(settings.define.iter().map(|it| format!("-D{it}")));
@@ -163,7 +220,10 @@ fn arguments(defaults: &Settings, own: &Settings) -> Vec<String> {
     add("checks", |it| Some(it.checks.as_ref()?.join(",")));
     add("timelimit", |it| it.timelimit.clone());
     add("memlimit", |it| it.memlimit.clone());
-    if own.loop_contracts.or(defaults.loop_contracts) == Some(true) {
+    if own.replace_all.or(defaults.replace_all).unwrap_or(uses_contracts) {
+        arguments.push("--replace-all-calls".into());
+    }
+    if own.loop_contracts.or(defaults.loop_contracts).unwrap_or(uses_contracts) {
         arguments.push("--apply-loop-contracts".into());
     }
     arguments

@@ -13,28 +13,41 @@
 //!
 //! | Module | Contents |
 //! |---|---|
-//! | `file` | the project file, and the arguments of each proof |
-//! | `starter_kit` | the arguments for a Makefile of the CBMC starter kit |
-//! | `runner`, `cache` | running one proof; results by the digest of their inputs |
+//! | `file`, `discovery` | the project file, and the arguments of each proof |
+//! | `starter_kit`, `make` | the arguments for a Makefile of the CBMC starter kit |
+//! | `runner`, `description` | running one proof; what the verifier tells about it beforehand |
+//! | `cache`, `snapshot`, `relocation` | stored results; whether files have changed; moved code |
+//! | `slurm` | array jobs |
 //! | `outcome`, `baseline` | what a result says; the findings that are known already |
-//! | `reports` | the table, JUnit, SARIF and the HTML index |
+//! | `reports`, `coverage` | the table, JUnit, SARIF and the HTML index; LCOV |
 
 mod baseline;
 mod cache;
+mod coverage;
+mod description;
+mod discovery;
 mod file;
+mod make;
 mod outcome;
+mod relocation;
 mod reports;
 mod runner;
+mod slurm;
+mod snapshot;
 mod starter_kit;
 
 use std::io::Write;
 use std::num::NonZeroUsize;
 use std::path::{Path, PathBuf};
 
+use cluster::Shard;
+use indicatif::{ProgressBar, ProgressStyle};
 use rayon::iter::{IntoParallelIterator, ParallelBridge, ParallelIterator};
 
 use crate::baseline::Baseline;
+use crate::cache::Cache;
 pub use crate::cache::digest;
+pub use crate::description::{Body, Dependencies, Description, Layout};
 use crate::file::Proof;
 use crate::outcome::{Outcome, Verdict};
 use crate::runner::Runner;
@@ -59,12 +72,12 @@ pub struct Args {
     #[arg(long, short, value_name = "N")]
     jobs: Option<NonZeroUsize>,
     /// Run only each N-th of the selected proofs, starting with the K-th.
-    #[arg(long, value_name = "K/N", value_parser = shard)]
+    #[arg(long, value_name = "K/N")]
     shard: Option<Shard>,
     /// A directory in which results are kept and found again. It may be shared.
     #[arg(long, value_name = "DIR")]
     cache: Option<PathBuf>,
-    /// Write junit.xml, results.sarif, index.html and a report of each proof to a directory.
+    /// Write junit.xml, results.sarif, coverage.info, index.html and a report of each proof to a directory.
     #[arg(long, value_name = "DIR")]
     output_path: Option<PathBuf>,
     /// Fail only on open or violated checks that this file does not list.
@@ -73,26 +86,16 @@ pub struct Args {
     /// Write the open and violated checks to a file, and accept them.
     #[arg(long, value_name = "FILE", conflicts_with_all = ["baseline", "shard", "names"])]
     write_baseline: Option<PathBuf>,
+    /// Submit the proofs to SLURM as an array of N shards, which fill the cache. Submitting again resumes.
+    #[arg(long, value_name = "N", requires = "cache")]
+    #[arg(conflicts_with_all = ["shard", "baseline", "write_baseline", "list"])]
+    slurm: Option<NonZeroUsize>,
+    /// A further option of sbatch, such as --partition=long; may be repeated.
+    #[arg(long, value_name = "OPTION", allow_hyphen_values = true, requires = "slurm")]
+    sbatch: Vec<String>,
     /// Print the command of each selected proof, and exit.
     #[arg(long)]
     list: bool,
-}
-
-#[derive(Clone, Copy, Debug)]
-struct Shard {
-    /// From 0.
-    index: usize,
-    count: usize,
-}
-
-fn shard(text: &str) -> Result<Shard, &'static str> {
-    let numbers = text.split_once('/').and_then(|(k, n)| k.parse().ok().zip(n.parse().ok()));
-    match numbers {
-        Some((number, count)) if (1..=count).contains(&number) => {
-            Ok(Shard { index: number - 1, count })
-        }
-        _ => Err("expected K/N with K from 1 to N"),
-    }
 }
 
 /// Runs the selected proofs with a `verifier`, prints the table, and returns the exit code.
@@ -101,8 +104,14 @@ fn shard(text: &str) -> Result<Shard, &'static str> {
 /// One message with its place if the project file or the baseline is wrong, a name selects no proof,
 /// or a result cannot be written.
 pub fn run(args: &Args, verifier: &Path) -> Result<u8, String> {
-    let all = file::read(&args.project)?;
-    let proofs: Vec<_> = select(&all, args)?.into_par_iter().map(|it| complete(it, args)).collect();
+    let all = file::read(&args.project, verifier)?;
+    let cache = args.cache.as_ref().map(|it| Cache::open(it, verifier)).transpose()?;
+    let cache = cache.as_ref();
+    let selected = select(&all, args)?.into_par_iter();
+    let proofs: Vec<_> = selected.map(|proof| complete(proof, args, cache)).collect();
+    if let Some(parts) = args.slurm {
+        return print(&slurm::submit(&proofs, parts.get(), args)?).map(|()| 0);
+    }
     if args.list {
         let line = |proof: &Proof| {
             let words = shlex::try_join(proof.arguments.iter().map(String::as_str));
@@ -115,7 +124,8 @@ pub fn run(args: &Args, verifier: &Path) -> Result<u8, String> {
         Some(path) => Baseline::parse(&read(path)?),
         None => Baseline::default(),
     };
-    let outcomes = run_all(&proofs, &Runner::new(verifier, args)?, args.jobs)?;
+    let runner = Runner { verifier, cache, writes_reports: args.output_path.is_some() };
+    let outcomes = run_all(&proofs, &runner, args.jobs)?;
     if args.write_baseline.is_some() {
         baseline = Baseline::of(&outcomes);
     }
@@ -142,15 +152,14 @@ fn select<'p>(all: &'p [Proof], args: &Args) -> Result<Vec<&'p Proof>, String> {
     let named = all.iter().filter(|proof| {
         args.names.is_empty() || args.names.iter().any(|name| name.matches(&proof.name))
     });
-    let Shard { index, count } = args.shard.unwrap_or(Shard { index: 0, count: 1 });
-    Ok(named.skip(index).step_by(count).collect())
+    Ok(args.shard.unwrap_or(Shard::ALL).select(named).collect())
 }
 
 /// A proof with the settings of its Makefile and of the command line.
-fn complete(proof: &Proof, args: &Args) -> Proof {
+fn complete(proof: &Proof, args: &Args, cache: Option<&Cache>) -> Proof {
     let mut proof = proof.clone();
     if proof.has_makefile
-        && let Err(message) = starter_kit::import(&mut proof)
+        && let Err(message) = starter_kit::import(&mut proof, cache)
     {
         proof.problem = Some(format!("{}: {message}", proof.place));
     }
@@ -162,15 +171,26 @@ fn complete(proof: &Proof, args: &Args) -> Proof {
 
 fn run_all<'p>(
     proofs: &'p [Proof],
-    runner: &Runner,
+    runner: &Runner<'_>,
     jobs: Option<NonZeroUsize>,
 ) -> Result<Vec<Outcome<'p>>, String> {
     let pool = rayon::ThreadPoolBuilder::new().num_threads(jobs.map_or(0, NonZeroUsize::get));
     let pool = pool.build().map_err(|error| format!("cannot start threads: {error}"))?;
-    let progress = indicatif::ProgressBar::new(proofs.len() as u64);
+    let style = ProgressStyle::with_template("{bar:30} {pos}/{len} {elapsed} {wide_msg}");
+    let progress = ProgressBar::new(proofs.len() as u64).with_style(style.expect("it is valid"));
+    if !progress.is_hidden() {
+        progress.enable_steady_tick(std::time::Duration::from_secs(1));
+    }
     let run = |proof: &'p Proof| {
+        progress.set_message(proof.name.clone());
         let outcome = runner.run(proof);
         progress.inc(1);
+        if outcome.time.is_some() {
+            let (done, verdict) = (progress.position(), outcome.verdict().name());
+            let line = format!("[{done}/{}] {}: {verdict}", proofs.len(), proof.name);
+            // A closed standard error must not end the run.
+            let _ = progress.suspend(|| writeln!(std::io::stderr(), "{line}"));
+        }
         outcome
     };
     let mut outcomes: Vec<_> = pool.install(|| proofs.iter().par_bridge().map(run).collect());

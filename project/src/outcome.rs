@@ -3,10 +3,13 @@
 
 use std::time::Duration;
 
+use report::summary::CoveredLine;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
+use crate::description::Body;
 use crate::file::Proof;
+use crate::relocation::Relocation;
 
 /// What a run of the verifier has written.
 #[derive(Serialize, Deserialize)]
@@ -15,21 +18,44 @@ pub(crate) struct Output {
     /// The run of its SARIF log.
     pub(crate) run: Value,
     pub(crate) report: Option<String>,
+    /// Whether the report shows an earlier version of the files, which differs in unreached code.
+    pub(crate) is_report_older: bool,
+    pub(crate) coverage: Vec<CoveredLine>,
+    pub(crate) unreached: Vec<Body>,
 }
 
 /// The properties of a run that a project needs.
 #[derive(Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
 struct Properties {
     verdict: String,
-    assumptions: Vec<String>,
+    assumed_contracts: Vec<String>,
     lines: Lines,
 }
 
 impl Output {
     pub(crate) fn new(sarif: &str, report: Option<String>) -> serde_json::Result<Self> {
-        let log: Value = serde_json::from_str(sarif)?;
-        let run = log["runs"][0].clone();
-        Ok(Self { properties: Properties::deserialize(&run["properties"])?, run, report })
+        let mut log: Value = serde_json::from_str(sarif)?;
+        let mut run = log.pointer_mut("/runs/0").map(Value::take).unwrap_or_default();
+        let properties = Properties::deserialize(&run["properties"])?;
+        let coverage = run["properties"].as_object_mut().and_then(|it| it.remove("coverage"));
+        let coverage = coverage.map(serde_json::from_value).transpose()?.unwrap_or_default();
+        Ok(Self {
+            properties,
+            run,
+            report,
+            is_report_older: false,
+            coverage,
+            unreached: Vec::new(),
+        })
+    }
+
+    /// Moves all places but those in the report. Returns `None` if the new place of one is not known.
+    pub(crate) fn relocate(&mut self, relocation: &Relocation<'_>) -> Option<()> {
+        let mut coverage = serde_json::to_value(&self.coverage).ok()?;
+        relocation.apply(&mut coverage)?;
+        self.coverage = serde_json::from_value(coverage).ok()?;
+        relocation.apply(&mut self.run)
     }
 
     /// The warnings, and last the reason for UNKNOWN.
@@ -98,16 +124,7 @@ impl Outcome<'_> {
 
     /// The functions whose calls were replaced by their contracts, each as `FUNCTION[/CONTRACT]`.
     pub(crate) fn assumed_contracts(&self) -> impl Iterator<Item = String> {
-        let assumptions = self.output.iter().flat_map(|output| &output.properties.assumptions);
-        assumptions.filter_map(|text| match text.split('\'').collect::<Vec<_>>()[..] {
-            ["", function, " satisfies the contract of ", contract, ..] => {
-                Some(format!("{function}/{contract}"))
-            }
-            ["", function, rest, ..] if rest.starts_with(" satisfies its contract") => {
-                Some(function.into())
-            }
-            _ => None,
-        })
+        self.output.iter().flat_map(|output| output.properties.assumed_contracts.iter().cloned())
     }
 
     /// The most urgent first. There is one unless the verdict is TRUE.

@@ -4,14 +4,20 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
+use comfy_table::CellAlignment;
 use quick_xml::escape::escape;
 use serde_json::json;
 
 use crate::baseline::Baseline;
+use crate::coverage;
 use crate::outcome::{Lines, Outcome, Output, Verdict};
 
 /// The most findings of one proof that are printed.
 const MAX_FINDINGS: usize = 3;
+
+/// What precedes a report from the cache whose files have been edited since.
+const OLDER_REPORT: &str = "<p><b>This report shows the files as they were when the proof ran. \
+    The code that it reaches is the same now, but may have moved; results.sarif has its places.</b></p>";
 
 const HEADINGS: [&str; 6] = ["Proof", "Result", "proved", "violated", "open", "time"];
 
@@ -41,7 +47,12 @@ fn unproved_contracts(outcomes: &[Outcome<'_>]) -> BTreeSet<String> {
 /// The lines below the table; `total` is the number of proofs in the project.
 fn conclusion(outcomes: &[Outcome<'_>], baseline: &Baseline, total: usize) -> Vec<String> {
     let mut lines = Vec::new();
+    let mut errors = BTreeMap::<_, Vec<_>>::new();
     for outcome in outcomes {
+        if let Err(error) = &outcome.output {
+            errors.entry(error).or_default().push(&outcome.proof.name);
+            continue;
+        }
         let (name, findings) = (&outcome.proof.name, baseline.new_findings(outcome));
         lines
             .extend(findings.iter().take(MAX_FINDINGS).map(|it| format!("{name}: {}", it.message)));
@@ -52,6 +63,10 @@ fn conclusion(outcomes: &[Outcome<'_>], baseline: &Baseline, total: usize) -> Ve
         let warnings = warnings.filter(|&text| findings.iter().all(|it| it.message != text));
         lines.extend(warnings.map(|warning| format!("{name}: {warning}")));
     }
+    lines.extend(errors.iter().map(|(error, names)| match names.len() - 1 {
+        0 => format!("{}: {error}", names[0]),
+        more => format!("{} and {more} more: {error}", names[0]),
+    }));
     let mut settings = BTreeMap::new();
     for setting in outcomes.iter().flat_map(|outcome| &outcome.proof.not_honoured) {
         *settings.entry(setting).or_insert(0) += 1;
@@ -78,14 +93,16 @@ fn conclusion(outcomes: &[Outcome<'_>], baseline: &Baseline, total: usize) -> Ve
 }
 
 pub(crate) fn table(outcomes: &[Outcome<'_>], baseline: &Baseline, total: usize) -> String {
-    let rows =
-        Vec::from_iter([HEADINGS.map(String::from)].into_iter().chain(outcomes.iter().map(cells)));
-    let width = rows.iter().map(|row| row[0].chars().count()).max().unwrap_or(0);
-    let format = |[name, result, proved, violated, open, time]: &[String; 6]| {
-        format!("{name:width$}  {result:7}  {proved:>6}  {violated:>8}  {open:>5}  {time:>7}\n")
-    };
-    let table = String::from_iter(rows.iter().map(format));
-    format!("{table}\n{}\n", conclusion(outcomes, baseline, total).join("\n"))
+    let mut table = comfy_table::Table::new();
+    table.load_style(comfy_table::presets::NOTHING);
+    table.add_row(HEADINGS).add_rows(outcomes.iter().map(cells));
+    for column in table.column_iter_mut() {
+        column.set_padding((if column.index == 0 { 0 } else { 2 }, 0));
+        if column.index > 1 {
+            column.set_cell_alignment(CellAlignment::Right);
+        }
+    }
+    format!("{table}\n\n{}\n", conclusion(outcomes, baseline, total).join("\n"))
 }
 
 fn junit(outcomes: &[Outcome<'_>], baseline: &Baseline) -> String {
@@ -126,8 +143,11 @@ fn sarif(outcomes: &[Outcome<'_>]) -> String {
     json!({"version": "2.1.0", "runs": Vec::from_iter(runs)}).to_string()
 }
 
-fn report<'o>(outcome: &'o Outcome<'_>) -> Option<(String, &'o str)> {
-    let page = outcome.output.as_ref().ok()?.report.as_deref()?;
+/// The name and the text of the page of a proof.
+fn report(outcome: &Outcome<'_>) -> Option<(String, String)> {
+    let output = outcome.output.as_ref().ok()?;
+    let notice = if output.is_report_older { OLDER_REPORT } else { "" };
+    let page = output.report.as_ref()?.replacen("<body>", &format!("<body>{notice}"), 1);
     Some((format!("proof-{}.html", outcome.proof.name), page))
 }
 
@@ -159,8 +179,9 @@ pub(crate) fn write_all(
     std::fs::create_dir_all(directory)
         .map_err(|error| format!("{}: {error}", directory.display()))?;
     for (file, page) in outcomes.iter().filter_map(report) {
-        crate::write(&directory.join(file), page)?;
+        crate::write(&directory.join(file), &page)?;
     }
+    crate::write(&directory.join("coverage.info"), &coverage::lcov(outcomes))?;
     crate::write(&directory.join("junit.xml"), &junit(outcomes, baseline))?;
     crate::write(&directory.join("results.sarif"), &sarif(outcomes))?;
     crate::write(&directory.join("index.html"), &index(outcomes, baseline))

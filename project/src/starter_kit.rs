@@ -6,9 +6,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
-use std::process::Command;
 
+use crate::cache::Cache;
 use crate::file::Proof;
+use crate::make::{make, query};
 
 /// The variables that hold options of `cbmc` or `goto-instrument`.
 const OPTIONS: &str = "CBMCFLAGS CHECKFLAGS NONDET_STATIC CBMC_FLAG_MALLOC_MAY_FAIL \
@@ -46,24 +47,18 @@ fn is_among(list: &str, word: &str) -> bool {
     list.split(' ').any(|known| known == word)
 }
 
-/// The output of `make` in a directory, or the last line of its errors.
-fn make(directory: &Path, arguments: &[&str]) -> Result<String, String> {
-    let mut command = Command::new("make");
-    command.args(["-s", "--no-print-directory"]).args(arguments).current_dir(directory);
-    let output = command.output().map_err(|error| format!("cannot run make: {error}"))?;
-    if !output.status.success() {
-        let errors = String::from_utf8_lossy(&output.stderr);
-        return Err(errors.lines().last().unwrap_or("make has failed").into());
-    }
-    Ok(String::from_utf8_lossy(&output.stdout).into_owned())
-}
-
 /// The words of each variable.
-fn variables(directory: &Path) -> Result<BTreeMap<&'static str, Vec<String>>, String> {
+fn variables(
+    directory: &Path,
+    cache: Option<&Cache>,
+) -> Result<BTreeMap<&'static str, Vec<String>>, String> {
     let names = || OPTIONS.split(' ').chain(SETTINGS.split(' '));
     let infos = String::from_iter(names().map(|name| format!("$(info [{name}]$({name}))")));
-    let output =
-        make(directory, &["--eval", &format!("cpa-variables: ; @:{infos}"), "cpa-variables"])?;
+    let output = query(
+        directory,
+        &["--eval", &format!("cpa-variables: ; @:{infos}"), "cpa-variables"],
+        cache,
+    )?;
     let words = |name| {
         let value = output.lines().find_map(|line| line.strip_prefix(&format!("[{name}]")));
         let words = value.and_then(shlex::split);
@@ -73,8 +68,8 @@ fn variables(directory: &Path) -> Result<BTreeMap<&'static str, Vec<String>>, St
 }
 
 /// Adds the settings of the Makefile in the directory of a proof to its arguments.
-pub(crate) fn import(proof: &mut Proof) -> Result<(), String> {
-    let variables = variables(&proof.directory)?;
+pub(crate) fn import(proof: &mut Proof, cache: Option<&Cache>) -> Result<(), String> {
+    let variables = variables(&proof.directory, cache)?;
     let [entry] = &variables["HARNESS_ENTRY"][..] else {
         return Err("HARNESS_ENTRY must name one function".into());
     };

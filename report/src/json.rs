@@ -124,6 +124,7 @@ impl Summary {
             "found_by": self.found_by,
             "notes": self.notes,
             "assumptions": self.assumptions,
+            "assumed_contracts": self.assumed_contracts,
             "counterexample": self.violation().map(counterexample),
             "invariants": Value::from_iter(invariants),
             "statistics": Value::from_iter(statistics),

@@ -42,7 +42,7 @@ pub mod observer;
 pub mod path;
 mod review;
 pub mod sanitizers;
-mod sarif;
+pub mod sarif;
 pub mod source;
 mod stdio_stubs;
 pub mod summary;

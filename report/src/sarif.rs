@@ -50,7 +50,7 @@ impl Summary {
                 result(check, *count)
             })
         });
-        let head = json!({
+        let mut head = json!({
             "tool": {"driver": {
                 "name": "cpa-verify",
                 "version": self.version,
@@ -65,12 +65,16 @@ impl Summary {
                 "checked": self.checked,
                 "dataModel": self.data_model.map(|model| model.to_string()),
                 "assumptions": self.assumptions,
+                "assumedContracts": self.assumed_contracts,
                 "notes": self.notes,
                 "lines": review.total(),
                 "files": review.files,
                 "causes": Vec::from_iter(review.groups.iter().map(CauseEntry::new)),
             },
         });
+        if !self.coverage.is_empty() {
+            head["properties"]["coverage"] = json!(self.coverage);
+        }
         Log {
             schema: "https://json.schemastore.org/sarif-2.1.0.json",
             version: "2.1.0",
@@ -139,10 +143,15 @@ fn result(check: &CheckResult, ordinal: usize) -> Value {
     result
 }
 
+/// The URI by which a log refers to a file.
+pub fn uri(file: &str) -> String {
+    let scheme = if file.starts_with('/') { "file://" } else { "" };
+    format!("{scheme}{}", utf8_percent_encode(file, ESCAPED))
+}
+
 fn point(at: &Location) -> Value {
-    let scheme = if at.file.starts_with('/') { "file://" } else { "" };
     json!({
-        "artifactLocation": {"uri": format!("{scheme}{}", utf8_percent_encode(&at.file, ESCAPED))},
+        "artifactLocation": {"uri": uri(&at.file)},
         "region": {"startLine": at.line, "startColumn": at.column},
     })
 }

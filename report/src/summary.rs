@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use cfa::location::Location;
 use cfa::{Fault, MachineModel};
+use serde::{Deserialize, Serialize};
 
 use crate::checks::{CheckResult, Status};
 use crate::verdict::VerdictLine;
@@ -37,6 +38,10 @@ pub struct Summary {
     pub notes: Vec<String>,
     /// The assumptions under which the verdict holds.
     pub assumptions: Vec<String>,
+    /// The functions whose calls were replaced by contracts, each as `FUNCTION[/CONTRACT]`.
+    pub assumed_contracts: Vec<String>,
+    /// The lines that have code in the analysed functions, if requested.
+    pub coverage: Vec<CoveredLine>,
     /// Requested dumps, printed first.
     pub dump: Vec<String>,
     /// Labels and values of the statistics.
@@ -49,6 +54,18 @@ pub struct Summary {
     pub checks: Vec<CheckResult>,
     /// Loop invariants, if requested.
     pub invariants: Vec<(Location, String)>,
+}
+
+/// A line with code.
+#[derive(Clone, Debug, Serialize, Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct CoveredLine {
+    /// The name of its file.
+    pub file: String,
+    /// Its number.
+    pub line: u32,
+    /// False only if no execution reaches it.
+    pub may_be_reached: bool,
 }
 
 impl Summary {

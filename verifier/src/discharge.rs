@@ -315,6 +315,7 @@ impl Run<'_> {
         self.discharged.extend(proved.iter().map(|check| (check.id, check.tests.clone())));
         let dead = self.discharged.extract_if(.., |(_, tests)| !tests.iter().any(reaches));
         self.unreachable.extend(dead.map(|(id, _)| id));
+        self.infeasible.extend(program.edge_ids().filter(|&it| !findings.feasible.contains(it)));
         let alarm = |check: &&Check| {
             let found = check
                 .targets

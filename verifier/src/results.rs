@@ -16,6 +16,9 @@ pub struct Verification {
     pub checks: BTreeMap<CheckId, Outcome>,
     /// The proved checks that were found to be in dead code.
     pub unreachable: BTreeSet<CheckId>,
+    /// Edges that no execution takes, by abstract interpretation. There are none unless all checks are
+    /// proved, since an unsupported construct or an unwinding bound may hide executions.
+    pub infeasible: BTreeSet<cfa::EdgeId>,
     /// What abstract interpretation knows about the checks that it did not prove. A search may have
     /// decided such a check since.
     pub alarms: BTreeMap<CheckId, Alarm>,

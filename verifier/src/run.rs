@@ -85,6 +85,7 @@ impl Verifier {
             searches: Vec::new(),
             discharged: Vec::new(),
             unreachable: BTreeSet::new(),
+            infeasible: BTreeSet::new(),
             alarms: Default::default(),
             unobstructed: None,
         };
@@ -99,6 +100,7 @@ impl Verifier {
             decisions: Decisions { outcomes, .. },
             mut searches,
             mut unreachable,
+            mut infeasible,
             alarms,
             ..
         } = run;
@@ -107,12 +109,16 @@ impl Verifier {
             Some(search) if checks.is_empty() => search.outcome.clone(),
             _ => Outcome::conjunction(outcomes.values()),
         };
+        if *outcome.verdict() != Verdict::True {
+            infeasible.clear();
+        }
         if searches.is_empty() {
             searches.push(SearchReport::new(targets(&all), outcome.clone()));
         }
         Ok(Verification {
             checks: outcomes,
             unreachable,
+            infeasible,
             alarms,
             outcome,
             searches,

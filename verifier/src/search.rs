@@ -62,6 +62,7 @@ pub(crate) struct Run<'a> {
     /// locations of their tests, and the others.
     pub(crate) discharged: Vec<(CheckId, Vec<NodeId>)>,
     pub(crate) unreachable: BTreeSet<CheckId>,
+    pub(crate) infeasible: BTreeSet<cfa::EdgeId>,
     pub(crate) alarms: BTreeMap<CheckId, Alarm>,
     /// Computed once an unsupported construct is known to be reachable.
     pub(crate) unobstructed: Option<Unobstructed>,

@@ -129,7 +129,8 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ),
     ("report", &["cfa", "cpa-core", "c-syntax", "c-libc", "cfa-c", "cfa-interp"]),
     ("cli-docs", &[]),
-    ("project", &[]),
+    ("cluster", &[]),
+    ("project", &["cluster", "report"]),
     (
         "cli",
         &[
@@ -149,7 +150,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "report",
         ],
     ),
-    ("bench-harness", &["cli-docs", "report"]),
+    ("bench-harness", &["cli-docs", "cluster", "report"]),
     ("xtask", &[]),
 ];
 

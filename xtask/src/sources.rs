@@ -11,7 +11,7 @@ const MAX_LINES: usize = 700;
 
 /// Crates that may perform I/O.
 const IO_CRATES: &[&str] =
-    &["report", "verifier", "cli", "project", "bench-harness", "xtask", "scripts"];
+    &["report", "verifier", "cli", "cluster", "project", "bench-harness", "xtask", "scripts"];
 
 /// Names forbidden in all other crates.
 const IO_NAMES: &[&str] = &[

@@ -13,8 +13,8 @@ use clap::{Args, Parser, Subcommand};
 use cli_docs::SelfDescription;
 
 use crate::compare::compare;
-use crate::console::print;
-use crate::result::{Existing, ResultFile, Writer};
+use crate::console::{note, print};
+use crate::result::{Existing, Record, ResultFile, Writer};
 use crate::{result, summary};
 use report::{ExportArgs, PlotArgs, ScoreArgs, TableArgs};
 use reproduce::ReproduceArgs;
@@ -23,8 +23,8 @@ use submit::SubmitArgs;
 
 /// Runs verifiers on sets of verification tasks under resource limits.
 ///
-/// Exit codes: 0 success; 1 invalid input or I/O error; 2 wrong verdict or, for `compare`, a lost
-/// task; 130 interrupted.
+/// Exit codes: 0 success; 1 invalid input or I/O error; 2 wrong verdict, a lost task for `compare`,
+/// or a missing run for `merge`; 130 interrupted.
 #[derive(Debug, Parser)]
 #[command(name = "cpa-bench", version, arg_required_else_help = true)]
 #[command(args_conflicts_with_subcommands = true)]
@@ -110,16 +110,31 @@ pub fn execute(cli: Cli) -> Result<u8> {
         Cmd::Reproduce(args) => reproduce::reproduce(*args),
         Cmd::Export(args) => report::export(&args).map(|()| 0),
         Cmd::Submit(args) => submit::submit(&args).map(|()| 0),
-        Cmd::Merge(args) => merge(&args).map(|()| 0),
+        Cmd::Merge(args) => merge(&args),
         Cmd::Score(args) => report::score(&args).map(|()| 0),
     }
 }
 
-fn merge(args: &MergeArgs) -> Result<()> {
+/// Returns the exit code.
+fn merge(args: &MergeArgs) -> Result<u8> {
     let sources = ResultFile::read_all(&args.results)?;
     let records = result::deduplicate(sources.into_iter().flat_map(|source| source.records));
     let existing = if args.overwrite { Existing::Overwrite } else { Existing::Keep };
     let (mut writer, _) = Writer::open(&args.output, existing)?;
     records.iter().try_for_each(|record| writer.append(record))?;
-    writer.finish()
+    writer.finish()?;
+    let planned = records.iter().filter_map(|record| record.planned).max().unwrap_or(0);
+    let is_killed = |record: &&Record| record.planned.is_some() && record.checksum.is_none();
+    let (count, killed) = (records.len(), records.iter().filter(is_killed).count());
+    if killed > 0 {
+        note(&format!("{killed} runs were killed from outside; --resume repeats them"));
+    }
+    if count < planned {
+        note(&format!(
+            "only {count} of {planned} runs have a result; add the other shards, or resume them"
+        ));
+        return Ok(2);
+    }
+    note(&format!("merged {count} results"));
+    Ok(0)
 }

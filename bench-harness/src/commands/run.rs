@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Result, bail, ensure};
 use clap::Args;
+use cluster::Shard;
 
 use crate::cgroup::Cgroups;
 use crate::configuration::{Configuration, LimitTexts, Overrides, Workload};
@@ -66,7 +67,7 @@ pub(crate) struct RunOptions {
     /// The result file [default: results.jsonl, or EXPERIMENT.jsonl]
     #[arg(long, value_name = "FILE")]
     pub(crate) output: Option<PathBuf>,
-    /// Skip runs that are already in the result file
+    /// Skip runs that are already in the result file, unless their task or tool has changed
     #[arg(long, conflicts_with = "overwrite")]
     pub(crate) resume: bool,
     /// Replace an existing result file
@@ -76,26 +77,9 @@ pub(crate) struct RunOptions {
     #[arg(long, value_name = "FOLDER")]
     pub(crate) log_dir: Option<PathBuf>,
 
-    /// Run only the I-th of N shards
-    #[arg(long, value_name = "I/N", value_parser = shard)]
+    /// Run only the K-th of N shards
+    #[arg(long, value_name = "K/N")]
     pub(crate) shard: Option<Shard>,
-}
-
-/// Every `of`-th job, starting with job `number` (counted from 1).
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Shard {
-    number: usize,
-    of: usize,
-}
-
-fn shard(text: &str) -> Result<Shard, String> {
-    let parts = text
-        .split_once('/')
-        .and_then(|(i, n)| Some((i.parse::<usize>().ok()?, n.parse::<usize>().ok()?)));
-    match parts {
-        Some((number, of)) if (1..=of).contains(&number) => Ok(Shard { number, of }),
-        _ => Err("expected I/N with 1 <= I <= N, such as 2/10".into()),
-    }
 }
 
 /// 2 if any verdict is wrong, otherwise 0.
@@ -179,10 +163,9 @@ impl RunOptions {
     /// file is named after `name`.
     pub(crate) fn run(&self, work: Workload, name: &Path) -> Result<(Vec<Record>, u8)> {
         let output = self.output.clone().unwrap_or(Path::new(&stem(name)).with_extension("jsonl"));
-        let Workload { mut jobs, cores, generated: _generated, .. } = work;
-        if let Some(Shard { number, of }) = self.shard {
-            jobs = jobs.into_iter().skip(number - 1).step_by(of).collect();
-        }
+        let Workload { jobs, cores, generated: _generated, .. } = work;
+        let plan = self.plan(cores, &output, jobs.len());
+        let jobs = Vec::from_iter(self.shard.unwrap_or(Shard::ALL).select(jobs));
         for tool in jobs.iter().map(|job| &job.configuration.tool).filter(|_| self.validate) {
             ensure!(tool.description.validation.is_some(), "{} has no validator", tool.name);
         }
@@ -191,11 +174,10 @@ impl RunOptions {
             (false, true) => Existing::Overwrite,
             (false, false) => Existing::Keep,
         };
-        let plan = self.plan(cores, &output);
-        let (mut writer, earlier) = Writer::open(&output, existing)?;
+        let (mut writer, mut earlier) = Writer::open(&output, existing)?;
         let all = jobs.len();
         provenance::write(&output, &jobs, &plan)?;
-        let jobs = runner::remaining(jobs, &earlier, &output)?;
+        let jobs = runner::remaining(jobs, &mut earlier, &output)?;
         if jobs.len() < all {
             note(&format!("{} of {all} tasks are done already", all - jobs.len()));
         }
@@ -211,7 +193,7 @@ impl RunOptions {
         Ok((records, code))
     }
 
-    fn plan(&self, cores: Option<usize>, output: &Path) -> RunSettings {
+    fn plan(&self, cores: Option<usize>, output: &Path, planned: usize) -> RunSettings {
         let workers = usize::from(self.jobs);
         let wanted = self.cores.map(usize::from).or(cores);
         let cores = wanted.unwrap_or(1);
@@ -232,19 +214,7 @@ impl RunOptions {
             results,
             cgroups,
             validate: self.validate,
-        }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn shards() {
-        assert_eq!(shard("2/10"), Ok(Shard { number: 2, of: 10 }));
-        for bad in ["", "2", "0/3", "4/3", "a/b"] {
-            assert!(shard(bad).is_err(), "{bad}");
+            planned,
         }
     }
 }

@@ -9,6 +9,7 @@ mod limits;
 mod properties;
 mod reports;
 mod reproduce;
+mod resuming;
 mod verdicts;
 
 use std::fs;

@@ -8,6 +8,7 @@ mod inputs;
 mod layouts;
 mod output;
 mod patches;
+mod project_cache;
 mod report;
 mod slices;
 mod stages;

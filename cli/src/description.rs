@@ -1,0 +1,264 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Describes a task for the cache of a project: what it reaches, where that is, and what was read.
+//!
+//! The digest covers all tokens but those in the bodies of unreachable functions, so all types,
+//! declarations, initialisers and pragmas. It also covers each line as it was written, which decides
+//! columns and excerpts. Files and lines enter it by the order of their first occurrence.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
+
+use c_syntax::tokens::{Token, tokenize};
+use cfa::assertions::REPLACEABLE_HANDLERS;
+use cfa::location::LineTable;
+use cfa::{Options, Program, Source};
+use cfa_c::UnreachableCode;
+use itertools::Itertools;
+use project::{Body, Dependencies, Description, Layout};
+use verifier::Config;
+
+use crate::args::Args;
+use crate::compiler::{Compiler, is_built_in};
+use crate::entry::Linkable;
+use crate::input::{self, Input};
+use crate::{Failure, VERSION, output};
+
+/// Prints the description of a program, and lowers it only if standard input then has a line.
+pub(crate) fn load(
+    linkable: &Linkable<'_>,
+    args: &Args,
+    config: &Config,
+) -> Result<Option<Arc<Program>>, Failure> {
+    let Linkable { input, sources, options, assumptions } = linkable;
+    let proceed = |unreachable: &UnreachableCode| {
+        let text = serde_json::to_string(&describe(linkable, unreachable, args, config));
+        output::print(&text.expect("it has only strings as keys")).is_ok()
+            && std::io::stdin().lines().next().is_some()
+    };
+    let program = cfa_c::load_reachable_if(sources, options, proceed)?;
+    Ok(program.map(|program| input.with_assumptions(program, assumptions.clone())))
+}
+
+fn describe(
+    linkable: &Linkable<'_>,
+    unreachable: &UnreachableCode,
+    args: &Args,
+    config: &Config,
+) -> Description {
+    let Linkable { input, sources, options, assumptions } = linkable;
+    let markers = Vec::from_iter(input.sources.iter().flat_map(|it| entered_files(&it.text)));
+    let system_headers = markers.iter().filter(|it| it.is_system).map(|it| it.name.clone());
+    let mut code = Code { system_headers: system_headers.collect(), ..Code::default() };
+    code.calls_handlers = args.input.spec.is_some();
+    for (source, bodies) in sources.iter().zip(&unreachable.bodies) {
+        code.add(source, bodies, options);
+    }
+    let Input { property, categories, remarks, .. } = input;
+    let texts = Vec::from_iter(files_with_options(args, config).map(|path| input::read(&path)));
+    // The default limit depends on the memory that is free at the moment.
+    let stable = Config { memory: None, ..config.clone() }.values();
+    let mut settings = format!(
+        "{VERSION} {:?} {stable:?} {texts:?} {options:?} {property:?} {categories:?} {:?} {:?} \
+         {assumptions:?} {:?}",
+        without_paths(args),
+        remarks.assumptions,
+        remarks.notes,
+        unreachable.effects
+    );
+    for (index, source) in sources.iter().enumerate().filter(|(_, it)| it.name.starts_with('/')) {
+        settings = settings.replace(&source.name, &format!("\0{index}"));
+    }
+    Description {
+        digest: project::digest([&settings, &code.text]),
+        layout: code.layout,
+        text: project::digest(sources.iter().flat_map(|it| [&it.name, &it.text])),
+        unreached: code.unreached,
+        system_headers: code.system_headers,
+        dependencies: dependencies(input, &markers, args, config),
+    }
+}
+
+/// The arguments without those that only say where the input is, or whose effect shows in the code.
+fn without_paths(args: &Args) -> Args {
+    let mut args = args.clone();
+    args.programs.clear();
+    args.config = None;
+    args.report = args.report.map(|_| PathBuf::new());
+    args.input.preprocessor.0.clear();
+    (args.input.cc, args.input.compile_commands) = (None, None);
+    args
+}
+
+/// The files with a configuration, a schedule or a property.
+fn files_with_options(args: &Args, config: &Config) -> impl Iterator<Item = PathBuf> {
+    let schedule = config.schedule.as_ref().filter(|name| name.ends_with(".toml"));
+    [args.config.clone(), schedule.map(Into::into), args.input.spec.clone()].into_iter().flatten()
+}
+
+/// The code that a proof reaches.
+#[derive(Default)]
+struct Code {
+    /// What is hashed.
+    text: String,
+    layout: Layout,
+    /// The indices in the layout.
+    files: HashMap<String, usize>,
+    lines: HashMap<(usize, u32), usize>,
+    /// The lines of each file as they were written.
+    originals: Vec<Vec<String>>,
+    unreached: Vec<Body>,
+    /// Whether the failure handlers of `assert` may run, so that their arguments matter.
+    calls_handlers: bool,
+    system_headers: BTreeSet<String>,
+}
+
+impl Code {
+    /// Adds a unit without its `unreachable` bodies, which are sorted.
+    fn add(&mut self, source: &Source, unreachable: &[(u32, u32)], options: &Options) {
+        let table = LineTable::new(&source.text, options.line_markers);
+        let place = |token: &Token<'_>| {
+            let (file, line, _) = table.place(token.start as u32);
+            (file.unwrap_or(&source.name), line)
+        };
+        let unit = self.file(&source.name);
+        self.text += &format!("\0unit {unit}");
+        let tokens = tokenize(&source.text);
+        let (mut rest, mut kept) = (&tokens[..], Vec::new());
+        for &(start, end) in unreachable {
+            let (before, after) =
+                rest.split_at(rest.partition_point(|it| it.start < start as usize));
+            let (body, after) = after.split_at(after.partition_point(|it| it.start < end as usize));
+            kept.extend_from_slice(before);
+            let is_kept = affects_symbols(body);
+            kept.extend(body.iter().filter(|it| is_kept || it.directive().is_some()));
+            if !is_kept {
+                kept.extend(body.first().map(|&first| Token { text: "{}", ..first }));
+            }
+            self.add_unreached(body.iter().filter(|it| it.text == ";").map(place));
+            rest = after;
+        }
+        kept.extend_from_slice(rest);
+        let ignored = places_of_assertions(if self.calls_handlers { &[] } else { &kept });
+        let starts_body = |token: &Token<'_>| token.text == "{}";
+        for ((file, line), tokens) in &kept.iter().chunk_by(|token| place(token)) {
+            let tokens = Vec::from_iter(tokens);
+            // The rest of a line on which an unreachable body starts is not reached.
+            let is_quoted = !tokens.last().is_some_and(|it| starts_body(it))
+                || tokens.iter().any(|it| it.text == "{");
+            self.add_line(file, line, is_quoted);
+            for token in tokens.iter().filter(|it| !ignored.contains(&it.start)) {
+                // Spaces separate the parts of a floating constant or a prefixed literal from other tokens.
+                let is_attached = !source.text[..token.start].ends_with(char::is_whitespace);
+                self.text.extend([if is_attached { "" } else { " " }, token.text]);
+            }
+        }
+    }
+
+    fn file(&mut self, name: &str) -> usize {
+        if let Some(&index) = self.files.get(name) {
+            return index;
+        }
+        let text =
+            Some(Path::new(name)).filter(|it| it.is_file()).and_then(|it| input::read(it).ok());
+        self.originals.push(text.unwrap_or_default().lines().map(String::from).collect());
+        self.layout.files.push(name.into());
+        self.files.insert(name.into(), self.files.len());
+        self.files.len() - 1
+    }
+
+    fn add_line(&mut self, name: &str, number: u32, is_quoted: bool) {
+        let file = self.file(name);
+        let index = *self.lines.entry((file, number)).or_insert_with(|| {
+            self.layout.lines.push((file, number));
+            self.layout.lines.len() - 1
+        });
+        let original = number.checked_sub(1).and_then(|at| self.originals[file].get(at as usize));
+        let original = original.filter(|_| is_quoted).map_or("", |line| line.trim_end());
+        self.text += &format!("\0line {index} {file} {original}\0");
+    }
+
+    fn add_unreached<'t>(&mut self, statements: impl Iterator<Item = (&'t str, u32)>) {
+        let mut files = BTreeMap::<_, BTreeSet<_>>::new();
+        for (file, line) in statements.filter(|(file, _)| !self.system_headers.contains(*file)) {
+            files.entry(file).or_default().insert(line);
+        }
+        let body =
+            |(file, lines): (&str, _)| Body { file: file.into(), lines: Vec::from_iter(lines) };
+        self.unreached.extend(files.into_iter().map(body));
+    }
+}
+
+/// Whether a body may declare a symbol or publish an address, which counts even if it is unreachable.
+fn affects_symbols(body: &[Token<'_>]) -> bool {
+    let code = || body.iter().map(|token| token.text).filter(|&text| text != "(" && text != ")");
+    code().any(|text| ["extern", "weak", "__weak__"].contains(&text))
+        || code().tuple_windows().any(|words| matches!(words, ("return", "&", _, ";")))
+}
+
+/// The offsets of the file names and line numbers that `assert` passes to its failure handler. The
+/// call is the failure, so they have no effect.
+fn places_of_assertions(tokens: &[Token<'_>]) -> BTreeSet<usize> {
+    let mut found = BTreeSet::new();
+    for at in tokens.iter().positions(|token| REPLACEABLE_HANDLERS.contains(&token.text)) {
+        let arguments = tokens[at..].iter().take_while(|token| ![")", ";"].contains(&token.text));
+        for (file, comma, line) in arguments.tuple_windows() {
+            if file.text.starts_with('"') && comma.text == "," && line.text.parse::<u32>().is_ok() {
+                found.extend([file.start, line.start]);
+            }
+        }
+    }
+    found
+}
+
+/// A file that the preprocessor has read.
+struct EnteredFile {
+    name: String,
+    is_system: bool,
+}
+
+/// The files of the line markers in a text.
+fn entered_files(text: &str) -> impl Iterator<Item = EnteredFile> {
+    text.lines().filter(|line| line.starts_with('#')).filter_map(|line| {
+        let is_system = line.rsplit('"').next()?.starts_with(" 1 3");
+        Some(EnteredFile { name: input::origin(&format!("{line}\n"))?.to_str()?.into(), is_system })
+    })
+}
+
+/// `None` if they are not all known.
+fn dependencies(
+    input: &Input,
+    markers: &[EnteredFile],
+    args: &Args,
+    config: &Config,
+) -> Option<Dependencies> {
+    let named = input.named_files.clone()?.into_iter().chain(files_with_options(args, config));
+    let mut files =
+        named.map(|path| path.to_str().map(String::from)).collect::<Option<BTreeSet<_>>>()?;
+    files.extend(markers.iter().map(|it| it.name.clone()).filter(|name| !is_built_in(name)));
+    let mut found = Dependencies { files, ..Dependencies::default() };
+    let compilers = input.units.iter().map(|unit| &unit.compiler).dedup();
+    for compiler in compilers {
+        add_compiler(compiler, &mut found)?;
+    }
+    Some(found)
+}
+
+/// Adds the programs of a compiler and the directories that it searches, from its output with `-v`.
+fn add_compiler(compiler: &Compiler, found: &mut Dependencies) -> Option<()> {
+    let messages = compiler.verbose_messages().ok()?;
+    let (before, list) = messages.split_once("#include \"...\" search starts here:")?;
+    let list = list.split_once("End of search list.")?.0;
+    let ignored = before.lines().filter(|line| line.starts_with("ignoring "));
+    let ignored = ignored.filter_map(|line| line.split('"').nth(1));
+    // `-include` searches the working directory first.
+    let searched =
+        list.lines().filter_map(|line| line.strip_prefix(' ')).chain(ignored).chain(["."]);
+    found.directories.extend(searched.map(String::from));
+    let commands = before.lines().filter(|line| line.starts_with(' '));
+    found.programs.extend(commands.filter_map(|line| shlex::split(line)?.into_iter().next()));
+    for path in compiler.candidates() {
+        found.programs.insert(path.to_str()?.into());
+    }
+    Some(())
+}

@@ -1,0 +1,184 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Shards of a list of runs, and array jobs of SLURM with one shard for each element.
+//!
+//! ```
+//! let shard: cluster::Shard = "2/3".parse()?;
+//! assert_eq!(Vec::from_iter(shard.select(1..=6)), [2, 5]);
+//! # Ok::<(), &str>(())
+//! ```
+
+use std::path::{Path, PathBuf};
+use std::process::{Command, ExitStatus};
+use std::str::FromStr;
+use std::time::Duration;
+use std::{env, fs, io};
+
+/// The time that a shard gets for starting.
+const START_UP: Duration = Duration::from_secs(300);
+
+/// Every `count`-th item of a list. It is written `K/N`, with K from 1.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Shard {
+    /// From 0.
+    index: usize,
+    count: usize,
+}
+
+impl Shard {
+    /// The only shard of one.
+    pub const ALL: Self = Self { index: 0, count: 1 };
+
+    /// The items that belong to it.
+    pub fn select<T>(self, items: impl IntoIterator<Item = T>) -> impl Iterator<Item = T> {
+        items.into_iter().skip(self.index).step_by(self.count)
+    }
+}
+
+impl FromStr for Shard {
+    type Err = &'static str;
+
+    fn from_str(text: &str) -> Result<Self, Self::Err> {
+        let numbers = text.split_once('/').and_then(|(k, n)| k.parse().ok().zip(n.parse().ok()));
+        match numbers {
+            Some((number, count)) if (1..=count).contains(&number) => {
+                Ok(Self { index: number - 1, count })
+            }
+            _ => Err("expected K/N with K from 1 to N, such as 2/10"),
+        }
+    }
+}
+
+/// An array job. Each element runs the current executable in the current directory, with
+/// `--shard K/N`. The command must skip completed runs, so that submitting it again resumes.
+#[derive(Debug)]
+pub struct ArrayJob<'a> {
+    /// Its name in the queue.
+    pub name: &'a str,
+    /// The directory for the script and the logs.
+    pub folder: &'a Path,
+    /// The number of shards, at least 1.
+    pub parts: usize,
+    /// The longest wall time of each run, in the order of the list.
+    pub times: Vec<Duration>,
+    /// The number of runs that a shard executes at once, at least 1.
+    pub workers: usize,
+    /// The cores of one run.
+    pub cores: usize,
+    /// The most bytes of one run; `None` for the default of the cluster.
+    pub memory: Option<u64>,
+    /// Further options of `sbatch`.
+    pub options: &'a [String],
+    /// The arguments before `--shard`, in the syntax of the shell. `$part` is K.
+    pub before: String,
+    /// The arguments after it, each taken literally.
+    pub after: &'a [String],
+}
+
+/// A job that SLURM has accepted.
+#[derive(Debug)]
+pub struct Submission {
+    /// What `sbatch` has printed.
+    pub message: String,
+    /// With the option `--wait`, that of the elements.
+    pub status: ExitStatus,
+}
+
+impl ArrayJob<'_> {
+    /// The wall time that is requested: the worst case of the longest shard.
+    pub fn time(&self) -> Duration {
+        let time = |index| {
+            let times = || Shard { index, count: self.parts }.select(&self.times);
+            let longest = times().max().copied().unwrap_or_default();
+            // Graham's bound: only the last run may leave the other workers idle.
+            (times().sum::<Duration>() - longest) / self.workers as u32 + longest
+        };
+        (0..self.parts).map(time).max().unwrap_or_default() + START_UP
+    }
+
+    /// Writes `job.sh` to the folder, and returns its path.
+    ///
+    /// # Errors
+    /// If the file cannot be written, or the current directory or executable is unknown.
+    pub fn write(&self) -> Result<PathBuf, String> {
+        let path = self.folder.join("job.sh");
+        let written =
+            fs::create_dir_all(self.folder).and_then(|()| fs::write(&path, self.script()?));
+        written.map_err(|error| format!("cannot write {}: {error}", path.display()))?;
+        Ok(path)
+    }
+
+    fn script(&self) -> io::Result<String> {
+        let Self { name, parts, before, .. } = self;
+        let mut options = vec![
+            format!("--job-name={name}"),
+            format!("--array=1-{parts}"),
+            format!("--time={}", self.time().as_secs().div_ceil(60)),
+            format!("--cpus-per-task={}", self.workers * self.cores),
+        ];
+        if let Some(bytes) = self.memory {
+            let bytes = bytes.saturating_mul(self.workers as u64);
+            // Headroom for the supervising process, and for overshoot between its polls.
+            let bytes = bytes.saturating_add(bytes / 10 + 200_000_000);
+            options.push(format!("--mem={}M", bytes.div_ceil(1_000_000)));
+        }
+        options.push(format!("--output={}", quoted_path(&self.folder.join("part-%a.out"))));
+        options.extend_from_slice(self.options);
+        let options = String::from_iter(options.iter().map(|it| format!("#SBATCH {it}\n")));
+        let after = String::from_iter(self.after.iter().map(|it| format!(" {}", quoted(it))));
+        let (here, program) =
+            (quoted_path(&env::current_dir()?), quoted_path(&env::current_exe()?));
+        Ok(format!(
+            "#!/bin/sh\n{options}# Resubmitting skips completed runs.\n\
+             part=${{SLURM_ARRAY_TASK_ID:?}}\ncd {here} || exit 1\n\
+             exec {program} {before} --shard \"$part/{parts}\"{after}\n"
+        ))
+    }
+}
+
+/// Submits a script with `sbatch`.
+///
+/// # Errors
+/// If `sbatch` cannot be run, or rejects the job.
+pub fn submit(script: &Path) -> Result<Submission, String> {
+    let output = Command::new("sbatch").arg(script).output();
+    let output = output.map_err(|error| format!("cannot run sbatch: {error}"))?;
+    let message = String::from_utf8_lossy(&output.stdout).trim().to_owned();
+    if !output.status.success() && message.is_empty() {
+        return Err(format!("sbatch failed: {}", String::from_utf8_lossy(&output.stderr).trim()));
+    }
+    Ok(Submission { message, status: output.status })
+}
+
+/// A path as one word of a POSIX shell.
+pub fn quoted_path(path: &Path) -> String {
+    quoted(&path.to_string_lossy())
+}
+
+fn quoted(text: &str) -> String {
+    let plain = |c: char| c.is_ascii_alphanumeric() || "-_./=,:@%+".contains(c);
+    if !text.is_empty() && text.chars().all(plain) {
+        text.into()
+    } else {
+        format!("'{}'", text.replace('\'', "'\\''"))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn shell_quoting() {
+        assert_eq!(
+            ["a/b-c=1", "", "a b", "it's"].map(quoted),
+            ["a/b-c=1", "''", "'a b'", "'it'\\''s'"]
+        );
+    }
+
+    #[test]
+    fn malformed_shards() {
+        for bad in ["", "2", "0/3", "4/3", "a/b"] {
+            assert!(bad.parse::<Shard>().is_err(), "{bad}");
+        }
+    }
+}

@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+//! What the verifier tells a project about its task, before it starts the analysis.
+
+use std::collections::BTreeSet;
+
+use serde::{Deserialize, Serialize};
+
+/// The first line of the output with `--describe`. The verifier goes on if it then reads a line.
+#[derive(Serialize, Deserialize, Default, Debug)]
+pub struct Description {
+    /// A digest of the options, the target and the code that the proof reaches. It depends neither on
+    /// the names of files nor on the numbers of lines.
+    pub digest: String,
+    /// Where that code is.
+    pub layout: Layout,
+    /// A digest of the whole preprocessed text, with its places.
+    pub text: String,
+    /// The functions outside system headers that the proof does not reach.
+    pub unreached: Vec<Body>,
+    /// The files that the preprocessor regards as system headers.
+    pub system_headers: BTreeSet<String>,
+    /// What the description follows from, besides the arguments; `None` if that is not known.
+    pub dependencies: Option<Dependencies>,
+}
+
+/// The places of the code in a digest. Two layouts for one digest correspond item by item.
+#[derive(Serialize, Deserialize, Default, PartialEq, Eq, Clone, Debug)]
+pub struct Layout {
+    /// The names of the files.
+    pub files: Vec<String>,
+    /// The index of the file and the number of each line.
+    pub lines: Vec<(usize, u32)>,
+}
+
+/// The body of a function.
+#[derive(Serialize, Deserialize, Debug)]
+pub struct Body {
+    /// The name of its file.
+    pub file: String,
+    /// The lines on which its statements end, in ascending order.
+    pub lines: Vec<u32>,
+}
+
+/// The parts of the file system that decide the output of a command.
+#[derive(Serialize, Deserialize, Default, Debug)]
+pub struct Dependencies {
+    /// The files that it has read.
+    pub files: BTreeSet<String>,
+    /// Further files that it may have looked for.
+    pub candidates: BTreeSet<String>,
+    /// The directories in which it searches for headers.
+    pub directories: BTreeSet<String>,
+    /// The headers that it may have searched there.
+    pub headers: BTreeSet<String>,
+    /// The paths at which it has found, or would have found, a program.
+    pub programs: BTreeSet<String>,
+}

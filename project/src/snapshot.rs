@@ -1,0 +1,222 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Results that stay valid while no file changes, after the direct mode of ccache.
+//!
+//! Unlike there, a snapshot also covers the absence of files, so a header that newly shadows another
+//! is noticed. Files are compared by content, and programs by size and time of modification.
+
+use std::collections::HashMap;
+use std::fs;
+use std::os::unix::fs::MetadataExt;
+use std::path::{Path, PathBuf};
+use std::sync::Mutex;
+use std::time::{Duration, SystemTime};
+
+use serde::{Deserialize, Serialize};
+
+use crate::cache::digest;
+use crate::description::Dependencies;
+
+/// The resolutions of time stamps with and without fractions of a second.
+const FINE_TICK: Duration = Duration::from_millis(20);
+const COARSE_TICK: Duration = Duration::from_secs(2);
+
+/// Macros whose values no file determines.
+const CLOCK_MACROS: [&str; 3] = ["__DATE__", "__TIME__", "__TIMESTAMP__"];
+
+/// The digests of files, each of which is read once. That of an absent file is empty.
+#[derive(Default)]
+pub(crate) struct Digests(Mutex<HashMap<PathBuf, String>>);
+
+impl Digests {
+    fn of(&self, path: &Path) -> String {
+        let mut known = self.0.lock().expect("hashing does not panic");
+        if let Some(found) = known.get(path) {
+            return found.clone();
+        }
+        let found = fs::read(path).map(|bytes| report::witness::file_hash(&bytes));
+        known.entry(path.into()).or_insert(found.unwrap_or_default()).clone()
+    }
+}
+
+/// The state of the dependencies of a command.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct Snapshot {
+    dependencies: Dependencies,
+    digest: String,
+}
+
+impl Snapshot {
+    /// The state that a command in `directory` has seen, which started at `start`. There is none if a
+    /// file may have changed since.
+    pub(crate) fn take(
+        dependencies: Dependencies,
+        directory: &Path,
+        start: SystemTime,
+    ) -> Option<Self> {
+        let digest = dependencies.digest(directory, &Digests::default());
+        let is_settled = |path: PathBuf| {
+            change_time(&path).is_none_or(|(time, resolution)| time + resolution < start)
+        };
+        let programs = dependencies.programs.iter().map(|path| directory.join(path));
+        let is_valid = dependencies.paths(directory).chain(programs).all(is_settled)
+            && dependencies.files.iter().all(|file| directory.join(file).is_file());
+        is_valid.then_some(Self { dependencies, digest })
+    }
+
+    pub(crate) fn is_current(&self, directory: &Path, digests: &Digests) -> bool {
+        self.dependencies.digest(directory, digests) == self.digest
+    }
+}
+
+/// When a file was last changed, and the resolution of that time.
+pub(crate) fn change_time(path: &Path) -> Option<(SystemTime, Duration)> {
+    let status = fs::metadata(path).ok().filter(fs::Metadata::is_file)?;
+    let time = Duration::new(status.ctime().try_into().ok()?, status.ctime_nsec().try_into().ok()?);
+    let resolution = if time.subsec_nanos() == 0 { COARSE_TICK } else { FINE_TICK };
+    Some((SystemTime::UNIX_EPOCH + time, resolution))
+}
+
+impl Dependencies {
+    fn paths(&self, directory: &Path) -> impl Iterator<Item = PathBuf> {
+        let searched = self.directories.iter().flat_map(move |searched| {
+            let searched = directory.join(searched);
+            self.headers.iter().map(move |header| searched.join(header))
+        });
+        self.files.iter().chain(&self.candidates).map(|path| directory.join(path)).chain(searched)
+    }
+
+    fn digest(&self, directory: &Path, digests: &Digests) -> String {
+        let stamp = |path: &String| {
+            let status = fs::metadata(directory.join(path));
+            format!(
+                "{:?}",
+                status.ok().map(|status| (status.len(), status.mtime(), status.mtime_nsec()))
+            )
+        };
+        let files = self.paths(directory).map(|path| digests.of(&path));
+        digest(files.chain(self.programs.iter().map(stamp)))
+    }
+
+    /// Adds the headers that the preprocessor may have looked for while reading the files. Returns
+    /// `None` if its output may depend on anything else.
+    pub(crate) fn with_headers(mut self, directory: &Path) -> Option<Self> {
+        for file in &self.files {
+            let bytes = fs::read(directory.join(file)).ok()?;
+            let text = String::from_utf8_lossy(&bytes).replace("\\\n", "");
+            if CLOCK_MACROS.iter().any(|name| text.contains(name)) {
+                return None;
+            }
+            let parent = Path::new(file).parent()?;
+            for reference in text.lines().flat_map(references) {
+                match reference {
+                    Reference::Angled(name) => _ = self.headers.insert(name.into()),
+                    Reference::Quoted(name) => {
+                        self.headers.insert(name.into());
+                        self.candidates.insert(parent.join(name).to_str()?.into());
+                    }
+                    Reference::ComputedInclude => {
+                        _ = self.directories.insert(parent.to_str()?.into())
+                    }
+                    Reference::Unknown => return None,
+                }
+            }
+        }
+        // These include the names that macros or options have given.
+        for (file, searched) in
+            self.files.iter().flat_map(|file| self.directories.iter().map(move |it| (file, it)))
+        {
+            if let Some(name) =
+                Path::new(file).strip_prefix(searched).ok().filter(|it| it.is_relative())
+            {
+                self.headers.insert(name.to_str()?.into());
+            }
+        }
+        Some(self)
+    }
+}
+
+/// How a directive names a file.
+#[derive(PartialEq, Eq, Debug)]
+enum Reference<'t> {
+    Angled(&'t str),
+    Quoted(&'t str),
+    /// An `#include` of a macro. Its file shows in the line markers.
+    ComputedInclude,
+    /// A macro names a file that is tested for or embedded, which leaves no line marker.
+    Unknown,
+}
+
+/// The files that a line may name.
+fn references(line: &str) -> Vec<Reference<'_>> {
+    fn literal(text: &str) -> Option<Reference<'_>> {
+        match text.trim_start().split_at_checked(1)? {
+            ("<", rest) => Some(Reference::Angled(rest.split_once('>')?.0)),
+            ("\"", rest) => Some(Reference::Quoted(rest.split_once('"')?.0)),
+            _ => None,
+        }
+    }
+    let directive = line.trim_start().strip_prefix('#').unwrap_or_default().trim_start();
+    let (name, operand) = directive.split_at(
+        directive.find(|c: char| c != '_' && !c.is_alphabetic()).unwrap_or(directive.len()),
+    );
+    let mut found = match name {
+        "include" | "include_next" | "import" => {
+            vec![literal(operand).unwrap_or(Reference::ComputedInclude)]
+        }
+        "embed" => vec![literal(operand).unwrap_or(Reference::Unknown)],
+        // The fallback for compilers that lack the operator.
+        "define" if operand.trim_start().starts_with("__has_") => return Vec::new(),
+        _ => Vec::new(),
+    };
+    for operator in ["__has_include", "__has_embed"] {
+        let operands = line.split(operator).skip(1);
+        let operands =
+            operands.filter_map(|it| it.trim_start_matches("_next").trim_start().strip_prefix('('));
+        found.extend(operands.map(|it| literal(it).unwrap_or(Reference::Unknown)));
+    }
+    found
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn directives_name_files() {
+        assert_eq!(references(" # include<a/b.h>"), [Reference::Angled("a/b.h")]);
+        assert_eq!(references("#include NAME"), [Reference::ComputedInclude]);
+        assert_eq!(
+            references("#if defined __has_include && __has_include (\"c.h\")"),
+            [Reference::Quoted("c.h")]
+        );
+        assert_eq!(references("#define HAS(x) __has_include(x)"), [Reference::Unknown]);
+        assert_eq!(references("#define __has_include(x) 0"), []);
+    }
+
+    #[test]
+    fn edits_and_new_headers_are_noticed() {
+        for (changed, is_noticed) in
+            [("a.c", true), ("x.h", true), ("first/x.h", true), ("first/y.h", true), ("z.h", false)]
+        {
+            let root = tempfile::tempdir().unwrap();
+            let root = root.path();
+            for name in ["first", "second"] {
+                fs::create_dir(root.join(name)).unwrap();
+            }
+            fs::write(root.join("a.c"), "#include \"x.h\"\n").unwrap();
+            fs::write(root.join("second/x.h"), "#if __has_include(<y.h>)\n#endif\n").unwrap();
+            let take = |start| {
+                let dependencies = Dependencies {
+                    files: ["a.c", "second/x.h"].map(String::from).into(),
+                    directories: ["first", "second"].map(String::from).into(),
+                    ..Dependencies::default()
+                };
+                Snapshot::take(dependencies.with_headers(root).unwrap(), root, start)
+            };
+            assert!(take(SystemTime::UNIX_EPOCH).is_none());
+            let snapshot = take(SystemTime::now() + 2 * COARSE_TICK).unwrap();
+            fs::write(root.join(changed), "").unwrap();
+            assert_eq!(snapshot.is_current(root, &Digests::default()), !is_noticed, "{changed}");
+        }
+    }
+}
