@@ -139,7 +139,8 @@ impl Code {
             rest = after;
         }
         kept.extend_from_slice(rest);
-        let ignored = places_of_assertions(if self.calls_handlers { &[] } else { &kept });
+        let mut ignored = places_of_assertions(if self.calls_handlers { &[] } else { &kept });
+        ignored.extend(unused_array_types(&kept));
         let starts_body = |token: &Token<'_>| token.text == "{}";
         for ((file, line), tokens) in &kept.iter().chunk_by(|token| place(token)) {
             let tokens = Vec::from_iter(tokens);
@@ -209,6 +210,17 @@ fn places_of_assertions(tokens: &[Token<'_>]) -> BTreeSet<usize> {
         }
     }
     found
+}
+
+/// The offsets of the names in `typedef TYPE NAME[..]` that occur nowhere else, so that they have no
+/// effect. Static assertions for C99 make them unique by the number of their line.
+fn unused_array_types(tokens: &[Token<'_>]) -> impl Iterator<Item = usize> {
+    let names = tokens.iter().tuple_windows().filter_map(|(keyword, _, name, bracket)| {
+        (keyword.text == "typedef" && bracket.text == "[").then_some(name)
+    });
+    let is_unused =
+        |name: &&Token<'_>| tokens.iter().filter(|it| it.text == name.text).count() == 1;
+    names.filter(is_unused).map(|name| name.start)
 }
 
 /// A file that the preprocessor has read.

@@ -41,6 +41,9 @@ int positive(void) {
 int divide(int n) {
   return 5 / n;
 }
+#define JOIN(a, b) a##b
+#define NAME(line) JOIN(assertion_, line)
+typedef char NAME(__LINE__)[1];
 ";
 
 fn create(root: &Path) {
