@@ -10,6 +10,7 @@ use cfa::exprs::contains;
 use cfa::{BinOp, CmpOp, ExprId, Exprs, Fault, FloatTy, IntTy, Operands};
 use num_integer::{div_ceil, div_floor};
 
+use crate::float_guards::check_float_conversion;
 use crate::integer::check_int128_conversion;
 
 /// Whether the mathematical result of `+`, `-` or `*` is outside of the operands' type.
@@ -171,19 +172,32 @@ pub fn check_truncation(out: &mut impl Emitter, value: ExprId, format: FloatTy, 
 
 /// Guards an implicit conversion.
 pub fn check_conversion(out: &mut impl Emitter, value: &Val, to: &Type) {
-    check_int128_conversion(out, value, to);
+    check_value_is_kept(out, Fault::LossyConversion, value, to);
+}
+
+/// Guards an explicit conversion.
+pub fn check_cast(out: &mut impl Emitter, value: &Val, to: &Type) {
+    check_value_is_kept(out, Fault::LossyCast, value, to);
+}
+
+fn check_value_is_kept(out: &mut impl Emitter, fault: Fault, value: &Val, to: &Type) {
+    check_float_conversion(out, value, to);
+    check_int128_conversion(out, fault, value, to);
     if let (Val::Int(value, Type::Int(_) | Type::BitInt(_)), Type::Int(to) | Type::BitInt(to)) =
         (value, to)
     {
-        check_narrowing(out, *value, *to);
+        check_fits(out, fault, *value, *to);
     }
 }
 
 /// Guards the implicit conversion of an integer, also to the width of a bit-field.
 pub fn check_narrowing(out: &mut impl Emitter, value: ExprId, to: IntTy) {
-    if out.is_checked(Fault::LossyConversion) && !contains(to, out.exprs().ty(value)) {
+    check_fits(out, Fault::LossyConversion, value, to);
+}
+
+fn check_fits(out: &mut impl Emitter, fault: Fault, value: ExprId, to: IntTy) {
+    if out.is_checked(fault) && !contains(to, out.exprs().ty(value)) {
         let cond = out.exprs().outside(value, to.min(), to.max());
-        let operands = Operands::Conversion { value, format: None, to };
-        out.guard(Fault::LossyConversion, cond, operands);
+        out.guard(fault, cond, Operands::Conversion { value, format: None, to });
     }
 }

@@ -80,9 +80,14 @@ pub fn saturated(out: &mut impl Emitter, value: Val) -> Val {
     out.value_of_words(&[word], &int(64, signed))
 }
 
-/// Guards an implicit conversion from or to a 128-bit integer.
-pub(crate) fn check_int128_conversion(out: &mut impl Emitter, value: &Val, to: &Type) {
-    if out.is_checked(Fault::LossyConversion)
+/// Guards a conversion from or to a 128-bit integer.
+pub(crate) fn check_int128_conversion(
+    out: &mut impl Emitter,
+    fault: Fault,
+    value: &Val,
+    to: &Type,
+) {
+    if out.is_checked(fault)
         && *to != Type::Bool
         && let (Some(from), Some(to)) = (value.ty().integer(), to.integer())
         && from.bits.max(to.bits) == 128
@@ -90,9 +95,7 @@ pub(crate) fn check_int128_conversion(out: &mut impl Emitter, value: &Val, to: &
     {
         let words = out.words(value.clone());
         circuit(out, |circuit| {
-            circuit.guard(Fault::LossyConversion, || {
-                Exact::input(circuit, &words, from.signed).exceeds(to)
-            });
+            circuit.guard(fault, || Exact::input(circuit, &words, from.signed).exceeds(to));
         });
     }
 }

@@ -21,7 +21,7 @@
 //!
 //! | Modules | Role |
 //! |---|---|
-//! | `scalar`, `guards` | operators on single words, and their checks |
+//! | `scalar`, `guards`, `float_guards` | operators on single words, and their checks |
 //! | `bit_precise`, `bits` | `_BitInt`; counts and permutations of bits |
 //! | `operators` | multiword operators: dispatch on types |
 //! | `integer`, `real`, `elementwise` | 128-bit integers; floating point; complex numbers and vectors |
@@ -31,6 +31,7 @@ mod bit_precise;
 mod bits;
 mod circuit;
 mod elementwise;
+mod float_guards;
 mod guards;
 mod integer;
 mod operators;
@@ -42,8 +43,9 @@ mod softfloat;
 pub use bit_precise::{bit_precise_arithmetic, convert_to_bit_precise, without_padding};
 pub use bits::{BitFunction, Digit, End, bit_function};
 pub use elementwise::{shuffle, value_of_elements};
+pub use float_guards::check_float_result;
+pub use guards::{check_cast, check_truncation, overflows};
 pub use guards::{check_conversion, check_narrowing, check_negation, check_operator};
-pub use guards::{check_truncation, overflows};
 pub use integer::{exact_arithmetic, saturated};
 pub use operators::{arithmetic, convert, extended_constant, unary};
 pub use real::{if_nearest, narrow_for_predicate, rint};

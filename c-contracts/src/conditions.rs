@@ -9,7 +9,7 @@ use std::fmt::Write;
 use c_syntax::tokens::Token;
 use itertools::Itertools;
 
-use crate::clauses::{Clause, LOOP_ENTRY, OBEYS, OLD, RESULT, contract_name};
+use crate::clauses::{Clause, Kind, LOOP_ENTRY, OBEYS, OLD, RESULT, contract_name};
 use crate::functions::stand_in;
 use crate::tokens::{self, Tokens};
 use crate::unit::Unit;
@@ -60,13 +60,19 @@ impl<'u, 't> Conditions<'u, 't> {
         't: 'c,
     {
         let mut text = String::new();
-        for conjunct in clauses.flat_map(|clause| conjuncts(clause.operand())) {
+        let parts = |clause: &'c Clause<'t>| {
+            conjuncts(clause.operand()).into_iter().map(|conjunct| (clause.kind, conjunct))
+        };
+        for (kind, conjunct) in clauses.flat_map(parts) {
             let (marker, condition) = (
                 self.unit.marker(conjunct[0].start),
                 self.formula(conjunct, mode, Position::Conjunct),
             );
             let _ = match mode {
-                Mode::Assume => write!(text, "{marker}__CPROVER_assume({condition});"),
+                Mode::Assume if kind == Kind::Requires => {
+                    write!(text, "{marker}__cpa_require({condition});")
+                }
+                Mode::Assume => write!(text, "{marker}__cpa_assume({condition});"),
                 Mode::Assert(function) => write!(text, "{marker}{function}({condition}, \"\");"),
             };
         }
@@ -168,7 +174,7 @@ impl<'u, 't> Conditions<'u, 't> {
             .filter(|_| [",", "?"].iter().all(|it| tokens::find(body, it).is_none()))?;
         let assumed = conjuncts(&body[arrow + 1..]).into_iter();
         let assumed = assumed.map(|it| {
-            format!("__CPROVER_assume({}), ", self.formula(it, Mode::Assume, Position::Conjunct))
+            format!("__cpa_assume({}), ", self.formula(it, Mode::Assume, Position::Conjunct))
         });
         let assumed = String::from_iter(assumed);
         Some(format!(

@@ -14,7 +14,7 @@ use crate::unit::{FunctionName, Unit};
 use crate::{Selection, Use};
 
 /// The generated entry function.
-const ENTRY: &str = "__cpa_contract_entry";
+pub const ENTRY: &str = "__cpa_contract_entry";
 
 /// A declaration or definition of a function at file scope.
 #[derive(Clone, Copy)]
@@ -362,6 +362,7 @@ pub(crate) fn apply(
                 "no file defines '{function}', whose contract is to be enforced"
             )));
         }
+        options.replacements.extend((!is_enforced).then(|| stand_in(function)));
         let has_contract = |unit: &Unit<'_>| {
             contracts(unit).is_ok_and(|all| all.iter().any(|it| it.declaration.name == name))
         };

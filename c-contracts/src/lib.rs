@@ -15,7 +15,7 @@
 //! let selection = Selection { enforced: vec!["next".into()], ..Selection::default() };
 //! let mut options = cfa::Options::default();
 //! apply(&mut sources, &selection, &mut options)?;
-//! assert!(sources[0].text.contains("__CPROVER_assume(n < 9)") && options.entry != "main");
+//! assert!(sources[0].text.contains("__cpa_require(n < 9)") && options.entry != "main");
 //! # Ok::<(), c_syntax::error::LoadError>(())
 //! ```
 //!
@@ -39,6 +39,7 @@ mod unit;
 use c_syntax::error::LoadError;
 use cfa::{Options, Source};
 
+pub use crate::functions::ENTRY;
 use crate::unit::Unit;
 
 /// A function, and the function whose contract stands for it.
@@ -149,6 +150,7 @@ pub fn apply(
     }
     functions::apply(&mut units, selection, options, &mut notes)?;
     options.frame_slots = units.iter().filter_map(|unit| unit.frame_slots).max();
+    options.has_inferred_frames = units.iter().any(|unit| unit.has_inferred_frames);
     options.faults.extend(options.frame_slots.map(|_| cfa::Fault::OutsideFrame));
     options.line_markers = true;
     sources.iter_mut().zip(units).for_each(|(source, unit)| source.text = unit.finish());

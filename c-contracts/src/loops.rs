@@ -43,6 +43,7 @@ pub(crate) fn apply(unit: &mut Unit<'_>) -> Result<(), LoadError> {
         let Some(found) = find(unit, group).map_err(|error| unit.locate(error))? else { continue };
         let code = code(unit, group, &found, number).map_err(|error| unit.locate(error))?;
         unit.frame_slots = unit.frame_slots.max(Some(code.slots));
+        unit.has_inferred_frames |= group.of(Kind::Assigns).next().is_none();
         loops.push((found, code));
     }
     // What closes a statement precedes what opens the next one, and inner loops close first.

@@ -55,6 +55,8 @@ pub(crate) struct Unit<'t> {
     pub(crate) appendix: String,
     /// The most targets of a frame condition that is checked, if there is one.
     pub(crate) frame_slots: Option<usize>,
+    /// Whether a loop has a contract without `assigns`.
+    pub(crate) has_inferred_frames: bool,
 }
 
 impl<'t> Unit<'t> {
@@ -78,6 +80,7 @@ impl<'t> Unit<'t> {
             edits: Vec::new(),
             appendix: String::new(),
             frame_slots: None,
+            has_inferred_frames: false,
         })
     }
 

@@ -52,6 +52,8 @@ pub trait Caller: Emitter + Sized {
     fn state(&mut self, types: Vec<IntTy>) -> Vec<VarId>;
     /// Any value of a scalar type.
     fn havoc(&mut self, origin: HavocOrigin, ty: &Type) -> Val;
+    /// Gives bytes any values; the range must be checked.
+    fn havoc_bytes(&mut self, to: ExprId, size: ExprId, unit: u32);
     /// An input, as from `__VERIFIER_nondet_` with this suffix.
     fn input(&mut self, suffix: &str) -> Val;
     /// A value of a scalar type that is chosen once per execution and `subject`.

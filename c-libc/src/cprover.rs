@@ -11,11 +11,12 @@ use crate::{Call, Caller};
 /// The number of applications of an uninterpreted function that are remembered.
 const APPLICATIONS: usize = 24;
 
-/// Expands a call of one of these functions; `None` for others.
-pub fn cprover(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
-    let name = call.name.strip_prefix("__CPROVER_")?;
+/// Expands a call of `__CPROVER_name`, if that is one of these functions or works on arrays.
+pub fn cprover(out: &mut impl Caller, name: &str, call: &Call<'_>) -> Option<Val> {
     if name.starts_with("uninterpreted_") {
         uninterpreted(out, call)
+    } else if name.starts_with("array_") || name.starts_with("havoc_") {
+        crate::cprover_arrays::expand(out, name, call)
     } else {
         predicate(out, name, call)
     }

@@ -24,7 +24,7 @@
 //! | `caller` | the interface to the lowering |
 //! | `printf`, `scanf`, `sscanf`, `format` | formatted output and input |
 //! | `math`, `builtins`, `bits`, `overflow`, `atomic` | `<math.h>`, `<stdbit.h>` and type-generic builtins |
-//! | `cprover` | CBMC's predicates and uninterpreted functions |
+//! | `cprover`, `cprover_arrays` | CBMC's predicates, uninterpreted functions and functions on arrays |
 //! | `preconditions`, `format_checks`, `members` | checks of arguments |
 
 mod atomic;
@@ -32,6 +32,7 @@ mod bits;
 mod builtins;
 mod caller;
 mod cprover;
+mod cprover_arrays;
 mod declared;
 mod environment;
 mod format;

@@ -112,6 +112,11 @@ pub fn belongs_to_implementation(name: &str) -> bool {
         || has_global_effects(rest)
 }
 
+/// Whether a name is reserved for the harness language of CBMC.
+pub fn belongs_to_cbmc(name: &str) -> bool {
+    name.strip_prefix("__CPROVER_").is_some_and(|rest| !rest.starts_with("file_local_"))
+}
+
 /// Whether a name that is called without a declaration may be an operator or a builtin of the
 /// compiler, which is unlike any function without a body.
 pub fn may_be_operator(name: &str) -> bool {

@@ -388,6 +388,8 @@ pub struct Ast<'a> {
     pub static_assertions: Vec<u32>,
     /// The names whose addresses were taken in definitions that have been removed.
     pub taken_in_removed_code: Vec<&'a str>,
+    /// The pragmas that switch checks; the parser leaves them to its caller.
+    pub check_pragmas: crate::check_pragmas::CheckPragmas,
     /// The syntax errors in function bodies, which have been left empty.
     pub errors: Vec<ParseError>,
 }

@@ -9,10 +9,12 @@ use crate::error::ParseError;
 use crate::tokens::tokenize;
 
 /// CBMC's names of the checks that can be switched locally.
-const CHECKS: [(&str, &[Fault]); 6] = [
+const CHECKS: [(&str, &[Fault]); 8] = [
     ("signed-overflow", &[Fault::SignedOverflow, Fault::DivisionOverflow, Fault::ShiftOverflow]),
     ("unsigned-overflow", &[Fault::UnsignedOverflow]),
-    ("conversion", &[Fault::LossyConversion, Fault::FloatToInteger]),
+    ("conversion", &[Fault::LossyConversion, Fault::LossyCast, Fault::FloatToInteger]),
+    ("float-overflow", &[Fault::FloatOverflow]),
+    ("nan", &[Fault::NotANumber]),
     ("div-by-zero", &[Fault::DivisionByZero]),
     ("undefined-shift", &[Fault::ShiftCount, Fault::ShiftNegative]),
     ("pointer-overflow", &[Fault::PointerLeavesObject]),
@@ -22,7 +24,7 @@ const CHECKS: [(&str, &[Fault]); 6] = [
 type Settings = BTreeMap<Fault, bool>;
 
 /// The pragmas of one translation unit.
-#[derive(Default, Debug)]
+#[derive(Clone, Default, Debug)]
 pub struct CheckPragmas {
     /// The settings from each offset on, in ascending order.
     changes: Vec<(u32, Settings)>,
@@ -37,7 +39,7 @@ impl CheckPragmas {
     /// A `#pragma CPROVER` of another form, or a `pop` without its `push`.
     pub fn of(text: &str) -> Result<Self, ParseError> {
         let mut pragmas = Self::default();
-        if !text.contains("pragma CPROVER") {
+        if !(text.contains("pragma") && text.contains("CPROVER")) {
             return Ok(pragmas);
         }
         let (mut settings, mut stack) = (Settings::new(), Vec::new());

@@ -141,6 +141,8 @@ fn parse<'a>(
             skipped.get(file).cloned().unwrap_or_default(),
         )
         .map_err(|error| error.locate(source, options.line_markers))?;
+        ast.check_pragmas = c_syntax::check_pragmas::CheckPragmas::of(&source.text)
+            .map_err(|error| error.locate(source, options.line_markers))?;
         c_libc::forget_inline_copies(&mut ast, &source.text);
         ast.handlers.extend(options.firmware.handlers.iter().map(|it| (&*it.name, false)));
         parsed.push(ast);

@@ -33,6 +33,12 @@ pub enum Category {
     UnsignedOverflow,
     /// Implicit integer conversions that change the value.
     Conversion,
+    /// Integer casts that change the value.
+    Cast,
+    /// Floating-point operations and conversions with an infinite result from finite operands.
+    FloatOverflow,
+    /// Floating-point operations that produce a NaN from numbers.
+    Nan,
     /// Pointer arithmetic that leaves its object, even if the result is not accessed.
     PointerArithmetic,
     /// Accesses through misaligned pointers.
@@ -41,7 +47,7 @@ pub enum Category {
 
 impl Category {
     /// All categories with their names on the command line.
-    pub const ALL: [(Self, &str); 11] = [
+    pub const ALL: [(Self, &str); 14] = [
         (Self::Assertions, "assertions"),
         (Self::Memory, "memory"),
         (Self::Overflow, "overflow"),
@@ -51,6 +57,9 @@ impl Category {
         (Self::Uninitialized, "uninitialized"),
         (Self::UnsignedOverflow, "unsigned-overflow"),
         (Self::Conversion, "conversion"),
+        (Self::Cast, "cast"),
+        (Self::FloatOverflow, "float-overflow"),
+        (Self::Nan, "nan"),
         (Self::PointerArithmetic, "pointer-arithmetic"),
         (Self::Alignment, "alignment"),
     ];
@@ -155,6 +164,9 @@ faults! {
     UninitializedRead: Uninitialized, "uninitialized-read", 457, "use of an uninitialized value";
     UnsignedOverflow: UnsignedOverflow, "unsigned-overflow", 190, "unsigned integer wrap-around";
     LossyConversion: Conversion, "lossy-conversion", 681, "implicit conversion that changes the value";
+    LossyCast: Cast, "lossy-cast", 681, "cast that changes the value";
+    FloatOverflow: FloatOverflow, "float-overflow", 682, "floating-point overflow";
+    NotANumber: Nan, "not-a-number", 682, "floating-point operation whose result is not a number";
     PointerLeavesObject: PointerArithmetic, "pointer-leaves-object", 823, "pointer arithmetic that leaves its object";
     MisalignedAccess: Alignment, "misaligned-access", 758, "access through a misaligned pointer";
 }

@@ -35,6 +35,7 @@ pub mod liveness;
 pub mod location;
 pub mod loops;
 mod machine_model;
+mod marks;
 pub mod names;
 pub mod objects;
 mod path_program;
@@ -67,6 +68,7 @@ pub use machine_model::{
     Architecture, BitFields, Compiler, Dialect, Extent, MARGIN, MachineModel, Packing,
     ZeroedPadding,
 };
+pub use marks::Mark;
 pub use numeric::floats;
 pub use objects::{Module, ObjectOp, PointerExpr, removed_by_passes};
 pub use program::{

@@ -97,8 +97,16 @@ pub struct Options {
     pub firmware: Firmware,
     /// Whether the objects with static storage that are not `const` start with any values.
     pub nondet_static: bool,
+    /// The names of those that keep their initial values nevertheless.
+    pub initialised_statics: Vec<String>,
     /// The most targets of a frame condition, if contracts have been applied whose writes are checked.
     pub frame_slots: Option<usize>,
+    /// Whether one of the frame conditions is inferred, so that a write outside of it is no error.
+    pub has_inferred_frames: bool,
+    /// The functions that stand for calls which are replaced by contracts.
+    pub replacements: Vec<String>,
+    /// Whether assumptions and replaced calls get [`Mark`](crate::Mark)s.
+    pub marks_restrictions: bool,
 }
 
 /// The prefix of the function that takes the place of one with a contract.
@@ -120,7 +128,11 @@ impl Default for Options {
             unwinding: Unwinding::default(),
             firmware: Firmware::default(),
             nondet_static: false,
+            initialised_statics: Vec::new(),
             frame_slots: None,
+            has_inferred_frames: false,
+            replacements: Vec::new(),
+            marks_restrictions: false,
         }
     }
 }
@@ -161,7 +173,7 @@ pub struct Program {
     /// The loops of all functions.
     pub loops: Loops,
     /// All reachable call sites, also of functions without a body: the name of the function and the
-    /// node where the call happens next, its arguments being evaluated.
+    /// node where the call happens next, its arguments being evaluated. Also the [`Mark`](crate::Mark)s.
     pub calls: Vec<(Arc<str>, NodeId, Span)>,
     /// The called functions and the labels in the source of each function, reachable or not.
     pub mentions: Vec<(Arc<str>, FuncId)>,

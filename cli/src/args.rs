@@ -257,6 +257,11 @@ fn categories(name: &str) -> Result<BTreeSet<Category>, String> {
     })
 }
 
+fn identifier(text: &str) -> Result<String, String> {
+    let is_name = text.chars().all(|it| it.is_alphanumeric() || matches!(it, '_' | '$'));
+    is_name.then(|| text.into()).ok_or_else(|| "expected the name of a variable".into())
+}
+
 // The arguments, shared by both commands, that determine how the program is read.
 #[derive(Clone, Debug, clap::Args)]
 pub(crate) struct InputArgs {
@@ -264,8 +269,8 @@ pub(crate) struct InputArgs {
     #[arg(long, value_name = "FILE", help_heading = "What to check")]
     pub(crate) spec: Option<PathBuf>,
     /// What to check, separated by commas: assertions, memory, overflow, division, shift (these five
-    /// by default), leaks, uninitialized, unsigned-overflow, conversion, pointer-arithmetic, alignment;
-    /// also `default` and `all`.
+    /// by default), leaks, uninitialized, unsigned-overflow, conversion, cast, float-overflow, nan,
+    /// pointer-arithmetic, alignment; also `default` and `all`.
     #[arg(long, value_name = "LIST", value_delimiter = ',', conflicts_with = "spec")]
     #[arg(value_parser = categories, help_heading = "What to check")]
     pub(crate) checks: Vec<BTreeSet<Category>>,
@@ -308,6 +313,10 @@ pub(crate) struct InputArgs {
     /// Let all static objects that are not `const` start with any values.
     #[arg(long, help_heading = "Environment")]
     pub(crate) nondet_static: bool,
+    /// The same, except for the objects with this name; may be repeated. It also applies to
+    /// --enforce-contract.
+    #[arg(long, value_name = "NAME", value_parser = identifier, help_heading = "Environment")]
+    pub(crate) nondet_static_exclude: Vec<String>,
     /// Check a function against its contract, or against that of another one. Static objects start
     /// with any values, and no harness is needed.
     #[arg(

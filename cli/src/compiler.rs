@@ -143,7 +143,9 @@ impl Compiler {
                     command.arg("-isystem").arg(directory);
                 }
                 // `__NO_CTYPE` avoids glibc's character tables, which exist only in its binary.
-                command.args(["-E", "-D__NO_CTYPE", "-D__CPA_VERIFY__"]).args(&self.preprocessor);
+                command
+                    .args(["-E", "-D__NO_CTYPE", "-D__CPA_VERIFY__", "-D__CPROVER__"])
+                    .args(&self.preprocessor);
                 command.arg("-I").arg(scratch.path())
             }
         };

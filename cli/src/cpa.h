@@ -15,8 +15,9 @@ void __assert_fail(const char *, const char *, unsigned, const char *) __attribu
 #define cpa_assert(condition) \
   ((condition) ? (void)0 : __assert_fail(#condition, __FILE__, __LINE__, __func__))
 
-/* Contracts. Any other compiler sees nothing of them. */
+/* Coverage goals and contracts. Any other compiler sees nothing of them. */
 #ifdef __CPA_VERIFY__
+#define cpa_cover(condition) __CPROVER_cover(!!(condition))
 #define cpa_requires(...) __CPROVER_requires(__VA_ARGS__)
 #define cpa_ensures(...) __CPROVER_ensures(__VA_ARGS__)
 #define cpa_assigns(...) __CPROVER_assigns(__VA_ARGS__)
@@ -32,6 +33,7 @@ void __assert_fail(const char *, const char *, unsigned, const char *) __attribu
 #define cpa_forall(i, from, to, holds) __CPROVER_forall { size_t i; ((size_t)(from) <= i && i < (size_t)(to)) ==> (holds) }
 #define cpa_exists(i, from, to, holds) __CPROVER_exists { size_t i; (size_t)(from) <= i && i < (size_t)(to) && (holds) }
 #else
+#define cpa_cover(condition) ((void)0)
 #define cpa_requires(...)
 #define cpa_ensures(...)
 #define cpa_assigns(...)

@@ -88,7 +88,8 @@ impl Input {
                 .insert("'inline' and integer constants mean the same in C90 as in C11".into());
         }
         let mut options = Options {
-            nondet_static: args.nondet_static,
+            nondet_static: args.nondet_static || !args.nondet_static_exclude.is_empty(),
+            initialised_statics: args.nondet_static_exclude.clone(),
             machine: target.machine,
             dialect,
             entry: args.entry_function.as_ref().unwrap_or(&config.entry_function).clone(),

@@ -40,6 +40,7 @@ mod queries;
 mod results;
 mod session;
 mod timeline;
+mod vacuity;
 mod validate;
 
 const VERSION: &str = env!("CARGO_PKG_VERSION");

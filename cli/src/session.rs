@@ -22,10 +22,7 @@ use crate::monitor::{Monitor, Observed};
 use crate::results::Results;
 use crate::timeline::{Phase, Timeline};
 use crate::validate::{self, Validator, Validity};
-use crate::{Failure, description, dump, limits, output};
-
-/// The most CPU time for deciding whether a proof is vacuous.
-const VACUITY_TIME: Duration = Duration::from_secs(2);
+use crate::{Failure, description, dump, limits, output, vacuity};
 
 /// How long cancelled stages get to report their statistics.
 const STATISTICS_GRACE: Duration = Duration::from_millis(500);
@@ -95,8 +92,11 @@ impl Session {
         self.begin_phase(Phase::Loading, "reading the program");
         let needs_all = args.dump.is_some() || args.validate_witness.is_some();
         let loader = if needs_all { cfa_c::load } else { cfa_c::load_reachable };
-        let options =
-            cfa::Options { loop_sites: config.needs_loop_sites(), ..input.options.clone() };
+        let options = cfa::Options {
+            loop_sites: config.needs_loop_sites(),
+            marks_restrictions: !needs_all && args.input.spec.is_none(),
+            ..input.options.clone()
+        };
         let entry = Entry::new(input, &options, args)?;
         if let Some(path) = &args.write_harness {
             return Ok(Some(Reply::Text(entry.write(path)?)));
@@ -263,18 +263,13 @@ impl Session {
             self.begin_phase(Phase::Confirmation, "confirming the violations");
         }
         results.execute(&mut summary)?;
+        if cfa::Mark::Cover.sites(program).next().is_some() {
+            self.begin_phase(Phase::Validation, "searching for the coverage goals");
+            vacuity::cover(self, program, &mut summary)?;
+        }
         if summary.verdict == VerdictLine::True && args.input.spec.is_none() {
             self.begin_phase(Phase::Validation, "checking for vacuity");
-            let mut verifier = self.verifier();
-            verifier.config.time_cpu = Some(
-                verifier.config.time_cpu.map_or(VACUITY_TIME, |left| VACUITY_TIME.min(left / 2)),
-            );
-            if verifier.is_vacuous(program, &self.cancel)? {
-                let entry = &program.func(program.main).name;
-                summary.warnings.push(format!(
-                    "TRUE is vacuous: the assumptions exclude every execution of '{entry}'"
-                ));
-            }
+            vacuity::check(self, program, &mut summary)?;
         }
         if args.self_check {
             self.begin_phase(Phase::Validation, "validating the witness");

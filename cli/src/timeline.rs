@@ -13,7 +13,7 @@ pub(crate) enum Phase {
     Preprocessing,
     Loading,
     Verifier(Activity),
-    /// The check for vacuity, and witness validation.
+    /// The check for vacuity, coverage goals, and witness validation.
     Validation,
     Confirmation,
     Output,

@@ -125,8 +125,10 @@ impl<'p> Facts<'p> {
     fn add_source_effects(&mut self) {
         let program = self.program;
         if program.options.undefined_functions != UndefinedFunctions::Skip {
-            for (name, node, _) in
-                program.calls.iter().filter(|(_, node, _)| !self.targets.contains(node))
+            for (name, node, _) in program
+                .calls
+                .iter()
+                .filter(|(name, node, _)| !self.targets.contains(node) && !cfa::Mark::is_name(name))
             {
                 let noreturn =
                     program.node(*node).leaving.is_empty() && !TERMINATORS.contains(&&**name);

@@ -20,7 +20,7 @@ const SETTINGS: &str = "HARNESS_ENTRY PROOF_SOURCES PROJECT_SOURCES DEFINES INCL
     CHECK_FUNCTION_CONTRACTS CHECK_FUNCTION_CONTRACTS_REC USE_FUNCTION_CONTRACTS APPLY_LOOP_CONTRACTS";
 
 /// CBMC's checks, as in `--NAME-check`, with the categories that stand for them.
-const CHECKS: [(&str, &str); 9] = [
+const CHECKS: [(&str, &str); 12] = [
     ("bounds", "memory"),
     ("pointer", "memory"),
     ("signed-overflow", "overflow"),
@@ -28,6 +28,9 @@ const CHECKS: [(&str, &str); 9] = [
     ("undefined-shift", "shift"),
     ("unsigned-overflow", "unsigned-overflow"),
     ("conversion", "conversion"),
+    ("conversion", "cast"),
+    ("float-overflow", "float-overflow"),
+    ("nan", "nan"),
     ("pointer-overflow", "pointer-arithmetic"),
     ("memory-leak", "leaks"),
 ];
@@ -40,8 +43,7 @@ const NEUTRAL: &str = "--flush --trace --slice-formula --unwinding-assertions --
     --refine --refine-arrays --arrays-uf-always --no-array-field-sensitivity";
 const NEUTRAL_WITH_VALUE: &str = "--object-bits --external-sat-solver --sat-solver --verbosity --max-field-sensitivity-array-size";
 /// Options that have no counterpart. The proof runs without them, and its result says so.
-const NOT_HONOURED: &str = "--float-overflow-check --nan-check --pointer-primitive-check \
-                            --enum-range-check --no-unwinding-assertions";
+const NOT_HONOURED: &str = "--pointer-primitive-check --enum-range-check --no-unwinding-assertions";
 
 fn is_among(list: &str, word: &str) -> bool {
     list.split(' ').any(|known| known == word)
@@ -148,9 +150,6 @@ fn translate<'w>(
             not_honoured.insert(format!("--no-{check}-check"));
         }
     }
-    if categories.contains("conversion") {
-        not_honoured.insert("--conversion-check for explicit casts".into());
-    }
     let checks = format!("--checks={}", Vec::from_iter(categories).join(","));
     Ok(flags.into_iter().chain(bounds).chain(unwind).chain([checks]).collect())
 }
@@ -162,11 +161,11 @@ mod tests {
     #[test]
     fn each_option_is_honoured_or_named() {
         let mut named = BTreeSet::new();
-        let words =
-            "--object-bits 8 --no-div-by-zero-check --unwind 2 --nan-check --no-bounds-check";
+        let words = "--object-bits 8 --no-div-by-zero-check --unwind 2 --nan-check --no-bounds-check \
+             --enum-range-check";
         let arguments = translate(words.split(' '), &mut named).unwrap();
-        assert_eq!(arguments, ["--unwind=2", "--checks=assertions,memory,overflow,shift"]);
-        assert_eq!(Vec::from_iter(&named), ["--nan-check", "--no-bounds-check"]);
+        assert_eq!(arguments, ["--unwind=2", "--checks=assertions,memory,nan,overflow,shift"]);
+        assert_eq!(Vec::from_iter(&named), ["--enum-range-check", "--no-bounds-check"]);
         assert!(translate(["--depth"].into_iter(), &mut named).unwrap_err().contains("--depth"));
     }
 }

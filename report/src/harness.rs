@@ -254,6 +254,9 @@ fn other_functions(program: &Program, property: &Property, text: &mut String) {
             let _ = writeln!(text, "void {name}(int condition) {{ if (!condition) _exit(0); }}");
         }
     }
+    if missing(cfa::Mark::Cover.name()) {
+        text.push_str("void __CPROVER_cover(int condition) {}\n");
+    }
     for name in called.iter().filter(|name| missing(name) && !violation(name)) {
         let failure = match (violation(assertions::FAILURE), *name) {
             (true, _) => format!("_exit({REACHED});"),

@@ -6,6 +6,7 @@ use serde::{Serialize, Serializer};
 use serde_json::{Map, Value, json};
 
 use crate::checks::{CheckResult, Doubt};
+use crate::coverage::{Goal, GoalStatus};
 use crate::review::{CauseGroup, Review};
 use crate::summary::Summary;
 use crate::verdict::VerdictLine;
@@ -126,6 +127,7 @@ impl Summary {
             "assumptions": self.assumptions,
             "assumed_contracts": self.assumed_contracts,
             "counterexample": self.violation().map(counterexample),
+            "goals": Value::from_iter(self.goals.iter().map(goal)),
             "invariants": Value::from_iter(invariants),
             "statistics": Value::from_iter(statistics),
             "times": Value::from_iter(times),
@@ -139,6 +141,17 @@ impl Summary {
 
 fn place(at: &Location) -> Value {
     json!({"file": at.file, "line": at.line, "column": at.column})
+}
+
+fn goal(goal: &Goal) -> Value {
+    let mut entry = place(&goal.source.location);
+    entry["status"] = goal.status.name().into();
+    match &goal.status {
+        GoalStatus::Satisfied(inputs) => entry["inputs"] = json!(inputs),
+        GoalStatus::Open(reason) => entry["reason"] = json!(reason),
+        GoalStatus::Unsatisfiable => {}
+    }
+    entry
 }
 
 fn check(check: &CheckResult) -> CheckEntry<'_> {

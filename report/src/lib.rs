@@ -14,6 +14,7 @@
 //! - `review`: the same by file, function and cause.
 //! - [`text`], `json`, `sarif`: its renderings.
 //! - [`violation`], `objects`, `final_state`: the explanation of a counterexample.
+//! - [`coverage`]: the results of coverage goals.
 //! - [`source`]: from preprocessed text back to the user's lines.
 //! - [`inputs`], [`counterexample`], [`path`]: test vectors and sliced error traces.
 //! - [`harness`], [`sanitizers`], `fault_injection`, `stdio_stubs`: executable counterexamples.
@@ -25,6 +26,7 @@
 pub mod checks;
 mod constraint;
 pub mod counterexample;
+pub mod coverage;
 mod environment;
 pub mod external;
 mod fault_injection;

@@ -51,6 +51,7 @@ fn phrases(fault: Fault) -> &'static [&'static str] {
         | Fault::UnwindingBound
         | Fault::OutsideFrame => &[],
         Fault::IncompatibleCall | Fault::IncompatibleObject => &[],
+        Fault::LossyCast | Fault::FloatOverflow | Fault::NotANumber => &[],
         Fault::UseAfterFree => &["heap-use-after-free"],
         Fault::UseAfterScope => &["stack-use-after-"],
         Fault::OutOfBoundsRead | Fault::OutOfBoundsWrite | Fault::OutOfBoundsPointer => &[

@@ -8,6 +8,7 @@ use cfa::{Fault, MachineModel};
 use serde::{Deserialize, Serialize};
 
 use crate::checks::{CheckResult, Status};
+use crate::coverage::Goal;
 use crate::verdict::VerdictLine;
 use crate::violation::Violation;
 
@@ -52,6 +53,8 @@ pub struct Summary {
     pub wraps: bool,
     /// The checks in source order. Limitations are listed only if they are unknown.
     pub checks: Vec<CheckResult>,
+    /// The coverage goals in source order.
+    pub goals: Vec<Goal>,
     /// Loop invariants, if requested.
     pub invariants: Vec<(Location, String)>,
 }

@@ -53,6 +53,7 @@ impl Summary {
             lines.extend(review.open_lines(style));
             lines.extend(review.table(style));
             lines.extend(self.table());
+            lines.extend(self.goals.iter().flat_map(|goal| goal.lines(style.limit())));
             lines.extend(self.scope());
             lines.extend(self.notes.iter().map(|note| format!("Note: {note}")));
             lines.extend(self.assumptions.iter().map(|text| format!("Assumed: {text}")));

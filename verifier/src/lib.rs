@@ -66,3 +66,4 @@ pub use portfolio::Preemption;
 pub use results::{SearchReport, StageReport, Verification};
 pub use run::{Until, Verifier};
 pub use task::Task;
+pub use vacuity::{Condition, Vacuity};

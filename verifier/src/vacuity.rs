@@ -1,54 +1,160 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Vacuity detection: assumptions that no execution satisfies make every later check hold.
+//! Reachability of [`Mark`]s: assumptions that no execution satisfies, which make later checks hold
+//! vacuously, and coverage goals.
 
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+use std::time::Duration;
 
-use cfa::Program;
-use cpa_core::{CancelToken, Check, CheckId, CheckKind, Reason, Verdict};
+use cfa::{FuncId, Mark, NodeId, Program, Span};
+use cfa_analysis::CallGraph;
+use cpa_core::{CancelToken, Check, CheckId, CheckKind, Outcome, Reason, Verdict};
 
-use crate::{Error, Until, Verifier};
+use crate::{Config, Error, Until, Verifier};
+
+/// What is established about the assumptions of a proof.
+#[derive(Clone, Debug, Default)]
+pub struct Vacuity {
+    /// Whether the program has an end, which no execution reaches.
+    pub is_total: bool,
+    /// The restrictions that some execution fails and none satisfies, in source order.
+    pub unsatisfiable: Vec<Condition>,
+}
+
+/// A construct with marks.
+#[derive(Clone, Debug)]
+pub struct Condition {
+    /// Its kind.
+    pub mark: Mark,
+    /// Its text.
+    pub span: Span,
+    /// The function that contains it.
+    pub func: FuncId,
+    /// The locations of `mark`.
+    marked: Vec<NodeId>,
+    /// The locations at which it has held.
+    satisfied: Vec<NodeId>,
+}
+
+/// The constructs with one of the marks that the entry function may call, in source order.
+fn conditions(program: &Program, marks: &[Mark]) -> Vec<Condition> {
+    let key = |span: Span| (span.file, span.start, span.end);
+    let mut found = BTreeMap::new();
+    for &mark in marks {
+        for (node, span) in mark.sites(program) {
+            let func = program.node(node).func;
+            let new = Condition { mark, span, func, marked: Vec::new(), satisfied: Vec::new() };
+            found.entry(key(span)).or_insert(new).marked.push(node);
+        }
+    }
+    for (node, span) in Mark::Satisfied.sites(program) {
+        found.entry(key(span)).and_modify(|it| it.satisfied.push(node));
+    }
+    if found.is_empty() {
+        return Vec::new();
+    }
+    let called = CallGraph::new(program).reachable([program.main]);
+    let is_called = |node: &NodeId| called.contains(&program.node(*node).func);
+    found.into_values().filter(|it| it.marked.iter().any(is_called)).collect()
+}
+
+/// The locations at which the program ends; without one, it must at least get to its loops.
+fn ends(program: &Program) -> Vec<NodeId> {
+    let exit = program.func(program.main).body.map(|body| body.exit);
+    let exit = exit.filter(|&exit| !program.node(exit).entering.is_empty());
+    let mut heads = program.loops.heads.iter().copied();
+    let head = heads.rfind(|&head| program.node(head).func == program.main);
+    let exits = program.calls.iter().filter(|call| &*call.0 == "exit").map(|call| call.1);
+    exit.or(head).into_iter().chain(exits).collect()
+}
+
+/// The unwinding bounds of a proved program suffice, so they do not weaken the result.
+fn is_unreachable(outcome: &Outcome) -> bool {
+    matches!(outcome.verdict(), Verdict::True | Verdict::Unknown(Reason::Bounded(_)))
+}
 
 impl Verifier {
-    /// Whether the program makes assumptions and has an end, which it provably never reaches within
-    /// its unwinding bounds. False also if the limits do not suffice to decide that.
+    /// Looks for assumptions that cannot be satisfied, in a program whose checks are all proved. What
+    /// the limits leave open is not reported.
+    ///
+    /// The first search is for an execution that ends. It also shows that the assumptions on its way
+    /// are satisfiable. If there is one, the other assumptions get only the time `for_branches`.
     ///
     /// # Errors
     /// As for [`Verifier::verify`].
-    pub fn is_vacuous(&self, program: &Arc<Program>, cancel: &CancelToken) -> Result<bool, Error> {
-        let calls = |name: &'static str| {
-            program.calls.iter().filter(move |call| &*call.0 == name).map(|call| call.1)
-        };
-        let main = program.func(program.main);
-        let exit =
-            main.body.map(|body| body.exit).filter(|&exit| !program.node(exit).entering.is_empty());
-        // A program without an end must at least get to its loops.
-        let heads = program
-            .loops
-            .heads
-            .iter()
-            .copied()
-            .rfind(|&head| program.node(head).func == program.main);
-        if calls("__VERIFIER_assume").next().is_none() {
-            return Ok(false);
+    pub fn vacuity(
+        &self,
+        program: &Arc<Program>,
+        for_branches: Duration,
+        cancel: &CancelToken,
+    ) -> Result<Vacuity, Error> {
+        let mut open = conditions(program, &Mark::RESTRICTIONS);
+        if program.calls.iter().all(|call| &*call.0 != "__VERIFIER_assume") {
+            return Ok(Vacuity::default());
         }
-        let targets = exit.or(heads).into_iter().chain(calls("exit")).collect();
-        let end = Check {
-            id: CheckId(0),
-            kind: CheckKind::Call("exit".into()),
-            span: main.span,
+        let preset = Config::preset("bmc-sat")?;
+        let mut verifier =
+            Self { config: Config { time_cpu: self.config.time_cpu, ..preset }, ..self.clone() };
+        let end = verifier.reach(program, vec![ends(program)], cancel)?.remove(0);
+        let is_total = is_unreachable(&end);
+        if let Verdict::False(run) = end.verdict() {
+            let visited = BTreeSet::from_iter(run.steps.iter().map(|it| it.destination(program)));
+            open.retain(|it| !it.satisfied.iter().any(|node| visited.contains(node)));
+        }
+        if !is_total {
+            let left = verifier.config.time_cpu;
+            verifier.config.time_cpu = Some(left.map_or(for_branches, |it| it.min(for_branches)));
+        }
+        let satisfied = open.iter().map(|it| it.satisfied.clone()).collect();
+        let mut outcomes = verifier.reach(program, satisfied, cancel)?.into_iter();
+        open.retain(|_| outcomes.next().is_some_and(|it| is_unreachable(&it)));
+        let marked = open.iter().map(|it| it.marked.clone()).collect();
+        let mut outcomes = verifier.reach(program, marked, cancel)?.into_iter();
+        open.retain(|_| {
+            outcomes.next().is_some_and(|it| matches!(it.verdict(), Verdict::False(_)))
+        });
+        Ok(Vacuity { is_total, unsatisfiable: open })
+    }
+
+    /// The coverage goals in source order. An outcome has a counterexample if that satisfies its goal,
+    /// and is a proof if no execution does.
+    ///
+    /// # Errors
+    /// As for [`Verifier::verify`].
+    pub fn cover(
+        &self,
+        program: &Arc<Program>,
+        cancel: &CancelToken,
+    ) -> Result<Vec<(Span, Outcome)>, Error> {
+        let goals = conditions(program, &[Mark::Cover]);
+        let satisfied = goals.iter().map(|goal| goal.satisfied.clone()).collect();
+        let outcomes = self.clone().reach(program, satisfied, cancel)?;
+        Ok(goals.iter().map(|goal| goal.span).zip(outcomes).collect())
+    }
+
+    /// Whether each set of locations is unreachable. The time is deducted from the limit.
+    fn reach(
+        &mut self,
+        program: &Arc<Program>,
+        goals: Vec<Vec<NodeId>>,
+        cancel: &CancelToken,
+    ) -> Result<Vec<Outcome>, Error> {
+        if goals.is_empty() {
+            return Ok(Vec::new());
+        }
+        let check = |(id, targets): (u32, Vec<NodeId>)| Check {
+            id: CheckId(id),
+            kind: CheckKind::Call(Mark::Satisfied.name().into()),
+            span: program.func(program.main).span,
+            tests: targets.clone(),
             targets,
-            tests: Vec::new(),
         };
-        let config =
-            crate::Config { time_cpu: self.config.time_cpu, ..crate::Config::preset("bmc-sat")? };
-        let verifier = Self {
-            config,
-            until: Until::FirstViolation,
-            invariants: false,
-            observer: Arc::new(()),
-            ..self.clone()
-        };
-        let outcome = verifier.verify(program, &[end], cancel)?.outcome;
-        Ok(matches!(outcome.verdict(), Verdict::True | Verdict::Unknown(Reason::Bounded(_))))
+        let checks = Vec::from_iter((0..).zip(goals).map(check));
+        self.until = if checks.len() == 1 { Until::FirstViolation } else { Until::AllDecided };
+        (self.invariants, self.observer) = (false, Arc::new(()));
+        let verification = self.verify(program, &checks, cancel)?;
+        self.config.time_cpu =
+            self.config.time_cpu.map(|left| left.saturating_sub(verification.cpu_time));
+        Ok(verification.checks.into_values().collect())
     }
 }

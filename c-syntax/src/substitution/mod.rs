@@ -40,10 +40,14 @@ impl From<&str> for Selector {
 
 impl Selector {
     fn covers(&self, source: &Source) -> bool {
-        let Some(path) = &self.path else { return true };
-        let path = path.strip_prefix(".").unwrap_or(path);
-        Path::new(&source.name).ancestors().any(|ancestor| ancestor.ends_with(path))
+        self.path.as_ref().is_none_or(|path| lies_in(source, path))
     }
+}
+
+/// Whether the path of a unit, or of a directory above it, ends with `path`.
+fn lies_in(source: &Source, path: &Path) -> bool {
+    let path = path.strip_prefix(".").unwrap_or(path);
+    Path::new(&source.name).ancestors().any(|ancestor| ancestor.ends_with(path))
 }
 
 /// The requested changes of a program.
@@ -82,10 +86,7 @@ impl Substitutions {
             return Ok(options.entry.clone());
         }
         let mut editor = Editor::new(sources, options, is_reserved)?;
-        let removed =
-            if self.links_as_goto_cc { &editor.unwanted(&self.removed) } else { &self.removed };
-        removed.iter().try_for_each(|function| editor.remove(function))?;
-        editor.override_with(&self.stubs)?;
+        editor.unwanted(self).iter().try_for_each(|function| editor.remove(function))?;
         mangled.iter().try_for_each(|name| editor.resolve(name))?;
         self.replaced.iter().try_for_each(|(old, new)| editor.replace(old, new))?;
         let entry = editor.exported.get(&options.entry).unwrap_or(&options.entry).clone();
@@ -156,7 +157,8 @@ impl Unit<'_> {
     /// Makes a function external and not inline.
     fn externalise(&mut self, found: &Occurrences) -> Result<(), LoadError> {
         for declaration in &found.declarations {
-            let (specifiers, name) = (self.outline.specifiers(declaration), &declaration.name);
+            let (specifiers, name) =
+                (self.outline.specifiers(declaration.name.start), &declaration.name);
             let is_separable =
                 !declaration.is_shared && specifiers.iter().any(|token| token.text == "static");
             if declaration.is_static && !is_separable {
@@ -299,53 +301,36 @@ impl<'a> Editor<'a> {
         Ok(())
     }
 
-    /// The definitions that are `removed`, and those that repeat an earlier external one.
-    fn unwanted(&self, removed: &[Selector]) -> Vec<Selector> {
-        let (mut unwanted, mut defined) = (Vec::new(), BTreeSet::new());
-        for unit in &self.units {
-            for (name, at) in unit.outline.functions() {
-                let before = unit.outline.within(&(0..at)).iter().rev();
-                let specifiers =
-                    before.map(|it| it.text).take_while(|it| !matches!(*it, ";" | "}"));
-                let specifiers = Vec::from_iter(specifiers);
-                let is_static = specifiers.contains(&"static");
-                let is_inline = specifiers.iter().any(|it| it.trim_matches('_') == "inline");
-                let name = if is_static { unit.mangle(name, at) } else { name.into() };
-                if defined.contains(&name) && (is_static || !is_inline)
-                    || removed.iter().any(|it| it.name == name && it.covers(unit.source))
+    /// The definitions that are to be removed: those that are named, and those that give way to a
+    /// stub's or, as with `goto-cc`, to an earlier one.
+    fn unwanted(&self, request: &Substitutions) -> Vec<Selector> {
+        let Substitutions { removed, stubs, links_as_goto_cc, .. } = request;
+        let mut unwanted = if *links_as_goto_cc { Vec::new() } else { removed.clone() };
+        if stubs.is_empty() && !links_as_goto_cc {
+            return unwanted;
+        }
+        let is_stub = |unit: &Unit<'_>| stubs.iter().any(|path| lies_in(unit.source, path));
+        let (of_stubs, others): (Vec<_>, Vec<_>) = self.units.iter().partition(|it| is_stub(it));
+        let (mut stubbed, mut defined) = (BTreeSet::new(), BTreeSet::new());
+        for unit in of_stubs.into_iter().chain(others) {
+            for (plain, at) in unit.outline.functions() {
+                let mut specifiers = unit.outline.specifiers(at).iter().map(|token| token.text);
+                let is_static = unit.outline.is_static(plain);
+                let is_inline = specifiers.any(|word| word.trim_matches('_') == "inline");
+                let name = if is_static { unit.mangle(plain, at) } else { plain.into() };
+                let is_named = removed.iter().any(|it| it.name == name && it.covers(unit.source));
+                let is_repeated = defined.contains(&name) && (is_static || !is_inline);
+                if *links_as_goto_cc && (is_named || is_repeated)
+                    || !is_static && !is_stub(unit) && stubbed.contains(plain)
                 {
                     unwanted.push(Selector { path: Some(unit.source.name.clone().into()), name });
-                } else if !is_static && !is_inline {
-                    defined.insert(name);
+                } else if !is_static {
+                    stubbed.extend(is_stub(unit).then_some(plain));
+                    defined.extend((!is_inline).then_some(name));
                 }
             }
         }
         unwanted
-    }
-
-    /// Removes the other definitions of the external functions that stubs define.
-    fn override_with(&mut self, stubs: &[PathBuf]) -> Result<(), LoadError> {
-        let is_stub = |unit: &Unit<'_>| {
-            let selector =
-                |path: &PathBuf| Selector { path: Some(path.clone()), name: String::new() };
-            stubs.iter().any(|path| selector(path).covers(unit.source))
-        };
-        let external = |unit: &Unit<'_>, name: &str| {
-            Some(unit.outline.find(name)).filter(|it| it.definition().is_some() && !it.is_static())
-        };
-        let mut names = BTreeSet::new();
-        for unit in self.units.iter().filter(|unit| is_stub(unit)) {
-            let functions = unit.outline.functions().map(|(name, _)| name);
-            names.extend(functions.filter(|name| external(unit, name).is_some()));
-        }
-        for unit in self.units.iter_mut().filter(|unit| !is_stub(unit)) {
-            for name in &names {
-                let Some(found) = external(unit, name) else { continue };
-                unit.externalise(&found)?;
-                found.declarations.iter().for_each(|one| unit.remove_body(one));
-            }
-        }
-        Ok(())
     }
 
     /// Makes copies of a static function one external function, and returns its name: the plain

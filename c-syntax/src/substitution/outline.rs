@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Where a translation unit declares and uses an identifier.
 
+use std::collections::BTreeSet;
 use std::ops::Range;
 
 use crate::ast::{self, Ast, Declarator, Expr, Item, Stmt, Storage, TypeSpec};
@@ -52,6 +53,8 @@ impl Occurrences {
 pub(super) struct Outline<'a> {
     ast: Ast<'a>,
     tokens: Vec<Token<'a>>,
+    /// The names with internal linkage.
+    statics: BTreeSet<&'a str>,
 }
 
 fn bytes((start, end): ast::Range) -> Bytes {
@@ -70,7 +73,15 @@ impl<'a> Outline<'a> {
     pub(super) fn new(ast: Ast<'a>, text: &'a str) -> Self {
         let mut tokens = tokenize(text);
         tokens.retain(|token| token.directive().is_none());
-        Self { ast, tokens }
+        let declarators = ast.items.iter().flat_map(|item| match item {
+            Item::Decl(decl) if decl.storage == Storage::Static => {
+                decl.items.iter().map(|(declarator, ..)| declarator).collect()
+            }
+            Item::Function { storage: Storage::Static, declarator, .. } => vec![declarator],
+            Item::Decl(_) | Item::Function { .. } => Vec::new(),
+        });
+        let statics = declarators.filter_map(|it| Some(it.name()?.0)).collect();
+        Self { ast, tokens, statics }
     }
 
     pub(super) fn find(&self, wanted: &str) -> Occurrences {
@@ -142,6 +153,11 @@ impl<'a> Outline<'a> {
         start..blocks.map(|(_, range)| range.1 as usize).min().unwrap_or(start)
     }
 
+    /// Whether a function is declared `static` anywhere at file scope.
+    pub(super) fn is_static(&self, function: &str) -> bool {
+        self.statics.contains(function)
+    }
+
     /// The defined functions with the offsets of their names.
     pub(super) fn functions(&self) -> impl Iterator<Item = (&'a str, usize)> {
         self.ast.items.iter().filter_map(|item| match item {
@@ -164,9 +180,9 @@ impl<'a> Outline<'a> {
         declaration.body.clone().or_else(semicolon).map_or(declaration.name.end, |last| last.end)
     }
 
-    /// The tokens of a declaration before its name, without the members of structures.
-    pub(super) fn specifiers(&self, declaration: &Declaration) -> &[Token<'a>] {
-        let before = self.within(&(0..declaration.name.start));
+    /// The tokens of a declaration before the offset of its name, without the members of structures.
+    pub(super) fn specifiers(&self, name: usize) -> &[Token<'a>] {
+        let before = self.within(&(0..name));
         before.rsplit(|token| matches!(token.text, ";" | "}")).next().unwrap_or_default()
     }
 }

@@ -11,7 +11,7 @@ use c_sema::compatibility::Agreement;
 use cfa::assertions::AssertionFunction;
 use cfa::ids::{ExprId, FuncId, NodeId, VarId};
 use cfa::ir::{CmpOp, HavocOrigin, IntTy, Op};
-use cfa::{Construct, Fault, Operands, Roots};
+use cfa::{Construct, Fault, Mark, Operands, Roots};
 use itertools::Itertools;
 
 use crate::ast::{Expr, ExprRef, Range, Unary};
@@ -327,7 +327,15 @@ impl<'a> Lower<'a> {
         self.call_site(&name, range);
         let result =
             signature.ret.storage(self.machine).map(|_| self.typed_temporary(&signature.ret));
+        let is_replaced = self.options.marks_restrictions
+            && self.options.replacements.iter().any(|it| **it == *name);
+        if is_replaced {
+            self.call_site(Mark::ReplacedCall.name(), range);
+        }
         self.emit(Op::Call { callee: func, args: passed, result }, range);
+        if is_replaced {
+            self.call_site(Mark::Satisfied.name(), range);
+        }
         self.forget_lists(&lists, range);
         if let Some(place) = large {
             return Val::Aggregate(place, signature.ret);
@@ -346,7 +354,7 @@ impl<'a> Lower<'a> {
 
     /// A call of a function without a body.
     pub(super) fn call_external(&mut self, call: &Call<'_, 'a>) -> Val {
-        let Call { name, func, args, range, .. } = *call;
+        let Call { name, args, range, .. } = *call;
         if matches!(name, "__builtin_expect" | "__builtin_expect_with_probability")
             && !args.is_empty()
         {
@@ -356,13 +364,8 @@ impl<'a> Lower<'a> {
             let value = values.into_iter().next().expect("there is an argument");
             return self.convert(value, &long, range);
         }
-        if name == "__CPROVER_assume" {
-            self.rely_on(super::assumptions::Assumption::NoGuessedPointers, range);
-        }
-        if matches!(name, "__VERIFIER_assume" | "__CPROVER_assume" | "__ESBMC_assume")
-            && args.len() == 1
-        {
-            return self.assumption(func, args[0], range);
+        if let Some(value) = self.restriction_or_goal(call) {
+            return value;
         }
         if let Some(value) = self.cprover(call).or_else(|| self.contract_intrinsic(call)) {
             return value;
@@ -472,8 +475,12 @@ impl<'a> Lower<'a> {
         range: Range,
     ) -> Val {
         let declared = func.map(|func| self.signatures[func.index()].ret.clone());
+        let named = nondet_type(suffix, self.machine).and_then(|ty| ty.storage(self.machine));
+        let is_narrow = named.is_some_and(|ty| ty.bits < self.machine.int_bits);
         let ty = match declared {
             Some(ty) => ty,
+            // Only the names of the competition fix a range that is smaller than that of `int`.
+            None if name.starts_with("nondet_") && is_narrow => Type::int(self.machine),
             None if suffix == "char" => Type::Int(self.plain_char),
             None => nondet_type(suffix, self.machine).unwrap_or(Type::int(self.machine)),
         };
@@ -509,23 +516,5 @@ impl<'a> Lower<'a> {
         let truth = self.exprs.truth(value);
         let storage = ty.storage(self.machine).expect("checked by the caller");
         Val::Int(self.exprs.cast(truth, storage), ty)
-    }
-
-    /// The truth value of an argument after conversion to its possibly narrower parameter type.
-    fn truth_argument(&mut self, func: Option<FuncId>, arg: ExprRef, range: Range) -> ExprId {
-        let mut value = self.value(arg);
-        let param = func.and_then(|func| self.signatures[func.index()].params.first().cloned());
-        if let Some(ty) = param.filter(|ty| ty.storage(self.machine).is_some()) {
-            value = self.convert(value, &ty, range);
-        }
-        self.condition(value, range)
-    }
-
-    fn assumption(&mut self, func: Option<FuncId>, cond: ExprRef, range: Range) -> Val {
-        // The argument is evaluated before the call.
-        let cond = self.truth_argument(func, cond, range);
-        self.call_site("__VERIFIER_assume", range);
-        self.only_if(cond, range);
-        Val::Void
     }
 }

@@ -42,6 +42,7 @@ impl<'a> Caller for Construct<'_, 'a, Call<'_, 'a>> {
         fn check(check: Check) = check_for_library;
         fn query(query: Query, pointer: ExprId) -> ExprId = query;
         fn havoc(origin: HavocOrigin, ty: &Type) -> Val = havoc;
+        fn havoc_bytes(to: ExprId, size: ExprId, unit: u32) = havoc_bytes;
         fn room_in_member(arg: ExprRef, pointer: ExprId) -> Option<ExprId> = room_in_member;
     }
 

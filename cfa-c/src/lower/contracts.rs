@@ -15,6 +15,7 @@
 //! | `frame_push(id)`, `frame_pop(id)` | begins an empty frame; restores the one before |
 //! | `frame_infer(n)` | adds to a counter; while that is not 0, a write outside the frame is unsupported |
 //! | `frame_may_write(k, p, n)`, `frame_may_free(k, p)` | sets a slot of the frame |
+//! | `assume(c)`, `require(c)` | an assumption; one that is a precondition. Both are in `restrictions` |
 //! | `assume_contract("f", "c")`, `unsupported("what")`, `stop()` | an assumption; an unsupported edge; no successor |
 
 use c_emit::{Assumption, Emitter};
@@ -361,7 +362,7 @@ impl<'a> Lower<'a> {
 
     /// A write outside the frame is an error, unless the frame is only a guess.
     fn forbid(&mut self, is_outside: ExprId, range: Range) {
-        if self.has_inferred_frames {
+        if self.options.has_inferred_frames {
             let is_inferred = self.frame(range)[2];
             let is_inferred = self.exprs.var(is_inferred, self.machine.size_type());
             let cond = self.exprs.and(is_inferred, is_outside);

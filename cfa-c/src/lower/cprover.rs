@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The harness language of CBMC: implication, bounded quantifiers and equality of structures.
 
-use cfa::objects::Query;
 use cfa::{BinOp, CmpOp, IntTy, Op, Scope as VarScope, VarId};
 
 use super::call::Call;
@@ -20,25 +19,6 @@ impl<'a> Lower<'a> {
             name => name.strip_prefix("__CPROVER_")?,
         };
         match (name, call.args) {
-            ("havoc_slice", [_, _]) | ("havoc_object", [_]) => {
-                let (range, word) = (call.range, Type::Int(self.machine.size_type()));
-                let values = self.values(call, &[Type::Pointer(Type::Void.into()), word.clone()]);
-                let mut start = self.integer(values[0].clone(), range).0;
-                let size = match values.get(1) {
-                    Some(size) => self.integer(size.clone(), range).0,
-                    None => {
-                        let size = self.query(Query::Size, start, range);
-                        let offset = self.query(Query::Offset, start, range);
-                        let zero = self.exprs.constant(self.machine.size_type(), 0);
-                        let back = self.exprs.binary(BinOp::Sub, zero, offset);
-                        start = self.exprs.offset(start, back, 1);
-                        size
-                    }
-                };
-                self.check_range(start, size, true, range);
-                self.havoc_bytes(start, size, 1, range);
-                Some(Val::Void)
-            }
             (name @ ("forall" | "exists"), &[block]) => {
                 let depth = self.scopes.len();
                 self.scopes.push(Scope::of(call.range));
@@ -53,7 +33,7 @@ impl<'a> Lower<'a> {
             }
             _ => {
                 let (mut out, call) = self.library_call(call);
-                c_libc::cprover(&mut out, &call)
+                c_libc::cprover(&mut out, name, &call)
             }
         }
     }

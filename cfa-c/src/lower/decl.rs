@@ -59,7 +59,9 @@ impl<'a> Lower<'a> {
         if known.is_some_and(|at| self.inits[at].rank >= rank) {
             return;
         }
-        let is_arbitrary = (self.options.nondet_static || self.ast().uninitialised.contains(&name))
+        let is_nondet = self.options.nondet_static
+            && !self.options.initialised_statics.iter().any(|it| it == name);
+        let is_arbitrary = (is_nondet || self.ast().uninitialised.contains(&name))
             && self.file < self.library
             && !name.starts_with(super::contracts::PREFIX)
             && !self.name_qualification(name).top().constant;

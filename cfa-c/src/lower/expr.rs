@@ -64,6 +64,7 @@ impl<'a> Lower<'a> {
                 let base = self.spec_type(&to.spec);
                 let to = self.declarator_type(base, &to.declarator);
                 let value = self.value(*arg);
+                c_arith::check_cast(&mut self.emitter(range), &value, &to);
                 self.cast(value, &to, range)
             }
             Expr::SizeofValue(arg) => {

@@ -145,6 +145,17 @@ impl<'a> Lower<'a> {
     ) {
         let key = self.symbol_key(name, storage);
         let ty = self.composite_type(name, ty, storage, init);
+        if c_libc::names::belongs_to_cbmc(name) {
+            let is_own =
+                storage != Storage::Extern || self.symbols.definition(self.file, name).is_some();
+            if name == "__CPROVER_max_malloc_size" && !is_own {
+                return;
+            }
+            if name == "__CPROVER_rounding_mode" || !is_own {
+                let place = Place::Unmodelled(format!("CBMC's variable '{name}'").into());
+                return self.bind(name, Binding::Place(place, ty), Some(range.1));
+            }
+        }
         if let Some(place) = self.unallocated(name) {
             return self.bind(name, Binding::Place(place, ty), Some(range.1));
         }

@@ -44,6 +44,7 @@ mod multiword;
 mod object;
 mod ops;
 mod qualifiers;
+mod restrictions;
 mod scope;
 mod side_effects;
 mod sorting;
@@ -225,8 +226,6 @@ struct Lower<'a> {
     /// The state of each uninterpreted function, by name and signature.
     applications: FxHashMap<(String, Vec<cfa::IntTy>), Vec<VarId>>,
     saved_frames: contracts::SavedFrames,
-    /// Whether a loop has a contract without `assigns`.
-    has_inferred_frames: bool,
     libc: libc::Libc,
     options: &'a Options,
     /// The representation of plain `char`.
@@ -350,17 +349,9 @@ fn lowering<'a>(
         atomic_writes: Vec::new(),
         scans: Vec::new(),
         library,
-        checks: checks::Checks::new(
-            &options.faults,
-            sources
-                .iter()
-                .map(|it| c_syntax::check_pragmas::CheckPragmas::of(&it.text).unwrap_or_default())
-                .collect(),
-        ),
+        checks: checks::Checks::new(&options.faults, asts),
         applications: FxHashMap::default(),
         saved_frames: FxHashMap::default(),
-        has_inferred_frames: options.frame_slots.is_some()
-            && sources.iter().any(|it| it.text.contains("__cpa_frame_infer")),
         libc: libc::Libc::new(asts, options),
         options,
         plain_char: options.machine.plain_char(),

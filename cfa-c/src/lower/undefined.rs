@@ -73,7 +73,7 @@ impl<'a> Lower<'a> {
         let is_special = is_special && !masking.any(|it| it.mask == name || it.unmask == name);
         let supported = match meaning {
             _ if func.is_none() && names::may_be_operator(name) => false,
-            _ if names::starts_concurrency(name) => false,
+            _ if names::starts_concurrency(name) || names::belongs_to_cbmc(name) => false,
             UndefinedFunctions::Error => false,
             UndefinedFunctions::Havoc | UndefinedFunctions::Competition => {
                 !(is_special || in_library && may_write)
@@ -243,6 +243,12 @@ impl<'a> Lower<'a> {
 
     /// Adds the assumptions about the undefined functions that are called.
     pub(super) fn assume_environment(&mut self) {
+        for func in &self.funcs {
+            if func.body.is_some() && names::belongs_to_cbmc(&func.name) {
+                let text = format!("'{}' is the program's own function, not CBMC's", func.name);
+                self.assumptions.push(text);
+            }
+        }
         if self.calls_foreign_pointers() {
             self.assumptions.push(
                 "pointers from outside the program do not point to objects whose address it \

@@ -16,6 +16,14 @@ impl Lower<'_> {
         right: Val,
         range: Range,
     ) -> Val {
+        let operands = [left.clone(), right.clone()];
+        let result = self.guarded_operator(op, left, right, range);
+        c_arith::check_float_result(&mut self.emitter(range), &operands, &result);
+        result
+    }
+
+    /// An operator, with the guards on its operands.
+    fn guarded_operator(&mut self, op: Binary, left: Val, right: Val, range: Range) -> Val {
         if left.is_bit_precise() || right.is_bit_precise() {
             return c_arith::bit_precise_arithmetic(&mut self.emitter(range), op, left, right);
         }

@@ -10,14 +10,13 @@ mod queries;
 mod subscripts;
 
 use c_emit::Assumption;
-use c_syntax::check_pragmas::CheckPragmas;
 use cfa::objects::Check;
 use cfa::{ExprId, Fault, Faults, IntTy, Operands, Roots, Scope, Span, VarId};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 pub(super) use self::subscripts::Use;
 use super::{Lower, Val};
-use crate::ast::{Expr, ExprRef, Range, Unary};
+use crate::ast::{Ast, Expr, ExprRef, Range, Unary};
 use crate::types::Type;
 
 /// What the lowering records for checks.
@@ -26,8 +25,6 @@ pub(super) struct Checks {
     /// The faults that are checked anywhere, and those that need no pragma for it.
     faults: Faults,
     selected: Faults,
-    /// By file.
-    pragmas: Vec<CheckPragmas>,
     /// How subscript expressions are used, unless they are read.
     uses: FxHashMap<Span, Use>,
     /// The array that was last converted to a pointer, and its length.
@@ -41,10 +38,10 @@ pub(super) struct Checks {
 }
 
 impl Checks {
-    pub(super) fn new(selected: &Faults, pragmas: Vec<CheckPragmas>) -> Self {
-        let enabled = pragmas.iter().flat_map(CheckPragmas::enabled);
+    pub(super) fn new(selected: &Faults, asts: &[Ast<'_>]) -> Self {
+        let enabled = asts.iter().flat_map(|ast| ast.check_pragmas.enabled());
         let faults = enabled.chain(selected.iter().copied()).collect();
-        Self { faults, selected: selected.clone(), pragmas, ..Self::default() }
+        Self { faults, selected: selected.clone(), ..Self::default() }
     }
 
     pub(super) fn has(&self, fault: Fault) -> bool {
@@ -96,7 +93,7 @@ impl Lower<'_> {
     /// Whether the options and the pragmas ask for a check at a place.
     fn is_on(&mut self, fault: Fault, range: Range) -> bool {
         let is_selected = self.checks.selected.contains(&fault);
-        let setting = self.checks.pragmas.get(self.file).and_then(|it| it.setting(fault, range.0));
+        let setting = self.ast().check_pragmas.setting(fault, range.0);
         if is_selected && setting == Some(false) {
             self.rely_on(Assumption::DisabledCheck(fault), range);
         }
