@@ -9,13 +9,15 @@ use std::fmt::Write;
 use c_syntax::tokens::Token;
 use itertools::Itertools;
 
-use crate::clauses::{Clause, Kind, LOOP_ENTRY, OBEYS, OLD, RESULT, contract_name};
+use crate::clauses::{Clause, Group, Kind, LOOP_ENTRY, OBEYS, OLD, RESULT, contract_name};
 use crate::functions::stand_in;
+use crate::predicates::variant;
 use crate::tokens::{self, Tokens};
 use crate::unit::Unit;
 
 const FORALL: &str = "__CPROVER_forall";
 pub(crate) const PRECONDITION: Mode = Mode::Assert("__CPROVER_precondition");
+pub(crate) const POSTCONDITION: Mode = Mode::Assert("__CPROVER_postcondition");
 
 /// What is done with a condition.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -27,7 +29,7 @@ pub(crate) enum Mode {
 
 /// How the truth of a part affects that of its condition.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Position {
+pub(crate) enum Position {
     /// The condition needs it.
     Conjunct,
     /// It can only help.
@@ -43,11 +45,35 @@ pub(crate) struct Conditions<'u, 't> {
     saved: Vec<(String, usize)>,
     /// The number of `is_fresh` so far.
     fresh: usize,
+    /// Whether `__cpa_fresh` points to the set of fresh pointers, as the unit's own predicates need.
+    has_fresh_set: bool,
 }
 
 impl<'u, 't> Conditions<'u, 't> {
     pub(crate) fn new(unit: &'u Unit<'t>, number: usize) -> Self {
-        Self { unit, number, saved: Vec::new(), fresh: 0 }
+        Self { unit, number, saved: Vec::new(), fresh: 0, has_fresh_set: false }
+    }
+
+    /// The same for the contract of a function, which may use the unit's own predicates.
+    pub(crate) fn of_function(unit: &'u Unit<'t>, number: usize, group: &Group<'t>) -> Self {
+        let mut tokens = group.clauses.iter().flat_map(Clause::operand);
+        let has_fresh_set = tokens.any(|token| unit.predicates.contains_key(token.text));
+        Self { has_fresh_set, ..Self::new(unit, number) }
+    }
+
+    /// What the variant of a predicate returns in place of an expression.
+    pub(crate) fn returned(
+        unit: &'u Unit<'t>,
+        value: &Tokens<'t>,
+        mode: Mode,
+        position: Position,
+    ) -> String {
+        let mut conditions = Self { has_fresh_set: true, ..Self::new(unit, 0) };
+        if position == Position::Positive {
+            return format!("({})", conditions.formula(value, mode, position));
+        }
+        let assume = |it| format!("__cpa_assume({}), ", conditions.formula(it, mode, position));
+        format!("({}1)", String::from_iter(conjuncts(value).into_iter().map(assume)))
     }
 
     /// One statement for each conjunct of the clauses.
@@ -85,7 +111,9 @@ impl<'u, 't> Conditions<'u, 't> {
         let saved = self.saved.iter().enumerate();
         let saved =
             saved.map(|(at, (value, _))| format!("__typeof__({value}) __cpa_old{number}_{at};"));
-        saved.chain((0..self.fresh).map(|at| format!("const char *__cpa_fresh{number}_{at} = 0; __CPROVER_size_t __cpa_fresh{number}_{at}_size = 0;"))).join(" ")
+        let set =
+            "struct __cpa_fresh_set __cpa_set, *__cpa_fresh = &__cpa_set; __cpa_set.count = 0;";
+        saved.chain(self.has_fresh_set.then(|| set.into())).chain((0..self.fresh).map(|at| format!("const char *__cpa_fresh{number}_{at} = 0; __CPROVER_size_t __cpa_fresh{number}_{at}_size = 0;"))).join(" ")
     }
 
     /// The statements that save the operands of `old` and `loop_entry`.
@@ -205,6 +233,9 @@ impl<'u, 't> Conditions<'u, 't> {
             return Some(format!("{RESULT} == {other} && (__cpa_adopt({RESULT}, {other}), 1)"));
         }
         let (name, arguments) = tokens::as_call(tokens)?;
+        if self.has_fresh_set && self.unit.predicates.contains_key(name) {
+            return Some(self.own_predicate(name, &arguments, mode, position));
+        }
         // A function pointer obeys a contract if it points to the stand-in of that.
         let (name, arguments) = if name == OBEYS {
             let pointer = format!("({})", self.term(arguments[0]));
@@ -217,7 +248,12 @@ impl<'u, 't> Conditions<'u, 't> {
             ("was_freed", [pointer], _) => {
                 return Some(format!("{pointer} && !__CPROVER_r_ok({pointer}, 0)"));
             }
-            ("is_freeable", [pointer], _) => return Some(format!("__cpa_is_freeable({pointer})")),
+            ("is_freeable", [pointer], _) => {
+                return Some(format!(
+                    "!{pointer} || __CPROVER_w_ok({pointer}, 0) && __CPROVER_DYNAMIC_OBJECT({pointer}) \
+                     && !__CPROVER_POINTER_OFFSET({pointer})"
+                ));
+            }
             ("is_fresh", [pointer, size], _) => self.is_fresh(pointer, size, mode),
             ("pointer_equals", [pointer, other], Mode::Assume) => {
                 format!("({pointer} = {other}, 1)")
@@ -244,8 +280,45 @@ impl<'u, 't> Conditions<'u, 't> {
         })
     }
 
+    /// A call of the variant of a function; an assumed one assigns some of its arguments.
+    fn own_predicate(
+        &mut self,
+        name: &str,
+        arguments: &[&Tokens<'t>],
+        mode: Mode,
+        position: Position,
+    ) -> String {
+        let arguments = Vec::from_iter(arguments.iter().map(|it| format!("({})", self.term(it))));
+        let (mut before, mut after) = (String::new(), String::new());
+        let mut passed = vec!["__cpa_fresh".to_owned()];
+        for (at, argument) in arguments.iter().enumerate() {
+            if mode == Mode::Assume && self.unit.predicates[name].contains(&at) {
+                let _ = write!(before, "void *__cpa_new{at} = 0;");
+                let _ = write!(after, "__cpa_adopt({argument}, __cpa_new{at});");
+                passed.push(format!("&__cpa_new{at}"));
+            }
+        }
+        let call = format!(
+            "{}({})",
+            variant(name, mode, position),
+            passed.iter().chain(&arguments).join(", ")
+        );
+        format!("({{ {before} _Bool __cpa_is_true = {call}; {after} __cpa_is_true; }})")
+    }
+
     /// Whether a pointer has `size` bytes in an object that no earlier `is_fresh` has named.
     fn is_fresh(&mut self, pointer: &str, size: &str, mode: Mode) -> String {
+        if self.has_fresh_set {
+            let (range, may_share) = (format!("{pointer}, {size}"), u8::from(mode == PRECONDITION));
+            return match mode {
+                Mode::Assume => format!(
+                    "({pointer} = __cpa_allocate({size}), __cpa_add_fresh(__cpa_fresh, {pointer}, 0))"
+                ),
+                Mode::Assert(_) => format!(
+                    "__CPROVER_r_ok({range}) && __cpa_is_separate(__cpa_fresh, {range}, {may_share})"
+                ),
+            };
+        }
         let name = |at| format!("__cpa_fresh{}_{at}", self.number);
         let own = name(self.fresh);
         let holds = if mode == Mode::Assume {

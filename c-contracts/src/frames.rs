@@ -4,6 +4,7 @@
 use c_syntax::error::ParseError;
 
 use crate::clauses::{Group, Kind, error};
+use crate::target_functions::Expansion;
 use crate::tokens::{self, Tokens};
 use crate::unit::Unit;
 
@@ -24,6 +25,28 @@ pub(crate) enum Extent {
 }
 
 impl Extent {
+    /// The type at its address, that address, and its size.
+    pub(crate) fn parts(&self) -> (String, String, String) {
+        match self {
+            Self::Local(name) => {
+                ("void".into(), format!("__cpa_address({name})"), format!("sizeof {name}"))
+            }
+            Self::Lvalue(it) => {
+                (format!("__typeof__({it})"), format!("&({it})"), format!("__cpa_size({it})"))
+            }
+            Self::Bytes { start, size } => {
+                ("char".into(), format!("(char *)({start})"), size.clone())
+            }
+            Self::Elements(it) => {
+                let is_array = format!("__cpa_is_array({it})");
+                let offset = format!("{is_array} ? 0 : __CPROVER_POINTER_OFFSET({it})");
+                let bytes = format!("{is_array} ? sizeof {it} : __CPROVER_OBJECT_SIZE({it})");
+                ("char".into(), format!("(char *){it} - ({offset})"), bytes)
+            }
+            Self::Freed(pointer) => ("void".into(), pointer.clone(), "0".into()),
+        }
+    }
+
     /// The whole object of a pointer.
     fn object(pointer: &str) -> Self {
         Self::Bytes {
@@ -37,34 +60,82 @@ impl Extent {
 pub(crate) struct Target {
     pub(crate) extent: Extent,
     /// The condition under which it belongs to the frame.
-    pub(crate) condition: String,
+    condition: String,
+    /// The statements that precede its evaluation.
+    preparation: String,
+    /// Whether it is left out if it cannot be written. Otherwise that is an error.
+    is_guess: bool,
     /// Where it is written in the source.
-    pub(crate) offset: usize,
+    offset: usize,
 }
 
-/// The targets of the clauses `assigns` and `frees`.
-pub(crate) fn targets(group: &Group<'_>) -> Result<Vec<Target>, ParseError> {
-    let mut targets = Vec::new();
+impl Target {
+    /// A target that no clause names.
+    pub(crate) fn inferred(extent: Extent, offset: usize) -> Self {
+        Self { extent, condition: "1".into(), preparation: String::new(), is_guess: true, offset }
+    }
+}
+
+/// An element of a clause `assigns` or `frees`.
+pub(crate) struct Item<'g, 't> {
+    pub(crate) kind: Kind,
+    condition: String,
+    pub(crate) tokens: &'g Tokens<'t>,
+}
+
+pub(crate) fn items<'g, 't>(group: &'g Group<'t>) -> Result<Vec<Item<'g, 't>>, ParseError> {
+    let mut items = Vec::new();
     for clause in group.of(Kind::Assigns).chain(group.of(Kind::Frees)) {
         for list in tokens::split(clause.operand(), ";") {
             let colon = tokens::find(list, ":").filter(|_| tokens::find(list, "?").is_none());
             let condition = colon.map_or("1".into(), |colon| tokens::text(&list[..colon]));
             for item in tokens::split(&list[colon.map_or(0, |colon| colon + 1)..], ",") {
-                let first = item.first().ok_or_else(|| {
-                    error(&clause.tokens[0], "an empty target", "remove its comma")
-                })?;
-                let extent = extent(tokens::bare(item), clause.kind).ok_or_else(|| {
-                    let remedy = "write an lvalue without calls, or use __CPROVER_object_whole, _from or _upto";
-                    error(first, format!("the target '{}'", tokens::text(item)), remedy)
-                })?;
-                targets.push(Target { extent, condition: condition.clone(), offset: first.start });
+                let tokens = tokens::bare(item);
+                if tokens.is_empty() {
+                    return Err(error(&clause.tokens[0], "an empty target", "remove its comma"));
+                }
+                items.push(Item { kind: clause.kind, condition: condition.clone(), tokens });
             }
+        }
+    }
+    Ok(items)
+}
+
+/// The targets of the clauses `assigns` and `frees`.
+pub(crate) fn targets<'t>(unit: &Unit<'t>, group: &Group<'t>) -> Result<Vec<Target>, ParseError> {
+    let mut targets = Vec::new();
+    for Item { kind, condition, tokens } in items(group)? {
+        let offset = tokens[0].start;
+        let target = |extent, condition, preparation| Target {
+            extent,
+            condition,
+            preparation,
+            is_guess: false,
+            offset,
+        };
+        if let Some(extent) = extent(tokens, kind) {
+            targets.push(target(extent, condition, String::new()));
+        } else if !group.is_in_function
+            && let Some(expansion) = Expansion::of(unit, tokens, kind)
+        {
+            let mut evaluation = expansion.evaluation(&condition);
+            for (extent, is_named) in expansion.extents(kind) {
+                targets.push(target(extent, is_named, std::mem::take(&mut evaluation)));
+            }
+        } else {
+            let remedy = "write an lvalue without calls, or use __CPROVER_object_whole, _from or _upto; \
+                in a function contract, a function of this file without loops may call those";
+            return Err(error(
+                &tokens[0],
+                format!("the target '{}'", tokens::text(tokens)),
+                remedy,
+            ));
         }
     }
     Ok(targets)
 }
 
-fn extent(tokens: &Tokens<'_>, kind: Kind) -> Option<Extent> {
+pub(crate) fn extent(tokens: &Tokens<'_>, kind: Kind) -> Option<Extent> {
     if let Some((name, arguments)) = tokens::as_call(tokens) {
         let texts = Vec::from_iter(arguments.iter().map(|it| tokens::text(it)));
         return match (name.strip_prefix("__CPROVER_")?, &texts[..], kind) {
@@ -141,22 +212,16 @@ impl Frame<'_, '_> {
 
     /// Declares the address and the size of each target. The address is null if it is not valid.
     pub(crate) fn evaluate(&self) -> String {
-        self.each(|Target { extent, condition, .. }, [start, size], _| {
-            let (ty, address, bytes) = match extent {
-                Extent::Local(name) => ("void".into(), format!("__cpa_address({name})"), format!("sizeof {name}")),
-                Extent::Lvalue(it) => (format!("__typeof__({it})"), format!("&({it})"), format!("__cpa_size({it})")),
-                Extent::Bytes { start, size } => ("char".into(), format!("(char *)({start})"), size.clone()),
-                Extent::Elements(it) => {
-                    let is_array = format!("__cpa_is_array({it})");
-                    let offset = format!("{is_array} ? 0 : __CPROVER_POINTER_OFFSET({it})");
-                    let bytes = format!("{is_array} ? sizeof {it} : __CPROVER_OBJECT_SIZE({it})");
-                    ("char".into(), format!("(char *){it} - ({offset})"), bytes)
-                }
-                Extent::Freed(pointer) => ("void".into(), pointer.clone(), "0".into()),
+        self.each(|Target { extent, condition, preparation, is_guess, .. }, [start, size], _| {
+            let (ty, address, bytes) = extent.parts();
+            let is_writable = format!("__CPROVER_w_ok({start}, {size})");
+            let validation = match is_guess {
+                true => format!("if (!{is_writable}) {start} = 0;"),
+                false => format!("__CPROVER_assert(!{start} || {is_writable}, \"\");"),
             };
             format!(
-                "{ty} *{start} = 0; __CPROVER_size_t {size} = 0; if ({condition}) {{ {start} = {address}; {size} = {bytes}; \
-                 __CPROVER_assert(!{start} || __CPROVER_w_ok({start}, {size}), \"\"); }}"
+                "{preparation} {ty} *{start} = 0; __CPROVER_size_t {size} = 0; \
+                 if ({condition}) {{ {start} = {address}; {size} = {bytes}; {validation} }}"
             )
         })
     }

@@ -7,7 +7,7 @@ use cfa::Options;
 use itertools::Itertools;
 
 use crate::clauses::{Group, Kind, RESULT};
-use crate::conditions::{Conditions, Mode, PRECONDITION};
+use crate::conditions::{Conditions, Mode, POSTCONDITION, PRECONDITION};
 use crate::frames::{self, Frame};
 use crate::tokens;
 use crate::unit::{FunctionName, Unit};
@@ -132,8 +132,10 @@ impl<'t> Contract<'_, 't> {
 
     /// The statements that stand for a call.
     fn replacement(&self) -> Result<String, ParseError> {
-        let (mut conditions, targets) =
-            (Conditions::new(self.unit, 0), frames::targets(self.group)?);
+        let (mut conditions, targets) = (
+            Conditions::of_function(self.unit, 0, self.group),
+            frames::targets(self.unit, self.group)?,
+        );
         let frame = Frame { unit: self.unit, number: 0, targets: &targets };
         let requires = conditions.statements(self.group.of(Kind::Requires), PRECONDITION);
         let ensures = conditions.statements(self.group.of(Kind::Ensures), Mode::Assume);
@@ -153,12 +155,13 @@ impl<'t> Contract<'_, 't> {
 
     /// The statements that check a call of `function`. A recursive call is replaced by the contract.
     fn enforcement(&self, function: &str) -> Result<String, ParseError> {
-        let (mut conditions, targets) =
-            (Conditions::new(self.unit, 1), frames::targets(self.group)?);
+        let (mut conditions, targets) = (
+            Conditions::of_function(self.unit, 1, self.group),
+            frames::targets(self.unit, self.group)?,
+        );
         let frame = Frame { unit: self.unit, number: 1, targets: &targets };
         let requires = conditions.statements(self.group.of(Kind::Requires), Mode::Assume);
-        let ensures = conditions
-            .statements(self.group.of(Kind::Ensures), Mode::Assert("__CPROVER_postcondition"));
+        let ensures = conditions.statements(self.group.of(Kind::Ensures), POSTCONDITION);
         let result = if self.has_result() { format!("{RESULT} = ") } else { String::new() };
         let marker = self.unit.marker(self.declaration.offset);
         let call = format!("{marker}{result}{function}({});", self.arguments()?);
@@ -229,7 +232,7 @@ fn generate(
     );
     Ok(Generated {
         text: contract.function(&stand_in(function), is_static, &body)?,
-        frame_slots: Some(frames::targets(contract.group)?.len()),
+        frame_slots: Some(frames::targets(contract.unit, contract.group)?.len()),
         call: Some(contract.arbitrary_call(&stand_in(function))?),
     })
 }
@@ -354,6 +357,10 @@ pub(crate) fn apply(
     let defines = |unit: &Unit<'_>, name: &str| {
         declarations(unit).any(|it| it.is_definition && it.name == name)
     };
+    for unit in units.iter_mut() {
+        crate::predicates::define(unit);
+        crate::target_functions::define(unit);
+    }
     let mut calls = Vec::new();
     for (used, is_enforced) in selected(units, selection)? {
         let Use { function, contract: name } = &used;

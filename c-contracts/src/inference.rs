@@ -4,6 +4,8 @@
 //! The local variables are complete, since nothing checks the writes to them. All else is a guess for
 //! a loop without `assigns`, and is checked like a clause.
 
+use std::collections::BTreeSet;
+
 use c_syntax::ast::{
     Ast, Binary, Declarator, Expr, ExprRef, Item, Range, Stmt, Storage, TypeSpec, Unary,
 };
@@ -126,18 +128,75 @@ impl<'u, 't> Region<'u, 't> {
         variables.filter(|it| it.1 == Origin::Local).map(|it| Extent::Local(it.0.into())).collect()
     }
 
-    /// A guess at all else that the loop writes.
+    /// A guess at all else that the loop and its callees write.
     pub(crate) fn guessed(&self) -> Vec<Extent> {
+        let mut found = self.written();
+        let (mut open, mut seen) = (Vec::from_iter(self.callees()), BTreeSet::new());
+        while let Some(name) = open.pop() {
+            if seen.insert(name)
+                && let Some(function) = self.unit.definition(name)
+            {
+                let callee = Region { unit: self.unit, range: function.range };
+                open.extend(callee.callees());
+                found.extend(callee.written().into_iter().filter(|extent| {
+                    matches!(extent, Extent::Lvalue(name) | Extent::Elements(name)
+                        if callee.sees_global(name) && self.sees_global(name))
+                }));
+            }
+        }
+        found
+    }
+
+    fn callees(&self) -> impl Iterator<Item = &'t str> {
+        self.exprs().filter_map(|expr| match expr {
+            Expr::Call(callee, _) if let Expr::Ident(name) = self.ast().expr(*callee) => {
+                Some(*name)
+            }
+            _ => None,
+        })
+    }
+
+    /// Whether a name denotes a variable at file scope at the start of the region.
+    fn sees_global(&self, name: &str) -> bool {
+        let start = self.range.0;
+        let declares =
+            |it: &Declarator<'_>| it.name().is_some_and(|it| it.0 == name && it.1.0 < start);
+        self.origin(name, (start, start)) == Origin::Global
+            && self.ast().items.iter().any(|item| {
+                matches!(item, Item::Decl(decl) if decl.items.iter().any(|it| declares(&it.0)))
+            })
+    }
+
+    /// A guess at what is written by assignments, and through the arguments of calls.
+    fn written(&self) -> Vec<Extent> {
         let changing = Vec::from_iter(self.assigned().filter_map(|it| Some(self.variable(it)?.0)));
-        let guess = Guess { region: self, changing };
-        let mut found = Vec::from_iter(self.assigned().filter_map(|lvalue| guess.lvalue(lvalue)));
+        let mut guess =
+            Guess { region: self, changing, followed: BTreeSet::new(), found: Vec::new() };
+        self.assigned().for_each(|lvalue| guess.lvalue(lvalue));
         for expr in self.exprs() {
             let Expr::Call(callee, arguments) = expr else { continue };
             let written =
                 arguments.iter().enumerate().filter(|(at, _)| self.may_write(*callee, *at));
-            found.extend(written.filter_map(|(_, &argument)| guess.pointer(argument)));
+            written.for_each(|(_, &argument)| guess.pointer(argument));
         }
-        found
+        guess.found
+    }
+
+    /// The values with which variables of this name are initialised or assigned.
+    fn values_of(&self, name: &str) -> Vec<ExprRef> {
+        let assigned = self.exprs().filter_map(|expr| match *expr {
+            Expr::Assign(None, target, value) => {
+                matches!(*self.ast().expr(target), Expr::Ident(own) if own == name).then_some(value)
+            }
+            _ => None,
+        });
+        let stmts = self.ast().stmts.iter().filter(|it| contains(self.range, it.1));
+        let declared = stmts.flat_map(|(stmt, _)| match stmt {
+            Stmt::Decl(decl) => &decl.items[..],
+            _ => &[],
+        });
+        let own = declared.filter(|it| it.0.name().is_some_and(|it| it.0 == name));
+        assigned.chain(own.filter_map(|it| it.1)).collect()
     }
 
     /// Whether the prototype of a function has a pointer to writable memory at a position.
@@ -160,6 +219,9 @@ struct Guess<'r, 'u, 't> {
     region: &'r Region<'u, 't>,
     /// The variables that the loop assigns.
     changing: Vec<&'t str>,
+    /// The loop's own pointers whose values have been considered.
+    followed: BTreeSet<&'t str>,
+    found: Vec<Extent>,
 }
 
 impl Guess<'_, '_, '_> {
@@ -178,25 +240,25 @@ impl Guess<'_, '_, '_> {
         })
     }
 
-    /// A target that includes an lvalue in all iterations.
-    fn lvalue(&self, at: ExprRef) -> Option<Extent> {
-        match self.region.variable(at) {
-            Some((name, Origin::Global)) => return Some(Extent::Lvalue(name.into())),
-            Some((name, _)) => return Some(Extent::Local(name.into())),
-            None if self.is_fixed(at) => return Some(Extent::Lvalue(self.region.text(at))),
-            None => {}
-        }
-        match *self.region.ast().expr(at) {
-            Expr::Member { object, arrow: false, .. } => self.lvalue(object),
-            Expr::Member { object: pointer, .. }
-            | Expr::Index(pointer, _)
-            | Expr::Unary(Unary::Deref, pointer) => self.pointer(pointer),
-            _ => None,
+    /// Adds targets that include an lvalue in all iterations.
+    fn lvalue(&mut self, at: ExprRef) {
+        match (self.region.variable(at), self.region.ast().expr(at)) {
+            (Some((name, Origin::Global)), _) => self.found.push(Extent::Lvalue(name.into())),
+            (Some((name, _)), _) => self.found.push(Extent::Local(name.into())),
+            _ if self.is_fixed(at) => self.found.push(Extent::Lvalue(self.region.text(at))),
+            (_, &Expr::Member { object, arrow: false, .. }) => self.lvalue(object),
+            (
+                _,
+                &(Expr::Member { object: pointer, .. }
+                | Expr::Index(pointer, _)
+                | Expr::Unary(Unary::Deref, pointer)),
+            ) => self.pointer(pointer),
+            _ => {}
         }
     }
 
-    /// A target that includes what a pointer or an array gives access to.
-    fn pointer(&self, at: ExprRef) -> Option<Extent> {
+    /// Adds targets that include what a pointer or an array gives access to.
+    fn pointer(&mut self, at: ExprRef) {
         match *self.region.ast().expr(at) {
             Expr::Unary(Unary::AddrOf, lvalue) => match *self.region.ast().expr(lvalue) {
                 Expr::Index(array, _) => self.pointer(array),
@@ -205,16 +267,23 @@ impl Guess<'_, '_, '_> {
             Expr::Cast(_, inner)
             | Expr::Binary(Binary::Add | Binary::Sub, inner, _)
             | Expr::Update { target: inner, .. } => self.pointer(inner),
-            Expr::Ident(_) => {
-                self.region.variable(at).map(|(name, _)| Extent::Elements(name.into()))
+            Expr::Cond(cond, yes, no) => {
+                self.pointer(yes.unwrap_or(cond));
+                self.pointer(no);
+            }
+            Expr::Ident(name) if self.region.variable(at).is_some() => {
+                self.found.push(Extent::Elements(name.into()));
+            }
+            Expr::Ident(name) if self.followed.insert(name) => {
+                self.region.values_of(name).into_iter().for_each(|value| self.pointer(value));
             }
             Expr::Member { .. } | Expr::Index(..) | Expr::Unary(Unary::Deref, _)
                 if self.is_fixed(at) =>
             {
-                Some(Extent::Elements(self.region.text(at)))
+                self.found.push(Extent::Elements(self.region.text(at)));
             }
             Expr::Member { .. } | Expr::Index(..) => self.lvalue(at),
-            _ => None,
+            _ => {}
         }
     }
 }

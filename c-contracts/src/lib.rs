@@ -21,18 +21,22 @@
 //!
 //! | Modules | Contents |
 //! |---|---|
-//! | `unit`, `tokens` | a translation unit with its edits; lists of tokens |
+//! | `unit`, `definitions`, `tokens` | a translation unit with its edits; its functions; lists of tokens |
 //! | `clauses` | finding clauses, and rejecting malformed ones |
 //! | `conditions`, `frames` | conditions as assumptions and assertions; what may be written |
+//! | `predicates`, `target_functions` | functions of the program as pointer predicates and as targets |
 //! | `functions` | enforcing contracts, and replacing calls |
 //! | `loops`, `inference` | loop contracts; the variables and objects that a loop writes |
 
 mod clauses;
 mod conditions;
+mod definitions;
 mod frames;
 mod functions;
 mod inference;
 mod loops;
+mod predicates;
+mod target_functions;
 mod tokens;
 mod unit;
 

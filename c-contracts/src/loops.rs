@@ -102,9 +102,9 @@ fn pure_condition(unit: &Unit<'_>, found: &Loop) -> Option<String> {
     (!has_effect).then(|| marker + &tokens::text(condition))
 }
 
-fn code(
-    unit: &Unit<'_>,
-    group: &Group<'_>,
+fn code<'t>(
+    unit: &Unit<'t>,
+    group: &Group<'t>,
     found: &Loop,
     number: usize,
 ) -> Result<Code, ParseError> {
@@ -113,7 +113,7 @@ fn code(
         _ => tokens::end(&unit.tokens[found.keyword]),
     };
     let region = Region { unit, range: (start as u32, found.range.1) };
-    let mut targets = frames::targets(group)?;
+    let mut targets = frames::targets(unit, group)?;
     for target in &mut targets {
         if let Extent::Lvalue(name) = &target.extent
             && region.is_local(name)
@@ -128,7 +128,7 @@ fn code(
     };
     for extent in region.locals().into_iter().chain(guessed) {
         if targets.iter().all(|target| target.extent != extent) {
-            targets.push(Target { extent, condition: "1".into(), offset: group.start() });
+            targets.push(Target::inferred(extent, group.start()));
         }
     }
     let (frame, mut conditions) =

@@ -10,6 +10,7 @@ use cfa::Source;
 use cfa::location::LineTable;
 
 use crate::clauses::Group;
+use crate::predicates::Predicates;
 use crate::tokens::{self, Tokens};
 
 /// The name in a declaration or definition of a function at file scope.
@@ -49,6 +50,8 @@ pub(crate) struct Unit<'t> {
     pub(crate) ast: Ast<'t>,
     pub(crate) functions: Vec<FunctionName<'t>>,
     pub(crate) groups: Vec<Group<'t>>,
+    /// The functions that clauses can use as pointer predicates.
+    pub(crate) predicates: Predicates<'t>,
     /// Replacements; those at one offset are made in their order.
     edits: Vec<(Range<usize>, String)>,
     /// The functions that follow the text.
@@ -77,6 +80,7 @@ impl<'t> Unit<'t> {
             functions: function_names(&ast),
             ast,
             groups,
+            predicates: Predicates::new(),
             edits: Vec::new(),
             appendix: String::new(),
             frame_slots: None,

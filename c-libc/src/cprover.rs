@@ -31,7 +31,13 @@ fn predicate(out: &mut impl Caller, name: &str, call: &Call<'_>) -> Option<Val> 
     let is_known = match call.args.len() {
         1 => matches!(
             name,
-            "r_ok" | "w_ok" | "rw_ok" | "POINTER_OBJECT" | "POINTER_OFFSET" | "OBJECT_SIZE"
+            "r_ok"
+                | "w_ok"
+                | "rw_ok"
+                | "POINTER_OBJECT"
+                | "POINTER_OFFSET"
+                | "OBJECT_SIZE"
+                | "DYNAMIC_OBJECT"
         ),
         2 => matches!(name, "r_ok" | "w_ok" | "rw_ok" | "same_object") || operator.is_some(),
         _ => false,
@@ -51,6 +57,17 @@ fn predicate(out: &mut impl Caller, name: &str, call: &Call<'_>) -> Option<Val> 
         }
         ("OBJECT_SIZE", _) => {
             return Some(Val::Int(out.query(Query::Size, args[0]), Type::Int(word)));
+        }
+        ("DYNAMIC_OBJECT", _) => {
+            // A live object without bytes is taken to be the result of `malloc(0)`.
+            let is_live = Query::Accessible { bytes: out.size(0), write: true };
+            let [on_heap, size, is_live] =
+                [Query::DynamicSize, Query::Size, is_live].map(|it| out.query(it, args[0]));
+            let is_empty = out.exprs().not(size);
+            let is_empty = out.exprs().and(is_live, is_empty);
+            let object = out.query(Query::Object, args[0]);
+            let is_empty = out.exprs().and(object, is_empty);
+            out.exprs().or(on_heap, is_empty)
         }
         ("same_object", _) => {
             let [a, b] = [0, 1].map(|at| out.query(Query::Object, args[at]));

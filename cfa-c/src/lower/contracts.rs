@@ -11,7 +11,7 @@
 //! | `havoc_within(x)` | likewise, but a pointer keeps its object |
 //! | `save(x, e)`, `adopt(x, e)` | `x = e` for any type if `e` can be read; `x = e` if `x` is a pointer |
 //! | `address(x)`, `size(x)`, `object(x)`, `is_array(x)` | `&x` or null; `sizeof x`; the object of a pointer or 0 |
-//! | `allocate(n)`, `is_freeable(p)` | a new heap object; whether `free` accepts a pointer |
+//! | `allocate(n)` | a new heap object |
 //! | `frame_push(id)`, `frame_pop(id)` | begins an empty frame; restores the one before |
 //! | `frame_infer(n)` | adds to a counter; while that is not 0, a write outside the frame is unsupported |
 //! | `frame_may_write(k, p, n)`, `frame_may_free(k, p)` | sets a slot of the frame |
@@ -102,11 +102,6 @@ impl<'a> Lower<'a> {
                 self.alloc(var, size, AllocKind::Heap, range);
                 return Some(self.read(var, &pointer));
             }
-            ("is_freeable", &[value]) => {
-                let value = self.word(value, range);
-                let holds = self.is_freeable(value, range);
-                return Some(self.int_value(holds));
-            }
             ("frame_push" | "frame_pop", &[id]) => {
                 let id = self.constant_value(id)?;
                 self.switch_frame(id, name == "frame_push", range);
@@ -138,17 +133,6 @@ impl<'a> Lower<'a> {
         let value = self.value(at);
         let value = self.integer(value, range).0;
         self.exprs.cast(value, self.machine.size_type())
-    }
-
-    fn is_freeable(&mut self, pointer: ExprId, range: Range) -> ExprId {
-        let bytes = self.exprs.constant(self.machine.size_type(), 0);
-        let [is_live, size, offset] =
-            [Query::Accessible { bytes, write: true }, Query::DynamicSize, Query::Offset]
-                .map(|query| self.query(query, pointer, range));
-        let (is_dynamic, is_at_start) = (self.exprs.and(is_live, size), self.exprs.not(offset));
-        let (is_valid, is_null) =
-            (self.exprs.and(is_dynamic, is_at_start), self.exprs.not(pointer));
-        self.exprs.or(is_null, is_valid)
     }
 
     fn save(&mut self, target: ExprRef, value: ExprRef, range: Range) {

@@ -11,6 +11,8 @@ use crate::types::Type;
 /// The most scalar members of structures that are compared.
 const MAX_MEMBERS: usize = 64;
 
+const UNBOUNDED: &str = "quantifier that does not start with bounds for its variable";
+
 impl<'a> Lower<'a> {
     /// Lowers a call of one of CBMC's built-in functions; `None` for other functions.
     pub(super) fn cprover(&mut self, call: &Call<'_, 'a>) -> Option<Val> {
@@ -24,12 +26,7 @@ impl<'a> Lower<'a> {
                 self.scopes.push(Scope::of(call.range));
                 let value = self.quantifier(name == "forall", block, call.range);
                 self.scopes.truncate(depth);
-                Some(value.unwrap_or_else(|| {
-                    self.unsupported_value(
-                        "quantifier that does not start with bounds for its variable",
-                        call.range,
-                    )
-                }))
+                Some(value.unwrap_or_else(|| self.unsupported_value(UNBOUNDED, call.range)))
             }
             _ => {
                 let (mut out, call) = self.library_call(call);
@@ -113,6 +110,14 @@ impl<'a> Lower<'a> {
         self.unevaluated(|lower| lower.local_declaration(decl));
         self.cx.alive = alive;
         let &super::Binding::Var(var, Type::Int(ty)) = self.lookup(name)? else { return None };
+        if let Expr::Cond(premise, None, conclusion) = *self.ast().expr(body)
+            && !is_universal
+            && self.is_implication(premise, conclusion)
+        {
+            // The implication holds for a value that fails its premise.
+            self.require_failure(var, ty.max(), (premise, true), range);
+            return Some(self.constant(1, Type::int(self.machine)));
+        }
         // The parts of the body, each with the truth that it has for the values that matter.
         let mut open = vec![match *self.ast().expr(body) {
             Expr::Cond(premise, None, conclusion)
@@ -156,7 +161,12 @@ impl<'a> Lower<'a> {
         }
         let (limit, [head, test, next, step, exhausted, found]) =
             (limit?, [(); 6].map(|()| self.fresh()));
-        self.emit(Op::Assign { var, value: start? }, range);
+        // If the least value fails the limit, as with an unsigned one, so do all negative values.
+        let start = start.unwrap_or_else(|| {
+            self.require_failure(var, ty.min(), limit, range);
+            self.exprs.constant(ty, 0)
+        });
+        self.emit(Op::Assign { var, value: start }, range);
         self.flow_to(head, range);
         // A negative value may fail the comparison with an unsigned limit that a later one passes.
         let (current, compare) = (self.exprs.var(var, ty), self.fresh());
@@ -182,6 +192,20 @@ impl<'a> Lower<'a> {
         let [all, some] = [is_universal, !is_universal].map(|truth| self.exprs.truth_const(truth));
         let holds = self.join((exhausted, all), (found, some), &Type::int(self.machine), range);
         Some(self.int_value(holds))
+    }
+
+    /// A quantifier is unsupported if a bound has the given truth for this value of its variable.
+    fn require_failure(&mut self, var: VarId, value: i128, bound: (ExprRef, bool), range: Range) {
+        let value = self.exprs.constant(self.vars[var.index()].ty, value);
+        self.emit(Op::Assign { var, value }, range);
+        let (passes, fails) = (self.fresh(), self.fresh());
+        match bound {
+            (cond, true) => self.branch(cond, passes, fails),
+            (cond, false) => self.branch(cond, fails, passes),
+        }
+        self.cur = passes;
+        self.unsupported(UNBOUNDED, range);
+        self.flow_to(fails, range);
     }
 
     /// See [`c_libc::Caller::state`].

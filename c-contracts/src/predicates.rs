@@ -1,0 +1,149 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Functions that return a formula over pointer predicates, such as `is_list(p, n)`.
+//!
+//! Each gets a variant for each [`Mode`], and one for where it must hold, in which the returned expressions are translated like
+//! clauses. An assumed variant hands back the pointers that it has assigned. A predicate in any other
+//! place, such as the condition of an `if`, stays an unsupported call.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use itertools::Itertools;
+
+use crate::clauses::{ASSIGNMENTS, LOOP_ENTRY, OBEYS, OLD, RESULT};
+use crate::conditions::{Conditions, Mode, POSTCONDITION, PRECONDITION, Position};
+use crate::definitions::Definition;
+use crate::tokens;
+use crate::unit::Unit;
+
+/// The positions of the arguments that each predicate assigns if it is assumed.
+pub(crate) type Predicates<'t> = BTreeMap<&'t str, BTreeSet<usize>>;
+
+const BUILT_IN: [(&str, Option<usize>); 5] = [
+    ("__CPROVER_is_fresh", Some(0)),
+    ("__CPROVER_pointer_equals", Some(0)),
+    ("__CPROVER_pointer_in_range_dfcc", Some(1)),
+    ("__CPROVER_is_freeable", None),
+    ("__CPROVER_was_freed", None),
+];
+
+/// The set of the pointers that have been named fresh, which is only known at run time. The loop is
+/// a `goto`, so that no unwinding bound applies.
+const FRESH_SET: &str = "
+struct __cpa_fresh_set { __CPROVER_size_t count, object[64], start[64], end[64]; };
+static _Bool __cpa_add_fresh(struct __cpa_fresh_set *set, const void *start, __CPROVER_size_t size) {
+  if (set->count == 64) __cpa_unsupported(\"more than 64 fresh pointers in one contract\");
+  set->object[set->count] = __CPROVER_POINTER_OBJECT(start);
+  set->start[set->count] = __CPROVER_POINTER_OFFSET(start);
+  set->end[set->count] = __CPROVER_POINTER_OFFSET(start) + size;
+  set->count++;
+  return 1;
+}
+static _Bool __cpa_is_separate(struct __cpa_fresh_set *set, const void *start, __CPROVER_size_t size, _Bool may_share) {
+  __CPROVER_size_t at = 0, object = __CPROVER_POINTER_OBJECT(start), offset = __CPROVER_POINTER_OFFSET(start);
+next:
+  if (at == set->count) return __cpa_add_fresh(set, start, size);
+  if (object == set->object[at] && (!may_share || offset < set->end[at] && set->start[at] < offset + size)) return 0;
+  at++;
+  goto next;
+}";
+
+/// The name of the variant of a function.
+pub(crate) fn variant(function: &str, mode: Mode, position: Position) -> String {
+    let purpose = match mode {
+        Mode::Assume if position == Position::Conjunct => "required",
+        Mode::Assume => "assumed",
+        Mode::Assert(function) => function.trim_start_matches("__CPROVER_"),
+    };
+    format!("__cpa_{purpose}_{function}")
+}
+
+/// Finds the predicates that a unit defines, and appends their variants.
+pub(crate) fn define(unit: &mut Unit<'_>) {
+    unit.predicates = find(unit);
+    if unit.predicates.is_empty() {
+        return;
+    }
+    let (mut prototypes, mut bodies) = (String::new(), String::new());
+    for function in unit.definitions().filter(|it| unit.predicates.contains_key(it.name)) {
+        let optional =
+            [Mode::Assume, PRECONDITION, POSTCONDITION].map(|it| (it, Position::Positive));
+        for (mode, position) in optional.into_iter().chain([(Mode::Assume, Position::Conjunct)]) {
+            let (header, body) = generate(unit, &function, mode, position);
+            prototypes.extend([&header, ";"]);
+            bodies.extend([header, body]);
+        }
+    }
+    unit.appendix.extend(["\n# 1 \"<contracts>\"", FRESH_SET, &prototypes, &bodies]);
+}
+
+/// The least set of functions that contains those which call a predicate.
+fn find<'t>(unit: &Unit<'t>) -> Predicates<'t> {
+    let mut known =
+        Predicates::from_iter(BUILT_IN.map(|(name, at)| (name, at.into_iter().collect())));
+    if !unit.tokens.iter().any(|token| known.contains_key(token.text)) {
+        return Predicates::new();
+    }
+    let functions = Vec::from_iter(unit.definitions().filter(can_be_copied));
+    loop {
+        let before = known.clone();
+        for function in &functions {
+            let calls =
+                (0..function.body.len()).filter_map(|at| tokens::as_call(function.call_at(at)?));
+            for (callee, arguments) in calls {
+                let Some(assigned) = before.get(callee) else { continue };
+                let passed =
+                    assigned.iter().filter_map(|&at| match tokens::bare(arguments.get(at)?) {
+                        [name] => function.params.iter().position(|param| *param == name.text),
+                        _ => None,
+                    });
+                known.entry(function.name).or_default().extend(passed);
+            }
+        }
+        if known == before {
+            known.retain(|name, _| BUILT_IN.iter().all(|it| it.0 != *name));
+            return known;
+        }
+    }
+}
+
+/// Whether a function has no state of its own, and its parameters keep the values of the arguments.
+fn can_be_copied(function: &Definition<'_, '_>) -> bool {
+    let may_change = function.body.windows(3).any(|near| {
+        let [before, name, after] = [0, 1, 2].map(|at| near[at].text);
+        let is_whole = !["->", "["].contains(&after);
+        function.params.contains(&name)
+            && ![".", "->"].contains(&before)
+            && (ASSIGNMENTS.contains(&after) || is_whole && ["&", "++", "--"].contains(&before))
+    });
+    !may_change && !function.mentions(&["static", OLD, LOOP_ENTRY, RESULT, OBEYS])
+}
+
+/// The header and the body of a variant.
+fn generate<'t>(
+    unit: &Unit<'t>,
+    function: &Definition<'_, 't>,
+    mode: Mode,
+    position: Position,
+) -> (String, String) {
+    let Definition { name, params, body, declarations, .. } = function;
+    let assigned = Vec::from_iter(unit.predicates[name].iter().filter(|_| mode == Mode::Assume));
+    let own = ["struct __cpa_fresh_set *__cpa_fresh".to_owned()].into_iter();
+    let mut all = own
+        .chain(assigned.iter().map(|at| format!("void **__cpa_out{at}")))
+        .chain((!params.is_empty()).then(|| tokens::text(declarations)));
+    let marker = unit.marker(body[0].start);
+    let header =
+        format!("{marker}static _Bool {}({})", variant(name, mode, position), all.join(", "));
+    let hand_back =
+        assigned.iter().map(|&&at| format!("*__cpa_out{at} = (void *){};", params[at])).join(" ");
+    let statements = function.rewritten(unit, |at| {
+        let rest = (body[at].text == "return").then(|| &body[at + 1..])?;
+        let length = tokens::find(rest, ";").filter(|&length| length > 0)?;
+        let value = Conditions::returned(unit, &rest[..length], mode, position);
+        Some((
+            length + 2,
+            format!("{{ __cpa_result = {value}; {hand_back} return __cpa_result; }}"),
+        ))
+    });
+    (header, format!("{{ __typeof__({name}({})) __cpa_result; {statements} }}", params.join(", ")))
+}
