@@ -31,7 +31,8 @@ pub(crate) const OLD: &str = "__CPROVER_old";
 pub(crate) const LOOP_ENTRY: &str = "__CPROVER_loop_entry";
 
 /// The names that only one kind of clause may use, and how that is called.
-const RESTRICTED: [(&str, Kind, &str); 3] = [
+const RESTRICTED: [(&str, Kind, &str); 4] = [
+    ("__CPROVER_was_freed", Kind::Ensures, "a postcondition"),
     (RESULT, Kind::Ensures, "a postcondition"),
     (OLD, Kind::Ensures, "a postcondition"),
     (LOOP_ENTRY, Kind::Invariant, "a loop invariant"),

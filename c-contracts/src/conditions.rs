@@ -310,12 +310,14 @@ impl<'u, 't> Conditions<'u, 't> {
     fn is_fresh(&mut self, pointer: &str, size: &str, mode: Mode) -> String {
         if self.has_fresh_set {
             let (range, may_share) = (format!("{pointer}, {size}"), u8::from(mode == PRECONDITION));
+            let start =
+                format!("__CPROVER_POINTER_OBJECT({pointer}), __CPROVER_POINTER_OFFSET({pointer})");
             return match mode {
                 Mode::Assume => format!(
-                    "({pointer} = __cpa_allocate({size}), __cpa_add_fresh(__cpa_fresh, {pointer}, 0))"
+                    "({pointer} = __cpa_allocate({size}), __cpa_add_fresh(__cpa_fresh, {start}, 0))"
                 ),
                 Mode::Assert(_) => format!(
-                    "__CPROVER_r_ok({range}) && __cpa_is_separate(__cpa_fresh, {range}, {may_share})"
+                    "__CPROVER_r_ok({range}) && __cpa_is_separate(__cpa_fresh, {start}, {size}, {may_share})"
                 ),
             };
         }

@@ -26,23 +26,24 @@ const BUILT_IN: [(&str, Option<usize>); 5] = [
     ("__CPROVER_was_freed", None),
 ];
 
-/// The set of the pointers that have been named fresh, which is only known at run time. The loop is
-/// a `goto`, so that no unwinding bound applies.
+/// The set of the ranges that have been named fresh, which is only known at run time. It holds no
+/// pointers, which would merge their regions. The loop is a `goto`, so that no unwinding bound applies.
 const FRESH_SET: &str = "
-struct __cpa_fresh_set { __CPROVER_size_t count, object[64], start[64], end[64]; };
-static _Bool __cpa_add_fresh(struct __cpa_fresh_set *set, const void *start, __CPROVER_size_t size) {
+typedef __CPROVER_size_t __cpa_word;
+struct __cpa_fresh_set { __cpa_word count, object[64], start[64], end[64]; };
+static _Bool __cpa_add_fresh(struct __cpa_fresh_set *set, __cpa_word object, __cpa_word start, __cpa_word size) {
   if (set->count == 64) __cpa_unsupported(\"more than 64 fresh pointers in one contract\");
-  set->object[set->count] = __CPROVER_POINTER_OBJECT(start);
-  set->start[set->count] = __CPROVER_POINTER_OFFSET(start);
-  set->end[set->count] = __CPROVER_POINTER_OFFSET(start) + size;
+  set->object[set->count] = object;
+  set->start[set->count] = start;
+  set->end[set->count] = start + size;
   set->count++;
   return 1;
 }
-static _Bool __cpa_is_separate(struct __cpa_fresh_set *set, const void *start, __CPROVER_size_t size, _Bool may_share) {
-  __CPROVER_size_t at = 0, object = __CPROVER_POINTER_OBJECT(start), offset = __CPROVER_POINTER_OFFSET(start);
+static _Bool __cpa_is_separate(struct __cpa_fresh_set *set, __cpa_word object, __cpa_word start, __cpa_word size, _Bool may_share) {
+  __cpa_word at = 0;
 next:
-  if (at == set->count) return __cpa_add_fresh(set, start, size);
-  if (object == set->object[at] && (!may_share || offset < set->end[at] && set->start[at] < offset + size)) return 0;
+  if (at == set->count) return __cpa_add_fresh(set, object, start, size);
+  if (object == set->object[at] && (!may_share || start < set->end[at] && set->start[at] < start + size)) return 0;
   at++;
   goto next;
 }";
