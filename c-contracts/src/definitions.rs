@@ -9,6 +9,7 @@ use crate::unit::Unit;
 /// A definition with a prototype and a fixed number of parameters.
 pub(crate) struct Definition<'u, 't> {
     pub(crate) name: &'t str,
+    pub(crate) returns_void: bool,
     /// The names of the parameters.
     pub(crate) params: Vec<&'t str>,
     /// Their declarations; none for `(void)`.
@@ -36,7 +37,8 @@ impl<'t> Unit<'t> {
                 if params.is_empty() { &[] } else { &self.tokens[open + 1..first - 1] };
             let is_fixed = tokens::split(declarations, ",").len() == params.len();
             let body = &self.tokens[first..last];
-            is_fixed.then_some(Definition { name, params, declarations, body, range })
+            let returns_void = self.tokens[..open - 1].last().is_some_and(|it| it.text == "void");
+            is_fixed.then_some(Definition { name, returns_void, params, declarations, body, range })
         })
     }
 

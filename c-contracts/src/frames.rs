@@ -124,7 +124,7 @@ pub(crate) fn targets<'t>(unit: &Unit<'t>, group: &Group<'t>) -> Result<Vec<Targ
             }
         } else {
             let remedy = "write an lvalue without calls, or use __CPROVER_object_whole, _from or _upto; \
-                in a function contract, a function of this file without loops may call those";
+                in a function contract, a void function of this file without loops may call those";
             return Err(error(
                 &tokens[0],
                 format!("the target '{}'", tokens::text(tokens)),

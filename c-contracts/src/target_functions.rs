@@ -44,6 +44,7 @@ impl Expansion {
         let function = unit.definition(tokens::as_call(call)?.0)?;
         let is_recursive = callers.iter().any(|caller| caller.text == function.name);
         if is_recursive
+            || !function.returns_void
             || callers.len() == MAX_DEPTH
             || !names_targets(unit, function.name, MAX_DEPTH)
             || function.mentions(&["for", "while", "goto", "static"])
