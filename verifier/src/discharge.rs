@@ -35,7 +35,7 @@ const MAX_TIME: Duration = Duration::from_secs(600);
 /// The part of the remaining time for the modular pass, and for the passes before the first search.
 const MODULAR_PART: f64 = 0.8;
 const FIRST_PART: f64 = 0.06;
-/// The part for that search, if it is to decide all checks and if it is to find one violation.
+/// The part for that search: usually, and if all loops are bounded or one violation suffices.
 const SEARCH_PARTS: [f64; 2] = [0.12, 0.7];
 /// The part for the first three passes, which decide the most, and then for the others.
 const LATER_PARTS: [f64; 2] = [0.95, 0.6];
@@ -202,12 +202,16 @@ impl Run<'_> {
             self.advance(program, passes, None);
             return Ok(());
         }
-        self.interpret(cx, program, passes, part(cx, FIRST_PART), PASSES);
+        // With a bound for all loops, bounded model checking is complete and usually the fastest.
+        let is_bounded = program.options.unwinding.default.is_some();
+        if !is_bounded {
+            self.interpret(cx, program, passes, part(cx, FIRST_PART), PASSES);
+        }
         let decides_all = self.verifier.until == Until::AllDecided;
         if passes.is_over && !decides_all || self.is_finished(&passes.open) {
             return Ok(());
         }
-        let time = part(cx, SEARCH_PARTS[usize::from(!decides_all)]);
+        let time = part(cx, SEARCH_PARTS[usize::from(is_bounded || !decides_all)]);
         self.search_rest(&cx.share(time), program, passes.feasible.as_ref(), &passes.open)?;
         passes.open.retain(|check| !self.decisions.is_settled(check));
         self.verifier.observer.begins(Activity::AbstractInterpretation);

@@ -35,6 +35,8 @@ choice! {
         Guards = "guards",
         /// Has so many operations that few analyses finish.
         Large = "large",
+        /// Has a bound for all loops, by `--unwind`.
+        Bounded = "bounded",
     }
 }
 
@@ -50,6 +52,9 @@ pub fn features(program: &Program) -> BTreeSet<Feature> {
     let functions = Scanner { program, found: &mut found, seen }.reachable();
     if program.checks_run_time_errors() {
         found.insert(Feature::Guards);
+    }
+    if program.options.unwinding.default.is_some() {
+        found.insert(Feature::Bounded);
     }
     if !functions.is_disjoint(&CallGraph::new(program).recursive()) {
         found.extend([Feature::Recursion, Feature::Cyclic, Feature::Calls]);
