@@ -102,6 +102,11 @@ fn section_at<'s, 'a>(sections: &'s [Section<'a>], at: u32) -> Option<&'s Sectio
         .filter(|one| at < one.range.1)
 }
 
+fn is_in_definition(ast: &Ast<'_>, at: u32) -> bool {
+    let contains = |range: &Range| (range.0..range.1).contains(&at);
+    ast.items.iter().any(|item| matches!(item, Item::Function { range, .. } if contains(range)))
+}
+
 fn live_symbols<'a>(
     asts: &[Ast<'a>],
     sections: &[Vec<Section<'a>>],
@@ -121,8 +126,10 @@ fn live_symbols<'a>(
             let Expr::Ident(name) = *expr else { continue };
             let target = symbols.key(file, name);
             let Some(section) = section_at(sections, range.0) else {
-                // The operand of `sizeof` or `typeof`, for which a function needs no body.
-                if symbols.get(target).is_none_or(|symbol| !symbol.is_function) {
+                // Of the rest, only the sizes of the parameters of a definition may call a function.
+                if symbols.get(target).is_none_or(|symbol| !symbol.is_function)
+                    || is_in_definition(ast, range.0)
+                {
                     worklist.push(target);
                 }
                 continue;
