@@ -11,7 +11,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use crate::ast::Range;
 use crate::prepass;
 
-fn words(text: &[u8]) -> impl DoubleEndedIterator<Item = &[u8]> {
+pub(crate) fn words(text: &[u8]) -> impl DoubleEndedIterator<Item = &[u8]> {
     text.split(|&c| !c.is_ascii_alphanumeric() && c != b'_').filter(|word| !word.is_empty())
 }
 

@@ -19,7 +19,7 @@
 //! | `repair` | resolution of the typedef-name ambiguity |
 //! | `builder`, [`ast`], `prefix_notation` | AST construction, definition and printing |
 //! | [`strings`], `embed` | escape sequences and encodings; the data of `#embed` |
-//! | [`lazy_parsing`] | function bodies that need not be parsed |
+//! | [`lazy_parsing`], [`unused_declarations`] | function bodies and prototypes that need not be parsed |
 //! | [`substitution`], [`tokens`] | removal and replacement of functions, source to source |
 //! | [`sites`] | statements, branches and calls, for instrumentation |
 //! | [`error`] | diagnostics of the whole front end |
@@ -43,6 +43,7 @@ pub mod substitution;
 mod text;
 pub mod tokens;
 mod tree;
+pub mod unused_declarations;
 
 use cfa::Source;
 

@@ -59,14 +59,24 @@ pub(crate) struct Input {
     pub(crate) categories: Vec<Category>,
 }
 
+/// What a program is read for.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Purpose {
+    Verification,
+    /// A witness is read or written, which refers to the files as they are given.
+    Witness,
+    /// The text is rewritten, so all of it is kept.
+    Rewriting,
+}
+
 impl Input {
     /// Locations follow the line markers of files that are already preprocessed, except for an
-    /// SV-COMP property or with `physical_lines`: witnesses refer to the files as they are given.
+    /// SV-COMP property or a witness.
     pub(crate) fn read(
         paths: &[PathBuf],
         args: &InputArgs,
         config: &Config,
-        physical_lines: bool,
+        purpose: Purpose,
     ) -> Result<Self, String> {
         let mut remarks = Remarks::default();
         let named_files = [paths, &args.stub].concat();
@@ -109,11 +119,15 @@ impl Input {
             ..Options::default()
         };
         let mut sources = Vec::new();
-        let follows_markers = !physical_lines && args.spec.is_none();
+        let is_reducible = texts.iter().all(|text| text.is_preprocessed);
+        let follows_markers = purpose != Purpose::Witness && args.spec.is_none();
         for (unit, read) in units.iter().zip(texts) {
             options.line_markers |=
                 read.is_preprocessed || (follows_markers && origin(&read.text).is_some());
             sources.push(Source { name: unit.path.display().to_string(), text: read.text });
+        }
+        if is_reducible && purpose == Purpose::Verification {
+            c_syntax::unused_declarations::remove(&mut sources, &named_functions(args, &options));
         }
         if sources.iter().any(|source| source.text.contains("__progmem__")) {
             let text = "objects in program memory are read only by the functions for that";
@@ -253,6 +267,20 @@ impl Input {
         };
         VerdictLine::False { property: Some(name.into()) }
     }
+}
+
+/// The functions that options name, and those that the models of the C library call.
+fn named_functions<'a>(args: &'a InputArgs, options: &'a Options) -> Vec<&'a str> {
+    let replaced = args.replace_function.iter().flat_map(|(old, new)| [old, new]);
+    let contracts = args.enforce_contract.iter().chain(&args.replace_call_with_contract);
+    let mut names = vec![&*options.entry];
+    names.extend(args.remove_function_body.iter().chain(replaced).map(|it| &*it.name));
+    names.extend(contracts.flat_map(|it| [&*it.function, &*it.contract]));
+    names.extend(options.firmware.handlers.iter().map(|handler| &*handler.name));
+    let masks = options.firmware.critical_sections.iter().chain(&options.firmware.mask_functions);
+    names.extend(masks.flat_map(|it| [&*it.mask, &*it.unmask]));
+    names.extend(c_libc::imports().map(|name| -> &str { name }));
+    names
 }
 
 /// [`cfa_c::load`] or [`cfa_c::load_reachable`].

@@ -174,7 +174,8 @@ impl<'a> Job<'a> {
         if selection.checks.is_empty() {
             selection.checks.push([Category::Assertions].into());
         }
-        let mut input = Input::read(&args.programs, &selection, &config, false)?;
+        let mut input =
+            Input::read(&args.programs, &selection, &config, input::Purpose::Rewriting)?;
         if input.options.firmware != Default::default() {
             Err("loops that devices or handlers affect cannot be abstracted; use cpa-verify"
                 .to_owned())?;

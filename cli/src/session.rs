@@ -15,7 +15,7 @@ use verifier::{Activity, Config, Preemption, SearchReport, Until, Verification, 
 
 use crate::args::{Args, Dump, DumpFormat};
 use crate::entry::{Caller, Entry};
-use crate::input::{self, Input};
+use crate::input::{self, Input, Purpose};
 use crate::ledger::{Ledger, is_cancelled};
 use crate::limits::{Deadline, Limits};
 use crate::monitor::{Monitor, Observed};
@@ -62,8 +62,9 @@ impl Session {
         args.validate_witness = args.validate_witness.or(witness);
         let has_witness =
             args.witness.is_some() || args.validate_witness.is_some() || args.self_check;
-        let mut input = Input::read(&args.programs, &args.input, &config, has_witness)
-            .map_err(Failure::Input)?;
+        let purpose = if has_witness { Purpose::Witness } else { Purpose::Verification };
+        let mut input =
+            Input::read(&args.programs, &args.input, &config, purpose).map_err(Failure::Input)?;
         input.named_files.take_if(|_| args.programs != named);
         args.programs = input.units.iter().map(|unit| unit.path.clone()).collect();
         let monitor = Arc::new(Monitor {

@@ -20,7 +20,7 @@ use self::outline::{Bytes, Declaration, Occurrences, Outline, extent};
 use crate::error::LoadError;
 use crate::tokens::tokenize;
 
-const MANGLED: &str = "__CPROVER_file_local_";
+pub(crate) const MANGLED: &str = "__CPROVER_file_local_";
 
 /// A function, written `[PATH:]NAME`.
 #[derive(Clone, Debug)]
