@@ -16,7 +16,7 @@ use cfa::{BinOp, ExprKind, Loop, Op, Program, Scope, VarId};
 use cpa_core::Stop;
 use rustc_hash::FxHashSet;
 use smt_sat::Op::{Add, Eq, Mul, Sub, Ult};
-use smt_sat::{Circuit, Word};
+use smt_sat::{Circuit, Kind, Word};
 
 use crate::executor::{Executor, Frontier};
 use crate::linear::Linear;
@@ -46,7 +46,7 @@ impl ReadingLoop {
             match edge.op {
                 Op::Assign { var, value } if edge.dst == it.head => increments.push((var, value)),
                 _ if is_inside(edge.dst) && program.loops.is_head(edge.dst) => return None,
-                Op::Skip | Op::Assume { .. } => {}
+                Op::Skip | Op::Assume { .. } | Op::Unsupported { .. } => {}
                 Op::Assign { var, .. } | Op::Load { var, .. } => temporaries.push(var),
                 _ => return None,
             }
@@ -142,7 +142,12 @@ impl<'e> Executor<'e> {
         let reads = reads.map(|&(location, offset)| (location, Linear::of(self.circuit, offset)));
         let mut patterns: Vec<Pattern> = Vec::new();
         for (location, mut base) in itertools::sorted(reads) {
-            let Some(stride) = base.terms.remove(&counter) else { continue };
+            // A path drops the high bits of a counter that it bounds.
+            let is_counter = |&atom: &Word| {
+                atom == counter || self.circuit.kind(atom) == Kind::Extract(counter, 0)
+            };
+            let atom = base.terms.keys().copied().find(is_counter);
+            let Some(stride) = atom.and_then(|atom| base.terms.remove(&atom)) else { continue };
             let is_covered = patterns.last().is_some_and(|it| {
                 (it.location, &it.base.terms, it.stride) == (location, &base.terms, stride)
                     && base.constant.wrapping_sub(it.base.constant) < stride.saturating_abs()
