@@ -9,7 +9,7 @@ use crate::cache::{Cache, digest};
 use crate::description::Dependencies;
 
 /// The output of `make` in a directory, or the last line of its errors.
-pub(crate) fn make(directory: &Path, arguments: &[&str]) -> Result<String, String> {
+fn make(directory: &Path, arguments: &[&str]) -> Result<String, String> {
     let mut command = Command::new("make");
     command.args(["-s", "--no-print-directory"]).args(arguments).current_dir(directory);
     let output = command.env("LANGUAGE", "C").output();
@@ -21,7 +21,7 @@ pub(crate) fn make(directory: &Path, arguments: &[&str]) -> Result<String, Strin
     Ok(String::from_utf8_lossy(&output.stdout).into_owned())
 }
 
-/// Like [`make`], for a goal that only prints variables. The output may have further lines.
+/// Like [`make`], for a goal that prints variables after its prerequisites are made. The output may have further lines.
 pub(crate) fn query(
     directory: &Path,
     arguments: &[&str],
@@ -48,6 +48,7 @@ pub(crate) fn query(
 
 /// The files that a trace of `make` names; `None` if a Makefile may depend on anything else.
 fn dependencies(directory: &Path, trace: &str) -> Option<Dependencies> {
+    let trace = trace.replace("(don't care)", "");
     let named = |prefix| {
         let rests = trace.lines().filter_map(move |line| line.trim_start().strip_prefix(prefix));
         rests.filter_map(|rest| Some(rest.rsplit_once('\'')?.0))
@@ -76,7 +77,7 @@ fn is_pure(text: &str) -> bool {
             && !command.contains(['`', ';', '|', '&'])
             && (is_arithmetic || !command.contains(['*', '?', '[', '<']))
     };
-    let text = text.replace("\\\n", " ").replace("${", "$(");
+    let text = text.replace("\\\n", " ").replace("${", "$(").replace("$(call ", "$(");
     text.lines().filter(|line| !line.trim_start().starts_with('#')).all(|line| {
         let first = line.split_whitespace().next().unwrap_or_default();
         let is_assigned_by_shell = !line.starts_with('\t') && line.contains("!=");
@@ -93,6 +94,15 @@ mod tests {
     use super::*;
 
     #[test]
+    fn a_missing_optional_makefile_is_a_dependency() {
+        let directory = tempfile::tempdir().unwrap();
+        std::fs::write(directory.path().join("Makefile"), "-include local.mk\nall: ; @:\n")
+            .unwrap();
+        let trace = make(directory.path(), &["--debug=v"]).unwrap();
+        assert!(dependencies(directory.path(), &trace).unwrap().candidates.contains("local.mk"));
+    }
+
+    #[test]
     fn only_computations_on_text_are_pure() {
         assert!(is_pure(
             "A = $(shell dirname $(B))\nC = $(shell echo $$(($(D) * 2)))\n# $(shell ls)"
@@ -100,6 +110,7 @@ mod tests {
         for line in [
             "A = $(wildcard *.c)",
             "A != ls",
+            "A = $(call shell,ls)",
             "A = ${shell ls}",
             "A = $(shell echo *.c)",
             "A = $(shell echo $$(cat n))",

@@ -169,6 +169,13 @@ fn references(line: &str) -> Vec<Reference<'_>> {
         _ => Vec::new(),
     };
     for operator in ["__has_include", "__has_embed"] {
+        // A macro for the bare operator hides its operands.
+        if line.contains("define")
+            && line.trim_end().trim_end_matches("_next").ends_with(operator)
+            && !line.contains("defined")
+        {
+            found.push(Reference::Unknown);
+        }
         let operands = line.split(operator).skip(1);
         let operands =
             operands.filter_map(|it| it.trim_start_matches("_next").trim_start().strip_prefix('('));
@@ -190,6 +197,7 @@ mod tests {
             [Reference::Quoted("c.h")]
         );
         assert_eq!(references("#define HAS(x) __has_include(x)"), [Reference::Unknown]);
+        assert_eq!(references("#define HAS __has_include"), [Reference::Unknown]);
         assert_eq!(references("#define __has_include(x) 0"), []);
     }
 

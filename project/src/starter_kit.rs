@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Proofs that are written for the CBMC starter kit.
 //!
-//! `make` expands the variables of a Makefile and generates its missing sources. Each setting becomes an
+//! `make` expands the variables of a Makefile and brings its generated sources up to date. Each setting becomes an
 //! option, is reported as not honoured, or makes the proof fail with its name.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -9,7 +9,7 @@ use std::path::Path;
 
 use crate::cache::Cache;
 use crate::file::Proof;
-use crate::make::{make, query};
+use crate::make::query;
 
 /// The variables that hold options of `cbmc` or `goto-instrument`.
 const OPTIONS: &str = "CBMCFLAGS CHECKFLAGS NONDET_STATIC CBMC_FLAG_MALLOC_MAY_FAIL \
@@ -49,18 +49,16 @@ fn is_among(list: &str, word: &str) -> bool {
     list.split(' ').any(|known| known == word)
 }
 
-/// The words of each variable.
+/// The words of each variable, once the sources are made.
 fn variables(
     directory: &Path,
     cache: Option<&Cache>,
 ) -> Result<BTreeMap<&'static str, Vec<String>>, String> {
     let names = || OPTIONS.split(' ').chain(SETTINGS.split(' '));
     let infos = String::from_iter(names().map(|name| format!("$(info [{name}]$({name}))")));
-    let output = query(
-        directory,
-        &["--eval", &format!("cpa-variables: ; @:{infos}"), "cpa-variables"],
-        cache,
-    )?;
+    let rule = format!("cpa-variables: $$(PROOF_SOURCES) $$(PROJECT_SOURCES) ; @:{infos}");
+    let arguments = ["--eval", ".SECONDEXPANSION:", "--eval", &rule, "cpa-variables"];
+    let output = query(directory, &arguments, cache)?;
     let words = |name| {
         let value = output.lines().find_map(|line| line.strip_prefix(&format!("[{name}]")));
         let words = value.and_then(shlex::split);
@@ -90,9 +88,6 @@ pub(crate) fn import(proof: &mut Proof, cache: Option<&Cache>) -> Result<(), Str
     let mut sources = BTreeSet::new();
     for (list, is_project) in [("PROOF_SOURCES", false), ("PROJECT_SOURCES", true)] {
         for source in variables[list].iter().filter(|source| sources.insert(*source)) {
-            if !proof.directory.join(source).exists() {
-                make(&proof.directory, &[source])?;
-            }
             arguments.push(source.clone());
             let removed = variables["REMOVE_FUNCTION_BODY"].iter().filter(|_| is_project);
             arguments.extend(removed.map(|name| format!("--remove-function-body={source}:{name}")));
