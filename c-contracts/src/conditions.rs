@@ -16,6 +16,7 @@ use crate::tokens::{self, Tokens};
 use crate::unit::Unit;
 
 const FORALL: &str = "__CPROVER_forall";
+pub(crate) const IS_FRESH: &str = "__CPROVER_is_fresh";
 pub(crate) const PRECONDITION: Mode = Mode::Assert("__CPROVER_precondition");
 pub(crate) const POSTCONDITION: Mode = Mode::Assert("__CPROVER_postcondition");
 
@@ -114,6 +115,15 @@ impl<'u, 't> Conditions<'u, 't> {
         let set =
             "struct __cpa_fresh_set __cpa_set, *__cpa_fresh = &__cpa_set; __cpa_set.count = 0;";
         saved.chain(self.has_fresh_set.then(|| set.into())).chain((0..self.fresh).map(|at| format!("const char *__cpa_fresh{number}_{at} = 0; __CPROVER_size_t __cpa_fresh{number}_{at}_size = 0;"))).join(" ")
+    }
+
+    /// The statements that check postconditions, where `__cpa_begin` tells when the call began.
+    /// They must not write, unless they have to maintain the set of fresh pointers.
+    pub(crate) fn after_call(&self, checks: &str) -> String {
+        if self.has_fresh_set {
+            return format!("__cpa_set.begin = __cpa_begin; {checks}");
+        }
+        format!("__cpa_frame_push({0}); {checks} __cpa_frame_pop({0});", self.number)
     }
 
     /// The statements that save the operands of `old` and `loop_entry`.
@@ -215,6 +225,11 @@ impl<'u, 't> Conditions<'u, 't> {
     fn quantifier(&mut self, tokens: &Tokens<'t>, mode: Mode) -> Option<String> {
         let (declaration, body) =
             quantified(tokens, if mode == Mode::Assume { "__CPROVER_exists" } else { FORALL })?;
+        let is_fresh =
+            |it: &Token<'_>| it.text == IS_FRESH || self.unit.predicates.contains_key(it.text);
+        if mode != Mode::Assume && body.iter().any(is_fresh) {
+            return Some(unsupported("check of is_fresh in a quantifier"));
+        }
         let (name, body) = (declaration.last()?.text, self.formula(body, mode, Position::Positive));
         Some(format!("({{ {}; __cpa_havoc({name}); !!({body}); }})", tokens::text(declaration)))
     }
@@ -253,6 +268,22 @@ impl<'u, 't> Conditions<'u, 't> {
                     "!{pointer} || __CPROVER_w_ok({pointer}, 0) && __CPROVER_DYNAMIC_OBJECT({pointer}) \
                      && !__CPROVER_POINTER_OFFSET({pointer})"
                 ));
+            }
+            ("r_ok" | "w_ok" | "rw_ok", [pointer, ..], Mode::Assume) => {
+                let refusal = unsupported(
+                    "assumption that a pointer without an object is valid; use is_fresh",
+                );
+                let is_unknown = format!("{pointer} && !__cpa_object((const void *){pointer})");
+                return Some(format!("{is_unknown} ? {refusal} : {}", self.term(tokens)));
+            }
+            // The caller gets a new object, which it may free.
+            ("is_fresh", [pointer, size], POSTCONDITION) => {
+                let begin = if self.has_fresh_set { "__cpa_fresh->begin" } else { "__cpa_begin" };
+                format!(
+                    "{} && __cpa_object((const void *){pointer}) > {begin} && __CPROVER_DYNAMIC_OBJECT({pointer}) \
+                     && !__CPROVER_POINTER_OFFSET({pointer})",
+                    self.is_fresh(pointer, size, mode)
+                )
             }
             ("is_fresh", [pointer, size], _) => self.is_fresh(pointer, size, mode),
             ("pointer_equals", [pointer, other], Mode::Assume) => {
@@ -346,6 +377,11 @@ impl<'u, 't> Conditions<'u, 't> {
         self.fresh += 1;
         holds
     }
+}
+
+/// An expression whose evaluation is not supported.
+fn unsupported(what: &str) -> String {
+    format!("(__cpa_unsupported(\"{what}\"), 0)")
 }
 
 /// The declaration and the body of a quantifier with this keyword.

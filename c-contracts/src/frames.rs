@@ -242,7 +242,7 @@ impl Frame<'_, '_> {
 
     /// Gives the targets any values by an intrinsic, and may free those that can be.
     pub(crate) fn havoc(&self, intrinsic: &str) -> String {
-        self.each(|target, [start, size], _| match &target.extent {
+        "__cpa_havoc_implicit();".to_owned() + &self.each(|target, [start, size], _| match &target.extent {
             Extent::Local(name) => format!("{intrinsic}({name});"),
             Extent::Lvalue(_) => format!("if ({start}) {intrinsic}(*{start});"),
             Extent::Bytes { .. } | Extent::Elements(_) => format!("if ({start}) __cpa_havoc_bytes({start}, {size});"),

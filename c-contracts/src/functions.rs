@@ -1,15 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Function contracts. Each use of a function is redirected to a generated one with the same type.
 
+use std::collections::BTreeMap;
+use std::path::Path;
+
 use c_syntax::ast::{Declarator, Expr, Item, Param, Stmt, Storage, TypeSpec};
 use c_syntax::error::{LoadError, ParseError};
 use cfa::Options;
 use itertools::Itertools;
 
 use crate::clauses::{Group, Kind, RESULT};
-use crate::conditions::{Conditions, Mode, POSTCONDITION, PRECONDITION};
+use crate::conditions::{Conditions, IS_FRESH, Mode, POSTCONDITION, PRECONDITION};
 use crate::frames::{self, Frame};
-use crate::tokens;
+use crate::tokens::{self, Tokens};
 use crate::unit::{FunctionName, Unit};
 use crate::{Selection, Use};
 
@@ -141,7 +144,11 @@ impl<'t> Contract<'_, 't> {
         let ensures = conditions.statements(self.group.of(Kind::Ensures), Mode::Assume);
         let result =
             if self.has_result() { format!("__cpa_havoc({RESULT});") } else { String::new() };
+        let mut needed = self.group.of(Kind::Requires).flat_map(|clause| &clause.tokens);
+        let separates =
+            needed.any(|it| it.text == IS_FRESH || self.unit.predicates.contains_key(it.text));
         Ok([
+            if separates { "__cpa_assume_separation();".into() } else { String::new() },
             conditions.declarations(),
             requires,
             conditions.saves(),
@@ -171,9 +178,10 @@ impl<'t> Contract<'_, 't> {
             conditions.saves(),
             frame.evaluate(),
             frame.open(),
+            "__CPROVER_size_t __cpa_begin = __cpa_frame_begin();".into(),
             call,
             frame.close(),
-            ensures,
+            conditions.after_call(&ensures),
         ]
         .join(" "))
     }
@@ -223,8 +231,14 @@ fn generate(
     }
     let body = format!(
         "static _Bool __cpa_is_active; if (__cpa_is_active) {{ {} }} else {{ __cpa_is_active = 1; {} __cpa_is_active = 0; }}",
-        if is_recursive(contract.unit, function) {
-            contract.replacement()?
+        if reaches(contract.unit, function, |near| near[0].text == function) {
+            let is_state = |near: &Tokens<'_>| near[0].text == "static" && near[1].text != "const";
+            if reaches(contract.unit, function, is_state) {
+                "__cpa_unsupported(\"static local beside a recursive call with a contract\");"
+                    .into()
+            } else {
+                contract.replacement()?
+            }
         } else {
             format!("__cpa_unsupported(\"indirect recursion of '{function}' in another file\");")
         },
@@ -237,8 +251,8 @@ fn generate(
     })
 }
 
-/// Whether a function is named in its own body, or in that of a function which it names.
-fn is_recursive(unit: &Unit<'_>, function: &str) -> bool {
+/// Whether two adjacent tokens are wanted in the body of a function, or of one that it names.
+fn reaches(unit: &Unit<'_>, function: &str, is_wanted: impl Fn(&Tokens<'_>) -> bool) -> bool {
     let bodies = Vec::from_iter(unit.ast.items.iter().filter_map(|item| match item {
         Item::Function { declarator, body, .. } => {
             Some((declarator.name()?.0, unit.ast.stmt_range(*body)))
@@ -247,9 +261,13 @@ fn is_recursive(unit: &Unit<'_>, function: &str) -> bool {
     }));
     let (mut open, mut seen) = (vec![function], Vec::new());
     while let Some(caller) = open.pop() {
-        let tokens = bodies.iter().filter(|it| it.0 == caller).flat_map(|it| unit.tokens_of(it.1));
-        for token in tokens {
-            if token.text == function {
+        let tokens = bodies
+            .iter()
+            .filter(|it| it.0 == caller)
+            .flat_map(|it| unit.tokens_of(it.1).windows(2));
+        for near in tokens {
+            let token = &near[0];
+            if is_wanted(near) {
                 return true;
             }
             if !seen.contains(&token.text) && bodies.iter().any(|it| it.0 == token.text) {
@@ -347,6 +365,41 @@ fn selected(units: &[Unit<'_>], selection: &Selection) -> Result<Vec<(Use, bool)
     Ok(all.into_iter().unique_by(|(used, _)| used.function.clone()).collect())
 }
 
+/// Fails if a function has contracts that differ, or if several have the name that is enforced.
+fn check_unique(units: &[Unit<'_>], name: &str, is_enforced: bool) -> Result<(), LoadError> {
+    let mut first = BTreeMap::new();
+    for (index, unit) in units.iter().enumerate() {
+        let is_static = declarations(unit).any(|it| it.name == name && it.is_static);
+        let found = contracts(unit).map_err(|error| unit.locate(error))?;
+        for Contract { group, .. } in found.iter().filter(|it| it.declaration.name == name) {
+            let text = String::from_iter(group.clauses.iter().map(|it| tokens::text(&it.tokens)));
+            // A macro may name the variables of one header differently in each unit.
+            let place = unit.location(group.start());
+            let key =
+                (Path::new(&place.file).file_name().map(ToOwned::to_owned), place.line, index);
+            let (known_text, known, at) = first
+                .entry((is_static && !is_enforced).then_some(index))
+                .or_insert((text.clone(), key.clone(), place));
+            let is_same_place = (&known.0, known.1) == (&key.0, key.1) && known.2 != index;
+            if is_static && known.2 != index && !is_same_place {
+                let construct =
+                    format!("a second static function '{name}' to enforce, after that at {at}");
+                let remedy = "verify the files apart";
+                return Err(unit.locate(ParseError::new(group.start() as u32, construct, remedy)));
+            }
+            if *known_text != text && !is_same_place {
+                let construct = format!("a second contract of '{name}', after that at {at}");
+                return Err(unit.locate(ParseError::new(
+                    group.start() as u32,
+                    construct,
+                    "keep one",
+                )));
+            }
+        }
+    }
+    Ok(())
+}
+
 /// Enforces and replaces the selected functions.
 pub(crate) fn apply(
     units: &mut [Unit<'_>],
@@ -369,6 +422,7 @@ pub(crate) fn apply(
                 "no file defines '{function}', whose contract is to be enforced"
             )));
         }
+        check_unique(units, name, is_enforced)?;
         options.replacements.extend((!is_enforced).then(|| stand_in(function)));
         let has_contract = |unit: &Unit<'_>| {
             contracts(unit).is_ok_and(|all| all.iter().any(|it| it.declaration.name == name))
@@ -432,7 +486,11 @@ pub(crate) fn apply(
                 "without a harness, only one contract can be enforced in a run".into(),
             ));
         }
-        _ => {}
+        _ if calls.is_empty() || !units.iter().any(|it| it.appendix.contains("__cpa_allocate")) => {
+        }
+        _ => notes.push(
+            "is_fresh gives an enforced function a new object, whichever its caller passes".into(),
+        ),
     }
     options.nondet_static |= !calls.is_empty();
     Ok(())

@@ -15,6 +15,18 @@ use crate::unit::Unit;
 
 const ASSERT: Mode = Mode::Assert("__CPROVER_assert");
 
+/// What may change a local variable without assigning it.
+const HIDDEN_WRITES: [&str; 8] = [
+    "__builtin_va_arg",
+    "__builtin_va_start",
+    "__builtin_c23_va_start",
+    "__builtin_va_copy",
+    "__builtin_va_end",
+    "asm",
+    "__asm",
+    "__asm__",
+];
+
 /// A loop statement with a contract.
 struct Loop {
     range: Range,
@@ -142,6 +154,8 @@ fn code<'t>(
     });
     let statics = if region.declares_static() {
         "__cpa_unsupported(\"static variable in a loop with a contract\");"
+    } else if unit.tokens_of(found.range).iter().any(|it| HIDDEN_WRITES.contains(&it.text)) {
+        "__cpa_unsupported(\"variable arguments or assembly in a loop with a contract\");"
     } else {
         ""
     };

@@ -30,7 +30,7 @@ const BUILT_IN: [(&str, Option<usize>); 5] = [
 /// pointers, which would merge their regions. The loop is a `goto`, so that no unwinding bound applies.
 const FRESH_SET: &str = "
 typedef __CPROVER_size_t __cpa_word;
-struct __cpa_fresh_set { __cpa_word count, object[64], start[64], end[64]; };
+struct __cpa_fresh_set { __cpa_word begin, count, object[64], start[64], end[64]; };
 static _Bool __cpa_add_fresh(struct __cpa_fresh_set *set, __cpa_word object, __cpa_word start, __cpa_word size) {
   if (set->count == 64) __cpa_unsupported(\"more than 64 fresh pointers in one contract\");
   set->object[set->count] = object;

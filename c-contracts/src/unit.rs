@@ -110,10 +110,13 @@ impl<'t> Unit<'t> {
         &self.tokens[first..last]
     }
 
+    pub(crate) fn location(&self, offset: usize) -> cfa::Location {
+        self.lines.location(&self.source.name, offset as u32)
+    }
+
     /// Text after which what follows has the location of an offset.
     pub(crate) fn marker(&self, offset: usize) -> String {
-        let cfa::Location { file, line, column } =
-            self.lines.location(&self.source.name, offset as u32);
+        let cfa::Location { file, line, column } = self.location(offset);
         let file = file.replace('\\', "\\\\").replace('"', "\\\"");
         format!("\n# {line} \"{file}\"\n{}", " ".repeat(column as usize - 1))
     }

@@ -27,6 +27,14 @@ pub enum Assumption {
     NoFusion,
     /// The first function satisfies the contract of the second.
     Contract([String; 2]),
+    /// The objects of `is_fresh` have no other names in a function whose calls are replaced.
+    Separation,
+    /// The targets of a contract are initialised afterwards.
+    InitialisedTargets,
+    /// Contracts need not list the state of the C library.
+    LibraryState,
+    /// Code without a body writes only within the current frame.
+    OpaqueFrame,
     /// A fault does not matter where a pragma disables its check.
     DisabledCheck(cfa::Fault),
     /// The named weak symbol is null.
@@ -68,6 +76,16 @@ impl fmt::Display for Assumption {
             Self::NoFusion => f.write_str("no floating-point multiplication is fused with an addition, as with -ffp-contract=off"),
             Self::Contract([function, name]) if function == name => write!(f, "'{function}' satisfies its contract"),
             Self::Contract([function, name]) => write!(f, "'{function}' satisfies the contract of '{name}'"),
+            Self::Separation => f.write_str(
+                "a function whose calls are replaced reaches an object that is_fresh describes only \
+                 through that pointer",
+            ),
+            Self::InitialisedTargets => f.write_str("what a contract lets a loop or a call assign is initialised afterwards"),
+            Self::LibraryState => f.write_str(
+                "code that is verified against a contract does not depend on changes of the state \
+                 of the C library, other than errno, that the contract hides",
+            ),
+            Self::OpaqueFrame => f.write_str("code without a body writes only what the enclosing contracts permit"),
             Self::StaticAssertion => f.write_str("static assertions that cannot be evaluated hold"),
             Self::Library(text) => f.write_str(text),
             Self::DisabledCheck(fault) => {

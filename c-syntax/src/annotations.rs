@@ -46,7 +46,7 @@ pub struct Hook {
 }
 
 /// Unsupported attributes that implicitly change the program's behaviour.
-const UNSUPPORTED: [&str; 5] = ["assume", "ifunc", "weakref", "ms_struct", "symver"];
+const UNSUPPORTED: [&str; 6] = ["assume", "copy", "ifunc", "weakref", "ms_struct", "symver"];
 
 /// Sections whose content is called at the start or end of a program.
 const SECTIONS: [&str; 7] =

@@ -17,7 +17,7 @@ use crate::substitution::MANGLED;
 const KEYWORDS: &str = "alignas asm bool char const double extern float inline int long restrict \
     short signed static static_assert typeof typeof_unqual unsigned void volatile";
 /// The words with which a declaration matters although its name is not used.
-const EFFECTS: &str = "alias ifunc weakref constructor destructor section \
+const EFFECTS: &str = "alias copy ifunc weakref constructor destructor section \
     used interrupt signal Static_assert static_assert";
 
 fn is_among(list: &str, word: &[u8]) -> bool {

@@ -30,8 +30,10 @@ void __assert_fail(const char *, const char *, unsigned, const char *) __attribu
 #define cpa_is_fresh(pointer, size) __CPROVER_is_fresh(pointer, size)
 #define cpa_bytes(pointer, size) __CPROVER_object_upto(pointer, size)
 #define cpa_object(pointer) __CPROVER_object_whole(pointer)
-#define cpa_forall(i, from, to, holds) __CPROVER_forall { size_t i; ((size_t)(from) <= i && i < (size_t)(to)) ==> (holds) }
-#define cpa_exists(i, from, to, holds) __CPROVER_exists { size_t i; (size_t)(from) <= i && i < (size_t)(to) && (holds) }
+#define cpa_from_(from) ((from) < 0 ? (__cpa_unsupported("quantifier with a negative index"), (size_t)0) : (size_t)(from))
+#define cpa_to_(to) ((to) < 0 ? (size_t)0 : (size_t)(to))
+#define cpa_forall(i, from, to, holds) __CPROVER_forall { size_t i; (cpa_from_(from) <= i && i < cpa_to_(to)) ==> (holds) }
+#define cpa_exists(i, from, to, holds) __CPROVER_exists { size_t i; cpa_from_(from) <= i && i < cpa_to_(to) && (holds) }
 #else
 #define cpa_cover(condition) ((void)0)
 #define cpa_requires(...)

@@ -109,6 +109,16 @@ impl Session {
             false => Some(linkable.load(loader)?),
         };
         let Some(program) = &program else { return Ok(Some(Reply::Text(String::new()))) };
+        for function in args.input.enforce_contract.iter().map(|it| &it.function) {
+            let checker = format!("{}{function}", cfa::CONTRACT_PREFIX);
+            if !program.funcs.iter().any(|it| it.name.contains(&checker) && it.body.is_some()) {
+                return Err(Failure::Usage(format!(
+                    "'{}' never calls '{function}', so its contract would not be checked; \
+                     add --function {function}",
+                    options.entry
+                )));
+            }
+        }
         Ok(Some(Reply::Text(match (args.dump, &args.validate_witness) {
             (Some(Dump::Cfa), _) if !config.summarize => dump::write(program, args.format),
             (Some(Dump::Cfa), _) if args.format == DumpFormat::Text => {

@@ -42,13 +42,14 @@ fn literal(bytes: &[u8]) -> String {
     text + "\""
 }
 
-fn is_static(op: &Op) -> bool {
-    matches!(op, Op::Alloc { kind: AllocKind::Static, .. })
+/// Whether the C library allocates a static object. In the user's code, a havoc copies from one.
+fn is_static(program: &Program, edge: &cfa::Edge) -> bool {
+    matches!(edge.op, Op::Alloc { kind: AllocKind::Static, .. }) && !program.is_users(edge.span)
 }
 
 /// The objects of a run in the order of their allocation.
 pub(crate) fn objects(program: &Program, run: &Counterexample) -> Vec<InputObject> {
-    if !program.edges.iter().any(|edge| is_static(&edge.op)) {
+    if !program.edges.iter().any(|edge| is_static(program, edge)) {
         return Vec::new();
     }
     let object = |Allocation { edge, address, size }| {
@@ -63,7 +64,7 @@ pub(crate) fn objects(program: &Program, run: &Counterexample) -> Vec<InputObjec
         InputObject { address, size, bytes, is_argument }
     };
     let all = allocations(program, run).into_iter();
-    all.filter(|it| is_static(&program.edge(it.edge).op)).map(object).collect()
+    all.filter(|it| is_static(program, program.edge(it.edge))).map(object).collect()
 }
 
 /// The other non-zero bytes that a run reads before it writes them, with their addresses.

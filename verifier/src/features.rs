@@ -35,7 +35,7 @@ choice! {
         Guards = "guards",
         /// Has so many operations that few analyses finish.
         Large = "large",
-        /// Has a bound for all loops, by `--unwind`.
+        /// Is written for a bounded model checker: it has `--unwind`, or contracts are checked.
         Bounded = "bounded",
     }
 }
@@ -53,7 +53,7 @@ pub fn features(program: &Program) -> BTreeSet<Feature> {
     if program.checks_run_time_errors() {
         found.insert(Feature::Guards);
     }
-    if program.options.unwinding.default.is_some() {
+    if program.options.unwinding.default.is_some() || program.options.frame_slots.is_some() {
         found.insert(Feature::Bounded);
     }
     if !functions.is_disjoint(&CallGraph::new(program).recursive()) {

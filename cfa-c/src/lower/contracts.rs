@@ -9,6 +9,8 @@
 //! |---|---|
 //! | `havoc(x)`, `havoc_bytes(p, n)` | any values; a pointer becomes invalid |
 //! | `havoc_within(x)` | likewise, but a pointer keeps its object |
+//! | `havoc_implicit()` | any value for `errno`, which no frame has to list |
+//! | `frame_begin()`, `assume_separation()` | an object that is older than all of the frame; an assumption |
 //! | `save(x, e)`, `adopt(x, e)` | `x = e` for any type if `e` can be read; `x = e` if `x` is a pointer |
 //! | `address(x)`, `size(x)`, `object(x)`, `is_array(x)` | `&x` or null; `sizeof x`; the object of a pointer or 0 |
 //! | `allocate(n)` | a new heap object |
@@ -121,6 +123,17 @@ impl<'a> Lower<'a> {
             ("assume_contract", &[function, contract]) => {
                 self.rely_on(Assumption::Contract([text(function)?, text(contract)?]), range);
             }
+            ("assume_separation", []) => self.rely_on(Assumption::Separation, range),
+            ("havoc_implicit", []) => {
+                self.clobber_errno(range);
+                if self.checks.has(Fault::UninitializedRead) {
+                    self.rely_on(Assumption::InitialisedTargets, range);
+                }
+            }
+            ("frame_begin", []) => {
+                let begin = self.frame(range)[0];
+                return Some(self.read(begin, &Type::Int(word)));
+            }
             ("unsupported", &[what]) => self.unsupported(text(what)?, range),
             ("stop", []) => self.cur = self.fresh(),
             _ => return None,
@@ -165,7 +178,7 @@ impl<'a> Lower<'a> {
         self.flow_to(after, range);
     }
 
-    fn havoc_lvalue(&mut self, target: &Lvalue, keeps_object: bool, range: Range) {
+    pub(super) fn havoc_lvalue(&mut self, target: &Lvalue, keeps_object: bool, range: Range) {
         let input = HavocOrigin::Nondet { function: "havoc".into() };
         if let (Type::Pointer(_), true) = (&target.ty, keeps_object) {
             return self.move_pointer(target, range);
@@ -267,7 +280,8 @@ impl<'a> Lower<'a> {
         }
         if begins {
             let (var, one) = (self.temporary(word), self.exprs.constant(word, 1));
-            self.alloc(var, one, AllocKind::Heap, range);
+            let (kind, region) = (AllocKind::Heap, cfa::RegionId::SHARED);
+            self.emit_unchecked(Op::Alloc { var, size: one, kind, region }, range);
             let addr = self.exprs.var(var, word);
             self.memory.pointers.insert(addr);
             let value = self.query(Query::Object, addr, range);
@@ -323,6 +337,16 @@ impl<'a> Lower<'a> {
                 (to, Some(size))
             }
             (&Op::Free { addr }, _) => (addr, None),
+            (_, Some(&ObjectOp::Close(stream))) => {
+                let is_older = self.is_outside_frame(stream, None, range);
+                let after = self.emitter(range).enter_if(is_older);
+                self.unsupported("closing of a stream that is older than a contract", range);
+                return self.flow_to(after, range);
+            }
+            // The iteration that is analysed ends without a check for leaks.
+            (&Op::Alloc { kind: AllocKind::Heap, .. }, _) if self.checks.has_leaks() => {
+                return self.refuse_in_loop("leak check of an allocation", range);
+            }
             (&Op::Assign { var, .. }, _) => {
                 let data = &self.vars[var.index()];
                 if data.scope == Scope::Global
@@ -339,6 +363,10 @@ impl<'a> Lower<'a> {
         };
         let object = self.declared_object(pointer).map(|it| it.name.clone());
         if object.is_none_or(|name| self.needs_permission(&name, range)) {
+            // An invalid write is a violation, however the frame was guessed.
+            if let Some(size) = size.filter(|_| self.options.has_inferred_frames) {
+                self.check_range(pointer, size, true, range);
+            }
             let is_forbidden = self.is_outside_frame(pointer, size, range);
             self.forbid(is_forbidden, range);
         }
@@ -364,13 +392,33 @@ impl<'a> Lower<'a> {
     fn needs_permission(&mut self, name: &str, range: Range) -> bool {
         let is_private = name.contains("::");
         if is_private && self.is_in_frames(name) {
-            let in_loop = self.frame(range)[1];
-            let in_loop = self.exprs.var(in_loop, self.machine.size_type());
-            let after = self.emitter(range).enter_if(in_loop);
-            self.unsupported("write to a static local in a loop with a contract", range);
-            self.flow_to(after, range);
+            self.refuse_in_loop("write to a static local", range);
+        } else if self.file >= self.library && !name.starts_with('(') && !name.contains("errno") {
+            self.refuse_in_loop("change of the state of the C library", range);
+            self.rely_on(Assumption::LibraryState, range);
         }
         !is_private && self.is_in_frames(name)
+    }
+
+    fn refuse_in_loop(&mut self, what: &str, range: Range) {
+        let in_loop = self.frame(range)[1];
+        let in_loop = self.exprs.var(in_loop, self.machine.size_type());
+        let after = self.emitter(range).enter_if(in_loop);
+        self.unsupported(format!("{what} in a loop with a contract"), range);
+        self.flow_to(after, range);
+    }
+
+    /// Checks that the current frame lets code without a body write through a pointer.
+    pub(super) fn check_opaque_write(&mut self, pointer: ExprId, range: Range) {
+        if self.options.frame_slots.is_none() {
+            return;
+        }
+        let one = self.exprs.constant(self.machine.size_type(), 1);
+        let is_outside = self.is_outside_frame(pointer, Some(one), range);
+        let after = self.emitter(range).enter_if(is_outside);
+        self.unsupported("code without a body that may write outside the frame", range);
+        self.flow_to(after, range);
+        self.rely_on(Assumption::OpaqueFrame, range);
     }
 
     fn is_outside_frame(&mut self, pointer: ExprId, size: Option<ExprId>, range: Range) -> ExprId {

@@ -165,7 +165,18 @@ impl<'a> Lower<'a> {
             Expr::Compound(name, init) => {
                 let base = self.spec_type(&name.spec);
                 let ty = self.declarator_type(base, &name.declarator);
-                self.compound_literal(ty, *init, range)
+                let literal = self.compound_literal(ty, *init, range);
+                let is_constant =
+                    self.spec_qualification(&name.spec).derive(&name.declarator).top().constant;
+                let is_static = self.at_file_scope() && self.file < self.library;
+                if self.options.nondet_static
+                    && is_static
+                    && !is_constant
+                    && self.unevaluated_at.is_none()
+                {
+                    self.havoc_lvalue(&literal, false, range);
+                }
+                literal
             }
             _ => match self.value(at) {
                 Val::Aggregate(place, ty) => Lvalue::new(place, ty),

@@ -302,6 +302,11 @@ fn lowering<'a>(
     // An unreachable node for file-scope expressions: array sizes and initialisers.
     let nowhere = graph.node(FuncId::new(0), false);
     let cx = Cx::new(FuncId::new(0), "".into(), Type::Void, None, nowhere);
+    // Frame conditions are checked for writes to memory, so then `scanf` assigns no variable directly.
+    let places_read = match options.frame_slots {
+        Some(_) => |_: &Ast<'_>, _: &str, _: &[ExprRef]| Vec::new(),
+        None => c_libc::places_read,
+    };
     Lower {
         machine: options.machine,
         sources,
@@ -329,7 +334,7 @@ fn lowering<'a>(
         graph,
         cur: nowhere,
         cx,
-        preanalysis: Preanalysis::new(asts, symbols, options, c_libc::places_read),
+        preanalysis: Preanalysis::new(asts, symbols, options, places_read),
         links: Links(symbols),
         before_start: false,
         preemptible: false,

@@ -64,6 +64,9 @@ impl Lower<'_> {
         if arguments.is_empty() {
             return;
         }
+        for argument in arguments.iter().filter(|argument| argument.writable) {
+            self.check_opaque_write(argument.pointer, range);
+        }
         let (func, word) = (FuncId::new(self.funcs.len()), self.machine.size_type());
         let name = self.names.fresh(&format!("(effects of {})", opaque.name()));
         let (mut params, mut args) = (Vec::new(), Vec::new());
