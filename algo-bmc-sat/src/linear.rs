@@ -5,6 +5,7 @@
 
 use std::collections::BTreeMap;
 
+use itertools::Itertools;
 use smt_sat::{Circuit, Kind, Op, Word};
 
 /// How deep a word is decomposed.
@@ -77,18 +78,24 @@ impl Linear {
         difference
     }
 
-    /// The quotient by a positive number, rounded down, as a word of a width.
+    /// The quotient by the magnitude of a number, rounded down and with the sign of that number, as a
+    /// word of a width.
     pub(crate) fn quotient(&self, circuit: &mut Circuit, divisor: i64, width: u32) -> Word {
-        if self.terms.values().any(|factor| factor % divisor != 0) {
-            let whole = self.quotient(circuit, 1, width);
-            return circuit.apply_constant(Op::Udiv, whole, divisor as u64);
-        }
+        let (magnitude, sign) = (divisor.saturating_abs(), divisor.signum());
         let mut sum = circuit.constant(0, width);
-        for (&atom, factor) in &self.terms {
-            let atom = circuit.resize(atom, width, false);
-            let term = circuit.apply_constant(Op::Mul, atom, (factor / divisor) as u64);
-            sum = circuit.apply(Op::Add, sum, term);
+        if self.terms.values().any(|factor| factor % magnitude != 0) {
+            let whole = self.quotient(circuit, 1, width);
+            let part = circuit.apply_constant(Op::Udiv, whole, magnitude as u64);
+            return circuit.apply(if sign < 0 { Op::Sub } else { Op::Add }, sum, part);
         }
-        circuit.apply_constant(Op::Add, sum, self.constant.div_euclid(divisor) as u64)
+        // A product with a negative factor would be a large circuit, so such terms are subtracted.
+        let terms = self.terms.iter().map(|(&atom, factor)| (atom, factor.wrapping_div(divisor)));
+        for (atom, factor) in terms.sorted_by_key(|&(_, factor)| factor < 0) {
+            let atom = circuit.resize(atom, width, false);
+            let term = circuit.apply_constant(Op::Mul, atom, factor.unsigned_abs());
+            sum = circuit.apply(if factor < 0 { Op::Sub } else { Op::Add }, sum, term);
+        }
+        let constant = self.constant.div_euclid(magnitude).wrapping_mul(sign);
+        circuit.apply_constant(Op::Add, sum, constant as u64)
     }
 }

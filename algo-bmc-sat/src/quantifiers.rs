@@ -15,7 +15,7 @@ use cfa::liveness::DeadVars;
 use cfa::{BinOp, ExprKind, Loop, Op, Program, Scope, VarId};
 use cpa_core::Stop;
 use rustc_hash::FxHashSet;
-use smt_sat::Op::{Add, Eq, Mul, Sub, Ult};
+use smt_sat::Op::{Add, Eq, Sub, Ult};
 use smt_sat::{Circuit, Kind, Word};
 
 use crate::executor::{Executor, Frontier};
@@ -80,8 +80,7 @@ impl Pattern {
     /// The `k` that reads at an offset, as a word of a width.
     fn iteration(&self, circuit: &mut Circuit, offset: Word, width: u32) -> Word {
         let distance = Linear::of(circuit, offset).minus(&self.base);
-        let steps = distance.quotient(circuit, self.stride.saturating_abs(), width);
-        circuit.apply_constant(Mul, steps, self.stride.signum() as u64)
+        distance.quotient(circuit, self.stride, width)
     }
 }
 
