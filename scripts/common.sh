@@ -28,3 +28,6 @@ target_dir() {
 
 # Where scripts/setup puts the cross compilers that it cannot install.
 PATH=$PATH:$root/third_party/cross/bin
+
+# .cargo/config.toml names the folder of CUDD only if this variable is not set.
+[ -z "${LIBRARY_PATH+set}" ] || export LIBRARY_PATH=${LIBRARY_PATH:+$LIBRARY_PATH:}$root/third_party/cudd/lib

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The CUDD back end, enabled by the cargo feature `cudd`.
+//! The CUDD back end, enabled by the cargo feature `cudd` and in the unit tests.
 //!
 //! Regions live as long as the analysis, so references are released only with the manager.
 #![allow(unsafe_code, reason = "CUDD is a C library")]

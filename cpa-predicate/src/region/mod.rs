@@ -10,7 +10,7 @@ use indexmap::IndexSet;
 use rustc_hash::FxHashMap;
 use thiserror::Error;
 
-#[cfg(feature = "cudd")]
+#[cfg(any(test, feature = "cudd"))]
 mod cudd;
 mod oxidd;
 
@@ -109,7 +109,7 @@ pub enum Library {
     #[default]
     Oxidd,
     /// CUDD; needs the cargo feature `cudd`.
-    #[cfg(feature = "cudd")]
+    #[cfg(any(test, feature = "cudd"))]
     Cudd,
 }
 
@@ -117,7 +117,7 @@ pub enum Library {
 pub fn new_manager(library: Library) -> Box<dyn Regions> {
     match library {
         Library::Oxidd => Box::new(Interned::new(oxidd::Oxidd::new())),
-        #[cfg(feature = "cudd")]
+        #[cfg(any(test, feature = "cudd"))]
         Library::Cudd => Box::new(Interned::new(cudd::Cudd::new())),
     }
 }
@@ -199,13 +199,7 @@ impl<L: BddLibrary> Regions for Interned<L> {
 mod tests {
     use super::*;
 
-    fn libraries() -> Vec<Library> {
-        vec![
-            Library::Oxidd,
-            #[cfg(feature = "cudd")]
-            Library::Cudd,
-        ]
-    }
+    const LIBRARIES: [Library; 2] = [Library::Oxidd, Library::Cudd];
 
     /// Evaluates a region by walking its diagram.
     fn holds(regions: &mut dyn Regions, mut f: RegionId, valuation: u32) -> bool {
@@ -220,8 +214,38 @@ mod tests {
     }
 
     #[test]
+    fn each_library_is_the_one_that_was_asked_for() {
+        assert_eq!(LIBRARIES.map(|library| new_manager(library).library()), ["OxiDD", "CUDD"]);
+    }
+
+    /// With one word ordered before the other, their equality needs exponentially many nodes.
+    #[test]
+    fn regions_survive_the_growth_of_the_tables() {
+        const BITS: u32 = 12;
+        for library in LIBRARIES {
+            let mut regions = new_manager(library);
+            let mut prefixes = vec![regions.constant(true)];
+            for bit in 0..BITS {
+                let (x, y) = (regions.var(bit).unwrap(), regions.var(BITS + bit).unwrap());
+                let (both, either) = (regions.and(x, y).unwrap(), regions.or(x, y).unwrap());
+                let neither = regions.not(either).unwrap();
+                let same = regions.or(both, neither).unwrap();
+                prefixes.push(regions.and(prefixes[bit as usize], same).unwrap());
+            }
+            for (length, &equal) in (0..).zip(&prefixes) {
+                let word = 0b1010_0110_1101;
+                for flipped in 0..BITS {
+                    let valuation = (word ^ 1 << flipped) << BITS | word;
+                    assert_eq!(holds(&mut *regions, equal, valuation), flipped >= length);
+                }
+                assert!(regions.implies(prefixes[BITS as usize], equal).unwrap());
+            }
+        }
+    }
+
+    #[test]
     fn operations_agree_with_truth_tables() {
-        for library in libraries() {
+        for library in LIBRARIES {
             let mut regions = new_manager(library);
             let mut pool: Vec<(RegionId, u16)> = Vec::new();
             for var in 0..4 {
