@@ -151,9 +151,9 @@ mod tests {
 
     #[test]
     fn what_only_unused_functions_name_is_removed() {
-        let text = "int a(int);\n__attribute__((pure))\n# 7 \"a.h\"\nint b(void); int c(void);\n\
+        let text = "int a(int);\n__attribute__((pure))\n# 7 \"x.h\"\nint b(void); int c(void);\n\
                     static inline int d(void) { return a(1); }\nint e(void) { return c(); }";
-        let expected = "\n\n# 7 \"a.h\"\n             int c(void);\n\nint e(void) { return c(); }";
+        let expected = "\n\n# 7 \"x.h\"\n             int c(void);\n\nint e(void) { return c(); }";
         assert_eq!(rest(text), expected);
     }
 
