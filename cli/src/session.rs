@@ -355,8 +355,7 @@ impl Session {
             }
             all = all.and(stage.statistics.clone());
         }
-        all.with("Total time for cpa-verify", self.limits.start.elapsed())
-            .with("Total CPU time for cpa-verify", self.limits.cpu_time())
+        all.with("Total CPU time for cpa-verify", self.limits.cpu_time())
             .with("Memory of the process", Metric::Bytes(memory_used().unwrap_or(0)))
     }
 }

@@ -1,20 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 //! A decorator that measures solver time.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
+use super::clock::ThreadClock;
 use super::{CheckResult, Limits, Solver, SolverStats};
 use crate::term::{TermId, Terms};
 
-/// Runs `work` and adds its wall time to `total`.
+/// Runs `work` and adds its CPU time to `total`, if the system has clocks for threads.
 fn measured<R>(total: &mut Duration, work: impl FnOnce() -> R) -> R {
-    let start = Instant::now();
+    let now = || ThreadClock::of_this_thread().and_then(|clock| clock.now()).unwrap_or_default();
+    let start = now();
     let result = work();
-    *total += start.elapsed();
+    *total += now().saturating_sub(start);
     result
 }
 
-/// Measures the wall time of the calls into another solver and adds it to the statistics.
+/// Measures the CPU time of the calls into another solver and adds it to the statistics.
 pub struct Timed<S> {
     inner: S,
     time: Duration,
