@@ -61,7 +61,7 @@ impl ImpactCovering {
                 let location = u32::try_from(view.arg.location(node).index())
                     .expect("fewer than 2^32 locations");
                 let holds = view.term(manager, node);
-                cuts.push(CutHint { location, known: Vec::new(), holds });
+                cuts.push(CutHint { location, holds, ..CutHint::default() });
             }
             let query = PathQuery { blocks };
             let limits = limits(cx).at_most(ATTEMPT_TIMEOUT);

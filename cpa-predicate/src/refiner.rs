@@ -118,6 +118,7 @@ impl PredicateRefiner {
                 };
                 CutHint {
                     location: u32::try_from(location.index()).expect("fewer than 2^32 locations"),
+                    is_loop_head: manager.encoder.program().loops.is_head(location),
                     known: known.iter().map(|&p| manager.predicates.atom(p)).collect(),
                     holds,
                 }

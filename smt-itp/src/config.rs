@@ -23,7 +23,7 @@ pub enum EngineKind {
 }
 
 impl EngineKind {
-    /// All engines in their default order. [`EngineKind::Stepwise`] is disabled by default.
+    /// All engines in their default order. [`EngineKind::Stepwise`] leads on paths without a loop.
     pub const ALL: [EngineKind; 6] = [
         EngineKind::Invariants,
         EngineKind::Ic3,
@@ -75,10 +75,7 @@ pub struct PortfolioConfig {
 impl Default for PortfolioConfig {
     fn default() -> Self {
         PortfolioConfig {
-            engines: EngineKind::ALL
-                .into_iter()
-                .filter(|&kind| kind != EngineKind::Stepwise)
-                .collect(),
+            engines: EngineKind::ALL.into(),
             core_attempts: 8,
             simplify_attempts: 12,
             family: 3,

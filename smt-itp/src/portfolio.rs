@@ -140,6 +140,10 @@ impl Portfolio {
         if self.paths > IC3_LEADING_PATHS && !self.paths.is_multiple_of(2) {
             order.sort_by_key(|&i| self.config.engines[i] == EngineKind::Ic3);
         }
+        // The other engines generalise over visits of a location, which for calls only costs time.
+        if hints.is_straight() {
+            order.sort_by_key(|&i| self.config.engines[i] != EngineKind::Stepwise);
+        }
         // The first check is brief, since engines that look at one block at a time need none.
         let (mut undecided, mut checks) = (None, vec![limits.clone(), task.attempt.clone()]);
         let mut check = |task: &mut Task<'_>, undecided: &mut Option<String>| {

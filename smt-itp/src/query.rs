@@ -5,6 +5,7 @@
 //! Wendler, 2010). The result is an execution or an inductive interpolant sequence (McMillan,
 //! 2006).
 
+use itertools::Itertools;
 use smt::path::Stmt;
 use smt::term::{SymId, TermId, Value};
 
@@ -85,6 +86,8 @@ pub struct Sequence {
 pub struct CutHint {
     /// Identifies the program location, such as a loop head.
     pub location: u32,
+    /// Whether it is a loop head. Others recur on a path because a function is called again.
+    pub is_loop_head: bool,
     /// The predicates that are tracked there already.
     pub known: Vec<TermId>,
     /// A known invariant. Together with the next block, it must imply that of the next cut.
@@ -93,7 +96,7 @@ pub struct CutHint {
 
 impl Default for CutHint {
     fn default() -> Self {
-        CutHint { location: 0, known: Vec::new(), holds: TermId::TRUE }
+        CutHint { location: 0, is_loop_head: true, known: Vec::new(), holds: TermId::TRUE }
     }
 }
 
@@ -102,4 +105,12 @@ impl Default for CutHint {
 pub struct Hints {
     /// One hint per cut, or none at all.
     pub cuts: Vec<CutHint>,
+}
+
+impl Hints {
+    /// Whether the path is cut between loop heads, and visits none of those twice.
+    pub(crate) fn is_straight(&self) -> bool {
+        let heads = self.cuts.iter().filter(|cut| cut.is_loop_head);
+        heads.clone().count() < self.cuts.len() && heads.map(|cut| cut.location).all_unique()
+    }
 }
