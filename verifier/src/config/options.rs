@@ -72,6 +72,9 @@ options! {
     /// The preset that checks counterexamples of non-predicate domains on their path program. A
     /// refuted counterexample ends the analysis without a verdict.
     "counterexample.checker.config" cex_checker: Option<String> = "none";
+    /// If states are merged and no checker is set, the CPU time in which bounded model checking
+    /// searches all paths to an abstract error state for an execution.
+    "counterexample.searchTime" cex_search_time: Option<Duration> = "2s";
     /// The entry function, used when the program is loaded.
     "analysis.entryFunction" entry_function: String = "main";
     /// The verification technique.
@@ -169,9 +172,10 @@ options! {
     "cpa.predicate.precision.sharing" predicate_sharing: cpa_predicate::Sharing = "PATH";
     /// The forced-covering operator, applied before a state is expanded.
     "cpa.predicate.forcedCovering" forced_covering: ForcedCoverings = "NONE";
-    /// The interpolation engines, in the order in which they are tried.
+    /// The interpolation engines, in the order in which they are tried. On a path through calls that
+    /// repeats no loop, `stepwise` is first.
     "cpa.predicate.refinement.engines"
-    engines: Vec<smt_itp::EngineKind> = "invariants,ic3,newton,candidates,sp";
+    engines: Vec<smt_itp::EngineKind> = "invariants,ic3,newton,candidates,sp,stepwise";
     /// The maximum number of solver calls for minimising the unsatisfiable core of a path.
     "cpa.predicate.refinement.coreAttempts" core_attempts: u32 = "8";
     /// The maximum number of solver calls for simplifying one interpolant, in each of two passes.

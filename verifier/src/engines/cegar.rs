@@ -15,7 +15,8 @@ use algo_cegar::{Cegar, Chain};
 use cfa::Program;
 use cfa_analysis::Blocks;
 use cpa_core::{
-    Arg, Cx, Engine, Exploration, Facts, Handle, Invariants, Outcome, Refiner, Statistics, Verdict,
+    Arg, Cx, Engine, Exploration, Facts, Handle, Invariants, Outcome, Refiner, Remerge, Statistics,
+    Verdict,
 };
 use cpa_octagon::OctagonCpa;
 use cpa_predicate::{Manager, PathCheck, PredicateCpa};
@@ -32,6 +33,11 @@ fn install(task: &Task, assembly: &mut Assembly) -> Result<Box<dyn Refiner>, Err
     if assembly.predicate.is_none() {
         if let Some(preset) = &task.config.cex_checker {
             assembly.refiners.push(Box::new(PathProgramCheck::new(task, preset)?));
+        } else if let Some(time) = task.config.cex_search_time
+            && matches!(assembly.remerge, Remerge::Keep)
+            && assembly.bam.is_none()
+        {
+            assembly.refiners.push(Box::new(PathProgramCheck::search(task, time)?));
         }
         assembly.refiners.push(Box::new(PathCheck::new(task.program.clone(), task.manager()?)));
     }

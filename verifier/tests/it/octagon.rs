@@ -51,8 +51,8 @@ fn counterexamples_are_checked_by_another_configuration() {
     // Nothing is merged away from loop heads.
     assert_eq!(verdict(BRANCHES, "octagon-join-lh", &[]), "TRUE");
     let real = BRANCHES.replace("b == 3", "b == 5");
-    for preset in ["octagon-join-cex", "octagon-widening-cex", "octagon-widening-lh"] {
-        assert_eq!(verdict(&real, preset, &[]), "FALSE", "{preset}");
+    for merge in ["join", "join-cex", "widening", "widening-cex", "widening-lh"] {
+        assert_eq!(verdict(&real, &format!("octagon-{merge}"), &[]), "FALSE", "{merge}");
     }
     // Any preset can check, and those of explicit values can be checked too.
     let checked =
