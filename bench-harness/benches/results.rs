@@ -33,6 +33,7 @@ fn records(tasks: usize, seed: usize) -> Vec<Record> {
             subproperty: None,
             status,
             reason: (status != Status::Correct).then(|| "the analysis gave up".into()),
+            cause: None,
             cpu_s: ((at * 31 + seed) % 977) as f64 / 50.0,
             wall_s: ((at * 31 + seed) % 977) as f64 / 48.0,
             memory_bytes: 40_000_000 + at as u64 * 1000,

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Named aggregates over the results of one configuration, used by claims and published tables.
 
-use anyhow::{Result, bail};
+use anyhow::{Context, Result, bail};
 use itertools::Itertools;
 
+use crate::answer::Cause;
 use crate::matrix::{Matrix, Metric, VerdictFilter};
 use crate::result::Status;
 use crate::summary::Counts;
@@ -13,8 +14,8 @@ use crate::summary::Counts;
 pub(crate) enum Aggregate {
     Count(fn(&Counts) -> usize),
     UniquelySolved,
-    /// The number of results whose reason contains the text.
-    Reason(String),
+    /// The number of results that are unknown for this cause.
+    Cause(Cause),
     /// Reduces a metric over the selected correct results, or over all results if `None`.
     Reduce(fn(&[f64]) -> f64, Option<VerdictFilter>, Metric),
     /// CPU time divided by wall time, over all results.
@@ -30,7 +31,7 @@ pub(crate) fn mean(values: &[f64]) -> f64 {
 }
 
 impl Aggregate {
-    /// Parses a fixed name such as `correct`, `reason TEXT`, or `(sum|avg|max) [proofs|alarms|all]
+    /// Parses a fixed name such as `correct`, `cause NAME`, or `(sum|avg|max) [proofs|alarms|all]
     /// METRIC`, such as `avg proofs cpu` or `sum Number of CEGAR refinements`.
     pub(crate) fn parse(name: &str) -> Result<Self> {
         Ok(match name {
@@ -49,7 +50,11 @@ impl Aggregate {
             _ => {
                 let (function, rest) = name.split_once(' ').unwrap_or_default();
                 let function = match function {
-                    "reason" => return Ok(Self::Reason(rest.into())),
+                    "cause" => {
+                        let cause = Cause::from_name(rest)
+                            .with_context(|| format!("unknown cause '{rest}'"))?;
+                        return Ok(Self::Cause(cause));
+                    }
                     "sum" => sum,
                     "avg" => mean,
                     "max" => |values: &[f64]| values.iter().copied().fold(f64::MIN, f64::max),
@@ -73,9 +78,8 @@ impl Aggregate {
         match self {
             Self::Count(get) => Some(get(&matrix.counts(column)) as f64),
             Self::UniquelySolved => Some(matrix.uniquely_solved(column) as f64),
-            Self::Reason(text) => {
-                let reasons = matrix.records(column).filter_map(|record| record.reason.as_ref());
-                Some(reasons.filter(|reason| reason.contains(text)).count() as f64)
+            Self::Cause(cause) => {
+                Some(matrix.records(column).filter(|r| r.cause == Some(*cause)).count() as f64)
             }
             Self::Reduce(function, only, metric) => {
                 let records = matrix.records(column).filter(|r| only.is_none_or(|o| o.counts(r)));
@@ -102,6 +106,9 @@ mod tests {
         assert_eq!(parts("avg proofs cpu"), (2.0, Some(VerdictFilter::Proofs), Metric::Cpu));
         assert_eq!(parts("sum SMT calls"), (4.0, Some(VerdictFilter::All), "SMT calls".into()));
         assert_eq!(parts("max all wall"), (3.0, None, Metric::Wall));
+        assert!(
+            Aggregate::parse("cause unwinding").is_ok() && Aggregate::parse("cause x").is_err()
+        );
         assert!(Aggregate::parse("corect").is_err() && Aggregate::parse("mean cpu").is_err());
     }
 }

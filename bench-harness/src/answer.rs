@@ -33,11 +33,60 @@ impl Verdict {
     }
 }
 
+/// Why there is no verdict. `cpa-verify --stats` names it, and so may the patterns of another tool.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum Cause {
+    /// The analysis ended without a result, as after a spurious counterexample that it cannot
+    /// exclude.
+    Imprecise,
+    /// A counterexample was not reproduced.
+    Unconfirmed,
+    /// A loop or recursion may exceed its bound.
+    Unwinding,
+    /// A called function has no definition.
+    UndefinedFunction,
+    /// An operation cannot be checked.
+    Unsupported,
+    /// The tool rejects the program.
+    InvalidInput,
+    /// The tool noticed its time limit.
+    TimeLimit,
+    /// The tool noticed its memory limit.
+    MemoryLimit,
+    /// The tool reports a bug in itself.
+    InternalError,
+    /// The abstraction step wrote no program.
+    NoAbstraction,
+    /// The abstracted program has a violation, which may be spurious.
+    AbstractViolation,
+}
+
+impl Cause {
+    /// The cause with this spelling in result files, such as `time-limit`.
+    pub(crate) fn from_name(name: &str) -> Option<Cause> {
+        serde_json::from_value(name.into()).ok()
+    }
+}
+
+/// How a tool's line of output gives a verdict.
+#[derive(Clone, Debug)]
+pub struct VerdictRule {
+    /// Matches the line.
+    pub pattern: Regex,
+    /// What the line means.
+    pub verdict: Verdict,
+    /// For FALSE, the violated property.
+    pub violated: Option<String>,
+    /// For UNKNOWN, its cause.
+    pub cause: Option<Cause>,
+}
+
 /// Patterns for parsing a tool's output.
 #[derive(Clone, Debug, Default)]
 pub struct Patterns {
-    /// Verdict lines, each with the property it shows to be violated; if empty, those of `cpa-verify`.
-    pub verdicts: Vec<(Regex, Verdict, Option<String>)>,
+    /// Verdict lines; if empty, those of `cpa-verify`.
+    pub verdicts: Vec<VerdictRule>,
     /// Statistics by label; the first capture group is the value.
     pub statistics: Vec<(String, Regex)>,
     /// Labels of numbers that are printed as `LABEL: NUMBER`.
@@ -55,6 +104,8 @@ pub struct Answer {
     pub contradictory: bool,
     /// The text of the last `Reason:` line.
     pub reason: Option<String>,
+    /// The cause of UNKNOWN, if the tool names a known one.
+    pub cause: Option<Cause>,
     /// The result of executing the counterexample, if the tool did so.
     pub executed: Option<Result<(), String>>,
     /// Whether a validated correctness witness proves the property by itself.
@@ -108,14 +159,13 @@ impl Answer {
 
     fn line(&mut self, line: &str, patterns: &Patterns) {
         let own = || VerdictLine::parse(line).filter(|_| patterns.verdicts.is_empty());
-        let matched = patterns
-            .verdicts
-            .iter()
-            .find_map(|(re, verdict, violated)| Some((re.captures(line)?, verdict, violated)));
-        if let Some((groups, verdict, violated)) = matched {
+        let matched =
+            patterns.verdicts.iter().find_map(|rule| Some((rule.pattern.captures(line)?, rule)));
+        if let Some((groups, VerdictRule { verdict, violated, cause, .. })) = matched {
             let group = groups.get(1).map(|group| group.as_str().to_string());
             if *verdict == Verdict::Unknown {
                 self.reason = group.clone().or(Some(shortened(line)));
+                self.cause = *cause;
             }
             self.result(
                 *verdict,
@@ -129,6 +179,8 @@ impl Answer {
             }
         } else if let Some(reason) = line.strip_prefix("Reason:") {
             self.reason = Some(shortened(reason.trim()));
+        } else if let Some(name) = line.strip_prefix("Cause of UNKNOWN: ") {
+            self.cause = Cause::from_name(name);
         } else if line.starts_with("Note: the witness is accepted: its invariants are inductive") {
             self.inductive = true;
         } else if line.starts_with("Confirmed: ") {
@@ -242,18 +294,30 @@ mod tests {
         assert_eq!(read(panic).explanation(), Some("panic at cfa/src/lower.rs:12:5"));
         let internal = "Error: internal error: index out of bounds (cfa/src/lower.rs:12:5). Please report it.\n";
         assert!(read(internal).panic.unwrap().starts_with("internal error: index out of bounds"));
+        assert_eq!(read("Cause of UNKNOWN: time-limit\n").cause, Some(Cause::TimeLimit));
         assert_eq!(read("").explanation(), None);
     }
 
     #[test]
     fn other_tools() {
-        let verdict = |pattern: &str, verdict| (Regex::new(pattern).unwrap(), verdict, None);
+        let verdict = |pattern: &str, verdict| VerdictRule {
+            pattern: Regex::new(pattern).unwrap(),
+            verdict,
+            violated: None,
+            cause: None,
+        };
         let patterns = Patterns {
             verdicts: vec![
                 verdict("^VERIFICATION SUCCESSFUL$", Verdict::True),
                 verdict("^VERIFICATION FAILED \\((.*)\\)", Verdict::False),
-                verdict("^ERROR: (.*)", Verdict::Unknown),
-                (Regex::new("^double free").unwrap(), Verdict::False, Some("valid-free".into())),
+                VerdictRule {
+                    cause: Some(Cause::MemoryLimit),
+                    ..verdict("^ERROR: (.*)", Verdict::Unknown)
+                },
+                VerdictRule {
+                    violated: Some("valid-free".into()),
+                    ..verdict("^double free", Verdict::False)
+                },
             ],
             statistics: vec![(
                 "steps".into(),
@@ -277,6 +341,7 @@ mod tests {
             (Some(Verdict::False), Some("overflow"))
         );
         assert_eq!(read("ERROR: out of memory\n").explanation(), Some("out of memory"));
+        assert_eq!(read("ERROR: out of memory\n").cause, Some(Cause::MemoryLimit));
         // Custom patterns replace those of cpa-verify.
         assert_eq!(read("Verification result: TRUE.\n").verdict, None);
     }

@@ -47,9 +47,10 @@ impl Checked<'_> {
 
 const LEGEND: &str = "\
 A claim holds if all its checks do, in every experiment that has a part of it. It is not measured
-if a tool or task is missing or too little was solved. \"Most\" and \"best\" admit ties; \"more\" does
-not. The samples are small and counts of solved tasks vary between runs, so a difference of one or
-two tasks is weak evidence either way.
+if a tool or task is missing. A comparison is inconclusive unless the tasks for it and those against
+it differ by more than twice the standard error, and the totals agree with them; measurements within
+5 % are tied. So a tie decides nothing, and neither do fewer than five tasks. The rule is stated in
+full in `experiments/README.md`.
 
 Table cells show `ours | published`. Times are CPU seconds and memory is in bytes; `>N` is a
 timeout, `MO` out of memory and `?` UNKNOWN. `tau` is Kendall's rank correlation; a trend needs
@@ -93,11 +94,13 @@ fn totals(checked: &[Checked]) -> String {
     let claims = checked.chunk_by(|a, b| a.claim.id == b.claim.id).collect_vec();
     let counts =
         claims.iter().filter_map(|parts| parts.iter().map(Checked::outcome).max()).counts();
-    let [holds, fails, unmeasured] = [Outcome::Holds, Outcome::Fails, Outcome::NotMeasured]
-        .map(|outcome| counts.get(&outcome).copied().unwrap_or(0));
+    let [holds, fails, inconclusive, unmeasured] =
+        [Outcome::Holds, Outcome::Fails, Outcome::Inconclusive, Outcome::NotMeasured]
+            .map(|outcome| counts.get(&outcome).copied().unwrap_or(0));
     let all = claims.len();
     format!(
-        "Of {all} claims, {holds} hold, {fails} do not hold and {unmeasured} were not measured."
+        "Of {all} claims, {holds} hold, {fails} do not hold, {inconclusive} are inconclusive and \
+         {unmeasured} were not measured."
     )
 }
 

@@ -12,7 +12,7 @@ use indexmap::IndexMap;
 use itertools::Itertools;
 use serde::{Deserialize, Serialize};
 
-use crate::answer::{Answer, Verdict};
+use crate::answer::{Answer, Cause, Verdict};
 use crate::console::note;
 use crate::files::{cannot, parent, stem};
 use crate::limits::{Limits, Outcome, Termination};
@@ -89,6 +89,9 @@ pub struct Record {
     pub status: Status,
     /// Why there is no verdict, or what is wrong with it.
     pub reason: Option<String>,
+    /// The cause of the status `unknown`, if the tool names it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cause: Option<Cause>,
     /// CPU time in seconds of all processes of the tool.
     pub cpu_s: f64,
     /// Wall time in seconds.
@@ -245,14 +248,16 @@ pub(crate) fn judge(
                 let reason = reason.as_deref().unwrap_or_default().to_lowercase();
                 words.iter().any(|word| reason.contains(word))
             };
-            let status = if says(&["internal error"]) {
-                Status::Crash
-            } else if says(&["time limit", "timeout", "timed out"]) {
-                Status::Timeout
-            } else if says(&["memory limit", "out of memory"]) {
-                Status::Memory
-            } else {
-                Status::Unknown
+            let status = match answer.cause {
+                Some(Cause::InternalError) => Status::Crash,
+                Some(Cause::TimeLimit) => Status::Timeout,
+                Some(Cause::MemoryLimit) => Status::Memory,
+                Some(_) => Status::Unknown,
+                // The message is all that there is.
+                None if says(&["internal error"]) => Status::Crash,
+                None if says(&["time limit", "timeout", "timed out"]) => Status::Timeout,
+                None if says(&["memory limit", "out of memory"]) => Status::Memory,
+                None => Status::Unknown,
             };
             (status, reason)
         }

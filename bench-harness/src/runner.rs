@@ -16,7 +16,7 @@ use serde_json::json;
 use signal_hook::consts::{SIGHUP, SIGINT, SIGTERM};
 use signal_hook::flag;
 
-use crate::answer::{Answer, Verdict};
+use crate::answer::{Answer, Cause, Verdict};
 use crate::cgroup::Cgroups;
 use crate::configuration::{ABSTRACTED, Configuration, Job};
 use crate::console::{Progress, note};
@@ -154,6 +154,7 @@ fn run_one(plan: &RunSettings, job: &Job, stop: &dyn Fn() -> bool) -> Result<Opt
         subproperty: answer.violated.filter(|name| *name != task.property),
         status,
         reason,
+        cause: answer.cause.filter(|_| status == Status::Unknown),
         cpu_s: seconds(outcome.cpu),
         wall_s: seconds(outcome.wall),
         memory_bytes: outcome.memory,
@@ -185,7 +186,8 @@ fn after_abstraction(
     step: Outcome,
     verify: impl FnOnce() -> Result<(Answer, Outcome)>,
 ) -> Result<(Answer, Outcome)> {
-    let unknown = |reason: &str| Answer {
+    let unknown = |cause, reason: &str| Answer {
+        cause: Some(cause),
         verdict: Some(Verdict::Unknown),
         reason: Some(reason.into()),
         ..Answer::default()
@@ -195,11 +197,11 @@ fn after_abstraction(
         Termination::Exited(0) => verify()?,
         _ => {
             let nothing = Outcome { cpu: Duration::ZERO, wall: Duration::ZERO, ..step };
-            (unknown("no abstracted program"), nothing)
+            (unknown(Cause::NoAbstraction, "no abstracted program"), nothing)
         }
     };
     if answer.verdict == Some(Verdict::False) {
-        answer = unknown("violation in the abstracted program");
+        answer = unknown(Cause::AbstractViolation, "violation in the abstracted program");
     }
     answer.statistics.insert(ABSTRACTION_TIME.into(), time);
     Ok((answer, outcome))

@@ -15,7 +15,7 @@ use anyhow::{Context, Result, bail, ensure};
 use regex::Regex;
 use serde::Deserialize;
 
-use crate::answer::{Answer, Patterns, Verdict};
+use crate::answer::{Answer, Cause, Patterns, Verdict, VerdictRule};
 use crate::cgroup::Cgroups;
 use crate::files;
 use crate::files::parent;
@@ -68,6 +68,8 @@ pub(crate) struct VerdictPattern {
     pub verdict: Verdict,
     /// The violated property, if the line does not contain its name.
     pub violated: Option<String>,
+    /// The cause of `unknown`.
+    pub cause: Option<Cause>,
 }
 
 fn version_options() -> Vec<String> {
@@ -121,8 +123,13 @@ impl Tool {
             Regex::new(text).with_context(|| format!("'{text}' is not a regular expression"))
         };
         let mut patterns = Patterns { labels: labels.to_vec(), ..Patterns::default() };
-        for VerdictPattern { pattern, verdict, violated } in &description.verdict {
-            patterns.verdicts.push((regex(pattern)?, *verdict, violated.clone()));
+        for VerdictPattern { pattern, verdict, violated, cause } in &description.verdict {
+            patterns.verdicts.push(VerdictRule {
+                pattern: regex(pattern)?,
+                verdict: *verdict,
+                violated: violated.clone(),
+                cause: *cause,
+            });
         }
         for (label, pattern) in &description.statistics {
             patterns.statistics.push((label.clone(), regex(pattern)?));

@@ -84,12 +84,20 @@ pub(crate) fn cause(
         (CheckKind::Fault(Fault::UnknownPointer), Reason::Unsupported { .. }) => &UNKNOWN_OBJECT,
         (CheckKind::Fault(Fault::UncheckedCall), _) => &UNSUPPORTED,
         (CheckKind::Fault(Fault::UnwindingBound), _) => &UNWINDING,
-        (_, Reason::Bounded(_) | Reason::BoundExceeded(_)) => &UNWINDING,
-        (_, Reason::Skipped) => &SKIPPED,
-        (_, Reason::Unsupported { construct, .. }) => alarm.unwrap_or(of_construct(construct)),
-        (_, Reason::Unconfirmed(_) | Reason::NotPrecise(_)) => alarm.unwrap_or(&UNCONFIRMED),
-        (_, Reason::Imprecise(_) | Reason::NotSound(_)) => alarm.unwrap_or(&IMPRECISE),
-        (_, Reason::Stopped(stop)) => alarm.unwrap_or(of_stop(stop)),
+        (_, Reason::Bounded(_) | Reason::BoundExceeded(_) | Reason::Skipped) => of_reason(reason),
+        _ => alarm.unwrap_or(of_reason(reason)),
+    }
+}
+
+/// The cause of an unknown verdict.
+pub(crate) fn of_reason(reason: &Reason) -> &'static Cause {
+    match reason {
+        Reason::Bounded(_) | Reason::BoundExceeded(_) => &UNWINDING,
+        Reason::Skipped => &SKIPPED,
+        Reason::Unsupported { construct, .. } => of_construct(construct),
+        Reason::Unconfirmed(_) | Reason::NotPrecise(_) => &UNCONFIRMED,
+        Reason::Imprecise(_) | Reason::NotSound(_) => &IMPRECISE,
+        Reason::Stopped(stop) => of_stop(stop),
     }
 }
 

@@ -80,6 +80,8 @@ impl Results<'_> {
             }
             Verdict::Unknown(reason) => {
                 summary.reason = Some(reason.to_string());
+                let cause = crate::causes::of_reason(reason).name;
+                summary.statistics.push(("Cause of UNKNOWN".into(), cause.into()));
                 if self.caller != Caller::Startup && self.args.max_len.is_none() {
                     summary.notes.push(
                         "fewer inputs may be easier to verify: limit their lengths with --max-len N, \

@@ -289,7 +289,7 @@ impl Session {
         self.begin_phase(Phase::Output, "writing the results");
         summary.times = self.times();
         let statistics = self.statistics(program, search);
-        summary.statistics = statistics.iter().map(|(k, v)| (k.into(), v.to_string())).collect();
+        summary.statistics.extend(statistics.iter().map(|(k, v)| (k.into(), v.to_string())));
         if config.is_portfolio() {
             summary.found_by = search.found_by.clone();
         }

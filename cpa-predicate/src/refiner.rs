@@ -50,7 +50,8 @@ pub struct RefinerOptions {
     pub suffix: bool,
     /// Whether atoms become predicates; otherwise whole interpolants do.
     pub split_atoms: bool,
-    /// An interpolant with more atoms than this becomes a predicate as a whole.
+    /// An interpolant with more atoms than this becomes a predicate as a whole, except in
+    /// Cartesian abstraction.
     pub max_atoms: usize,
     /// Whether abstract counterexamples are also tried with more iterations of their loops.
     pub unwind: bool,
@@ -198,7 +199,8 @@ impl PredicateRefiner {
             return vec![manager.predicates.intern(interpolant)];
         }
         let atoms = manager.terms.atoms(interpolant);
-        let whole = !atoms.is_empty() && (!split || atoms.len() > self.options.max_atoms);
+        let too_many = atoms.len() > self.options.max_atoms && !is_cartesian(manager);
+        let whole = !atoms.is_empty() && (!split || too_many);
         let chosen = if whole { vec![interpolant] } else { atoms };
         chosen.into_iter().map(|atom| manager.predicates.intern(atom)).collect()
     }
@@ -211,8 +213,8 @@ impl PredicateRefiner {
         }
     }
 
-    /// Adds the atoms of the interpolants to the precision. If none is new, as when Cartesian
-    /// abstraction loses a disjunction, adds the whole interpolants.
+    /// Adds the atoms of the interpolants to the precision. If none is new, adds the whole
+    /// interpolants, except in Cartesian abstraction.
     fn new_predicates(
         &self,
         manager: &mut Manager,
@@ -221,7 +223,7 @@ impl PredicateRefiner {
         interpolants: &[TermId],
     ) -> Refinement {
         let mut tracked = self.track(manager, arg, cuts, interpolants, self.options.split_atoms);
-        if tracked.first_new.is_none() {
+        if tracked.first_new.is_none() && !is_cartesian(manager) {
             tracked = self.track(manager, arg, cuts, interpolants, false);
         }
         // Without a new predicate the counterexample recurs, which the CEGAR loop detects.
@@ -312,6 +314,12 @@ impl PredicateRefiner {
         let remove = path.last().copied().into_iter().collect();
         Ok(Refinement::Strengthened { nodes: strengthener.finish(), remove })
     }
+}
+
+/// Whether abstractions are conjunctions of predicates. With whole interpolants as predicates they
+/// would express disjunctions after all, so that happens only on request.
+fn is_cartesian(manager: &Manager) -> bool {
+    manager.settings.computation == crate::manager::Computation::Cartesian
 }
 
 impl Refiner for PredicateRefiner {

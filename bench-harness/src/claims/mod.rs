@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Machine-independent claims about results, such as rankings, growth rates and equivalences.
 
+mod margin;
+
 use std::iter::once;
 
-use anyhow::{Context, Error, Result, anyhow, bail, ensure};
+use anyhow::{Context, Error, Result, bail, ensure};
 use itertools::Itertools;
 use serde::Deserialize;
 
@@ -13,6 +15,7 @@ use crate::matrix::{Matrix, Metric};
 use crate::result::{Record, Status};
 use crate::task::is_selected;
 use crate::units::{show_number, significant};
+use margin::{MIN_TASKS, Quantity, Sides, Tally};
 
 /// A statement from a publication, with executable checks.
 #[derive(Clone, Debug, Deserialize)]
@@ -44,8 +47,6 @@ pub struct Check {
     explanation: Option<String>,
     /// Only tasks on which this statistic is in the range for all configurations that have it.
     range: Option<Range>,
-    /// The minimum number of tasks for a meaningful comparison.
-    fewest: Option<usize>,
     #[serde(flatten)]
     kind: Predicate,
 }
@@ -68,16 +69,11 @@ enum Predicate {
     /// Each of the others leaves a task unsolved.
     OthersDoNotSolveAll { column: String },
     /// The aggregate is increasing along the columns.
-    Order {
-        what: String,
-        columns: Vec<String>,
-        #[serde(default)]
-        strict: bool,
-    },
+    Order { what: String, columns: Vec<String> },
     /// The column maximises the aggregate, among all columns or the named ones.
     Greatest { what: String, column: String, among: Option<Vec<String>> },
     /// The aggregate correlates with the sweep parameter: Kendall's tau is at least 0.3 in the
-    /// given direction.
+    /// given direction, and so is the difference between the ends of the sweep.
     Trend { what: String, series: String, up: bool },
     /// Growth of a metric with the size in the task name: bounds on the factor by which it grows
     /// from each size to the next, per unit of size, and optionally linearity.
@@ -105,7 +101,7 @@ enum Predicate {
     Result { column: String, is: Expectation },
     /// The other columns solve tasks that the first does not, each within the given CPU time.
     Gains { columns: Vec<String>, at_least: usize, within_s: Option<f64> },
-    /// No pair of columns gains more tasks than the first pair.
+    /// The first pair of columns gains more tasks than any other.
     GainsMost { pairs: Vec<[String; 2]> },
 }
 
@@ -117,25 +113,30 @@ enum Expectation {
     Unsolved,
 }
 
-/// The default minimum number of tasks for a comparison.
-const MIN_TASKS: usize = 5;
-
 /// The result of a check or claim, from best to worst.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Outcome {
     /// The observations agree with it.
     Holds,
-    /// The data is insufficient.
+    /// The sample is too small, or the margin too narrow, to tell.
+    Inconclusive,
+    /// A tool, task or statistic is missing.
     NotMeasured,
     /// An observation refutes it.
     Fails,
 }
 
 impl Outcome {
+    /// The outcome of a check that has no margin.
+    fn exactly(holds: bool) -> Self {
+        if holds { Outcome::Holds } else { Outcome::Fails }
+    }
+
     /// The wording in reports.
     pub fn name(self) -> &'static str {
         match self {
             Outcome::Holds => "holds",
+            Outcome::Inconclusive => "inconclusive",
             Outcome::NotMeasured => "not measured",
             Outcome::Fails => "does not hold",
         }
@@ -158,11 +159,9 @@ impl Claim {
     /// configurations that could not run, and why.
     pub fn check(&self, matrix: &Matrix, unavailable: &[(String, String)]) -> Vec<Finding> {
         let evaluate = |check: &Check| {
-            let (outcome, observed) = match check.outcome(matrix, unavailable) {
-                Ok((true, seen)) => (Outcome::Holds, seen),
-                Ok((false, seen)) => (Outcome::Fails, seen),
-                Err(why) => (Outcome::NotMeasured, why.to_string()),
-            };
+            let (outcome, observed) = check
+                .outcome(matrix, unavailable)
+                .unwrap_or_else(|why| (Outcome::NotMeasured, why.to_string()));
             let explanation = check.explanation.clone().filter(|_| outcome == Outcome::Fails);
             Finding { outcome, observed: check.scope(matrix) + &observed, explanation }
         };
@@ -195,7 +194,7 @@ impl Claim {
 }
 
 /// Whether a check holds and what was observed, or the reason why it could not be measured.
-type Observation = Result<(bool, String)>;
+type Observation = Result<(Outcome, String)>;
 
 impl Check {
     /// A prefix that names the selected tasks, such as `safe locks: `.
@@ -229,15 +228,7 @@ impl Check {
         if let Some(Range { label, from, to }) = &self.range {
             matrix.rows.retain(|row| row.values(label).all(|value| in_range(value, *from, *to)));
         }
-        let view = View { matrix: &matrix, unavailable, fewest: self.fewest.unwrap_or(MIN_TASKS) };
-        let outcome = self.kind.outcome(&view)?;
-        if matches!(
-            self.kind,
-            Predicate::Order { .. } | Predicate::Greatest { .. } | Predicate::Trend { .. }
-        ) {
-            view.enough(matrix.rows.len())?;
-        }
-        Ok(outcome)
+        self.kind.outcome(&View { matrix: &matrix, unavailable })
     }
 }
 
@@ -275,7 +266,10 @@ impl Predicate {
                 let unsolved = matrix.records(column).filter(|record| !record.is_solved());
                 let (unsolved, names) = list(unsolved.map(|record| &record.task));
                 let tasks = matrix.records(column).count();
-                Ok((unsolved == 0, format!("{name} leaves {unsolved} of {tasks} unsolved{names}")))
+                Ok((
+                    Outcome::exactly(unsolved == 0),
+                    format!("{name} leaves {unsolved} of {tasks} unsolved{names}"),
+                ))
             }
             Predicate::OthersDoNotSolveAll { column } => {
                 let column = view.column(column)?;
@@ -285,17 +279,22 @@ impl Predicate {
                         && matrix.records(other).all(Record::is_solved)
                 });
                 let (count, names) = list(others.map(|other| &matrix.columns[other].label));
-                Ok((count == 0, format!("{count} others solve all their tasks{names}")))
+                Ok((
+                    Outcome::exactly(count == 0),
+                    format!("{count} others solve all their tasks{names}"),
+                ))
             }
-            Predicate::Order { what, columns, strict } => {
-                let (values, seen) = view.values(what, columns)?;
-                Ok((values.is_sorted_by(|a, b| if *strict { a < b } else { a <= b }), seen))
+            Predicate::Order { what, columns } => {
+                let (_, seen) = view.values(what, columns)?;
+                let steps = columns.iter().tuple_windows().map(|(a, b)| view.less(what, a, b));
+                Ok(conclude(&steps.collect::<Result<Vec<_>>>()?, &seen))
             }
             Predicate::Greatest { what, column, among } => {
                 let others = among.clone().unwrap_or_else(|| matrix.labels().cloned().collect());
                 let columns = once(column.clone()).chain(others).unique().collect_vec();
-                let (values, seen) = view.values(what, &columns)?;
-                Ok((values.iter().all(|value| *value <= values[0]), seen))
+                let (_, seen) = view.values(what, &columns)?;
+                let leads = columns[1..].iter().map(|other| view.less(what, other, column));
+                Ok(conclude(&leads.collect::<Result<Vec<_>>>()?, &seen))
             }
             Predicate::Trend { what, series, up } => view.trend(what, series, *up),
             Predicate::Growth { what, column, from, to, linear } => {
@@ -303,19 +302,11 @@ impl Predicate {
             }
             Predicate::Same { columns, what } => view.same(columns, what),
             Predicate::Ratio { what, columns, from, to } => view.ratio(what, columns, (*from, *to)),
-            Predicate::Exceeds { column, what, than } => {
-                let total = |names: &[String]| -> Result<f64> {
-                    names.iter().map(|name| view.value(name, column)).sum()
-                };
-                let (a, b) = (total(what)?, total(than)?);
-                let [x, y] = [(what, a), (than, b)]
-                    .map(|(names, value)| format!("{} {}", names.join(" + "), show_number(value)));
-                Ok((a > b, format!("{column}: {x}, {y}")))
-            }
+            Predicate::Exceeds { column, what, than } => view.exceeds(column, what, than),
             Predicate::Value { what, column, from, to } => {
                 let value = view.value(what, column)?;
                 Ok((
-                    in_range(value, *from, *to),
+                    Outcome::exactly(in_range(value, *from, *to)),
                     format!("{column}: {what} {}", show_number(value)),
                 ))
             }
@@ -324,22 +315,20 @@ impl Predicate {
                 let (count, names) = view.gains(columns, *within_s)?;
                 let (first, others) = (&columns[0], columns[1..].join(" or "));
                 Ok((
-                    count >= *at_least,
+                    Outcome::exactly(count >= *at_least),
                     format!("{count} solved by {others}, not by {first}{names}"),
                 ))
             }
-            Predicate::GainsMost { pairs } => {
-                let gains: Vec<_> = pairs
-                    .iter()
-                    .map(|pair| Ok::<_, Error>(view.gains(pair, None)?.0))
-                    .try_collect()?;
-                ensure!(gains.iter().any(|&count| count > 0), "nothing is gained");
-                let seen = pairs.iter().zip(&gains).map(|([_, c], count)| format!("{c} {count}"));
-                let holds = gains.iter().all(|&count| count <= gains[0]);
-                Ok((holds, format!("gains: {}", seen.format(", "))))
-            }
+            Predicate::GainsMost { pairs } => view.gains_most(pairs),
         }
     }
+}
+
+/// The worst outcome of some comparisons, and what was `seen` followed by their votes.
+fn conclude(tallies: &[Tally], seen: &str) -> (Outcome, String) {
+    let outcome = tallies.iter().map(|tally| tally.outcome).max().unwrap_or(Outcome::NotMeasured);
+    let votes = tallies.iter().map(|tally| format!("{}:{}", tally.agree, tally.disagree));
+    (outcome, format!("{seen}; tasks for and against {}", votes.format(", ")))
 }
 
 fn in_range(value: f64, from: Option<f64>, to: Option<f64>) -> bool {
@@ -358,12 +347,24 @@ fn list(names: impl Iterator<Item: std::fmt::Display>) -> (usize, String) {
 struct View<'a> {
     matrix: &'a Matrix,
     unavailable: &'a [(String, String)],
-    fewest: usize,
 }
 
 impl View<'_> {
-    fn enough(&self, tasks: usize) -> Result<()> {
-        if tasks < self.fewest { Err(anyhow!("on only {tasks} tasks")) } else { Ok(()) }
+    /// Compares the two values that `sides` computes, on all tasks and on each. A task on which a
+    /// value is missing has no vote.
+    fn compare(&self, quantity: Quantity, sides: impl Fn(&View) -> Result<Sides>) -> Result<Tally> {
+        let tasks = self.matrix.rows.iter().filter_map(|row| {
+            let matrix = Matrix { columns: self.matrix.columns.clone(), rows: vec![row.clone()] };
+            sides(&View { matrix: &matrix, unavailable: self.unavailable }).ok()
+        });
+        Ok(quantity.tally(sides(self)?, tasks))
+    }
+
+    /// Whether an aggregate is smaller in one column than in the other.
+    fn less(&self, what: &str, smaller: &str, larger: &str) -> Result<Tally> {
+        self.compare(quantity(what)?, |view| {
+            Ok(Sides { smaller: view.value(what, smaller)?, larger: view.value(what, larger)? })
+        })
     }
 
     /// ` on N tasks`, unless there is only one.
@@ -412,7 +413,10 @@ impl View<'_> {
         let (wrong, names) = list(records().filter(|r| r.status == Status::Wrong).map(|r| &r.task));
         let verdicts = wrong + records().filter(|record| record.is_solved()).count();
         ensure!(verdicts > 0, "no verdicts");
-        Ok((wrong == 0, format!("{wrong} of {verdicts} verdicts are wrong{names}")))
+        Ok((
+            Outcome::exactly(wrong == 0),
+            format!("{wrong} of {verdicts} verdicts are wrong{names}"),
+        ))
     }
 
     fn trend(&self, what: &str, series: &str, up: bool) -> Observation {
@@ -426,7 +430,7 @@ impl View<'_> {
         }
         let aggregate = Aggregate::parse(what)?;
         let point = |(x, column)| Some((x, aggregate.of(self.matrix, column)?));
-        let points = columns.into_iter().filter_map(point).collect_vec();
+        let points = columns.iter().copied().filter_map(point).collect_vec();
         if points.len() < 3 {
             bail!("{series}: too few values of {what}");
         }
@@ -434,9 +438,17 @@ impl View<'_> {
         let tau = kendall(&points);
         let shown: Vec<String> =
             points.iter().map(|(x, y)| format!("{x}: {}", show_number(*y))).collect();
-        let holds = if up { tau >= 0.3 } else { tau <= -0.3 };
+        let label = |position: usize| &self.matrix.columns[columns[position].1].label;
+        let (first, last) = (label(0), label(columns.len() - 1));
+        let mut ends =
+            if up { self.less(what, first, last) } else { self.less(what, last, first) }?;
+        let agreement = if up { tau } else { -tau };
+        if tau.abs() < 0.3 || ends.outcome != Outcome::exactly(agreement > 0.0) {
+            ends.outcome = Outcome::Inconclusive;
+        }
         let (tasks, shown) = (self.on_tasks(), shown.join(", "));
-        Ok((holds, format!("{what}{tasks}, {series} by parameter {shown}; tau {tau:.2}")))
+        let seen = format!("{what}{tasks}, {series} by parameter {shown}; tau {tau:.2}");
+        Ok(conclude(&[ends], &seen))
     }
 
     fn growth(
@@ -463,15 +475,14 @@ impl View<'_> {
             seen += &format!("; slope {slope:.2}, correlation {correlation:.3}");
             holds &= correlation >= 0.98;
         }
-        Ok((holds, seen))
+        Ok((Outcome::exactly(holds), seen))
     }
 
     /// Pairs of correct results.
     fn both(&self, columns: &[String; 2]) -> Result<Vec<[&Record; 2]>> {
         let pairs =
             self.pairs(columns)?.filter(|[a, b]| a.is_solved() && b.is_solved()).collect_vec();
-        self.enough(pairs.len())
-            .map_err(|why| anyhow!("{why} that {} and {} solve", columns[0], columns[1]))?;
+        ensure!(!pairs.is_empty(), "no task that {} and {} solve", columns[0], columns[1]);
         Ok(pairs)
     }
 
@@ -486,10 +497,11 @@ impl View<'_> {
             if let Some([a, b]) = different {
                 let [x, y] =
                     [a, b].map(|record| metric.of(record).map_or("none".into(), show_number));
-                return Ok((false, format!("{label} on {}: {x} and {y}", a.task)));
+                return Ok((Outcome::Fails, format!("{label} on {}: {x} and {y}", a.task)));
             }
         }
-        Ok((true, format!("{} agree on {} tasks", columns.join(" and "), pairs.len())))
+        let outcome = if pairs.len() < MIN_TASKS { Outcome::Inconclusive } else { Outcome::Holds };
+        Ok((outcome, format!("{} agree on {} tasks", columns.join(" and "), pairs.len())))
     }
 
     fn ratio(
@@ -499,12 +511,62 @@ impl View<'_> {
         (from, to): (Option<f64>, Option<f64>),
     ) -> Observation {
         let (values, seen) = self.values(what, columns)?;
-        self.enough(self.matrix.rows.len())?;
         if values[1] == 0.0 {
             bail!("{}: {what} is zero", columns[1]);
         }
-        let ratio = values[0] / values[1];
-        Ok((in_range(ratio, from, to), format!("{seen}; ratio {}", significant(ratio, 3))))
+        let seen = format!("{seen}; ratio {}", significant(values[0] / values[1], 3));
+        let [numerator, denominator] = columns;
+        if to == Some(0.0) {
+            // No margin lies below this bound: one task refutes it, and those of the other column
+            // support it.
+            if values[0] > 0.0 {
+                return Ok((Outcome::Fails, seen));
+            }
+            return Ok(conclude(&[self.less(what, numerator, denominator)?], &seen));
+        }
+        let quantity = quantity(what)?;
+        let above = from.map(|bound| {
+            self.compare(quantity, |view| {
+                let smaller = bound * view.value(what, denominator)?;
+                Ok(Sides { smaller, larger: view.value(what, numerator)? })
+            })
+        });
+        let below = to.map(|bound| {
+            self.compare(quantity, |view| {
+                let larger = bound * view.value(what, denominator)?;
+                Ok(Sides { smaller: view.value(what, numerator)?, larger })
+            })
+        });
+        Ok(conclude(&above.into_iter().chain(below).collect::<Result<Vec<_>>>()?, &seen))
+    }
+
+    fn exceeds(&self, column: &str, what: &[String], than: &[String]) -> Observation {
+        let sides = |view: &View| {
+            let sum = |names: &[String]| -> Result<f64> {
+                names.iter().map(|name| view.value(name, column)).sum()
+            };
+            Ok(Sides { larger: sum(what)?, smaller: sum(than)? })
+        };
+        let total = sides(self)?;
+        let [larger, smaller] = [(what, total.larger), (than, total.smaller)]
+            .map(|(names, value)| format!("{} {}", names.join(" + "), show_number(value)));
+        let quantity = quantity(what.first().context("no aggregate is named")?)?;
+        Ok(conclude(&[self.compare(quantity, sides)?], &format!("{column}: {larger}, {smaller}")))
+    }
+
+    fn gains_most(&self, pairs: &[[String; 2]]) -> Observation {
+        let gain = |view: &View, pair: &[String; 2]| Ok::<_, Error>(view.gains(pair, None)?.0);
+        let gains: Vec<_> = pairs.iter().map(|pair| gain(self, pair)).try_collect()?;
+        ensure!(gains.iter().any(|&count| count > 0), "nothing is gained");
+        let seen = pairs.iter().zip(&gains).map(|([_, name], count)| format!("{name} {count}"));
+        let leads = pairs[1..].iter().map(|other| {
+            self.compare(Quantity::Count, |view| {
+                let (smaller, larger) = (gain(view, other)?, gain(view, &pairs[0])?);
+                Ok(Sides { smaller: smaller as f64, larger: larger as f64 })
+            })
+        });
+        let seen = format!("gains: {}", seen.format(", "));
+        Ok(conclude(&leads.collect::<Result<Vec<_>>>()?, &seen))
     }
 
     fn result(&self, column: &str, is: Expectation) -> Observation {
@@ -518,7 +580,7 @@ impl View<'_> {
         let verdict = |r: &Record| r.verdict.filter(|_| in_time(r)).map(Verdict::name);
         let answers = self.records(index).map(|r| verdict(r).unwrap_or(r.status.name()));
         let seen = format!("{column}{}: {}", self.on_tasks(), answers.unique().join(", "));
-        Ok((self.records(index).all(matches), seen))
+        Ok((Outcome::exactly(self.records(index).all(matches)), seen))
     }
 
     /// The tasks that the first column does not solve but another does, as for [`list`].
@@ -532,6 +594,14 @@ impl View<'_> {
         });
         Ok(list(gained.map(|row| &row.task)))
     }
+}
+
+/// Whether the named aggregate counts tasks or measures them.
+fn quantity(what: &str) -> Result<Quantity> {
+    Ok(match Aggregate::parse(what)? {
+        Aggregate::Count(_) | Aggregate::UniquelySolved | Aggregate::Cause(_) => Quantity::Count,
+        Aggregate::Reduce(..) | Aggregate::CpuPerWall => Quantity::Measurement,
+    })
 }
 
 /// The trailing number of a task name, ignoring suffixes such as `-1`.

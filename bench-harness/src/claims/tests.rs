@@ -24,7 +24,7 @@ fn matrix(records: Vec<Record>) -> Matrix {
     Matrix::new(&[ResultFile { name: "x".into(), folder: "".into(), records }])
 }
 
-/// `holds`, `fails` or `unmeasured`.
+/// `holds`, `fails`, `inconclusive` or `unmeasured`.
 fn outcome(matrix: &Matrix, check: &str) -> &'static str {
     let claim: Claim =
         toml::from_str(&format!("id = 'C0'\nsays = ''\n[[check]]\n{check}")).unwrap();
@@ -32,42 +32,56 @@ fn outcome(matrix: &Matrix, check: &str) -> &'static str {
     match claim.check(matrix, &[("missing".into(), "no such preset".into())])[0].outcome {
         Outcome::Holds => "holds",
         Outcome::Fails => "fails",
+        Outcome::Inconclusive => "inconclusive",
         Outcome::NotMeasured => "unmeasured",
     }
 }
 
+/// The records, each for `copies` tasks.
+fn repeated(records: &[Record], copies: usize) -> Matrix {
+    let copy = |(record, number): (&Record, usize)| Record {
+        task: format!("{}{number}", record.task),
+        ..record.clone()
+    };
+    matrix(records.iter().cartesian_product(0..copies).map(copy).collect())
+}
+
 #[test]
 fn two_configurations() {
-    let matrix = matrix(vec![
+    let records = [
         record("a", "a/t_1.x", true, 1.0, 5.0),
         record("a", "a/t_2.x", true, 2.0, 7.0),
         record("a", "a/t_3.x", true, 4.0, 9.0),
         record("b", "a/t_1.x", true, 1.0, 5.0),
         record("b", "a/t_2.x", true, 1.1, 7.0),
         record("b", "a/t_3.x", false, 9.0, 8.0),
-    ]);
-    let check = |text: &str| outcome(&matrix, &format!("fewest = 1\n{text}"));
+    ];
+    let (few, many) = (repeated(&records, 1), repeated(&records, 20));
+    let check = |text: &str| outcome(&many, text);
     assert_eq!(check("kind = 'nothing-wrong'"), "holds");
     assert_eq!(check("kind = 'solves-all'\ncolumn = 'a'"), "holds");
     assert_eq!(check("kind = 'solves-all'\ncolumn = 'b'"), "fails");
     assert_eq!(check("kind = 'solves-all'\ncolumn = 'b'\nselect = ['t_1', 't_2']"), "holds");
     assert_eq!(check("kind = 'solves-all'\ncolumn = 'missing'"), "unmeasured");
     assert_eq!(check("kind = 'others-do-not-solve-all'\ncolumn = 'a'"), "holds");
-    assert_eq!(
-        check("kind = 'order'\nwhat = 'correct'\ncolumns = ['b', 'a']\nstrict = true"),
-        "holds"
-    );
+    assert_eq!(check("kind = 'order'\nwhat = 'correct'\ncolumns = ['b', 'a']"), "holds");
     assert_eq!(check("kind = 'order'\nwhat = 'correct'\ncolumns = ['a', 'b']"), "fails");
     assert_eq!(check("kind = 'greatest'\nwhat = 'proofs'\ncolumn = 'a'"), "holds");
     assert_eq!(check("kind = 'greatest'\nwhat = 'proofs'\ncolumn = 'b'"), "fails");
-    assert_eq!(check("kind = 'growth'\nwhat = 'cpu'\ncolumn = 'a'\nfrom = 2.0"), "holds");
-    assert_eq!(check("kind = 'growth'\nwhat = 'cpu'\ncolumn = 'a'\nto = 1.9"), "fails");
-    assert_eq!(check("kind = 'growth'\nwhat = 'n'\ncolumn = 'a'\nlinear = true"), "holds");
-    assert_eq!(check("kind = 'growth'\nwhat = 'n'\ncolumn = 'b'\nlinear = true"), "unmeasured");
+    assert_eq!(outcome(&few, "kind = 'growth'\nwhat = 'cpu'\ncolumn = 'a'\nfrom = 2.0"), "holds");
+    assert_eq!(outcome(&few, "kind = 'growth'\nwhat = 'cpu'\ncolumn = 'a'\nto = 1.9"), "fails");
+    assert_eq!(outcome(&few, "kind = 'growth'\nwhat = 'n'\ncolumn = 'a'\nlinear = true"), "holds");
+    assert_eq!(
+        outcome(&few, "kind = 'growth'\nwhat = 'n'\ncolumn = 'b'\nlinear = true"),
+        "unmeasured"
+    );
     assert_eq!(check("kind = 'same'\ncolumns = ['a', 'b']\nwhat = ['n']"), "holds");
     assert_eq!(check("kind = 'same'\ncolumns = ['a', 'b']\nwhat = ['cpu']"), "fails");
     assert_eq!(check("kind = 'same'\ncolumns = ['a', 'b']\nwhat = ['other']"), "unmeasured");
-    assert_eq!(check("kind = 'ratio'\nwhat = 'sum cpu'\ncolumns = ['b', 'a']\nto = 0.5"), "holds");
+    assert_eq!(
+        check("kind = 'ratio'\nwhat = 'sum cpu'\ncolumns = ['b', 'a']\nto = 0.5"),
+        "inconclusive"
+    );
     assert_eq!(
         check("kind = 'ratio'\nwhat = 'sum cpu'\ncolumns = ['b', 'a']\ncommon = true\nto = 0.5"),
         "fails"
@@ -90,15 +104,24 @@ fn two_configurations() {
     assert_eq!(check("kind = 'gains-most'\npairs = [['b', 'a'], ['a', 'b']]"), "holds");
     assert_eq!(check("kind = 'gains-most'\npairs = [['a', 'b'], ['b', 'a']]"), "fails");
     assert_eq!(check("kind = 'gains-most'\npairs = [['a', 'b']]"), "unmeasured");
-    let exceeds = "kind = 'exceeds'\ncolumn = 'a'\nwhat = ['max n']\nthan = ['sum cpu'";
+    let exceeds = "kind = 'exceeds'\ncolumn = 'a'\nwhat = ['sum n']\nthan = ['sum cpu'";
     assert_eq!(check(&format!("{exceeds}]")), "holds");
-    assert_eq!(check(&format!("{exceeds}, 'correct']")), "fails");
+    assert_eq!(check(&format!("{exceeds}, 'sum n']")), "fails");
     // Comparing zeros shows nothing, and neither does an empty selection.
     assert_eq!(check("kind = 'order'\nwhat = 'alarms'\ncolumns = ['a', 'b']"), "unmeasured");
     assert_eq!(check("kind = 'solves-all'\ncolumn = 'a'\nexpected = false"), "unmeasured");
-    // Three tasks are too few to compare configurations, unless the check says so.
-    assert_eq!(outcome(&matrix, "kind = 'greatest'\nwhat = 'proofs'\ncolumn = 'a'"), "unmeasured");
-    assert_eq!(outcome(&matrix, "kind = 'same'\ncolumns = ['a', 'b']"), "unmeasured");
+    let ratio = "kind = 'ratio'\nwhat = 'correct'\ncolumns = ['b', 'a']";
+    assert_eq!(check(&format!("{ratio}\nfrom = 0.3\nto = 0.9")), "holds");
+    assert_eq!(check(&format!("{ratio}\nfrom = 0.9")), "fails");
+    assert_eq!(check(&format!("{ratio}\nfrom = 0.65")), "inconclusive");
+    assert_eq!(check(&format!("{ratio}\nto = 0\nselect = ['t_3']")), "holds");
+    assert_eq!(outcome(&few, &format!("{ratio}\nto = 0\nselect = ['t_3']")), "inconclusive");
+    assert_eq!(outcome(&few, &format!("{ratio}\nto = 0")), "fails");
+    // A lead of one task decides nothing, in either direction, and neither does a tie.
+    assert_eq!(outcome(&few, "kind = 'greatest'\nwhat = 'proofs'\ncolumn = 'a'"), "inconclusive");
+    assert_eq!(outcome(&few, "kind = 'greatest'\nwhat = 'proofs'\ncolumn = 'b'"), "inconclusive");
+    assert_eq!(check("kind = 'greatest'\nwhat = 'tasks'\ncolumn = 'a'"), "inconclusive");
+    assert_eq!(outcome(&few, "kind = 'same'\ncolumns = ['a', 'b']"), "inconclusive");
     // The unsolved task has n = 9 in column a, so it is filtered out.
     assert_eq!(
         check("kind = 'solves-all'\ncolumn = 'b'\nrange = { label = 'n', to = 8 }"),
@@ -109,25 +132,36 @@ fn two_configurations() {
 #[test]
 fn only_tasks_that_both_ran_are_compared() {
     let runs = [("a", "a/1"), ("a", "a/2"), ("b", "a/1")];
-    let matrix = matrix(runs.map(|(column, task)| record(column, task, true, 1.0, 1.0)).into());
-    let check = "fewest = 1\nkind = 'order'\nwhat = 'correct'\ncolumns = ['a', 'b']";
+    let matrix = repeated(&runs.map(|(column, task)| record(column, task, true, 1.0, 1.0)), 5);
+    let check = "kind = 'order'\nwhat = 'correct'\ncolumns = ['a', 'b']";
+    assert_eq!(outcome(&matrix, check), "inconclusive");
+}
+
+#[test]
+fn causes_are_counted_whatever_the_message() {
+    let unknown = |column, cause, reason: &str| Record {
+        cause,
+        reason: Some(reason.into()),
+        ..record(column, "a/t", false, 1.0, 1.0)
+    };
+    let refuted = unknown("a", Some(crate::answer::Cause::Imprecise), "it refutes the path");
+    let matrix = repeated(&[refuted, unknown("b", None, "imprecise")], 5);
+    let check = "kind = 'order'\nwhat = 'cause imprecise'\ncolumns = ['b', 'a']";
     assert_eq!(outcome(&matrix, check), "holds");
 }
 
 #[test]
 fn trends() {
     let series = |solved: [bool; 4]| {
-        let records = solved.iter().enumerate();
-        matrix(
-            records
-                .map(|(k, solved)| record(&format!("a k={}", k + 1), "a/t", *solved, 1.0, k as f64))
-                .collect(),
-        )
+        let at = |k: usize| record(&format!("a k={}", k + 1), "a/t", solved[k], 1.0, k as f64);
+        repeated(&[0, 1, 2, 3].map(at), 5)
     };
-    let up = "fewest = 1\nkind = 'trend'\nwhat = 'correct'\nseries = 'a'\nup = true";
+    let up = "kind = 'trend'\nwhat = 'correct'\nseries = 'a'\nup = true";
     assert_eq!(outcome(&series([false, false, true, true]), up), "holds");
     assert_eq!(outcome(&series([true, true, false, false]), up), "fails");
-    assert_eq!(outcome(&series([true; 4]), up), "fails");
+    assert_eq!(outcome(&series([true; 4]), up), "inconclusive");
+    assert_eq!(outcome(&series([false, true, false, true]), up), "holds");
+    assert_eq!(outcome(&series([false, true, true, false]), up), "inconclusive");
     assert_eq!(outcome(&series([false; 4]), up), "unmeasured");
     assert_eq!(outcome(&matrix(vec![]), up), "unmeasured");
     assert_eq!(kendall(&[(1.0, 1.0), (2.0, 3.0), (3.0, 2.0)]), 1.0 / 3.0);

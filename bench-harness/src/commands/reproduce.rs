@@ -71,7 +71,11 @@ pub(crate) fn reproduce(mut args: ReproduceArgs) -> Result<u8> {
         return Ok(0);
     }
     let jobs = || planned.iter().flat_map(|(_, work, _)| &work.jobs);
-    let worst_case: Duration = jobs().map(|job| job.configuration.limits.cpu).sum();
+    let limit = |job: &Job| {
+        let step = job.configuration.abstraction.as_ref();
+        job.configuration.limits.cpu + step.map_or(Duration::ZERO, |step| step.limits.cpu)
+    };
+    let worst_case: Duration = jobs().map(limit).sum();
     let (runs, time) = (jobs().count(), show_rough(worst_case));
     note(&format!("{runs} runs, whose CPU time limits add up to {time}"));
     args.common.resume = !args.common.overwrite;

@@ -35,6 +35,13 @@ const SAFE: &str = "extern void reach_error(void); extern int __VERIFIER_nondet_
       if (x != y) reach_error();\n}\n";
 
 #[test]
+fn the_statistics_name_the_cause_of_an_unknown_verdict() {
+    let folder = folder("cause", SAFE);
+    let printed = verify(&folder, &["--preset", "bmc", "--unwind", "1", "--stats"]);
+    assert!(printed.contains("Cause of UNKNOWN: unwinding\n"), "{printed}");
+}
+
+#[test]
 fn nothing_is_written_without_being_asked_for() {
     let folder = folder("nothing", SAFE);
     assert!(verify(&folder, &["--preset", "predicate", "--stats"]).contains("TRUE"));

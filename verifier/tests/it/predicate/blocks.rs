@@ -139,9 +139,9 @@ fn symbolic_execution_does_not_merge() {
 }
 
 /// Table 5.3: Cartesian abstraction with larger blocks. An interpolant at a join may be a
-/// disjunction, which must then become a predicate as a whole.
+/// disjunction, which no conjunction of its atoms expresses.
 #[test]
-fn cartesian_abstraction_tracks_whole_interpolants_where_their_atoms_do_not_do() {
+fn cartesian_abstraction_tracks_whole_interpolants_only_on_request() {
     let text = "
 extern int __VERIFIER_nondet_int(void);
 extern void abort(void);
@@ -162,7 +162,10 @@ int main(void) {
         let options = [
             ("cpa.predicate.abstraction.computation", "CARTESIAN"),
             ("cpa.predicate.precision.sharing", sharing),
+            ("cpa.predicate.refinement.splitItpAtoms", "false"),
         ];
+        let with_atoms = check(text, "main", &options[..2]).verdict;
+        assert!(with_atoms.to_string().contains("makes no progress"), "{sharing}: {with_atoms}");
         assert_eq!(check(text, "main", &options).verdict, Verdict::True, "{sharing}");
         let found = check(&unsafe_text, "main", &options).verdict;
         assert!(matches!(found, Verdict::False(_)), "{sharing}: {found}");

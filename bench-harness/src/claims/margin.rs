@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Decides whether a sample supports a comparison, by the rule in `experiments/README.md`.
+//!
+//! Each task casts a vote, and the sum of the votes must exceed twice its standard error. For
+//! counts this is the test of McNemar (1947), and for measurements the sign test, both in their
+//! normal approximation.
+
+use super::Outcome;
+
+/// The multiple of the standard error that the votes must exceed.
+const STANDARD_ERRORS: f64 = 2.0;
+
+/// Measurements that differ by at most this share of the larger one are tied.
+const TOLERANCE: f64 = 0.05;
+
+/// The least number of unanimous votes that exceed [`STANDARD_ERRORS`].
+pub(super) const MIN_TASKS: usize = 5;
+
+/// The two sides of a comparison.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Sides {
+    /// The value that the claim says is the smaller one.
+    pub smaller: f64,
+    /// The other value.
+    pub larger: f64,
+}
+
+/// What a comparison is about.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Quantity {
+    /// A number of tasks, such as those solved.
+    Count,
+    /// A number for each task, such as its time.
+    Measurement,
+}
+
+/// The result of a comparison.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Tally {
+    pub outcome: Outcome,
+    /// The number of tasks that agree with the claim.
+    pub agree: usize,
+    /// The number of tasks that disagree.
+    pub disagree: usize,
+}
+
+impl Quantity {
+    /// Positive if the values agree with the claim, negative if they disagree, and 0 for a tie.
+    fn vote(self, Sides { smaller, larger }: Sides) -> f64 {
+        let difference = larger - smaller;
+        match self {
+            Quantity::Count => difference,
+            Quantity::Measurement if difference.abs() <= TOLERANCE * larger.max(smaller) => 0.0,
+            Quantity::Measurement => difference.signum(),
+        }
+    }
+
+    /// Decides a comparison from its values on the whole sample and on each task.
+    pub(super) fn tally(self, total: Sides, tasks: impl Iterator<Item = Sides>) -> Tally {
+        let votes: Vec<f64> = tasks.map(|sides| self.vote(sides)).collect();
+        let sum: f64 = votes.iter().sum();
+        let variance: f64 = votes.iter().map(|vote| vote * vote).sum();
+        let is_clear = sum.abs() > STANDARD_ERRORS * variance.sqrt();
+        let outcome = if votes.len() < MIN_TASKS || !is_clear || sum * self.vote(total) <= 0.0 {
+            Outcome::Inconclusive
+        } else if sum > 0.0 {
+            Outcome::Holds
+        } else {
+            Outcome::Fails
+        };
+        Tally {
+            outcome,
+            agree: votes.iter().filter(|vote| **vote > 0.0).count(),
+            disagree: votes.iter().filter(|vote| **vote < 0.0).count(),
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use std::iter::repeat_n;
+
+    use super::*;
+
+    /// The outcome for groups of tasks, each given as its size and the two values.
+    fn outcome(quantity: Quantity, groups: &[(usize, f64, f64)]) -> Outcome {
+        let tasks = || {
+            groups.iter().flat_map(|&(n, smaller, larger)| repeat_n(Sides { smaller, larger }, n))
+        };
+        let total = Sides {
+            smaller: tasks().map(|sides| sides.smaller).sum(),
+            larger: tasks().map(|sides| sides.larger).sum(),
+        };
+        quantity.tally(total, tasks()).outcome
+    }
+
+    #[test]
+    fn counts_differ_by_the_tasks_that_only_one_side_has() {
+        let counts = |agree, disagree| {
+            outcome(Quantity::Count, &[(agree, 0.0, 1.0), (disagree, 1.0, 0.0), (100, 1.0, 1.0)])
+        };
+        assert_eq!([counts(5, 0), counts(8, 1), counts(61, 39)], [Outcome::Holds; 3]);
+        assert_eq!([counts(0, 5), counts(1, 8)], [Outcome::Fails; 2]);
+        for (agree, disagree) in [(0, 0), (4, 0), (0, 4), (6, 1), (60, 40)] {
+            assert_eq!(counts(agree, disagree), Outcome::Inconclusive);
+        }
+    }
+
+    #[test]
+    fn measurements_need_a_margin_on_the_tasks_and_in_total() {
+        let measured = |groups: &[_]| outcome(Quantity::Measurement, groups);
+        assert_eq!(measured(&[(5, 1.0, 1.1)]), Outcome::Holds);
+        assert_eq!(measured(&[(5, 1.1, 1.0)]), Outcome::Fails);
+        assert_eq!(measured(&[(50, 206.0, 207.0)]), Outcome::Inconclusive);
+        // One task decides the total, and the others are tied or against it.
+        assert_eq!(measured(&[(1, 1.0, 1000.0), (20, 1.0, 1.0)]), Outcome::Inconclusive);
+        assert_eq!(measured(&[(1, 1.0, 1000.0), (20, 2.0, 1.0)]), Outcome::Inconclusive);
+    }
+}
