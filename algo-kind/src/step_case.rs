@@ -46,6 +46,7 @@ pub(crate) fn holds(cx: &Cx, system: &TransitionSystem, timeout: Duration) -> Re
         let mut known = vec![invariant];
         for (point, path) in step.inner_ends() {
             for fact in manager.terms.conjuncts(system.invariants()[point]) {
+                cx.check()?;
                 let fact = path.instantiate(&mut manager.terms, fact);
                 known.push(manager.terms.implies(path.pc, fact));
             }

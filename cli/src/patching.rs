@@ -9,13 +9,14 @@ use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::Arc;
 use std::thread;
+use std::time::Duration;
 
 use cfa::encoding::encode;
 use cfa::{Category, Program};
 use clap::Parser;
 use cli_docs::SelfDescription;
-use cpa_core::{CancelToken, Check, Engine, Verdict};
-use loopabs::{Emitter, Loops, Purpose, Report, Strategy, same_tokens, unified_diff};
+use cpa_core::{CancelToken, Check, Cx, Engine, Verdict};
+use loopabs::{Emitter, Loops, Obligations, Purpose, Report, Strategy, same_tokens, unified_diff};
 use report::verdict::VerdictLine;
 use verifier::engines::{InductionProof, LoopAbstraction};
 use verifier::resources::{context, stack_size};
@@ -61,10 +62,14 @@ struct LoopArgs {
     /// Verify the emitted program. (It is always read back and compiled.)
     #[arg(long)]
     check: bool,
+    /// Only assume the invariants and assertions that have been proved here. By default the emitted
+    /// program also asserts that they are inductive, for the other verifier to check.
+    #[arg(long)]
+    trust_invariants: bool,
     /// The analysis that looks for a proof and that verifies emitted programs.
     #[arg(long, value_name = "NAME", default_value = "bmc")]
     preset: String,
-    /// Limit for the CPU time of each verification.
+    /// Limit for the CPU time of the search for invariants and proofs, together with --check.
     #[arg(long, value_name = "TIME", default_value = "60s")]
     timelimit: String,
     /// Do not print the report.
@@ -72,6 +77,38 @@ struct LoopArgs {
     quiet: bool,
     #[command(flatten)]
     description: SelfDescription,
+}
+
+impl LoopArgs {
+    fn obligations(&self) -> Obligations {
+        if self.trust_invariants { Obligations::Trusted } else { Obligations::Emitted }
+    }
+}
+
+/// The CPU time of one invocation.
+#[derive(Clone, Copy)]
+struct Clock {
+    /// What the process had used before it.
+    inherited: Duration,
+    /// Whether a search must leave time for `--check`.
+    is_checked: bool,
+}
+
+impl Clock {
+    /// `config` with the time that is left.
+    fn rest(self, config: &Config) -> Config {
+        let used = limits::cpu_time().saturating_sub(self.inherited);
+        let time_cpu = config.time_cpu.map(|limit| limit.saturating_sub(used));
+        Config { time_cpu, ..config.clone() }
+    }
+
+    /// A context for a search, which leaves time for the output and for `--check`.
+    fn search(self, config: &Config) -> Cx {
+        let mut config = self.rest(config);
+        let share = if self.is_checked { 0.7 } else { 0.9 };
+        config.time_cpu = config.time_cpu.map(|left| left.mul_f64(share));
+        context(&config, CancelToken::new())
+    }
 }
 
 /// Runs `cpa-loopabs` with the given arguments, the first of which is the name of the program.
@@ -114,6 +151,7 @@ struct Job<'a> {
     args: &'a LoopArgs,
     input: Input,
     config: Config,
+    clock: Clock,
     program: Arc<Program>,
     /// The files as the user wrote them.
     originals: Vec<String>,
@@ -151,6 +189,9 @@ impl<'a> Job<'a> {
         {
             print(&format!("Assumed: {assumption}"))?;
         }
+        if args.trust_invariants {
+            print("Assumed: the invariants that cpa-loopabs has proved (--trust-invariants)")?;
+        }
         job.input.remarks.notes.iter().try_for_each(|note| print(&format!("Note: {note}")))?;
         if !args.quiet {
             for report in &reports {
@@ -167,6 +208,7 @@ impl<'a> Job<'a> {
     }
 
     fn new(args: &'a LoopArgs) -> Result<Self, Failure> {
+        let clock = Clock { inherited: limits::cpu_time(), is_checked: args.check };
         let mut config = Config::preset(&args.preset)?;
         config.set("limits.time.cpu", &args.timelimit)?;
         args.strategies.iter().try_for_each(|list| config.set("loopabs.strategies", list))?;
@@ -188,15 +230,21 @@ impl<'a> Job<'a> {
         let task = Task::new(program.clone(), program.targets(&input.property), config.clone());
         let mut loops = Loops::new(&program, &task.targets, Purpose::Emission);
         if args.strategies.is_some() && config.loop_strategies.contains(&Strategy::Invariant) {
-            match InductionProof::find(&mut context(&config, CancelToken::new()), &task, &loops)? {
+            match InductionProof::find(&mut clock.search(&config), &task, &loops)? {
                 Some(mut proof) => {
                     let known = proof.invariants();
-                    loops = Loops::with_proof(&program, &task.targets, Purpose::Emission, &known);
+                    loops = Loops::with_proof(
+                        &program,
+                        &task.targets,
+                        Purpose::Emission,
+                        &known,
+                        args.obligations(),
+                    );
                 }
                 None => print("There are no invariants: k-induction has no proof.")?,
             }
         }
-        Ok(Self { args, input, config, program, originals, loops })
+        Ok(Self { args, input, config, clock, program, originals, loops })
     }
 
     fn is_wanted(&self, report: &Report) -> bool {
@@ -213,7 +261,8 @@ impl<'a> Job<'a> {
     ) -> Result<Emitted, String> {
         let emitter = Emitter::new(&self.program, loops, file, |site| {
             chosen.get(&site).copied().unwrap_or(Strategy::Base)
-        });
+        })
+        .checked_by(&self.input.property);
         let unit = Unit {
             source: &self.program.sources[file],
             original: &self.originals[file],
@@ -328,8 +377,9 @@ impl<'a> Job<'a> {
     fn proving(&self) -> Result<Option<(Vec<Strategy>, Loops)>, Failure> {
         let targets = self.program.targets(&self.input.property);
         let task = Task::new(self.program.clone(), targets, self.config.clone());
-        let mut analysis = LoopAbstraction::new(&task, Purpose::Emission)?;
-        analysis.run(&mut context(&self.config, CancelToken::new()));
+        let mut analysis = LoopAbstraction::new(&task, Purpose::Emission)?
+            .with_obligations(self.args.obligations());
+        analysis.run(&mut self.clock.search(&self.config));
         Ok(analysis.proof().map(|chosen| (chosen.to_vec(), analysis.loops().clone())))
     }
 
@@ -339,7 +389,7 @@ impl<'a> Job<'a> {
         let verifier = Verifier {
             until: Until::FirstViolation,
             preemption: Preemption::Signal,
-            ..Verifier::new(self.config.clone())
+            ..Verifier::new(self.clock.rest(&self.config))
         };
         let checks = Check::all(&program, &self.input.property);
         let result = verifier.verify(&program, &checks, &CancelToken::new())?;

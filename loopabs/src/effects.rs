@@ -14,7 +14,7 @@ use cfa::{
 use cfa_analysis::ModRef;
 
 use crate::emit::File;
-use crate::loops::Purpose;
+use crate::loops::{Obligations, Purpose};
 
 /// Functions of the C library and the compiler that end the execution.
 const TERMINATORS: [&str; 8] = [
@@ -56,6 +56,7 @@ pub(crate) struct Facts<'p> {
     pub(crate) purpose: Purpose,
     /// Whether the targets have been proved unreachable.
     pub(crate) is_safe: bool,
+    pub(crate) obligations: Obligations,
     pub(crate) files: Vec<File<'p>>,
     /// The locations where something happens that no edge describes, and what it is.
     pub(crate) unknown: BTreeMap<NodeId, String>,
@@ -108,6 +109,10 @@ impl<'p> Facts<'p> {
             targets,
             purpose,
             is_safe: false,
+            obligations: match purpose {
+                Purpose::Analysis => Obligations::Trusted,
+                Purpose::Emission => Obligations::Emitted,
+            },
             files,
             unknown,
             missing_code: None,

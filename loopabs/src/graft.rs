@@ -44,6 +44,8 @@ pub(crate) enum Role {
     Select(ChoiceId, usize),
     Enter(ChoiceId, usize),
     Decline,
+    /// Leads to the location where a proof obligation has failed.
+    Violation,
 }
 
 /// Rewrites the program; `plan` lists the applicable strategies to offer at each loop.
@@ -101,7 +103,11 @@ pub(crate) fn graft(
             );
         }
     }
-    let (program, tags) = grafter.out.finish();
+    let (mut program, tags) = grafter.out.finish();
+    for (&edge, _) in tags.iter().filter(|(_, tag)| tag.role == Role::Violation) {
+        let cfa::Edge { dst, span, .. } = *program.edge(edge);
+        program.calls.push((Augmented::OBLIGATION.into(), dst, span));
+    }
     Augmented { program: Arc::new(program), choices: grafter.choices, tags }
 }
 
@@ -223,6 +229,20 @@ impl<'p> Grafter<'p> {
                 let [yes, no] = self.branch(cx, summary, *guard, at);
                 if *truth { yes } else { no }
             }
+            Stmt::Assert(guard) => {
+                let [holds, fails] = self.branch(cx, summary, *guard, at);
+                // An edge other than a skip keeps its tag when the graph is contracted.
+                let (var, _) = self.variable(cx, "__violation", IntTy::INT, true);
+                self.append(cx, fails, nondet(var), Role::Violation);
+                holds
+            }
+            Stmt::Iteration(then) => {
+                let [test, exit] = [(); 2].map(|()| self.out.node(cx.statement.func));
+                self.instantiate(cx, at, cx.graph.body, Some((cx.graph.test, test)), exit);
+                let end = self.block(cx, summary, then, test);
+                self.jump(cx, end, exit);
+                exit
+            }
             Stmt::If(guard, then, otherwise) => {
                 let join = self.out.node(cx.statement.func);
                 for (entry, block) in
@@ -240,6 +260,7 @@ impl<'p> Grafter<'p> {
                 exit
             }
             Stmt::Comment(_) => at,
+            Stmt::Stop => self.out.node(cx.statement.func),
             Stmt::Loop => {
                 let exit = self.out.node(cx.statement.func);
                 self.instantiate(cx, at, cx.graph.head, None, exit);

@@ -49,7 +49,7 @@ mod updates;
 pub use augment::{Augmented, Choice, ChoiceId};
 pub use cpa::{StrategyCpa, StrategyPrecision, StrategyState};
 pub use emit::{EmitError, Emitter, same_tokens, unified_diff};
-pub use loops::{Loops, Purpose, Report};
+pub use loops::{Loops, Obligations, Purpose, Report};
 pub use order::Order;
 pub use refiner::StrategyRefiner;
 pub use strategy::Strategy;

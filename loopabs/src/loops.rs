@@ -21,6 +21,15 @@ pub enum Purpose {
     Emission,
 }
 
+/// Who answers for the invariants that an emitted summary assumes.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Obligations {
+    /// The summary asserts that they hold initially and after an iteration.
+    Emitted,
+    /// They have been proved, and the summary only assumes them.
+    Trusted,
+}
+
 /// A summary with its C code, if it was computed for emission.
 type Entry = (Summary, Option<Template>);
 
@@ -50,13 +59,18 @@ impl Loops {
 
     /// Like [`Loops::with_invariants`], for a program whose `targets` have been proved unreachable.
     /// The assertions with which a loop body begins are then invariants too, and are emitted.
+    /// `obligations` matters only for [`Purpose::Emission`].
     pub fn with_proof(
         program: &Program,
         targets: &BTreeSet<NodeId>,
         purpose: Purpose,
         invariants: &Invariants,
+        obligations: Obligations,
     ) -> Self {
         let mut facts = Facts::new(program, targets, purpose);
+        if purpose == Purpose::Emission {
+            facts.obligations = obligations;
+        }
         facts.is_safe = true;
         Self::of(&facts, invariants)
     }

@@ -28,10 +28,16 @@ pub(crate) enum Stmt {
     Assign(VarId, ExprId),
     /// Blocks the executions in which the guard does not have the given truth value.
     Assume(Guard, bool),
+    /// Blocks all executions.
+    Stop,
+    /// A proof obligation: it is a violation if the guard is false.
+    Assert(Guard),
     If(Guard, Vec<Stmt>, Vec<Stmt>),
     /// Executes the body and the step once, then assumes the loop condition to be false. A `break`
     /// continues with the next statement.
     LastIteration,
+    /// Executes the body and the step once, and then the statements, unless a `break` skips them.
+    Iteration(Vec<Stmt>),
     /// Executes the original loop from its head.
     Loop,
     /// A comment for the reader of the emitted program.

@@ -177,11 +177,49 @@ fn emitted_programs_keep_their_violations() {
 #[test]
 fn a_leading_assertion_is_assumed_only_if_it_was_proved() {
     let safe = "void reach_error(void);
-        int main(void) { int i = 0; while (i < 20) { if (i == -1) reach_error(); i++; } }";
+        int main(void) { int i = 0; while (i < 20) { if (i < 0) reach_error(); i++; } }";
     let [_, emitted, verdict] = emit_and_verify(safe, "i,n", "--64");
-    assert!(emitted.contains("first assertions hold") && verdict.contains("TRUE"), "{emitted}");
-    let [_, emitted, verdict] = emit_and_verify(&safe.replace("-1", "5"), "i,n", "--64");
-    assert!(!emitted.contains("Proved") && verdict.contains("FALSE"), "{emitted}");
+    assert!(emitted.contains("Inductive step") && verdict.contains("TRUE"), "{emitted}");
+    let [_, emitted, verdict] = emit_and_verify(&safe.replace("i < 0", "i == 5"), "i,n", "--64");
+    assert!(!emitted.contains("la_assert") && verdict.contains("FALSE"), "{emitted}");
+}
+
+/// Emits a program with the given options, edits it, and returns what `cpa-verify` prints for it.
+fn verify_edited(source: &str, options: &[&str], checks: &str, edit: [&str; 2]) -> String {
+    let folder = Folder::new(&format!("edited-{:?}", std::thread::current().id()));
+    let (program, out) = (folder.file("p.c", source), folder.0.join("out.c"));
+    let common = [text(&program), "--64", "--checks", checks, "--emit-program", text(&out)];
+    let output = loopabs(&[&common, options].concat());
+    assert!(output.status.success(), "{output:?}");
+    let emitted = fs::read_to_string(&out).unwrap();
+    assert!(emitted.contains(edit[0]), "{emitted}\n{output:?}");
+    fs::write(&out, emitted.replace(edit[0], edit[1])).unwrap();
+    let verified = Command::new(env!("CARGO_BIN_EXE_cpa-verify"))
+        .args(["--checks", checks, "--64", "--bmc", "--cores", "1", text(&out)])
+        .output()
+        .unwrap();
+    String::from_utf8([verified.stdout, verified.stderr].concat()).unwrap()
+}
+
+#[test]
+fn a_bug_in_an_abstracted_loop_fails_an_obligation_unless_invariants_are_trusted() {
+    let body = "{ if (x != y) reach_error(); if (input()) { x++; y++; } else { x += 5; y += 5; } }";
+    for statement in [format!("while (input()) {body}"), format!("do {body} while (input());")] {
+        let source = format!(
+            "void reach_error(void); int __VERIFIER_nondet_int(void);
+            int main(void) {{ unsigned x = 0, y = 0; {statement} }}"
+        )
+        .replace("input", "__VERIFIER_nondet_int");
+        let is_proved = |options: &[&str], edit| {
+            let printed = verify_edited(&source, options, "assertions", edit);
+            assert!(!printed.contains("UNKNOWN") && printed.contains("result"), "{printed}");
+            printed.contains("Verification result: TRUE")
+        };
+        assert!(is_proved(&[], ["Inductive step", ""]));
+        assert!(!is_proved(&[], ["y += 5", "y += 4"]));
+        assert!(!is_proved(&[], ["x = 0, y = 0", "x = 0, y = 1"]));
+        assert!(is_proved(&["--trust-invariants"], ["y += 5", "y += 4"]));
+    }
 }
 
 #[test]

@@ -5,6 +5,7 @@
 //! the original. An edit of the file as the user wrote it is only a candidate: it is valid if the
 //! preprocessor turns it into the tokens of the reference form ([`same_tokens`]).
 
+mod obligations;
 mod preconditions;
 mod subtraction;
 mod template;
@@ -13,12 +14,13 @@ mod tokens;
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use cfa::{Program, Span};
+use cfa::{Program, Property, Span};
 use thiserror::Error;
 
 use crate::loops::Loops;
 use crate::strategy::Strategy;
 
+use obligations::Violation;
 pub(crate) use preconditions::check_preconditions;
 use template::Piece;
 pub(crate) use template::Template;
@@ -35,6 +37,9 @@ pub enum EmitError {
     /// The syntax tree differs outside the replaced loops.
     #[error("the replacement changes the surrounding program")]
     ContextChanged,
+    /// A summary has proof obligations, and the property offers no way to report their failure.
+    #[error("its proof obligations need one of the checks assertions, memory and overflow")]
+    NoViolation,
 }
 
 /// Prints one file of a program with one strategy for each loop.
@@ -44,6 +49,7 @@ pub struct Emitter<'a> {
     file: File<'a>,
     /// The loops to replace, in textual order.
     plan: Vec<(Span, &'a Template)>,
+    violation: Option<Violation>,
 }
 
 impl<'a> Emitter<'a> {
@@ -65,15 +71,25 @@ impl<'a> Emitter<'a> {
             .collect();
         plan.sort_by_key(|(span, _)| span.start);
         let source = &program.sources[file];
-        Self { program, name: &source.name, file: File::new(&source.text), plan }
+        let violation = Some(Violation::Assertion);
+        Self { program, name: &source.name, file: File::new(&source.text), plan, violation }
+    }
+
+    /// Makes a failed proof obligation violate `property`. By default it is a failed assertion.
+    pub fn checked_by(self, property: &Property) -> Self {
+        Self { violation: Violation::of(property), ..self }
     }
 
     /// The reference form: the text that the program was loaded from, with the loops replaced.
     ///
     /// # Errors
     ///
-    /// If its syntax tree is not that of the original with one statement in place of each loop.
+    /// If its syntax tree is not that of the original with one statement in place of each loop,
+    /// or if its proof obligations would go unchecked.
     pub fn preprocessed(&self) -> Result<String, EmitError> {
+        if self.violation.is_none() && self.plan.iter().any(|(_, code)| code.has_obligations) {
+            return Err(EmitError::NoViolation);
+        }
         let locate = |(span, _): &(Span, _)| {
             clauses_at(&self.file, *span).expect("checked as a precondition")
         };
@@ -140,6 +156,10 @@ impl<'a> Emitter<'a> {
         let prototypes: BTreeSet<&String> =
             self.plan.iter().flat_map(|(_, template)| &template.prototypes).collect();
         prelude.extend(prototypes.into_iter().map(String::as_str));
+        if let Some(violation) = &self.violation {
+            let checked = self.plan.iter().filter(|(_, template)| template.has_obligations);
+            prelude += &violation.definitions(self.program, checked.map(|(span, _)| *span));
+        }
         prelude
     }
 

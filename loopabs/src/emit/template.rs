@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 use cfa::{ExprId, Exprs, IntTy, ScalarType, SiteKind};
 
 use super::clauses_at;
+use super::obligations::check_function;
 use super::subtraction::with_subtractions;
 use crate::context::Site;
 use crate::summary::{Guard, Stmt, Summary};
@@ -29,6 +30,8 @@ pub(crate) struct Template {
     pub(super) pieces: Vec<Piece>,
     /// Prototypes of the functions that it calls and that are not declared before the loop.
     pub(super) prototypes: BTreeSet<String>,
+    /// Whether it calls the loop's [`check_function`].
+    pub(super) has_obligations: bool,
 }
 
 impl Template {
@@ -103,6 +106,28 @@ impl Printer<'_> {
                 self.require("abort", "void", None)?;
                 let (open, close) = if *truth { ("if (!(", "))") } else { ("if (", ")") };
                 self.line(open).guard(*guard)?.text(close).text(" abort();");
+            }
+            Stmt::Stop => {
+                self.require("abort", "void", None)?;
+                self.line("abort();");
+            }
+            Stmt::Assert(guard) => {
+                self.template.has_obligations = true;
+                let check = check_function(self.site.program, self.site.statement.span);
+                self.line(&format!("{check}(")).guard(*guard)?.text(");");
+            }
+            Stmt::Iteration(then) => {
+                let mut flag = "la_repeats".to_owned();
+                while self.site.file().mentions(&flag) {
+                    flag.push('_');
+                }
+                self.line(&format!("int {flag} = 0;"));
+                self.line("do ").hole(Piece::Body).text(" while ((");
+                if self.has_step {
+                    self.hole(Piece::Step).text(", ");
+                }
+                self.text(&format!("{flag} = 1, 0));"));
+                self.line(&format!("if ({flag}) ")).block(then)?;
             }
             Stmt::If(guard, then, otherwise) => {
                 self.line("if (").guard(*guard)?.text(") ").block(then)?;

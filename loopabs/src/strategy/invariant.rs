@@ -9,13 +9,16 @@
 //! an emitted summary of a safe program also assumes the assertions with which B begins. They keep
 //! the form that they have in the program, so that a verifier can share their subterms with the
 //! assertions after the loop; those are never taken from the program and remain to be proved.
+//!
+//! With [`Obligations::Emitted`], the summary asserts the base case and the inductive step of all
+//! that it assumes, so that it is sound even if the invariant is wrong.
 
 use cfa::{ExprId, ExprKind, Exprs, SiteKind};
 
 use crate::assertions::leading_assertions;
 use crate::builder::{Builder, Term};
 use crate::context::Site;
-use crate::loops::Purpose;
+use crate::loops::{Obligations, Purpose};
 use crate::modified::object_at;
 use crate::strategy::{havoc_modified, if_entered, last_iteration};
 use crate::summary::{Fidelity, Guard, Stmt, Summary};
@@ -39,38 +42,84 @@ pub(super) fn apply(site: &Site<'_>) -> Result<Summary, String> {
     {
         return Err(format!("the invariant assumes that {assumption}"));
     }
-    let assume = invariant.map(|invariant| Stmt::Assume(invariant.guard(), true));
+    let invariant = invariant.map(Term::guard);
+    let stmts = match site.facts.obligations {
+        Obligations::Emitted => by_induction(site, invariant, &assertions)?,
+        Obligations::Trusted => on_trust(site, invariant, &assertions)?,
+    };
+    Ok(builder.finish(Fidelity::Over, stmts))
+}
+
+/// `assert(I); if (C) { assert(A); havoc; assume(I); assume(C); assume(A); B; assert(I);
+/// if (C) { assert(A); stop; } }`, where A are the leading assertions.
+fn by_induction(
+    site: &Site<'_>,
+    invariant: Option<Guard>,
+    assertions: &[Guard],
+) -> Result<Vec<Stmt>, String> {
+    let is_do = site.statement.kind == SiteKind::DoWhile;
+    // The head of a `do` is the beginning of its body.
+    let (at_test, at_body) = if is_do { (None, invariant) } else { (invariant, None) };
+    let at_body: Vec<Guard> = at_body.into_iter().chain(assertions.iter().copied()).collect();
+    let obligations = || at_body.iter().copied().map(Stmt::Assert);
+    let assume = |guard| Stmt::Assume(guard, true);
+
+    let mut step = vec![Stmt::Comment("Inductive step: an iteration preserves the invariant.")];
+    step.extend(at_test.map(Stmt::Assert));
+    step.push(Stmt::If(Guard::LoopCondition, obligations().chain([Stmt::Stop]).collect(), vec![]));
+
+    let mut block = Vec::from_iter(obligations());
+    block.push(Stmt::Comment("Any iteration that begins with the invariant."));
+    block.extend(havoc_modified(site)?);
+    block.extend(at_test.map(assume));
+    block.extend((!is_do).then(|| assume(Guard::LoopCondition)));
+    block.extend(at_body.iter().copied().map(assume));
+    block.push(Stmt::Iteration(step));
+
+    let mut stmts = vec![Stmt::Comment("Base case: the invariant holds initially.")];
+    stmts.extend(at_test.map(Stmt::Assert));
+    stmts.extend(if_entered(site, block));
+    Ok(stmts)
+}
+
+/// The naive abstraction with assumptions that nothing in the summary justifies.
+fn on_trust(
+    site: &Site<'_>,
+    invariant: Option<Guard>,
+    assertions: &[Guard],
+) -> Result<Vec<Stmt>, String> {
+    let assume = invariant.map(|invariant| Stmt::Assume(invariant, true));
     let mut block = havoc_modified(site)?;
     if let Some(assume) = &assume {
         block.extend([Stmt::Comment("Proved by cpa-loopabs: a loop invariant."), assume.clone()]);
     }
     block.extend(last_iteration(site));
-    let body = block.len() - 1;
-    block.splice(body..body, assertions);
+    if !assertions.is_empty() {
+        let body = block.len() - 1;
+        let comment = Stmt::Comment("Proved by cpa-loopabs: the body's first assertions hold.");
+        let assumed = assertions.iter().map(|assertion| Stmt::Assume(*assertion, true));
+        block.splice(body..body, [comment].into_iter().chain(assumed));
+    }
     if site.statement.kind != SiteKind::DoWhile
         && !site.breaks()
         && site.require_pure_condition().is_ok()
     {
         block.extend(assume);
     }
-    Ok(builder.finish(Fidelity::Over, if_entered(site, block)))
+    Ok(if_entered(site, block))
 }
 
-/// Assumptions of the leading assertions that C can express at the loop, if they have been proved.
-fn proved_assertions(builder: &Builder<'_>) -> Vec<Stmt> {
+/// The leading assertions that C can express at the loop, if they have been proved.
+fn proved_assertions(builder: &Builder<'_>) -> Vec<Guard> {
     let site = builder.site;
     if !site.facts.is_safe || site.facts.purpose != Purpose::Emission {
         return Vec::new();
     }
     let (exprs, conditions) = leading_assertions(site);
-    let mut block: Vec<Stmt> = (conditions.into_iter())
+    (conditions.into_iter())
         .filter_map(|id| express(builder, &exprs, id))
-        .map(|condition| Stmt::Assume(Guard::AsWritten(condition.id), true))
-        .collect();
-    if !block.is_empty() {
-        block.insert(0, Stmt::Comment("Proved by cpa-loopabs: the body's first assertions hold."));
-    }
-    block
+        .map(|condition| Guard::AsWritten(condition.id))
+        .collect()
 }
 
 /// A formula as a term, unless it is trivial or C cannot express it at the loop.

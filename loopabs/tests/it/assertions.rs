@@ -3,7 +3,7 @@
 
 use cfa::{Options, Program, Property, Source};
 use cpa_core::Invariants;
-use loopabs::{Emitter, Loops, Purpose, Strategy};
+use loopabs::{Emitter, Loops, Obligations, Purpose, Strategy};
 
 const HEADER: &str = "void abort(void); void reach_error(void); int __VERIFIER_nondet_int(void);
 void check(int holds) { if (!holds) reach_error(); }
@@ -21,7 +21,13 @@ fn load(text: &str) -> Program {
 fn assumed(body: &str) -> Vec<String> {
     let program = load(&format!("{HEADER}{body} }}"));
     let targets = program.targets(&Property::default_errors());
-    let loops = Loops::with_proof(&program, &targets, Purpose::Emission, &Invariants::new());
+    let loops = Loops::with_proof(
+        &program,
+        &targets,
+        Purpose::Emission,
+        &Invariants::new(),
+        Obligations::Trusted,
+    );
     let text = Emitter::new(&program, &loops, 0, |_| Strategy::Invariant).preprocessed().unwrap();
     load(&text);
     let lines = text.lines().map(str::trim).skip_while(|line| !line.starts_with("/* Proved"));

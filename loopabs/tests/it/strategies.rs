@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 
 use cfa::{CmpOp, IntTy, Options, Program, Property, Source};
 use expect_test::{Expect, expect};
-use loopabs::{Emitter, Fidelity, Loops, Purpose, Strategy};
+use loopabs::{Emitter, Fidelity, Loops, Obligations, Purpose, Strategy};
 
 const HEADER: &str = "extern void abort(void);
 extern void reach_error(void);
@@ -364,7 +364,13 @@ int main(void) {
         let bound = known.exprs.cmp(CmpOp::Le, least, i);
         known.add_case(statement.head, vec![bound]);
     }
-    let loops = Loops::with_invariants(&program, &BTreeSet::new(), Purpose::Emission, &known);
+    let loops = Loops::with_proof(
+        &program,
+        &BTreeSet::new(),
+        Purpose::Emission,
+        &known,
+        Obligations::Trusted,
+    );
     assert_eq!(loops.summary(0, Strategy::Invariant).unwrap().fidelity, Fidelity::Over);
     let rendered = emit(&program, &loops, |_| Strategy::Invariant);
     load(&rendered);

@@ -17,7 +17,7 @@ use cfa::{NodeId, Op, Program, Property};
 use cpa_core::{
     Counterexample, Cx, Engine, Invariants, Outcome, Reason, Statistics, Step, Stop, Verdict,
 };
-use loopabs::{Augmented, Fidelity, Loops, Order, Purpose, Strategy};
+use loopabs::{Augmented, Fidelity, Loops, Obligations, Order, Purpose, Strategy};
 
 use super::loop_phases::Phase;
 use super::{CegarAnalysis, InductionProof, Strategies, build};
@@ -35,6 +35,7 @@ pub struct LoopAbstraction {
     /// For each loop the strategies that may still be used.
     allowed: Vec<BTreeSet<Strategy>>,
     purpose: Purpose,
+    obligations: Obligations,
     /// The current attempt.
     attempt: Option<Attempt>,
     phase: Phase,
@@ -69,7 +70,8 @@ impl LoopAbstraction {
         let Task { program, targets, config, .. } = &mut task;
         let order = Order::parse(&config.loop_order);
         let order = order.ok_or(Error::Incompatible("loopabs.order must have the form b<n<h"))?;
-        let property = property_of(program, targets);
+        let mut property = property_of(program, targets);
+        property.calls.push(Augmented::OBLIGATION.to_owned());
         // Targets are carried over to the abstracted programs by name, which must lose none.
         if !targets.is_subset(&program.targets(&property)) {
             config.loop_strategies.clear();
@@ -90,6 +92,7 @@ impl LoopAbstraction {
             order,
             allowed,
             purpose,
+            obligations: Obligations::Emitted,
             attempt: None,
             phase: Phase::Abstractions,
             deadline: None,
@@ -108,6 +111,12 @@ impl LoopAbstraction {
             this.attempt = Some(this.next()?);
         }
         Ok(this)
+    }
+
+    /// Sets whether summaries for emission assert their invariants, as they do by default. A proof
+    /// then includes these obligations.
+    pub fn with_obligations(self, obligations: Obligations) -> Self {
+        Self { obligations, ..self }
     }
 
     /// The task for a variant of the program.
@@ -199,8 +208,8 @@ impl LoopAbstraction {
     /// Gives each loop the summary with the invariants of a proof.
     fn summarize(&mut self, known: &Invariants) {
         let (program, allowed) = (&self.task.program, &self.task.config.loop_strategies);
-        self.loops =
-            Loops::with_proof(program, &program.targets(&self.property), self.purpose, known);
+        let targets = program.targets(&self.property);
+        self.loops = Loops::with_proof(program, &targets, self.purpose, known, self.obligations);
         // A loop without an invariant needed none for the proof.
         let of_site = |site: usize| {
             let applicable = self.loops.applicable(site);
