@@ -16,7 +16,9 @@ use cfa::{Category, Program};
 use clap::Parser;
 use cli_docs::SelfDescription;
 use cpa_core::{CancelToken, Check, Cx, Engine, Verdict};
-use loopabs::{Emitter, Loops, Obligations, Purpose, Report, Strategy, same_tokens, unified_diff};
+use loopabs::{
+    Dialect, Emitter, Loops, Obligations, Purpose, Report, Strategy, same_tokens, unified_diff,
+};
 use report::verdict::VerdictLine;
 use verifier::engines::{InductionProof, LoopAbstraction};
 use verifier::resources::{context, stack_size};
@@ -31,7 +33,8 @@ use crate::{Failure, limits};
 /// Replaces the loops of a C program by abstractions, for verifiers that cannot handle them.
 ///
 /// Reports which strategies apply to each loop. h (havoc), n (naive), o (output abstraction) and i
-/// (invariants from k-induction) over-approximate the loop; c (constant extrapolation) and p (phase
+/// (invariants from k-induction) over-approximate the loop, as does m (memory), for pointers and arrays;
+/// c (constant extrapolation) and p (phase
 /// extrapolation) are exact. If an emitted program passes the selected checks, so does the
 /// original; without --checks or --spec, these are only the assertions. Exit codes: 0, 1
 /// for invalid arguments or input, 2 if no abstraction leads to a proof.
@@ -62,6 +65,9 @@ struct LoopArgs {
     /// Verify the emitted program. (It is always read back and compiled.)
     #[arg(long)]
     check: bool,
+    /// Let strategy m use only the functions of SV-COMP, as with --spec, in place of those of CBMC.
+    #[arg(long)]
+    sv_comp: bool,
     /// Only assume the invariants and assertions that have been proved here. By default the emitted
     /// program also asserts that they are inductive, for the other verifier to check.
     #[arg(long)]
@@ -152,6 +158,8 @@ struct Job<'a> {
     input: Input,
     config: Config,
     clock: Clock,
+    /// The strategies that may be emitted, in the order of preference.
+    wanted: Vec<Strategy>,
     program: Arc<Program>,
     /// The files as the user wrote them.
     originals: Vec<String>,
@@ -211,7 +219,10 @@ impl<'a> Job<'a> {
         let clock = Clock { inherited: limits::cpu_time(), is_checked: args.check };
         let mut config = Config::preset(&args.preset)?;
         config.set("limits.time.cpu", &args.timelimit)?;
-        args.strategies.iter().try_for_each(|list| config.set("loopabs.strategies", list))?;
+        let wanted = match &args.strategies {
+            Some(list) => list.split(',').map(strategy).collect::<Result<_, _>>()?,
+            None => [&config.loop_strategies[..], &[Strategy::Memory]].concat(),
+        };
         let mut selection = args.input.clone();
         if selection.checks.is_empty() {
             selection.checks.push([Category::Assertions].into());
@@ -229,7 +240,7 @@ impl<'a> Job<'a> {
         let program = input.load(&options, cfa_c::load)?;
         let task = Task::new(program.clone(), program.targets(&input.property), config.clone());
         let mut loops = Loops::new(&program, &task.targets, Purpose::Emission);
-        if args.strategies.is_some() && config.loop_strategies.contains(&Strategy::Invariant) {
+        if args.strategies.is_some() && wanted.contains(&Strategy::Invariant) {
             match InductionProof::find(&mut clock.search(&config), &task, &loops)? {
                 Some(mut proof) => {
                     let known = proof.invariants();
@@ -244,7 +255,10 @@ impl<'a> Job<'a> {
                 None => print("There are no invariants: k-induction has no proof.")?,
             }
         }
-        Ok(Self { args, input, config, clock, program, originals, loops })
+        let is_competition = args.sv_comp || args.input.spec.is_some();
+        let dialect = if is_competition { Dialect::Competition } else { Dialect::Cbmc };
+        let loops = loops.with_memory(&program, &task.targets, dialect);
+        Ok(Self { args, input, config, clock, wanted, program, originals, loops })
     }
 
     fn is_wanted(&self, report: &Report) -> bool {
@@ -274,7 +288,7 @@ impl<'a> Job<'a> {
 
     fn patches(&self, folder: &Path, reports: &[Report]) -> Result<(), Failure> {
         create_directory(folder)?;
-        let wanted = &self.config.loop_strategies;
+        let wanted = &self.wanted;
         let (root, paths) = relative_paths(&self.input)?;
         let mut names = BTreeSet::new();
         for Report { site, location, applicable, .. } in reports {
@@ -365,9 +379,9 @@ impl<'a> Job<'a> {
     }
 
     fn first_applicable(&self) -> Vec<Strategy> {
-        let wanted = &self.config.loop_strategies;
+        let wanted = &self.wanted;
         let first = |site: usize| {
-            let applies = |strategy: &&Strategy| self.loops.summary(site, **strategy).is_ok();
+            let applies = |strategy: &&Strategy| self.loops.is_emittable(site, **strategy);
             wanted.iter().find(applies).copied().unwrap_or(Strategy::Base)
         };
         (0..self.program.loop_sites.sites.len()).map(first).collect()
@@ -400,6 +414,12 @@ impl<'a> Job<'a> {
         };
         print(&format!("{name}: {line}"))
     }
+}
+
+fn strategy(name: &str) -> Result<Strategy, String> {
+    let mut all = Strategy::ALL.into_iter().chain([Strategy::Memory]);
+    all.find(|strategy| strategy.is_named(name.trim()))
+        .ok_or_else(|| format!("--strategies: invalid value '{name}'; use h, n, c, o, p, i or m"))
 }
 
 fn is_named(report: &Report, name: &str) -> bool {

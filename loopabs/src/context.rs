@@ -28,6 +28,22 @@ impl<'p> Site<'p> {
         statement: &'p LoopSite,
         invariants: &'p Invariants,
     ) -> Result<Self, String> {
+        let site = Self::of_statement(facts, statement, invariants)?;
+        if facts.changes_shadow_state(site.graph, &site.effects) {
+            return Err(
+                "the loop changes provenance, lifetimes or initialisation, which are checked"
+                    .to_owned(),
+            );
+        }
+        Ok(site)
+    }
+
+    /// Like [`Site::new`], for a strategy that itself accounts for the state that checks read.
+    pub(crate) fn of_statement(
+        facts: &'p Facts<'p>,
+        statement: &'p LoopSite,
+        invariants: &'p Invariants,
+    ) -> Result<Self, String> {
         let program = facts.program;
         if statement.syntax.labels {
             return Err("the loop contains labels".to_owned());
@@ -53,12 +69,6 @@ impl<'p> Site<'p> {
         };
         let graph = statement.graph.as_ref().filter(iterates).ok_or("the loop never repeats")?;
         let effects = facts.effects(graph);
-        if facts.changes_shadow_state(graph, &effects) {
-            return Err(
-                "the loop changes provenance, lifetimes or initialisation, which are checked"
-                    .to_owned(),
-            );
-        }
         // An endless loop has a leak check only as long as it is a loop.
         let mut edges = graph.nodes.iter().flat_map(|node| &program.node(*node).leaving);
         if edges.any(|edge| {

@@ -9,6 +9,7 @@ use cpa_core::Invariants;
 use crate::context::Site;
 use crate::effects::Facts;
 use crate::emit::{self, Template};
+use crate::memory::{self, Dialect};
 use crate::strategy::Strategy;
 use crate::summary::{Fidelity, Summary};
 
@@ -39,6 +40,8 @@ type Entry = (Summary, Option<Template>);
 pub struct Loops {
     summaries: Vec<BTreeMap<Strategy, Result<Entry, String>>>,
     has_invariants: bool,
+    /// The code of [`Strategy::Memory`] for each loop; empty unless it was asked for.
+    memory: Vec<Result<Template, String>>,
 }
 
 impl Loops {
@@ -95,7 +98,23 @@ impl Loops {
         };
         let summaries = facts.program.loop_sites.sites.iter().map(summarize).collect();
         let has_invariants = facts.is_safe || invariants.locations().next().is_some();
-        Self { summaries, has_invariants }
+        Self { summaries, has_invariants, memory: Vec::new() }
+    }
+
+    /// Adds [`Strategy::Memory`], with the built-in functions of a dialect.
+    pub fn with_memory(
+        self,
+        program: &Program,
+        targets: &BTreeSet<NodeId>,
+        dialect: Dialect,
+    ) -> Self {
+        let facts = Facts::new(program, targets, Purpose::Emission);
+        Self { memory: memory::templates(&facts, dialect), ..self }
+    }
+
+    /// Whether a strategy applies to a loop and has C code.
+    pub fn is_emittable(&self, site: usize, strategy: Strategy) -> bool {
+        strategy == Strategy::Base || self.template(site, strategy).is_some()
     }
 
     /// The summary of a loop under a strategy.
@@ -104,10 +123,14 @@ impl Loops {
     ///
     /// The reason why the strategy does not apply.
     pub fn summary(&self, site: usize, strategy: Strategy) -> Result<&Summary, &str> {
-        self.summaries[site][&strategy].as_ref().map(|(summary, _)| summary).map_err(String::as_str)
+        let entry = self.summaries[site].get(&strategy).ok_or("it can only be emitted")?;
+        entry.as_ref().map(|(summary, _)| summary).map_err(String::as_str)
     }
 
     pub(crate) fn template(&self, site: usize, strategy: Strategy) -> Option<&Template> {
+        if strategy == Strategy::Memory {
+            return self.memory.get(site)?.as_ref().ok();
+        }
         self.summaries[site][&strategy].as_ref().ok()?.1.as_ref()
     }
 
@@ -128,6 +151,11 @@ impl Loops {
                     Ok(summary) => applicable.push((strategy, summary.fidelity)),
                     Err(reason) => refused.push((strategy, reason.to_owned())),
                 }
+            }
+            match self.memory.get(site) {
+                Some(Ok(_)) => applicable.push((Strategy::Memory, Fidelity::Over)),
+                Some(Err(reason)) => refused.push((Strategy::Memory, reason.clone())),
+                None => {}
             }
             Report { site, location: program.location(statement.span), applicable, refused }
         };

@@ -158,7 +158,10 @@ fn emitted_programs_keep_their_violations() {
         (main("#pragma GCC unroll 4\nwhile (i < 20) i++;\nreach_error();"), false),
         (main("while (i < 20 + __COUNTER__) i++;\nif (__COUNTER__ == 1) reach_error();"), true),
         (main("while (i < 20) {\n#define BAD\ni++; }\n#ifdef BAD\nreach_error();\n#endif"), true),
-        (main("#define UP_TO(n) while (i < n) i++\nUP_TO(20);\nif (i == 20) reach_error();"), true),
+        (
+            main("#define UP_TO(n) while (i < n) i++\nUP_TO(20);\nif (i == 20) reach_error();"),
+            false,
+        ),
         (main("#define __VERIFIER_nondet_int() 0\nwhile (i < 20) i++;\nreach_error();"), true),
     ] {
         for strategy in ["h", "n"] {
@@ -219,6 +222,28 @@ fn a_bug_in_an_abstracted_loop_fails_an_obligation_unless_invariants_are_trusted
         assert!(!is_proved(&[], ["y += 5", "y += 4"]));
         assert!(!is_proved(&[], ["x = 0, y = 0", "x = 0, y = 1"]));
         assert!(is_proved(&["--trust-invariants"], ["y += 5", "y += 4"]));
+    }
+}
+
+#[test]
+fn memory_abstraction_asserts_its_frame_and_its_invariant() {
+    let source = "void reach_error(void); char a[4], b[4];
+        int main(void) { char *p = a; int n = 3;
+          while (n--) *p++ = 1;
+          if (p != a + 3 || b[0]) reach_error(); }";
+    for options in [&["--strategies", "m"][..], &["--strategies", "m", "--sv-comp"]] {
+        let verdict = |edit| verify_edited(source, options, "assertions", edit);
+        let safe = verdict(["has the invariant", ""]);
+        assert!(safe.contains("result: TRUE"), "{safe}");
+        for edit in
+            [["&(*p++)", "&(*(p++, b + 1))"], [")) = 1;", ")) = 1, p--;"], ["n = 3", "n = 2"]]
+        {
+            let printed = verdict(edit);
+            // In the dialect of SV-COMP, a counterexample may depend on the addresses of objects.
+            let is_refuted =
+                printed.contains("result: FALSE") || printed.contains("not reproduced");
+            assert!(is_refuted, "{edit:?}: {printed}");
+        }
     }
 }
 

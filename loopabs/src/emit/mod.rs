@@ -21,9 +21,9 @@ use crate::loops::Loops;
 use crate::strategy::Strategy;
 
 use obligations::Violation;
+pub(crate) use obligations::check_function;
 pub(crate) use preconditions::check_preconditions;
-use template::Piece;
-pub(crate) use template::Template;
+pub(crate) use template::{Piece, Printer, Template, Wrapper};
 use tokens::Clauses;
 pub(crate) use tokens::File;
 pub use tokens::same_tokens;
@@ -40,6 +40,9 @@ pub enum EmitError {
     /// A summary has proof obligations, and the property offers no way to report their failure.
     #[error("its proof obligations need one of the checks assertions, memory and overflow")]
     NoViolation,
+    /// A summary drops a store that the summary of an enclosing loop checks.
+    #[error("a store would no longer be checked against the frame of an enclosing loop")]
+    UncheckedStore,
 }
 
 /// Prints one file of a program with one strategy for each loop.
@@ -90,6 +93,12 @@ impl<'a> Emitter<'a> {
         if self.violation.is_none() && self.plan.iter().any(|(_, code)| code.has_obligations) {
             return Err(EmitError::NoViolation);
         }
+        let drops_body = |code: &Template| !code.pieces.iter().any(|it| matches!(it, Piece::Body));
+        for (span, _) in self.plan.iter().filter(|(_, code)| drops_body(code)) {
+            if self.wrappers().any(|wrapper| bytes(*span).contains(&wrapper.range.start)) {
+                return Err(EmitError::UncheckedStore);
+            }
+        }
         let locate = |(span, _): &(Span, _)| {
             clauses_at(&self.file, *span).expect("checked as a precondition")
         };
@@ -106,15 +115,73 @@ impl<'a> Emitter<'a> {
 
     /// The same edit of `original`, the file before preprocessing: first plain, then with `#line`
     /// directives that preserve `__FILE__` and `__LINE__`. The caller must validate a candidate.
-    /// There are none if a loop comes from a macro or a header, or contains directives.
+    /// If a loop comes from a macro or its stores are checked, the lines of the loops are written
+    /// with their macros expanded. There are none if a loop is in a header.
     pub fn candidates(&self, original: &str) -> Vec<String> {
         let file = File::new(original);
+        let has_wrappers = self.wrappers().next().is_some();
         let clauses: Option<Vec<Clauses>> =
             self.plan.iter().map(|(span, _)| self.locate(&file, *span)).collect();
-        let Some(clauses) = clauses else { return Vec::new() };
+        let Some(clauses) = clauses.filter(|_| !has_wrappers) else {
+            return [false, true].into_iter().filter_map(|pin| self.expanded(&file, pin)).collect();
+        };
         [false, true]
             .map(|pin_lines| self.prelude() + &self.splice(original, &clauses, pin_lines).out)
             .into()
+    }
+
+    fn wrappers(&self) -> impl Iterator<Item = &Wrapper> {
+        self.plan.iter().flat_map(|(_, template)| &template.wrappers)
+    }
+
+    /// The file with the reference form in place of the lines that contain replaced loops.
+    fn expanded(&self, original: &File<'_>, pin_lines: bool) -> Option<String> {
+        let clauses = self.plan.iter().map(|(span, _)| clauses_at(&self.file, *span));
+        let clauses: Vec<Clauses> = clauses.collect::<Option<_>>()?;
+        let (tokens, file) = (&self.file.tokens, self.plan.first()?.0.file);
+        let line_of = |index: usize| {
+            let start = u32::try_from(tokens.get(index)?.start).ok()?;
+            let location = self.program.location(Span { file, start, end: start });
+            (location.file == self.name).then_some(location.line as usize)
+        };
+        // The tokens of whole lines, as ranges of indices.
+        let mut regions: Vec<Range<usize>> = Vec::new();
+        for Clauses { whole, .. } in &clauses {
+            let (mut start, mut end) =
+                (self.file.index_at(whole.start), self.file.index_at(whole.end));
+            let (first, last) = (line_of(start)?, line_of(end - 1)?);
+            while start > 0 && line_of(start - 1) == Some(first) {
+                start -= 1;
+            }
+            while line_of(end) == Some(last) {
+                end += 1;
+            }
+            match regions.last_mut() {
+                Some(previous) if start < previous.end => previous.end = previous.end.max(end),
+                _ => regions.push(start..end),
+            }
+        }
+        let line_ends = original.text.match_indices('\n').map(|(at, _)| at + 1);
+        let starts: Vec<usize> =
+            [0].into_iter().chain(line_ends).chain([original.text.len()]).collect();
+        let (mut text, mut done) = (self.prelude(), 0);
+        let pin = |line: usize| {
+            if pin_lines { format!("\n#line {line} {:?}\n", self.name) } else { String::new() }
+        };
+        text += &pin(1);
+        for region in regions {
+            let (first, last) = (line_of(region.start)?, line_of(region.end - 1)?);
+            let replaced =
+                original.within(&(*starts.get(first.checked_sub(1)?)?..*starts.get(last)?));
+            text += original.text.get(done..replaced.first()?.start)?;
+            done = replaced.last().map(|token| token.start + token.text.len())?;
+            let end = tokens[region.end - 1].start + tokens[region.end - 1].text.len();
+            let mut splicer = self.splicer(self.file.text, &clauses, false);
+            splicer.copy(tokens[region.start].start..end);
+            text.extend(splicer.out.split_inclusive('\n').filter(|line| !line.starts_with("# ")));
+            text += &pin(last);
+        }
+        Some(text + &original.text[done..])
     }
 
     /// Finds a loop before preprocessing, by its line and the number of equal keywords before it.
@@ -164,16 +231,26 @@ impl<'a> Emitter<'a> {
     }
 
     fn splice<'s>(&'s self, text: &'s str, clauses: &'s [Clauses], pin_lines: bool) -> Splicer<'s> {
-        let mut splicer = Splicer {
+        let mut splicer = self.splicer(text, clauses, pin_lines);
+        splicer.copy(0..text.len());
+        splicer
+    }
+
+    fn splicer<'s>(
+        &'s self,
+        text: &'s str,
+        clauses: &'s [Clauses],
+        pin_lines: bool,
+    ) -> Splicer<'s> {
+        Splicer {
+            wrappers: Vec::new(),
             emitter: self,
             text,
             clauses,
             pin_lines,
             out: String::new(),
             replacements: Vec::new(),
-        };
-        splicer.copy(0..text.len());
-        splicer
+        }
     }
 }
 
@@ -183,12 +260,14 @@ struct Splicer<'s> {
     /// Where the planned loops are in `text`.
     clauses: &'s [Clauses],
     pin_lines: bool,
+    /// Those of the loops that are being printed, outermost first.
+    wrappers: Vec<&'s Wrapper>,
     out: String,
     /// Where the summaries are in `out`, including nested ones.
     replacements: Vec<Range<usize>>,
 }
 
-impl Splicer<'_> {
+impl<'s> Splicer<'s> {
     /// Copies a part of the text, replacing the planned loops in it.
     fn copy(&mut self, range: Range<usize>) {
         let mut done = range.start;
@@ -212,10 +291,30 @@ impl Splicer<'_> {
             let line = self.text[..range.start].matches('\n').count() + 1;
             self.out.push_str(&format!("#line {line} {:?}\n", self.emitter.name));
         }
-        self.out.push_str(text);
+        // At one offset, wrappers end before others begin, and the longer ones are outside.
+        let mut insertions = Vec::new();
+        for (index, wrapper) in (0_isize..).zip(&self.wrappers) {
+            let (Range { start, end }, length) =
+                (&wrapper.range, wrapper.range.len().cast_signed());
+            if range.contains(start) {
+                insertions.push(((*start, true, -length, index), &wrapper.before));
+            }
+            if range.contains(&(end - 1)) {
+                insertions.push(((*end, false, length, -index), &wrapper.after));
+            }
+        }
+        insertions.sort_unstable();
+        let mut done = range.start;
+        for ((offset, ..), insertion) in insertions {
+            self.out.push_str(&self.text[done..offset]);
+            self.out.push_str(insertion);
+            done = offset;
+        }
+        self.out.push_str(&self.text[done..range.end]);
     }
 
-    fn replace(&mut self, clauses: &Clauses, template: &Template) {
+    fn replace(&mut self, clauses: &Clauses, template: &'s Template) {
+        let outer_wrappers = self.wrappers.len();
         let line = self.text[..clauses.whole.start].rsplit('\n').next().unwrap_or("");
         let newline = format!("\n{}", &line[..line.len() - line.trim_start().len()]);
         let start = self.out.len();
@@ -227,8 +326,10 @@ impl Splicer<'_> {
                 Piece::Cond => self.verbatim(clauses.cond.clone()),
                 Piece::Step => self.verbatim(clauses.step.clone()),
                 Piece::Body => self.copy(clauses.body.clone()),
+                Piece::Checked => self.wrappers.extend(&template.wrappers),
             }
         }
+        self.wrappers.truncate(outer_wrappers);
         self.replacements.push(start..self.out.len());
     }
 }

@@ -66,6 +66,6 @@ impl Violation {
 }
 
 /// The name of the function that checks the obligations of a loop.
-pub(super) fn check_function(program: &Program, statement: Span) -> String {
+pub(crate) fn check_function(program: &Program, statement: Span) -> String {
     format!("la_assert_{}", program.location(statement).line)
 }

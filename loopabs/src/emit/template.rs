@@ -2,6 +2,7 @@
 //! Prints a summary as a C compound statement with holes for the clauses of the loop.
 
 use std::collections::BTreeSet;
+use std::ops::Range;
 
 use cfa::{ExprId, Exprs, IntTy, ScalarType, SiteKind};
 
@@ -15,13 +16,15 @@ const TOO_LARGE: &str = "an expression of the summary is too large";
 
 /// A piece of a template.
 #[derive(Clone, Debug)]
-pub(super) enum Piece {
+pub(crate) enum Piece {
     /// C code; the indentation of the loop is added after each line break.
     Text(String),
     Init,
     Cond,
     Step,
     Body,
+    /// From here on, the clauses have the wrappers of the template.
+    Checked,
 }
 
 /// The C code of a summary.
@@ -32,59 +35,97 @@ pub(crate) struct Template {
     pub(super) prototypes: BTreeSet<String>,
     /// Whether it calls the loop's [`check_function`].
     pub(super) has_obligations: bool,
+    /// The checks of the stores in the loop.
+    pub(super) wrappers: Vec<Wrapper>,
 }
 
 impl Template {
     /// Fails if the program gives another meaning to a function that the code needs.
     pub(crate) fn new(site: &Site<'_>, summary: &Summary) -> Result<Self, String> {
-        let clauses =
-            clauses_at(site.file(), site.statement.span).expect("checked as a precondition");
-        let has_step = !clauses.step.is_empty();
-        let mut printer =
-            Printer { site, summary, has_step, depth: 1, template: Template::default() };
-        // The braces keep an `else` after the loop from binding to an `if` of the summary.
-        printer.text("{");
-        if !clauses.init.is_empty() {
-            printer.line("").hole(Piece::Init).text(";");
-        }
-        summary.stmts.iter().try_for_each(|stmt| printer.stmt(stmt))?;
-        printer.text("\n}");
-        Ok(printer.template)
+        let mut printer = Printer::open(site);
+        summary.stmts.iter().try_for_each(|stmt| printer.stmt(summary, stmt))?;
+        Ok(printer.close())
     }
 }
 
-struct Printer<'a> {
+/// Text around an expression of the loop.
+#[derive(Clone, Debug)]
+pub(crate) struct Wrapper {
+    /// The bytes of the expression in the preprocessed file.
+    pub(crate) range: Range<usize>,
+    pub(crate) before: String,
+    pub(crate) after: String,
+}
+
+/// A template under construction.
+pub(crate) struct Printer<'a> {
     site: &'a Site<'a>,
-    summary: &'a Summary,
     has_step: bool,
     depth: usize,
     template: Template,
 }
 
-impl Printer<'_> {
-    fn hole(&mut self, piece: Piece) -> &mut Self {
+impl<'a> Printer<'a> {
+    /// Begins the compound statement, with the first clause of a `for`.
+    pub(crate) fn open(site: &'a Site<'a>) -> Self {
+        let clauses =
+            clauses_at(site.file(), site.statement.span).expect("checked as a precondition");
+        let has_step = !clauses.step.is_empty();
+        let mut printer = Self { site, has_step, depth: 1, template: Template::default() };
+        // The braces keep an `else` after the loop from binding to an `if` of the summary.
+        printer.text("{");
+        if !clauses.init.is_empty() {
+            printer.line("").hole(Piece::Init).text(";");
+        }
+        printer
+    }
+
+    fn close(mut self) -> Template {
+        self.text("\n}");
+        self.template
+    }
+
+    /// Ends code that calls the loop's [`check_function`].
+    pub(crate) fn close_with_obligations(self) -> Template {
+        Template { has_obligations: true, ..self.close() }
+    }
+
+    pub(crate) fn declare(&mut self, prototype: String) {
+        self.template.prototypes.insert(prototype);
+    }
+
+    pub(crate) fn wrap(&mut self, wrapper: Wrapper) {
+        self.template.wrappers.push(wrapper);
+    }
+
+    /// The last clause of a `for`, if there is one, as the left operand of a comma.
+    pub(crate) fn step(&mut self) -> &mut Self {
+        if self.has_step { self.hole(Piece::Step).text(", ") } else { self }
+    }
+
+    pub(crate) fn hole(&mut self, piece: Piece) -> &mut Self {
         self.template.pieces.push(piece);
         self
     }
 
-    fn text(&mut self, text: &str) -> &mut Self {
+    pub(crate) fn text(&mut self, text: &str) -> &mut Self {
         self.hole(Piece::Text(text.to_owned()))
     }
 
-    fn line(&mut self, text: &str) -> &mut Self {
+    pub(crate) fn line(&mut self, text: &str) -> &mut Self {
         self.text(&format!("\n{}{text}", "  ".repeat(self.depth)))
     }
 
-    fn block(&mut self, stmts: &[Stmt]) -> Result<(), String> {
+    fn block(&mut self, summary: &Summary, stmts: &[Stmt]) -> Result<(), String> {
         self.text("{").depth += 1;
-        stmts.iter().try_for_each(|stmt| self.stmt(stmt))?;
+        stmts.iter().try_for_each(|stmt| self.stmt(summary, stmt))?;
         self.depth -= 1;
         self.line("}");
         Ok(())
     }
 
-    fn stmt(&mut self, stmt: &Stmt) -> Result<(), String> {
-        let names = &self.summary.names;
+    fn stmt(&mut self, summary: &Summary, stmt: &Stmt) -> Result<(), String> {
+        let names = &summary.names;
         match stmt {
             Stmt::Havoc(target) => {
                 for part in &target.parts {
@@ -94,18 +135,18 @@ impl Printer<'_> {
             }
             Stmt::Let(var, ty, value) => {
                 let value = match value {
-                    Some(value) => self.expr(*value)?,
+                    Some(value) => self.expr(summary, *value)?,
                     None => self.nondet(ScalarType::Int(*ty))?,
                 };
                 self.line(&format!("{} {} = {value};", ty.c_name(), names[var].text));
             }
             Stmt::Assign(var, value) => {
-                self.line(&format!("{} = {};", names[var].text, self.expr(*value)?));
+                self.line(&format!("{} = {};", names[var].text, self.expr(summary, *value)?));
             }
             Stmt::Assume(guard, truth) => {
                 self.require("abort", "void", None)?;
                 let (open, close) = if *truth { ("if (!(", "))") } else { ("if (", ")") };
-                self.line(open).guard(*guard)?.text(close).text(" abort();");
+                self.line(open).guard(summary, *guard)?.text(close).text(" abort();");
             }
             Stmt::Stop => {
                 self.require("abort", "void", None)?;
@@ -114,7 +155,7 @@ impl Printer<'_> {
             Stmt::Assert(guard) => {
                 self.template.has_obligations = true;
                 let check = check_function(self.site.program, self.site.statement.span);
-                self.line(&format!("{check}(")).guard(*guard)?.text(");");
+                self.line(&format!("{check}(")).guard(summary, *guard)?.text(");");
             }
             Stmt::Iteration(then) => {
                 let mut flag = "la_repeats".to_owned();
@@ -123,25 +164,21 @@ impl Printer<'_> {
                 }
                 self.line(&format!("int {flag} = 0;"));
                 self.line("do ").hole(Piece::Body).text(" while ((");
-                if self.has_step {
-                    self.hole(Piece::Step).text(", ");
-                }
+                self.step();
                 self.text(&format!("{flag} = 1, 0));"));
-                self.line(&format!("if ({flag}) ")).block(then)?;
+                self.line(&format!("if ({flag}) ")).block(summary, then)?;
             }
             Stmt::If(guard, then, otherwise) => {
-                self.line("if (").guard(*guard)?.text(") ").block(then)?;
+                self.line("if (").guard(summary, *guard)?.text(") ").block(summary, then)?;
                 if !otherwise.is_empty() {
-                    self.text(" else ").block(otherwise)?;
+                    self.text(" else ").block(summary, otherwise)?;
                 }
             }
             // A `do` that never repeats preserves the meaning of `break` and `continue`.
             Stmt::LastIteration => {
                 self.require("abort", "void", None)?;
                 self.line("do ").hole(Piece::Body).text(" while ((");
-                if self.has_step {
-                    self.hole(Piece::Step).text(", ");
-                }
+                self.step();
                 self.hole(Piece::Cond).text(") && (abort(), 0));");
             }
             Stmt::Comment(text) => {
@@ -165,27 +202,27 @@ impl Printer<'_> {
         Ok(())
     }
 
-    fn guard(&mut self, guard: Guard) -> Result<&mut Self, String> {
+    fn guard(&mut self, summary: &Summary, guard: Guard) -> Result<&mut Self, String> {
         Ok(match guard {
             Guard::LoopCondition => self.hole(Piece::Cond),
-            Guard::Expr(cond) => self.text(&self.expr(cond)?),
+            Guard::Expr(cond) => self.text(&self.expr(summary, cond)?),
             Guard::AsWritten(cond) => {
-                let Summary { exprs, names, .. } = self.summary;
+                let Summary { exprs, names, .. } = summary;
                 let text = cfa::cexpr::as_written(self.site.program, exprs, cond, names);
                 self.text(&text.ok_or(TOO_LARGE)?)
             }
         })
     }
 
-    fn expr(&self, id: ExprId) -> Result<String, String> {
+    fn expr(&self, summary: &Summary, id: ExprId) -> Result<String, String> {
         let mut exprs = Exprs::new();
-        let id = with_subtractions(&self.summary.exprs, id, &mut exprs);
-        let text = cfa::cexpr::expression(self.site.program, &exprs, id, &self.summary.names);
+        let id = with_subtractions(&summary.exprs, id, &mut exprs);
+        let text = cfa::cexpr::expression(self.site.program, &exprs, id, &summary.names);
         text.ok_or_else(|| TOO_LARGE.to_owned())
     }
 
     /// An expression that may have any value of a type.
-    fn nondet(&mut self, ty: ScalarType) -> Result<String, String> {
+    pub(crate) fn nondet(&mut self, ty: ScalarType) -> Result<String, String> {
         let c_type = match ty {
             ScalarType::Bool => {
                 return Ok(format!("{} != 0", self.nondet(ScalarType::Int(IntTy::INT))?));
@@ -218,7 +255,7 @@ impl Printer<'_> {
     }
 
     /// Makes sure that `name` denotes an external function without parameters at the loop.
-    fn require(
+    pub(crate) fn require(
         &mut self,
         name: &str,
         c_type: &str,

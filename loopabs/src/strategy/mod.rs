@@ -32,10 +32,13 @@ pub enum Strategy {
     Naive,
     /// Nondeterministic values for which the condition does not hold.
     Havoc,
+    /// Memory abstraction: any iteration, with a frame and an invariant that the code asserts. It
+    /// has no summary that could be grafted; see [`crate::Loops::with_memory`].
+    Memory,
 }
 
 impl Strategy {
-    /// All strategies, from the most precise to the most abstract in the default order.
+    /// All strategies that can be grafted, from the most precise to the most abstract in the default order.
     pub const ALL: [Strategy; 7] = [
         Strategy::Base,
         Strategy::Phases,
@@ -56,6 +59,7 @@ impl Strategy {
             Strategy::Constant => 'c',
             Strategy::Naive => 'n',
             Strategy::Havoc => 'h',
+            Strategy::Memory => 'm',
         }
     }
 
@@ -69,14 +73,18 @@ impl Strategy {
             Strategy::Constant => "constant",
             Strategy::Naive => "naive",
             Strategy::Havoc => "havoc",
+            Strategy::Memory => "memory",
         }
     }
 
-    /// The strategy of a letter or name.
+    /// The one of [`Strategy::ALL`] that has a letter or name.
     pub fn parse(text: &str) -> Option<Self> {
-        Self::ALL
-            .into_iter()
-            .find(|strategy| text == strategy.name() || text == strategy.letter().to_string())
+        Self::ALL.into_iter().find(|strategy| strategy.is_named(text))
+    }
+
+    /// Whether `text` is its letter or name.
+    pub fn is_named(self, text: &str) -> bool {
+        text == self.name() || text == self.letter().to_string()
     }
 
     /// What it puts in place of a loop, or why it does not apply.
@@ -89,6 +97,7 @@ impl Strategy {
             Strategy::Constant => extrapolation::apply(site),
             Strategy::Naive => naive::apply(site),
             Strategy::Havoc => havoc::apply(site),
+            Strategy::Memory => Err("it can only be emitted".to_owned()),
         }
     }
 }

@@ -12,9 +12,9 @@ use rand_pcg::Pcg64;
 pub(super) const PROBE: &str = "<probe>";
 
 /// The state of a program.
-pub(super) const STATE: [&str; 15] = [
+pub(super) const STATE: [&str; 20] = [
     "i", "j", "m", "x", "y", "c", "w", "b", "s.u", "s.f.lo", "a[0].u", "a[1].u", "a[1].v", "g",
-    "seen",
+    "seen", "(q - h)", "h[0]", "h[1]", "h[2]", "h[3]",
 ];
 
 /// A second translation unit, which `cpa-loopabs` does not see.
@@ -23,11 +23,16 @@ pub(super) const OTHER_UNIT: &str = "extern unsigned seen;\nvoid note(void) { se
 const PRELUDE: &str = "void reach_error(void);
 void note(void);
 int __VERIFIER_nondet_int(void);
+void *calloc(__typeof__(sizeof 0), __typeof__(sizeof 0));
+void *memset(void *, int, __typeof__(sizeof 0));
+unsigned char *h, *q;
 struct pair { unsigned u; unsigned short v, rest; };
 unsigned g, seen;
 static unsigned bump(unsigned by) { g += by; return g; }
 static struct pair next(void) { struct pair p = { ++g, 0, 0 }; return p; }
 ";
+
+const ALLOCATION: &str = "q = h = calloc(4096, 1); if (!h) return 0;";
 
 const VARIABLES: [&str; 6] = [
     "int i = 0, j = 0;",
@@ -119,6 +124,18 @@ const NONLINEAR: [&str; 13] = [
     "note();",
 ];
 
+/// Statements on the heap block `h`, which is large enough for all moves of `q`.
+const MEMORY: [&str; 8] = [
+    "*q++ = $K;",
+    "*++q = x;",
+    "q += $K;",
+    "q[1] += $K;",
+    "h[$i & 3] += $K;",
+    "q = h + (x & 3);",
+    "memset(q, $K, 2);",
+    "{ unsigned char *r = $C ? q : h; x += ++*r; }",
+];
+
 const CONTROL: [&str; 12] = [
     "if ($C) $S else $S",
     "{ if ($C) $S }",
@@ -145,7 +162,8 @@ pub(super) fn program(seed: u64, unbounded: bool) -> String {
     let (globals, locals): (Vec<&str>, Vec<&str>) =
         VARIABLES.iter().partition(|_| in_callee || rng.random_bool(0.2));
     let (globals, locals) = (globals.join("\n"), locals.join("\n"));
-    let mut generator = Generator { rng, in_callee, unbounded, productions: 0 };
+    let uses_heap = seed % 2 == 1;
+    let mut generator = Generator { rng, in_callee, unbounded, uses_heap, productions: 0 };
     let code = generator.expand(&POSITIONS, 0);
     let (callee, code) = match in_callee {
         true => (
@@ -155,7 +173,7 @@ pub(super) fn program(seed: u64, unbounded: bool) -> String {
         false => (String::new(), format!("{code}\nx += 16;\nout: ;")),
     };
     format!(
-        "{PRELUDE}{globals}\n{callee}int main(void) {{\n{locals}\n{code}\n{PROBE}\nreturn 0;\n}}\n"
+        "{PRELUDE}{globals}\n{callee}int main(void) {{\n{locals}\n{ALLOCATION}\n{code}\n{PROBE}\nreturn 0;\n}}\n"
     )
 }
 
@@ -163,6 +181,7 @@ struct Generator {
     rng: Pcg64,
     in_callee: bool,
     unbounded: bool,
+    uses_heap: bool,
     productions: u32,
 }
 
@@ -184,6 +203,9 @@ impl Generator {
                     self.expand(&POSITIONS[..18], depth)
                 }
                 "T" if self.rng.random_bool(0.25) => self.expand(&CONTROL, depth),
+                "T" | "S" if self.uses_heap && self.rng.random_bool(0.6) => {
+                    self.expand(&MEMORY, depth)
+                }
                 "T" | "S" if self.rng.random_bool(0.3) => self.expand(&NONLINEAR, depth),
                 "T" | "S" => self.expand(&LINEAR, depth),
                 "C" => self.expand(&CONDITIONS, depth),

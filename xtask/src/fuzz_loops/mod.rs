@@ -17,7 +17,7 @@ use generator::{OTHER_UNIT, PROBE, STATE};
 
 use crate::execute::built;
 
-const STRATEGIES: [&str; 5] = ["h", "n", "c", "o", "p"];
+const STRATEGIES: [&str; 6] = ["h", "n", "c", "o", "p", "m"];
 const PRESETS: [&str; 5] = ["bmc-la", "value-la", "predicate-la", "octagon-la", "kinduction-la"];
 
 /// Strategy `i` needs a proof by k-induction first, so it is tried on one in this many programs.
@@ -135,6 +135,10 @@ impl Fuzzer {
         for strategy in strategies {
             let turn = self.turns.entry(strategy).or_default();
             *turn += 1;
+            // Memory abstraction can only be emitted.
+            if strategy == "m" {
+                continue;
+            }
             let preset = PRESETS[*turn % PRESETS.len()];
             let option = format!("loopabs.strategies={strategy}");
             self.verify(
@@ -193,6 +197,8 @@ impl Fuzzer {
             "--emit-program",
             "emitted.c",
         ];
+        let dialect = self.seed.is_multiple_of(3).then_some("--sv-comp");
+        let arguments = Vec::from_iter(arguments.into_iter().chain(dialect));
         let (code, output) = self.execute(self.binaries.join("cpa-loopabs"), &arguments)?;
         let row = format!("emitted {strategy}");
         // Validation is a safety net: on these programs the emitter itself must be right.

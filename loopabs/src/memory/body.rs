@@ -1,0 +1,260 @@
+// SPDX-License-Identifier: Apache-2.0
+//! What the repeated part of a loop writes, by its syntax.
+//!
+//! The lists of variables and stores are complete, or the loop is refused. The rest is a guess.
+
+use std::collections::BTreeMap;
+
+use c_syntax::ast::{Binary, Expr, ExprRef, Range, Stmt, Storage, Unary};
+use cfa::Program;
+
+use super::types::{Shape, Unit, contains};
+
+/// Functions that write as many bytes as their third argument says, at their first one.
+const WRITERS: [&str; 3] = ["memcpy", "memmove", "memset"];
+
+/// Functions of the library and of verifiers that write nothing, without any `__builtin_`.
+const READERS: &str = "abort abs bswap16 bswap32 bswap64 clz clzl clzll ctz ctzl ctzll expect \
+    memchr memcmp popcount reach_error strchr strcmp strlen strncmp trap unreachable __assert_fail \
+    __CPROVER_assert __CPROVER_assume __VERIFIER_assume __VERIFIER_error";
+
+/// The limit on the depth of calls, which also ends recursion.
+const MAX_CALL_DEPTH: u32 = 6;
+
+/// A write to memory.
+#[derive(Clone, Copy)]
+pub(super) enum Store {
+    Lvalue(ExprRef),
+    Bytes { pointer: ExprRef, size: ExprRef },
+}
+
+/// The writes of a loop or of a function.
+pub(super) struct Body<'a> {
+    pub(super) unit: &'a Unit<'a>,
+    range: Range,
+    /// The integers and pointers from outside that are assigned by name, with the assignments.
+    pub(super) variables: BTreeMap<&'a str, Vec<ExprRef>>,
+    /// All other writes that outlive an iteration.
+    pub(super) stores: Vec<Store>,
+}
+
+impl<'a> Body<'a> {
+    /// Fails if something may be written that is not listed.
+    pub(super) fn new(
+        program: &Program,
+        unit: &'a Unit<'a>,
+        range: Range,
+        depth: u32,
+    ) -> Result<Self, String> {
+        let mut body = Self { unit, range, variables: BTreeMap::new(), stores: Vec::new() };
+        if body.stmts().any(|(stmt, _)| matches!(stmt, Stmt::Unsupported(_))) {
+            return Err("the loop contains an unsupported statement".to_owned());
+        }
+        for at in body.exprs() {
+            match *unit.ast.expr(at) {
+                Expr::Assign(_, target, _) | Expr::Update { target, .. } => {
+                    body.write(at, target)?
+                }
+                Expr::Call(callee, ref args) => body.call(program, callee, args, depth)?,
+                Expr::Assembly(_) | Expr::Other(_) => {
+                    return Err("the loop contains an expression with unknown effects".to_owned());
+                }
+                _ => {}
+            }
+        }
+        Ok(body)
+    }
+
+    pub(super) fn exprs(&self) -> Vec<ExprRef> {
+        let all = (0..).map(ExprRef).zip(&self.unit.ast.exprs);
+        all.filter(|(_, (_, range))| contains(self.range, *range)).map(|(at, _)| at).collect()
+    }
+
+    pub(super) fn stmts(&self) -> impl Iterator<Item = &'a (Stmt<'a>, Range)> {
+        self.unit.ast.stmts.iter().filter(|(_, range)| contains(self.range, *range))
+    }
+
+    /// The storage class of a variable, if it is declared in the loop.
+    pub(super) fn inner(&self, expr: ExprRef) -> Option<Storage> {
+        let Expr::Ident(name) = *self.unit.ast.expr(expr) else { return None };
+        let declared = self.unit.lookup(name, self.unit.ast.expr_range(expr).0)?;
+        contains(self.range, (declared.at, declared.at)).then_some(declared.storage)
+    }
+
+    /// Whether an lvalue is a part of a variable that each iteration creates anew.
+    fn is_temporary(&self, lvalue: ExprRef) -> bool {
+        match *self.unit.ast.expr(lvalue) {
+            Expr::Member { object, arrow: false, .. } => self.is_temporary(object),
+            Expr::Index(array, _) => self.points_to_temporary(array),
+            _ => self.inner(lvalue) == Some(Storage::None),
+        }
+    }
+
+    fn points_to_temporary(&self, pointer: ExprRef) -> bool {
+        match *self.unit.ast.expr(pointer) {
+            Expr::Unary(Unary::AddrOf, object) => self.is_temporary(object),
+            _ => matches!(self.unit.shape(pointer), Shape::Array(_)) && self.is_temporary(pointer),
+        }
+    }
+
+    fn write(&mut self, assignment: ExprRef, target: ExprRef) -> Result<(), String> {
+        let (shape, text) = (self.unit.shape(target), self.unit.spelling(target));
+        match (self.unit.ast.expr(target), &shape) {
+            _ if self.is_temporary(target) => {}
+            _ if self.inner(target).is_some() => {
+                return Err(format!("the loop may modify '{text}', which is not in scope"));
+            }
+            (Expr::Ident(name), Shape::Integer | Shape::Pointer(_)) => {
+                self.variables.entry(name).or_default().push(assignment);
+            }
+            (&Expr::Member { object, arrow: false, .. }, Shape::BitField) => {
+                return self.write(assignment, object);
+            }
+            (_, Shape::BitField) => return Err(format!("the loop writes the bit-field '{text}'")),
+            _ if self.unit.is_data(&shape) => self.stores.push(Store::Lvalue(target)),
+            _ => return Err(format!("the loop may store a pointer in '{text}'")),
+        }
+        Ok(())
+    }
+
+    fn call(
+        &mut self,
+        program: &Program,
+        callee: ExprRef,
+        args: &[ExprRef],
+        depth: u32,
+    ) -> Result<(), String> {
+        let name = self.unit.spelling(callee);
+        let refusal = || format!("the loop calls '{name}', which may write to memory");
+        let is_variable = !matches!(self.unit.shape(callee), Shape::Unknown);
+        if is_variable || depth == MAX_CALL_DEPTH || program.loop_sites.weak.contains(&name) {
+            return Err(refusal());
+        }
+        if let Some(&range) = self.unit.functions.get(&*name) {
+            let called = Body::new(program, self.unit, range, depth + 1).map_err(|_| refusal())?;
+            let is_pure = called.variables.is_empty() && called.stores.is_empty();
+            return if is_pure { Ok(()) } else { Err(refusal()) };
+        }
+        let is_defined = |func: &cfa::Function| func.body.is_some() && program.is_users(func.span);
+        let plain = name.strip_prefix("__builtin_").unwrap_or(&name);
+        match *args {
+            _ if program.funcs.iter().any(|func| *func.name == *name && is_defined(func)) => {
+                return Err(refusal());
+            }
+            [pointer, _, size] if WRITERS.contains(&plain) => {
+                if !self.points_to_temporary(pointer) {
+                    self.stores.push(Store::Bytes { pointer, size });
+                }
+            }
+            [] if name.starts_with("__VERIFIER_nondet_") => {}
+            _ if READERS.split_whitespace().any(|reader| reader == plain) => {}
+            _ => return Err(refusal()),
+        }
+        Ok(())
+    }
+
+    /// Whether an expression has no assignments and calls.
+    pub(super) fn is_pure(&self, expr: ExprRef) -> bool {
+        let ast = self.unit.ast;
+        !self.exprs().into_iter().any(|part| {
+            contains(ast.expr_range(expr), ast.expr_range(part))
+                && matches!(ast.expr(part), Expr::Assign(..) | Expr::Update { .. } | Expr::Call(..))
+        })
+    }
+
+    /// Whether an expression seems to have no effect and the same value in all iterations.
+    pub(super) fn is_invariant(&self, expr: ExprRef) -> bool {
+        let is_stored = |store: &Store| matches!(*store, Store::Lvalue(it) if self.unit.spelling(it) == self.unit.spelling(expr));
+        match *self.unit.ast.expr(expr) {
+            Expr::Number(_) | Expr::Char(_) | Expr::SizeofType(_) | Expr::SizeofValue(_) => true,
+            Expr::Ident(name) => self.inner(expr).is_none() && !self.variables.contains_key(name),
+            // An index may be out of bounds before the loop.
+            Expr::Index(_, index) if self.constant(index).is_none() => false,
+            Expr::Index(..) | Expr::Member { .. } | Expr::Unary(Unary::Deref, _) => {
+                self.is_fixed(expr) && !self.stores.iter().any(is_stored)
+            }
+            Expr::Unary(Unary::AddrOf, object) => self.is_fixed(object),
+            Expr::Unary(_, operand) | Expr::Cast(_, operand) => self.is_invariant(operand),
+            Expr::Binary(Binary::Div | Binary::Rem | Binary::Shl | Binary::Shr, left, right) => {
+                self.is_invariant(left) && self.constant(right).is_some_and(|value| value > 0)
+            }
+            Expr::Binary(Binary::And | Binary::Or, ..) => false,
+            Expr::Binary(_, left, right) => self.is_invariant(left) && self.is_invariant(right),
+            _ => false,
+        }
+    }
+
+    /// Whether an lvalue seems to have the same address in all iterations.
+    pub(super) fn is_fixed(&self, lvalue: ExprRef) -> bool {
+        match *self.unit.ast.expr(lvalue) {
+            Expr::Ident(_) => self.inner(lvalue).is_none(),
+            Expr::Member { object, arrow: false, .. } => self.is_fixed(object),
+            Expr::Member { object, .. } | Expr::Unary(Unary::Deref, object) => {
+                self.is_invariant(object)
+            }
+            Expr::Index(base, index) => self.is_invariant(base) && self.constant(index).is_some(),
+            _ => false,
+        }
+    }
+
+    /// The value of a small decimal literal.
+    pub(super) fn constant(&self, expr: ExprRef) -> Option<i64> {
+        let Expr::Number(text) = *self.unit.ast.expr(expr) else { return None };
+        text.trim_end_matches(['u', 'U', 'l', 'L']).parse::<i32>().ok().map(i64::from)
+    }
+
+    /// The constant that an assignment adds to its target.
+    pub(super) fn increment(&self, assignment: ExprRef) -> Option<i64> {
+        match *self.unit.ast.expr(assignment) {
+            Expr::Update { increment, .. } => Some(if increment { 1 } else { -1 }),
+            Expr::Assign(Some(Binary::Add), _, value) => self.constant(value),
+            Expr::Assign(Some(Binary::Sub), _, value) => Some(-self.constant(value)?),
+            _ => None,
+        }
+    }
+
+    /// Whether each complete iteration evaluates an expression of the body exactly once.
+    pub(super) fn is_unconditional(&self, expr: ExprRef) -> bool {
+        let ast = self.unit.ast;
+        let range = ast.expr_range(expr);
+        let is_in = |other: ExprRef| contains(ast.expr_range(other), range);
+        let by_statement = self.stmts().any(|(stmt, at)| match stmt {
+            Stmt::Continue => at.0 < range.0,
+            Stmt::If(arms, _) => contains(*at, range) && !is_in(arms[0].0),
+            Stmt::DoWhile(_, cond) if self.constant(*cond) == Some(0) => false,
+            Stmt::While(..) | Stmt::DoWhile(..) | Stmt::For { .. } | Stmt::Switch(..) => {
+                contains(*at, range)
+            }
+            _ => false,
+        });
+        let by_operator = self.exprs().into_iter().any(|other| match *ast.expr(other) {
+            Expr::Cond(first, ..) | Expr::Binary(Binary::And | Binary::Or, first, _) => {
+                other != expr && is_in(other) && !is_in(first)
+            }
+            _ => false,
+        });
+        !by_statement && !by_operator
+    }
+
+    /// The outer variable in `v`, `v++` and the like, with what is added before and after its use.
+    pub(super) fn variable_use(&self, expr: ExprRef) -> Option<Use<'a>> {
+        match *self.unit.ast.expr(expr) {
+            Expr::Ident(name) if self.inner(expr).is_none() => {
+                Some(Use { name, before: 0, after: 0 })
+            }
+            Expr::Update { prefix, target, .. } => {
+                let (name, added) = (self.variable_use(target)?.name, self.increment(expr)?);
+                let (before, after) = if prefix { (added, 0) } else { (0, added) };
+                Some(Use { name, before, after })
+            }
+            _ => None,
+        }
+    }
+}
+
+/// A use of a variable that may also increment it.
+pub(super) struct Use<'a> {
+    pub(super) name: &'a str,
+    pub(super) before: i64,
+    pub(super) after: i64,
+}
