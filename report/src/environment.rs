@@ -42,9 +42,10 @@ fn literal(bytes: &[u8]) -> String {
     text + "\""
 }
 
-/// Whether the C library allocates a static object. In the user's code, a havoc copies from one.
+/// Whether an edge allocates a static object, other than the one from which a havoc copies.
 fn is_static(program: &Program, edge: &cfa::Edge) -> bool {
-    matches!(edge.op, Op::Alloc { kind: AllocKind::Static, .. }) && !program.is_users(edge.span)
+    matches!(edge.op, Op::Alloc { kind: AllocKind::Static, var, .. }
+        if !program.var(var).name.contains("::__arbitrary"))
 }
 
 /// The objects of a run in the order of their allocation.

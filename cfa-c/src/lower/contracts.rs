@@ -246,6 +246,8 @@ impl<'a> Lower<'a> {
     /// Copies the arbitrary contents of a new object, in units of so many bytes.
     pub(super) fn havoc_bytes(&mut self, to: ExprId, size: ExprId, unit: u32, range: Range) {
         let var = self.typed_temporary(&Type::Pointer(Type::Void.into()));
+        // Reports tell it by this name from the strings of the environment.
+        self.vars[var.index()].name = self.names.fresh(&format!("{}::__arbitrary", self.cx.name));
         self.alloc(var, size, AllocKind::Static, range);
         let from = self.exprs.var(var, self.machine.size_type());
         self.memory.pointers.insert(from);
