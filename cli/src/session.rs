@@ -109,16 +109,7 @@ impl Session {
             false => Some(linkable.load(loader)?),
         };
         let Some(program) = &program else { return Ok(Some(Reply::Text(String::new()))) };
-        for function in args.input.enforce_contract.iter().map(|it| &it.function) {
-            let checker = format!("{}{function}", cfa::CONTRACT_PREFIX);
-            if !program.funcs.iter().any(|it| it.name.contains(&checker) && it.body.is_some()) {
-                return Err(Failure::Usage(format!(
-                    "'{}' never calls '{function}', so its contract would not be checked; \
-                     add --function {function}",
-                    options.entry
-                )));
-            }
-        }
+        require_calls(program, &args.input.enforce_contract, &options.entry)?;
         Ok(Some(Reply::Text(match (args.dump, &args.validate_witness) {
             (Some(Dump::Cfa), _) if !config.summarize => dump::write(program, args.format),
             (Some(Dump::Cfa), _) if args.format == DumpFormat::Text => {
@@ -358,6 +349,29 @@ impl Session {
         all.with("Total CPU time for cpa-verify", self.limits.cpu_time())
             .with("Memory of the process", Metric::Bytes(memory_used().unwrap_or(0)))
     }
+}
+
+/// Fails unless the program contains the function that checks each enforced contract.
+fn require_calls(
+    program: &Program,
+    enforced: &[c_contracts::Use],
+    entry: &str,
+) -> Result<(), Failure> {
+    for c_contracts::Use { function, .. } in enforced {
+        let checker = format!("{}{function}", cfa::CONTRACT_PREFIX);
+        // Copies of a static function have a suffix that is no part of an identifier.
+        let is_checker = |name: &str| {
+            let suffix = name.strip_prefix(&checker);
+            suffix.is_some_and(|it| !it.starts_with(|c: char| c.is_alphanumeric() || c == '_'))
+        };
+        if !program.funcs.iter().any(|it| is_checker(&it.name) && it.body.is_some()) {
+            return Err(Failure::Usage(format!(
+                "'{entry}' never calls '{function}', so its contract would not be checked; \
+                 add --function {function}"
+            )));
+        }
+    }
+    Ok(())
 }
 
 #[cfg(test)]
