@@ -18,7 +18,7 @@ use crate::loops::Scans;
 use crate::memory::Arrays;
 use crate::oracle::Oracle;
 use crate::pointers::{Object, Targets};
-use crate::quantifiers::{Quantifier, ReadingLoop};
+use crate::quantifiers::{Quantifier, ReadOnlyLoop};
 use crate::state::State;
 
 /// Counterexamples preferably have objects and copies of fewer bytes.
@@ -92,7 +92,7 @@ pub(crate) struct Executor<'e> {
     pub(crate) indeterminate: FxHashSet<Word>,
     pub(crate) memo: FxHashMap<ExprId, Word>,
     pub(crate) block_loops: FxHashMap<NodeId, Option<Rc<BlockLoop>>>,
-    pub(crate) reading_loops: FxHashMap<NodeId, Option<Rc<ReadingLoop>>>,
+    pub(crate) read_only_loops: FxHashMap<NodeId, Option<Rc<ReadOnlyLoop>>>,
     pub(crate) quantifiers: Vec<Quantifier<'e>>,
     /// Whether loads yield any value.
     pub(crate) ignores_memory: bool,
@@ -155,7 +155,7 @@ impl<'e> Executor<'e> {
             indeterminate: FxHashSet::default(),
             memo: FxHashMap::default(),
             block_loops: FxHashMap::default(),
-            reading_loops: FxHashMap::default(),
+            read_only_loops: FxHashMap::default(),
             quantifiers: Vec::new(),
             ignores_memory: false,
             inputs: 0,

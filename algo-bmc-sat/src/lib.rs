@@ -24,18 +24,18 @@
 //! | `engine`, `oracle` | queries, growing bounds, counterexamples |
 //! | `encoding` | the choice whether to partition |
 //! | `executor`, `loops` | unrolling |
-//! | `quantifiers`, `linear` | loops that only read, instantiated where their cells matter |
+//! | `quantifiers`, `affine` | read-only loops, instantiated where their cells matter |
 //! | `operations`, `expressions` | the semantics of edges, as words |
 //! | `state`, `path_condition`, `cursors` | symbolic states, their merging and their partitioning |
 //! | `pointers`, `memory`, `block_loops` | dereferencing, arrays, and `memcpy`-like loops |
 
+mod affine;
 mod block_loops;
 mod cursors;
 mod encoding;
 mod engine;
 mod executor;
 mod expressions;
-mod linear;
 mod loops;
 mod memory;
 mod operations;

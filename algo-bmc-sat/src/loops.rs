@@ -16,7 +16,7 @@ use crate::block_loops::BlockLoop;
 use crate::engine::Bounds;
 use crate::executor::{Executor, Frontier};
 use crate::pointers::Object;
-use crate::quantifiers::ReadingLoop;
+use crate::quantifiers::ReadOnlyLoop;
 use crate::state::State;
 
 /// The size in bytes up to which the traversal of an object counts as a scan.
@@ -134,12 +134,12 @@ impl<'e> Executor<'e> {
             states.iter_mut().for_each(|state| self.transfer_block(&block, state));
         }
         if !self.bounds.unrolls_quantifiers {
-            let recognise = || ReadingLoop::recognise(self.program, self.dead, it).map(Rc::new);
-            if let Some(reading) =
-                self.reading_loops.entry(it.head).or_insert_with(recognise).clone()
+            let recognise = || ReadOnlyLoop::recognise(self.program, self.dead, it).map(Rc::new);
+            if let Some(read_only) =
+                self.read_only_loops.entry(it.head).or_insert_with(recognise).clone()
             {
                 for state in std::mem::take(&mut states) {
-                    if !self.quantify(it, &reading, &state, outer)? {
+                    if !self.quantify(it, &read_only, &state, outer)? {
                         states.push(state);
                     }
                 }

@@ -14,12 +14,13 @@ use std::collections::BTreeMap;
 use cfa::liveness::DeadVars;
 use cfa::{BinOp, ExprKind, Loop, Op, Program, Scope, VarId};
 use cpa_core::Stop;
+use numeric::ring::Integers;
 use rustc_hash::FxHashSet;
 use smt_sat::Op::{Add, Eq, Sub, Ult};
 use smt_sat::{Circuit, Kind, Word};
 
+use crate::affine::{Form, form_of, quotient};
 use crate::executor::{Executor, Frontier};
-use crate::linear::Linear;
 use crate::memory::{Location, MAX_CASES};
 use crate::state::State;
 
@@ -29,13 +30,13 @@ const MAX_ROUNDS: usize = 6;
 const MAX_INSTANCES: usize = 300;
 
 /// An innermost loop without effects, whose counter is not used afterwards.
-pub(crate) struct ReadingLoop {
+pub(crate) struct ReadOnlyLoop {
     counter: VarId,
     /// The other variables that it assigns.
     temporaries: Vec<VarId>,
 }
 
-impl ReadingLoop {
+impl ReadOnlyLoop {
     pub(crate) fn recognise(program: &Program, dead: &DeadVars, it: &Loop) -> Option<Self> {
         let is_inside = |node| it.body.binary_search(&node).is_ok();
         let is_local = |var| matches!(program.var(var).scope, Scope::Local(_));
@@ -72,19 +73,19 @@ impl ReadingLoop {
 /// The cells at `base + stride * k + i`, for each `i` below the stride's magnitude, that iteration `k` may read.
 struct Pattern {
     location: Location,
-    base: Linear,
-    stride: i64,
+    base: Form,
+    stride: i128,
 }
 
 impl Pattern {
-    /// The `k` that reads at an offset, as a word of a width.
-    fn iteration(&self, circuit: &mut Circuit, offset: Word, width: u32) -> Word {
-        let distance = Linear::of(circuit, offset).minus(&self.base);
-        distance.quotient(circuit, self.stride, width)
+    /// The `k` that reads at an offset, as a word of a width; `None` on overflow.
+    fn iteration(&self, circuit: &mut Circuit, offset: Word, width: u32) -> Option<Word> {
+        let distance = form_of(circuit, offset).add_scaled(Integers, -1, &self.base)?;
+        Some(quotient(circuit, &distance, self.stride, width))
     }
 }
 
-/// One execution of a [`ReadingLoop`].
+/// One execution of a [`ReadOnlyLoop`].
 #[derive(Clone)]
 struct Execution<'e> {
     it: &'e Loop,
@@ -106,15 +107,15 @@ impl<'e> Executor<'e> {
     pub(crate) fn quantify(
         &mut self,
         it: &'e Loop,
-        reading: &ReadingLoop,
+        read_only: &ReadOnlyLoop,
         state: &State,
         outer: &mut Frontier,
     ) -> Result<bool, Stop> {
         // A live variable that the loop assigns carries a value from one iteration to the next.
-        if reading.temporaries.iter().any(|var| state.locals.contains_key(var)) {
+        if read_only.temporaries.iter().any(|var| state.locals.contains_key(var)) {
             return Ok(false);
         }
-        let (counter, start) = (reading.counter, self.get(state, reading.counter));
+        let (counter, start) = (read_only.counter, self.get(state, read_only.counter));
         let execution = Execution { it, counter, state: state.clone(), start };
         let distant = self.circuit.apply_constant(Add, start, MAX_CASES as u64);
         let is_long = self.may_continue(&execution, distant)?;
@@ -138,15 +139,15 @@ impl<'e> Executor<'e> {
     /// The patterns of the reads from the `first` on, in terms of the counter's value.
     fn patterns(&self, first: usize, counter: Word) -> Vec<Pattern> {
         let reads = self.unrolling.arrays.triggers[first..].iter();
-        let reads = reads.map(|&(location, offset)| (location, Linear::of(self.circuit, offset)));
+        let reads = reads.map(|&(location, offset)| (location, form_of(self.circuit, offset)));
         let mut patterns: Vec<Pattern> = Vec::new();
         for (location, mut base) in itertools::sorted(reads) {
             // A path drops the high bits of a counter that it bounds.
-            let is_counter = |&atom: &Word| {
+            let is_counter = |&(atom, _): &(Word, i128)| {
                 atom == counter || self.circuit.kind(atom) == Kind::Extract(counter, 0)
             };
-            let atom = base.terms.keys().copied().find(is_counter);
-            let Some(stride) = atom.and_then(|atom| base.terms.remove(&atom)) else { continue };
+            let Some(at) = base.terms.iter().position(is_counter) else { continue };
+            let (_, stride) = base.terms.remove(at);
             let is_covered = patterns.last().is_some_and(|it| {
                 (it.location, &it.base.terms, it.stride) == (location, &base.terms, stride)
                     && base.constant.wrapping_sub(it.base.constant) < stride.saturating_abs()
@@ -192,8 +193,10 @@ impl<'e> Executor<'e> {
                 for &(index, pattern) in by_location.get(&location).into_iter().flatten() {
                     let (quantifier, known) = (&quantifiers[index], &mut instances[index]);
                     let width = self.circuit.width(quantifier.last);
-                    let value = pattern.iteration(self.circuit, offset, width);
-                    if known.len() < MAX_INSTANCES && known.insert(value) {
+                    if let Some(value) = pattern.iteration(self.circuit, offset, width)
+                        && known.len() < MAX_INSTANCES
+                        && known.insert(value)
+                    {
                         let holds = self.instance(quantifier, value)?;
                         all = self.circuit.and(all, holds);
                     }

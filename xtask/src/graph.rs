@@ -93,7 +93,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ),
     ("algo-exec", &["numeric", "smt-sat", "cfa", "cfa-analysis", "cpa-core", "cfa-interp"]),
     ("algo-summaries", &["numeric", "smt", "smt-z3", "cfa", "cfa-analysis", "cpa-core"]),
-    ("algo-bmc-sat", &["smt-sat", "cfa", "cpa-core", "cfa-interp"]),
+    ("algo-bmc-sat", &["numeric", "smt-sat", "cfa", "cpa-core", "cfa-interp"]),
     ("loopabs", &["numeric", "cfa", "cfa-analysis", "cpa-core", "c-syntax", "c-libc", "cfa-c"]),
     (
         "verifier",
