@@ -33,7 +33,7 @@ use super::call::Call;
 use super::lvalue::{Lvalue, Place};
 use super::{Lower, Val};
 use crate::ast::{ExprRef, Range};
-use crate::layout::{leaves, size_align};
+use crate::layout::leaves;
 use crate::types::Type;
 
 /// The prefix of the intrinsics, and of the variables of generated code.
@@ -213,12 +213,6 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// The number of bytes in which an object of a type is copied at a time.
-    fn unit_of(&self, ty: &Type) -> u32 {
-        let extent = size_align(ty.innermost_element(), &self.records, self.machine);
-        extent.map_or(1, |(_, alignment)| alignment.clamp(1, 8) as u32)
-    }
-
     /// Gives a pointer any offset in its object. One without an object becomes unknown.
     fn move_pointer(&mut self, target: &Lvalue, range: Range) {
         let old = self.rvalue(target.clone(), range);
@@ -341,9 +335,11 @@ impl<'a> Lower<'a> {
             (&Op::Free { addr }, _) => (addr, None),
             (_, Some(&ObjectOp::Close(stream))) => {
                 let is_older = self.is_outside_frame(stream, None, range);
-                let after = self.emitter(range).enter_if(is_older);
-                self.unsupported("closing of a stream that is older than a contract", range);
-                return self.flow_to(after, range);
+                return self.unsupported_if(
+                    is_older,
+                    "closing of a stream that is older than a contract",
+                    range,
+                );
             }
             // The iteration that is analysed ends without a check for leaks.
             (&Op::Alloc { kind: AllocKind::Heap, .. }, _) if self.checks.has_leaks() => {
@@ -380,9 +376,11 @@ impl<'a> Lower<'a> {
             let is_inferred = self.frame(range)[2];
             let is_inferred = self.exprs.var(is_inferred, self.machine.size_type());
             let cond = self.exprs.and(is_inferred, is_outside);
-            let after = self.emitter(range).enter_if(cond);
-            self.unsupported("write that needs an assigns clause in a loop contract", range);
-            self.flow_to(after, range);
+            self.unsupported_if(
+                cond,
+                "write that needs an assigns clause in a loop contract",
+                range,
+            );
         }
         self.guard(Fault::OutsideFrame, is_outside, Operands::None, range);
     }
@@ -405,9 +403,7 @@ impl<'a> Lower<'a> {
     fn refuse_in_loop(&mut self, what: &str, range: Range) {
         let in_loop = self.frame(range)[1];
         let in_loop = self.exprs.var(in_loop, self.machine.size_type());
-        let after = self.emitter(range).enter_if(in_loop);
-        self.unsupported(format!("{what} in a loop with a contract"), range);
-        self.flow_to(after, range);
+        self.unsupported_if(in_loop, &format!("{what} in a loop with a contract"), range);
     }
 
     /// Checks that the current frame lets code without a body write through a pointer.
@@ -417,9 +413,11 @@ impl<'a> Lower<'a> {
         }
         let one = self.exprs.constant(self.machine.size_type(), 1);
         let is_outside = self.is_outside_frame(pointer, Some(one), range);
-        let after = self.emitter(range).enter_if(is_outside);
-        self.unsupported("code without a body that may write outside the frame", range);
-        self.flow_to(after, range);
+        self.unsupported_if(
+            is_outside,
+            "code without a body that may write outside the frame",
+            range,
+        );
         self.rely_on(Assumption::OpaqueFrame, range);
     }
 

@@ -13,6 +13,12 @@ use super::Lower;
 use super::lvalue::{PARTS, Place};
 
 impl Lower<'_> {
+    /// The number of bytes in which an object of a type is copied at a time.
+    pub(super) fn unit_of(&self, ty: &Type) -> u32 {
+        let extent = size_align(ty.innermost_element(), &self.records, self.machine);
+        extent.map_or(1, |(_, alignment)| alignment.clamp(1, 8) as u32)
+    }
+
     /// Copies an object: all parts are read before the first one is written.
     pub(super) fn copy(&mut self, to: &Place, from: &Place, ty: &Type, range: Range) {
         if let Some(parts) = leaves(ty, &self.records, self.machine, PARTS) {
@@ -38,12 +44,12 @@ impl Lower<'_> {
         }
         let size = size_align(ty, &self.records, self.machine);
         match (to, from, size) {
-            (&Place::Memory(to), &Place::Memory(from), Some((size, align))) => {
+            (&Place::Memory(to), &Place::Memory(from), Some((size, _))) => {
                 let size = self.exprs.constant(self.machine.size_type(), i128::from(size));
                 self.check_range(from, size, false, range);
                 self.check_range(to, size, true, range);
                 // The objects are the same or do not overlap (C11 6.5.16.1).
-                let shape = CopyShape::Units(align.clamp(1, 8) as u32);
+                let shape = CopyShape::Units(self.unit_of(ty));
                 self.emit(ObjectOp::Copy { to, from, size, shape }.into(), range);
             }
             (Place::Unmodelled(why), ..) | (_, Place::Unmodelled(why), _) => {

@@ -527,6 +527,11 @@ impl<'a> Lower<'a> {
         self.emit(Op::Unsupported { construct: construct.into() }, range);
     }
 
+    /// Emits an unsupported edge guarded by `cond`.
+    fn unsupported_if(&mut self, cond: ExprId, what: &str, range: Range) {
+        self.when(cond, range, |lower| lower.unsupported(what, range));
+    }
+
     fn expr_range(&self, at: ExprRef) -> Range {
         self.ast().expr_range(at)
     }

@@ -227,16 +227,6 @@ impl<'a> Lower<'a> {
         self.load(&Place::Memory(list), CELL, None, range)
     }
 
-    /// Emits an unsupported edge guarded by `cond`.
-    fn unsupported_if(&mut self, cond: ExprId, what: &str, range: Range) {
-        let (yes, no) = (self.fresh(), self.fresh());
-        self.assume(cond, yes, no, range);
-        self.cur = yes;
-        self.unsupported(what, range);
-        self.edge(self.cur, no, Op::Skip, range);
-        self.cur = no;
-    }
-
     /// `va_arg(list, ty)`.
     fn next_argument(&mut self, list: &Place, ty: &Type, range: Range) -> Val {
         let kind = match ty {
