@@ -11,12 +11,11 @@ use itertools::Itertools;
 
 use crate::clauses::{Clause, Group, Kind, LOOP_ENTRY, OBEYS, OLD, RESULT, contract_name};
 use crate::functions::stand_in;
-use crate::predicates::variant;
+use crate::predicates::{may_use_is_fresh, variant};
 use crate::tokens::{self, Tokens};
 use crate::unit::Unit;
 
 const FORALL: &str = "__CPROVER_forall";
-pub(crate) const IS_FRESH: &str = "__CPROVER_is_fresh";
 pub(crate) const PRECONDITION: Mode = Mode::Assert("__CPROVER_precondition");
 pub(crate) const POSTCONDITION: Mode = Mode::Assert("__CPROVER_postcondition");
 
@@ -73,8 +72,14 @@ impl<'u, 't> Conditions<'u, 't> {
         if position == Position::Positive {
             return format!("({})", conditions.formula(value, mode, position));
         }
-        let assume = |it| format!("__cpa_assume({}), ", conditions.formula(it, mode, position));
-        format!("({}1)", String::from_iter(conjuncts(value).into_iter().map(assume)))
+        conditions.assumed(value)
+    }
+
+    /// An expression that assumes each conjunct of a formula by itself, and is then true.
+    fn assumed(&mut self, formula: &Tokens<'t>) -> String {
+        let assume =
+            |it| format!("__cpa_assume({}), ", self.formula(it, Mode::Assume, Position::Conjunct));
+        format!("({}1)", String::from_iter(conjuncts(formula).into_iter().map(assume)))
     }
 
     /// One statement for each conjunct of the clauses.
@@ -210,13 +215,9 @@ impl<'u, 't> Conditions<'u, 't> {
         let body = tokens::bare(body);
         let arrow = tokens::find(body, "==>")
             .filter(|_| [",", "?"].iter().all(|it| tokens::find(body, it).is_none()))?;
-        let assumed = conjuncts(&body[arrow + 1..]).into_iter();
-        let assumed = assumed.map(|it| {
-            format!("__cpa_assume({}), ", self.formula(it, Mode::Assume, Position::Conjunct))
-        });
-        let assumed = String::from_iter(assumed);
+        let assumed = self.assumed(&body[arrow + 1..]);
         Some(format!(
-            "{FORALL} {{ {}; {} ==> ({assumed}1) }}",
+            "{FORALL} {{ {}; {} ==> {assumed} }}",
             tokens::text(declaration),
             self.term(&body[..arrow])
         ))
@@ -225,9 +226,7 @@ impl<'u, 't> Conditions<'u, 't> {
     fn quantifier(&mut self, tokens: &Tokens<'t>, mode: Mode) -> Option<String> {
         let (declaration, body) =
             quantified(tokens, if mode == Mode::Assume { "__CPROVER_exists" } else { FORALL })?;
-        let is_fresh =
-            |it: &Token<'_>| it.text == IS_FRESH || self.unit.predicates.contains_key(it.text);
-        if mode != Mode::Assume && body.iter().any(is_fresh) {
+        if mode != Mode::Assume && may_use_is_fresh(self.unit, body) {
             return Some(unsupported("check of is_fresh in a quantifier"));
         }
         let (name, body) = (declaration.last()?.text, self.formula(body, mode, Position::Positive));

@@ -10,8 +10,9 @@ use cfa::Options;
 use itertools::Itertools;
 
 use crate::clauses::{Group, Kind, RESULT};
-use crate::conditions::{Conditions, IS_FRESH, Mode, POSTCONDITION, PRECONDITION};
+use crate::conditions::{Conditions, Mode, POSTCONDITION, PRECONDITION};
 use crate::frames::{self, Frame};
+use crate::predicates::may_use_is_fresh;
 use crate::tokens::{self, Tokens};
 use crate::unit::{FunctionName, Unit};
 use crate::{Selection, Use};
@@ -144,9 +145,8 @@ impl<'t> Contract<'_, 't> {
         let ensures = conditions.statements(self.group.of(Kind::Ensures), Mode::Assume);
         let result =
             if self.has_result() { format!("__cpa_havoc({RESULT});") } else { String::new() };
-        let mut needed = self.group.of(Kind::Requires).flat_map(|clause| &clause.tokens);
         let separates =
-            needed.any(|it| it.text == IS_FRESH || self.unit.predicates.contains_key(it.text));
+            self.group.of(Kind::Requires).any(|it| may_use_is_fresh(self.unit, &it.tokens));
         Ok([
             if separates { "__cpa_assume_separation();".into() } else { String::new() },
             conditions.declarations(),
@@ -365,36 +365,44 @@ fn selected(units: &[Unit<'_>], selection: &Selection) -> Result<Vec<(Use, bool)
     Ok(all.into_iter().unique_by(|(used, _)| used.function.clone()).collect())
 }
 
+/// A contract as one unit has it.
+#[derive(Clone)]
+struct Occurrence {
+    unit: usize,
+    place: cfa::Location,
+    text: String,
+}
+
+impl Occurrence {
+    /// Whether another unit has it from the same header. Macros may still name its variables differently.
+    fn is_shared_with(&self, other: &Self) -> bool {
+        let [file, other_file] = [self, other].map(|it| Path::new(&it.place.file).file_name());
+        self.unit != other.unit && file == other_file && self.place.line == other.place.line
+    }
+}
+
 /// Fails if a function has contracts that differ, or if several have the name that is enforced.
 fn check_unique(units: &[Unit<'_>], name: &str, is_enforced: bool) -> Result<(), LoadError> {
-    let mut first = BTreeMap::new();
+    let mut first_in_scope = BTreeMap::new();
     for (index, unit) in units.iter().enumerate() {
         let is_static = declarations(unit).any(|it| it.name == name && it.is_static);
+        let scope = (is_static && !is_enforced).then_some(index);
         let found = contracts(unit).map_err(|error| unit.locate(error))?;
         for Contract { group, .. } in found.iter().filter(|it| it.declaration.name == name) {
-            let text = String::from_iter(group.clauses.iter().map(|it| tokens::text(&it.tokens)));
-            // A macro may name the variables of one header differently in each unit.
-            let place = unit.location(group.start());
-            let key =
-                (Path::new(&place.file).file_name().map(ToOwned::to_owned), place.line, index);
-            let (known_text, known, at) = first
-                .entry((is_static && !is_enforced).then_some(index))
-                .or_insert((text.clone(), key.clone(), place));
-            let is_same_place = (&known.0, known.1) == (&key.0, key.1) && known.2 != index;
-            if is_static && known.2 != index && !is_same_place {
-                let construct =
-                    format!("a second static function '{name}' to enforce, after that at {at}");
-                let remedy = "verify the files apart";
-                return Err(unit.locate(ParseError::new(group.start() as u32, construct, remedy)));
-            }
-            if *known_text != text && !is_same_place {
-                let construct = format!("a second contract of '{name}', after that at {at}");
-                return Err(unit.locate(ParseError::new(
-                    group.start() as u32,
-                    construct,
-                    "keep one",
-                )));
-            }
+            let text = group.clauses.iter().map(|it| tokens::text(&it.tokens)).collect();
+            let own = Occurrence { unit: index, place: unit.location(group.start()), text };
+            let first = first_in_scope.entry(scope).or_insert_with(|| own.clone());
+            let (what, remedy) = if first.is_shared_with(&own) {
+                continue;
+            } else if is_static && first.unit != index {
+                (format!("static function '{name}' to enforce"), "verify the files apart")
+            } else if first.text != own.text {
+                (format!("contract of '{name}'"), "keep one")
+            } else {
+                continue;
+            };
+            let construct = format!("a second {what}, after that at {}", first.place);
+            return Err(unit.locate(ParseError::new(group.start() as u32, construct, remedy)));
         }
     }
     Ok(())

@@ -91,10 +91,19 @@ impl Selection {
 /// [`LoadError::Syntax`] for a malformed contract.
 pub fn enforceable(sources: &[Source], options: &Options) -> Result<Vec<String>, LoadError> {
     let (plain, groups) = separate(sources, options)?;
-    let units = sources.iter().zip(&plain).zip(groups);
-    let units = units
-        .map(|((source, plain), groups)| Unit::new(source, plain, groups, options.line_markers));
-    functions::enforceable(&units.collect::<Result<Vec<_>, _>>()?)
+    functions::enforceable(&parse(sources, &plain, groups, options)?)
+}
+
+/// The units for the result of [`separate`].
+fn parse<'t>(
+    sources: &'t [Source],
+    plain: &'t [String],
+    groups: Vec<Vec<clauses::Group<'t>>>,
+    options: &Options,
+) -> Result<Vec<Unit<'t>>, LoadError> {
+    itertools::izip!(sources, plain, groups)
+        .map(|(source, plain, groups)| Unit::new(source, plain, groups, options.line_markers))
+        .collect()
 }
 
 /// The text of each source without its contracts, and those.
@@ -145,10 +154,7 @@ pub fn apply(
         sources.iter_mut().zip(plain).for_each(|(source, text)| source.text = text);
         return Ok(notes);
     }
-    let units = originals.iter().zip(&plain).zip(groups);
-    let units = units
-        .map(|((source, plain), groups)| Unit::new(source, plain, groups, options.line_markers));
-    let mut units = units.collect::<Result<Vec<_>, _>>()?;
+    let mut units = parse(&originals, &plain, groups, options)?;
     if selection.applies_loops {
         units.iter_mut().try_for_each(loops::apply)?;
     }

@@ -12,14 +12,16 @@ use itertools::Itertools;
 use crate::clauses::{ASSIGNMENTS, LOOP_ENTRY, OBEYS, OLD, RESULT};
 use crate::conditions::{Conditions, Mode, POSTCONDITION, PRECONDITION, Position};
 use crate::definitions::Definition;
-use crate::tokens;
+use crate::tokens::{self, Tokens};
 use crate::unit::Unit;
 
 /// The positions of the arguments that each predicate assigns if it is assumed.
 pub(crate) type Predicates<'t> = BTreeMap<&'t str, BTreeSet<usize>>;
 
+const IS_FRESH: &str = "__CPROVER_is_fresh";
+
 const BUILT_IN: [(&str, Option<usize>); 5] = [
-    ("__CPROVER_is_fresh", Some(0)),
+    (IS_FRESH, Some(0)),
     ("__CPROVER_pointer_equals", Some(0)),
     ("__CPROVER_pointer_in_range_dfcc", Some(1)),
     ("__CPROVER_is_freeable", None),
@@ -47,6 +49,11 @@ next:
   at++;
   goto next;
 }";
+
+/// Whether a formula names `is_fresh` or one of the unit's own predicates.
+pub(crate) fn may_use_is_fresh(unit: &Unit<'_>, formula: &Tokens<'_>) -> bool {
+    formula.iter().any(|it| it.text == IS_FRESH || unit.predicates.contains_key(it.text))
+}
 
 /// The name of the variant of a function.
 pub(crate) fn variant(function: &str, mode: Mode, position: Position) -> String {
