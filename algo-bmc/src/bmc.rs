@@ -115,6 +115,8 @@ pub struct Bmc {
     /// The first obstacle to a proof: an unknown answer, a failed replay or an unsupported
     /// construct.
     open: Option<Reason>,
+    /// Whether counterexamples are replayed.
+    replays: bool,
 }
 
 impl Bmc {
@@ -126,7 +128,21 @@ impl Bmc {
         options: Options,
     ) -> Self {
         let unrolling = Unrolling::new(program, targets, manager, Start::Entry, options.counting);
-        Self { unrolling, options, times: Times::default(), k: 0, bounds_checked: 0, open: None }
+        Self {
+            unrolling,
+            options,
+            times: Times::default(),
+            k: 0,
+            bounds_checked: 0,
+            open: None,
+            replays: true,
+        }
+    }
+
+    /// Reports counterexamples without a replay. This is for an abstraction, whose executions need
+    /// not be valid ones: the caller must reproduce a counterexample on the original program.
+    pub fn of_abstraction(self) -> Self {
+        Self { replays: false, ..self }
     }
 
     /// The unrolled program.
@@ -271,6 +287,9 @@ impl Bmc {
                     let Some(Target::Violation(node)) = self.unrolling.arg().target(target) else {
                         return Err(Stop::Internal(format!("{target} is not a violation")));
                     };
+                    if !self.replays {
+                        return Ok(Some(Verdict::False(run)));
+                    }
                     match replay(self.unrolling.program(), &run, *node) {
                         Ok(()) => return Ok(Some(Verdict::False(run))),
                         Err(error) => self.note(Reason::Unconfirmed(error.to_string())),

@@ -17,7 +17,7 @@ use clap::Parser;
 use cli_docs::SelfDescription;
 use cpa_core::{CancelToken, Check, Cx, Engine, Verdict};
 use loopabs::{
-    Dialect, Emitter, Loops, Obligations, Purpose, Report, Strategy, same_tokens, unified_diff,
+    Builtins, Emitter, Loops, Obligations, Purpose, Report, Strategy, same_tokens, unified_diff,
 };
 use report::verdict::VerdictLine;
 use verifier::engines::{InductionProof, LoopAbstraction};
@@ -221,7 +221,7 @@ impl<'a> Job<'a> {
         config.set("limits.time.cpu", &args.timelimit)?;
         let wanted = match &args.strategies {
             Some(list) => list.split(',').map(strategy).collect::<Result<_, _>>()?,
-            None => [&config.loop_strategies[..], &[Strategy::Memory]].concat(),
+            None => config.loop_strategies.clone(),
         };
         let mut selection = args.input.clone();
         if selection.checks.is_empty() {
@@ -256,8 +256,8 @@ impl<'a> Job<'a> {
             }
         }
         let is_competition = args.sv_comp || args.input.spec.is_some();
-        let dialect = if is_competition { Dialect::Competition } else { Dialect::Cbmc };
-        let loops = loops.with_memory(&program, &task.targets, dialect);
+        let builtins = if is_competition { Builtins::Competition } else { Builtins::Cbmc };
+        let loops = loops.with_memory(&program, &task.targets, builtins);
         Ok(Self { args, input, config, clock, wanted, program, originals, loops })
     }
 
@@ -417,8 +417,7 @@ impl<'a> Job<'a> {
 }
 
 fn strategy(name: &str) -> Result<Strategy, String> {
-    let mut all = Strategy::ALL.into_iter().chain([Strategy::Memory]);
-    all.find(|strategy| strategy.is_named(name.trim()))
+    Strategy::parse(name.trim())
         .ok_or_else(|| format!("--strategies: invalid value '{name}'; use h, n, c, o, p, i or m"))
 }
 

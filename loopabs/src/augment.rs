@@ -7,11 +7,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use cfa::{EdgeId, Program};
+use cfa::{EdgeId, NodeId, Program};
 
 use crate::graft::{Role, Tag, graft};
 use crate::loops::Loops;
 use crate::strategy::Strategy;
+use crate::strategy::memory::Claim;
 
 /// An index into [`Augmented::choices`].
 pub type ChoiceId = usize;
@@ -23,6 +24,13 @@ pub struct Choice {
     pub site: usize,
     /// The strategies in the order of their branches; the last one is the base strategy.
     pub strategies: Vec<Strategy>,
+}
+
+/// A part of the invariant or of the frame that [`Strategy::Memory`] guesses for a loop.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub struct Guess {
+    pub(crate) site: usize,
+    pub(crate) claim: Claim,
 }
 
 /// A CFA with grafted summaries. Variables and objects have the ids of the original program.
@@ -37,7 +45,7 @@ pub struct Augmented {
 
 impl Augmented {
     /// The name under which [`Program::calls`] lists the failures of proof obligations. Only
-    /// summaries with [`crate::Obligations::Emitted`] have any.
+    /// [`Strategy::Memory`] and summaries with [`crate::Obligations::Emitted`] have any.
     pub const OBLIGATION: &str = "(proof obligation)";
 
     /// Offers at each loop those of `strategies` that apply, and the loop itself.
@@ -64,6 +72,14 @@ impl Augmented {
     /// The outermost over-approximating summary that contains an edge: its loop and its strategy.
     pub fn approximation(&self, edge: EdgeId) -> Option<(usize, Strategy)> {
         self.tags[&edge].approximation
+    }
+
+    /// The guess that an execution refutes by reaching a location.
+    pub fn refuted_at(&self, node: NodeId) -> Option<Guess> {
+        self.program.node(node).entering.iter().find_map(|edge| match self.tags[edge].role {
+            Role::Violation(guess) => guess,
+            _ => None,
+        })
     }
 
     /// The choice and the strategy, if the edge enters a summary other than the loop itself.

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::ops;
 
 use cfa::names::Name;
-use cfa::{BinOp, CmpOp, ExprId, Exprs, IntTy, VarId};
+use cfa::{BinOp, CmpOp, ExprId, ExprKind, Exprs, IntTy, VarId};
 
 use crate::context::Site;
 use crate::summary::{Fidelity, Guard, Stmt, Summary};
@@ -44,6 +44,16 @@ impl<'s> Builder<'s> {
         self.term(|exprs| exprs.constant(ty, value))
     }
 
+    /// Any variable, whether or not C can name it.
+    pub(crate) fn read(&self, var: VarId, ty: IntTy) -> Term<'_> {
+        self.term(|exprs| exprs.var(var, ty))
+    }
+
+    /// Any expression of the program, whether or not C can express it.
+    pub(crate) fn copy(&self, id: ExprId) -> Term<'_> {
+        self.term(|exprs| exprs.import(&self.site.program.exprs, id, &|var| var))
+    }
+
     /// An integer variable of the program. Fails if it is not in scope at the loop.
     pub(crate) fn var(&self, var: VarId) -> Result<Term<'_>, String> {
         let text = self.site.integer(var)?.to_owned();
@@ -79,7 +89,7 @@ impl<'s> Builder<'s> {
         self.declare(block, name, value.ty(), Some(value.id))
     }
 
-    /// Appends the declaration of an auxiliary variable whose name occurs nowhere in the file.
+    /// Appends the declaration of an auxiliary variable; without a value it is nondeterministic.
     pub(crate) fn declare(
         &self,
         block: &mut Vec<Stmt>,
@@ -87,6 +97,13 @@ impl<'s> Builder<'s> {
         ty: IntTy,
         value: Option<ExprId>,
     ) -> Term<'_> {
+        let var = self.auxiliary(name);
+        block.push(Stmt::Let(var, ty, value));
+        self.read(var, ty)
+    }
+
+    /// An auxiliary variable whose name occurs nowhere in the file. It is still to be declared.
+    pub(crate) fn auxiliary(&self, name: &str) -> VarId {
         let mut names = self.names.borrow_mut();
         let var = VarId::new(self.site.program.vars.len() + names.len());
         let text = (1..)
@@ -96,12 +113,11 @@ impl<'s> Builder<'s> {
                 },
             )
             .find(|text| {
-                !self.site.file().mentions(text) && names.values().all(|name| name.text != *text)
+                names.values().all(|name| name.text != *text) && !self.site.file().mentions(text)
             })
             .expect("finitely many names are taken");
         names.insert(var, Name { text, pointer: false });
-        block.push(Stmt::Let(var, ty, value));
-        self.term(|exprs| exprs.var(var, ty))
+        var
     }
 }
 
@@ -117,8 +133,43 @@ impl Term<'_> {
         Term { id: build(&mut self.exprs.borrow_mut()), ..self }
     }
 
-    fn ty(self) -> IntTy {
+    /// Another expression of the same summary.
+    pub(crate) fn at(self, id: ExprId) -> Self {
+        Term { id, ..self }
+    }
+
+    pub(crate) fn ty(self) -> IntTy {
         self.exprs.borrow().ty(self.id)
+    }
+
+    pub(crate) fn kind(self) -> ExprKind {
+        self.exprs.borrow().get(self.id).kind.clone()
+    }
+
+    pub(crate) fn as_const(self) -> Option<i128> {
+        self.exprs.borrow().as_const(self.id)
+    }
+
+    pub(crate) fn vars(self) -> Vec<VarId> {
+        self.exprs.borrow().vars(self.id)
+    }
+
+    pub(crate) fn depth(self) -> u32 {
+        self.exprs.borrow().depth(self.id)
+    }
+
+    pub(crate) fn is_total(self) -> bool {
+        self.exprs.borrow().is_total(self.id)
+    }
+
+    /// Replaces the variables for which there is a value.
+    pub(crate) fn substitute(self, value: &impl Fn(VarId) -> Option<Self>) -> Self {
+        if let ExprKind::Var(var) = self.kind() {
+            return value(var).unwrap_or(self);
+        }
+        let operands = Vec::from_iter(self.exprs.borrow().operands(self.id));
+        let operands = Vec::from_iter(operands.iter().map(|id| self.at(*id).substitute(value).id));
+        self.derive(|exprs| exprs.with_operands(self.id, &operands))
     }
 
     pub(crate) fn guard(self) -> Guard {

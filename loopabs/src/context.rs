@@ -60,14 +60,8 @@ impl<'p> Site<'p> {
         {
             return Err("the loop has several instances in the control-flow automaton".to_owned());
         }
-        let iterates = |graph: &&LoopGraph| {
-            program
-                .node(graph.head)
-                .entering
-                .iter()
-                .any(|edge| graph.nodes.contains(&program.edge(*edge).src))
-        };
-        let graph = statement.graph.as_ref().filter(iterates).ok_or("the loop never repeats")?;
+        let graph = statement.graph.as_ref().filter(|graph| repeats(program, graph));
+        let graph = graph.ok_or("the loop never repeats")?;
         let effects = facts.effects(graph);
         // An endless loop has a leak check only as long as it is a loop.
         let mut edges = graph.nodes.iter().flat_map(|node| &program.node(*node).leaving);
@@ -138,6 +132,12 @@ impl<'p> Site<'p> {
         }
         Ok(())
     }
+}
+
+/// Whether an edge of a loop leads back to its head.
+pub(crate) fn repeats(program: &Program, graph: &LoopGraph) -> bool {
+    let mut entering = program.node(graph.head).entering.iter();
+    entering.any(|edge| graph.nodes.contains(&program.edge(*edge).src))
 }
 
 /// The loop statements within `outer`, including itself.

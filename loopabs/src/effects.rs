@@ -45,6 +45,8 @@ pub(crate) struct Effects {
     pub(crate) inputs: bool,
     /// Whether it accesses, allocates or frees memory.
     pub(crate) memory: bool,
+    /// Whether it allocates or frees memory.
+    pub(crate) allocates: bool,
     /// Whether it accesses variables with static storage duration.
     pub(crate) globals: bool,
 }
@@ -231,7 +233,7 @@ impl<'p> Facts<'p> {
     }
 
     /// Whether a local ghost variable is live at the head or the exit of a loop.
-    fn is_live(&self, var: VarId, graph: &LoopGraph) -> bool {
+    pub(crate) fn is_live(&self, var: VarId, graph: &LoopGraph) -> bool {
         let mut worklist = self.ghost_reads.get(&var).cloned().unwrap_or_default();
         let mut live = BTreeSet::new();
         while let Some(node) = worklist.pop() {
@@ -274,6 +276,8 @@ impl<'p> Facts<'p> {
             violates: nodes.iter().any(|node| self.targets.contains(node)),
             inputs: edges().any(|edge| is_input(self.op(edge))),
             memory: all.frees || !all.regions().is_empty(),
+            allocates: edges()
+                .any(|edge| matches!(self.op(edge), Op::Alloc { .. } | Op::Free { .. })),
             globals: all.vars().any(|var| is_global(&var)),
         }
     }

@@ -6,11 +6,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use cfa::{LoopSite, NodeId, Program};
 use cpa_core::Invariants;
 
+use crate::augment::Guess;
 use crate::context::Site;
 use crate::effects::Facts;
-use crate::emit::{self, Template};
-use crate::memory::{self, Dialect};
-use crate::strategy::Strategy;
+use crate::emit::{self, Builtins, Template};
+use crate::strategy::{Strategy, memory};
 use crate::summary::{Fidelity, Summary};
 
 /// What summaries must over-approximate.
@@ -40,6 +40,7 @@ type Entry = (Summary, Option<Template>);
 pub struct Loops {
     summaries: Vec<BTreeMap<Strategy, Result<Entry, String>>>,
     has_invariants: bool,
+    needs_memory: Vec<bool>,
     /// The code of [`Strategy::Memory`] for each loop; empty unless it was asked for.
     memory: Vec<Result<Template, String>>,
 }
@@ -98,18 +99,49 @@ impl Loops {
         };
         let summaries = facts.program.loop_sites.sites.iter().map(summarize).collect();
         let has_invariants = facts.is_safe || invariants.locations().next().is_some();
-        Self { summaries, has_invariants, memory: Vec::new() }
+        let needs_memory = |statement: &LoopSite| {
+            Site::of_statement(facts, statement, invariants).is_ok_and(|site| {
+                site.effects.memory
+                    || site.modified().is_err()
+                    || facts.changes_shadow_state(site.graph, &site.effects)
+            })
+        };
+        let needs_memory = facts.program.loop_sites.sites.iter().map(needs_memory).collect();
+        Self { summaries, has_invariants, needs_memory, memory: Vec::new() }
     }
 
-    /// Adds [`Strategy::Memory`], with the built-in functions of a dialect.
+    /// Adds the C code of [`Strategy::Memory`], which uses the given built-in functions.
     pub fn with_memory(
         self,
         program: &Program,
         targets: &BTreeSet<NodeId>,
-        dialect: Dialect,
+        builtins: Builtins,
     ) -> Self {
         let facts = Facts::new(program, targets, Purpose::Emission);
-        Self { memory: memory::templates(&facts, dialect), ..self }
+        Self { memory: emit::memory::templates(&facts, builtins), ..self }
+    }
+
+    /// Sets the summaries of [`Strategy::Memory`] to those that make all guesses but the `refuted`
+    /// ones. They can only be grafted.
+    pub fn guess_memory(
+        &mut self,
+        program: &Program,
+        targets: &BTreeSet<NodeId>,
+        refuted: &BTreeSet<Guess>,
+    ) {
+        let (facts, invariants) =
+            (Facts::new(program, targets, Purpose::Analysis), Invariants::new());
+        for (index, statement) in program.loop_sites.sites.iter().enumerate() {
+            let claims = refuted.iter().filter(|guess| guess.site == index).map(|it| it.claim);
+            let summary = Site::of_statement(&facts, statement, &invariants)
+                .and_then(|site| memory::apply(&site, &claims.collect()));
+            self.summaries[index].insert(Strategy::Memory, summary.map(|summary| (summary, None)));
+        }
+    }
+
+    /// Whether a loop accesses memory, or modifies what only [`Strategy::Memory`] can havoc.
+    pub fn needs_memory(&self, site: usize) -> bool {
+        self.needs_memory[site]
     }
 
     /// Whether a strategy applies to a loop and has C code.
@@ -123,7 +155,7 @@ impl Loops {
     ///
     /// The reason why the strategy does not apply.
     pub fn summary(&self, site: usize, strategy: Strategy) -> Result<&Summary, &str> {
-        let entry = self.summaries[site].get(&strategy).ok_or("it can only be emitted")?;
+        let entry = self.summaries[site].get(&strategy).ok_or("no guesses have been made")?;
         entry.as_ref().map(|(summary, _)| summary).map_err(String::as_str)
     }
 
@@ -136,7 +168,8 @@ impl Loops {
 
     /// The strategies that apply to a loop, the base strategy first.
     pub fn applicable(&self, site: usize) -> Vec<Strategy> {
-        Strategy::ALL.into_iter().filter(|strategy| self.summary(site, *strategy).is_ok()).collect()
+        let entries = self.summaries[site].iter();
+        entries.filter(|(_, entry)| entry.is_ok()).map(|(strategy, _)| *strategy).collect()
     }
 
     /// One report per loop. [`Strategy::Invariant`] is listed only if invariants were supplied.

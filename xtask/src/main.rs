@@ -34,10 +34,12 @@ const USAGE: &str = "usage: cargo xtask tidy           check the rules of docs/A
        cargo xtask fuzz-link VERIFIER N [FIRST]
                                   compare symbol resolution with gcc and ld on N random
                                   programs of several files; VERIFIER is a cpa-verify binary
-       cargo xtask fuzz-loops N [--first SEED] [--per-program K] [--bin-dir DIR] [--cbmc FILE]
+       cargo xtask fuzz-loops N [--first SEED] [--per-program K] [--loops all|memory] [--bin-dir DIR]
+                                [--cbmc FILE]
                                   check that loop abstraction proves none of N random
                                   unsafe programs, each with K strategies (default 1);
-                                  CBMC gets the abstractions of 100
+                                  CBMC gets the abstractions of 100; with `memory`, all
+                                  programs use the heap and get strategy m
        cargo xtask fuzz-checks N [--first SEED] [--bin-dir DIR] [--timelimit TIME] [--keep DIR]
                                   compare the checks for undefined behaviour with ASan and
                                   UBSan on N random programs, half of them with a defect;

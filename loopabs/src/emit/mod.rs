@@ -5,6 +5,7 @@
 //! the original. An edit of the file as the user wrote it is only a candidate: it is valid if the
 //! preprocessor turns it into the tokens of the reference form ([`same_tokens`]).
 
+pub(crate) mod memory;
 mod obligations;
 mod preconditions;
 mod subtraction;
@@ -20,6 +21,7 @@ use thiserror::Error;
 use crate::loops::Loops;
 use crate::strategy::Strategy;
 
+pub use memory::Builtins;
 use obligations::Violation;
 pub(crate) use obligations::check_function;
 pub(crate) use preconditions::check_preconditions;

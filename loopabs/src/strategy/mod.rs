@@ -4,10 +4,12 @@
 mod extrapolation;
 mod havoc;
 mod invariant;
+pub(crate) mod memory;
 mod naive;
 mod output;
 mod phases;
 
+use std::collections::BTreeSet;
 use std::fmt;
 
 use cfa::SiteKind;
@@ -32,13 +34,14 @@ pub enum Strategy {
     Naive,
     /// Nondeterministic values for which the condition does not hold.
     Havoc,
-    /// Memory abstraction: any iteration, with a frame and an invariant that the code asserts. It
-    /// has no summary that could be grafted; see [`crate::Loops::with_memory`].
+    /// Memory abstraction: any iteration, with a frame and an invariant that are guessed and
+    /// asserted; see [`crate::Loops::guess_memory`] and [`crate::Loops::with_memory`].
     Memory,
 }
 
 impl Strategy {
-    /// All strategies that can be grafted, from the most precise to the most abstract in the default order.
+    /// The strategies that make no guesses, from the most precise to the most abstract in the default
+    /// order.
     pub const ALL: [Strategy; 7] = [
         Strategy::Base,
         Strategy::Phases,
@@ -77,13 +80,13 @@ impl Strategy {
         }
     }
 
-    /// The one of [`Strategy::ALL`] that has a letter or name.
+    /// The strategy that has a letter or name.
     pub fn parse(text: &str) -> Option<Self> {
-        Self::ALL.into_iter().find(|strategy| strategy.is_named(text))
+        Self::ALL.into_iter().chain([Strategy::Memory]).find(|strategy| strategy.is_named(text))
     }
 
     /// Whether `text` is its letter or name.
-    pub fn is_named(self, text: &str) -> bool {
+    fn is_named(self, text: &str) -> bool {
         text == self.name() || text == self.letter().to_string()
     }
 
@@ -97,7 +100,7 @@ impl Strategy {
             Strategy::Constant => extrapolation::apply(site),
             Strategy::Naive => naive::apply(site),
             Strategy::Havoc => havoc::apply(site),
-            Strategy::Memory => Err("it can only be emitted".to_owned()),
+            Strategy::Memory => memory::apply(site, &BTreeSet::new()),
         }
     }
 }

@@ -101,8 +101,9 @@ options! {
     /// Replace loops by abstractions, and refine those that are too coarse.
     "loopabs.enabled" loop_abstraction: bool = "false";
     /// The allowed loop abstractions: h (havoc), n (naive), c (constant extrapolation), o (output
-    /// abstraction), p (phase extrapolation), i (invariants from k-induction, tried last).
-    "loopabs.strategies" loop_strategies: Vec<loopabs::Strategy> = "h,n,c,o,p,i";
+    /// abstraction), p (phase extrapolation); after those m (memory abstraction), and last i
+    /// (invariants from k-induction).
+    "loopabs.strategies" loop_strategies: Vec<loopabs::Strategy> = "h,n,c,o,p,m,i";
     /// The precision order of loop abstractions; the most abstract are tried first.
     "loopabs.order" loop_order: String = "b<p<i<o<c<n<h";
     /// Analyse the program itself if no abstraction of its loops decides it.

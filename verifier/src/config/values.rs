@@ -92,7 +92,7 @@ value!(
     Self::by_name,
     |engine: &Self| engine.name().into()
 );
-value!(loopabs::Strategy, "h, n, c, o, p, i", Self::parse, |s: &Self| s.letter().to_string());
+value!(loopabs::Strategy, "h, n, c, o, p, m, i", Self::parse, |s: &Self| s.letter().to_string());
 
 impl<T: OptionValue + PartialEq> OptionValue for Option<T> {
     fn parse(text: &str) -> Option<Self> {

@@ -4,10 +4,11 @@
 //! An analysis with CEGAR explores the strategy-augmented CFA, with the strategy refiner chained
 //! after its own. Any other analysis runs repeatedly on CFAs with one summary per loop, and each
 //! spurious counterexample excludes a strategy. If that does not suffice within a share of the
-//! time, the same is tried with invariants from k-induction, and finally the analysis runs on the
-//! original program, unless `loopabs.fallback` is off. Explicit-value analysis profits only from
-//! exact strategies and starts with those. A counterexample counts only after it was reproduced on
-//! the original program. For emission, invariants that prove too weak are strengthened.
+//! time, memory abstraction is tried, of whose guesses each failed proof obligation drops one, and
+//! then invariants from k-induction. Finally the analysis runs on the original program, unless
+//! `loopabs.fallback` is off. Explicit-value analysis profits only from exact strategies and starts
+//! with those. A counterexample counts only after it was reproduced on the original program. For
+//! emission, invariants that prove too weak are strengthened.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -17,10 +18,10 @@ use cfa::{NodeId, Op, Program, Property};
 use cpa_core::{
     Counterexample, Cx, Engine, Invariants, Outcome, Reason, Statistics, Step, Stop, Verdict,
 };
-use loopabs::{Augmented, Fidelity, Loops, Obligations, Order, Purpose, Strategy};
+use loopabs::{Augmented, Fidelity, Guess, Loops, Obligations, Order, Purpose, Strategy};
 
 use super::loop_phases::Phase;
-use super::{CegarAnalysis, InductionProof, Strategies, build};
+use super::{CegarAnalysis, InductionProof, Strategies, bmc, build};
 use crate::concretise::Concretisation;
 use crate::config::Technique;
 use crate::{Error, Task};
@@ -45,6 +46,8 @@ pub struct LoopAbstraction {
     proof: Option<Vec<Strategy>>,
     /// The source of stronger invariants, for emission.
     induction: Option<InductionProof>,
+    /// The guesses of memory abstraction whose proof obligations have failed.
+    refuted: BTreeSet<Guess>,
     attempts: u64,
     removed: u64,
 }
@@ -98,11 +101,12 @@ impl LoopAbstraction {
             deadline: None,
             proof: None,
             induction: None,
+            refuted: BTreeSet::new(),
             attempts: 0,
             removed: 0,
         };
         let has_exact = |site: usize| this.allowed[site].iter().any(|&s| this.is_exact(site, s));
-        if this.none_left() && !this.wants_invariants() {
+        if this.none_left() && !this.wants_memory() && !this.wants_invariants() {
             this.phase = Phase::Plain;
         } else if prefers_exact && (0..this.allowed.len()).any(has_exact) {
             this.phase = Phase::Exact;
@@ -161,16 +165,50 @@ impl LoopAbstraction {
             && (0..self.allowed.len()).any(applies)
     }
 
+    /// Whether memory abstraction is enabled, and some loop is of its kind.
+    fn wants_memory(&self) -> bool {
+        self.purpose == Purpose::Analysis
+            && self.task.config.loop_strategies.contains(&Strategy::Memory)
+            && (0..self.allowed.len()).any(|site| self.loops.needs_memory(site))
+    }
+
     /// Advances to the next phase.
     fn advance(&mut self, cx: &Cx) {
         self.deadline = None;
         let after = if self.phase == Phase::Exact { Phase::Abstractions } else { Phase::Plain };
         let before = std::mem::replace(&mut self.phase, after);
-        if before == Phase::Abstractions
+        if before == Phase::Abstractions && self.wants_memory() {
+            self.with_memory();
+        }
+        if matches!(before, Phase::Abstractions | Phase::Memory)
+            && self.phase == Phase::Plain
             && let Err(problem) = self.with_invariants(cx)
         {
             self.task.note(format!("loops were not abstracted by invariants: {problem}"));
         }
+    }
+
+    /// Enters the phase of memory abstraction if that applies to some loop. Loops with a closed form
+    /// get that instead.
+    fn with_memory(&mut self) {
+        self.guess();
+        let enabled = &self.task.config.loop_strategies;
+        let of_site = |site: usize| {
+            let applies =
+                |it: &Strategy| enabled.contains(it) && self.loops.summary(site, *it).is_ok();
+            let best = [Strategy::Constant, Strategy::Memory].into_iter().find(applies);
+            BTreeSet::from_iter(best.into_iter().chain([Strategy::Base]))
+        };
+        self.allowed = (0..self.allowed.len()).map(of_site).collect();
+        if self.allowed.iter().any(|allowed| allowed.contains(&Strategy::Memory)) {
+            self.phase = Phase::Memory;
+        }
+    }
+
+    /// Computes the summaries of memory abstraction without the guesses that have been refuted.
+    fn guess(&mut self) {
+        let program = &self.task.program;
+        self.loops.guess_memory(program, &program.targets(&self.property), &self.refuted);
     }
 
     /// Generates invariants and enters their phase if there are any.
@@ -235,6 +273,7 @@ impl LoopAbstraction {
                 return Ok(Attempt { analysis: build(&self.task)?, grafted: None, chosen });
             }
             Phase::Exact => self.fixed(Technique::Cpa, |site, s| self.is_exact(site, s)),
+            Phase::Memory => self.fixed(self.task.config.algorithm, |_, s| s != Strategy::Base),
             _ if refines && self.purpose == Purpose::Analysis => self.augmented(),
             _ => self.fixed(self.task.config.algorithm, |_, _| true),
         };
@@ -268,15 +307,21 @@ impl LoopAbstraction {
         let cfa = Arc::new(Augmented::fixed(&self.task.program, &self.loops, |site| chosen[site]));
         let mut task = self.task_on(&cfa.program);
         task.config.algorithm = technique;
-        Ok(Attempt { analysis: build(&task)?, grafted: Some(cfa), chosen: Some(chosen) })
+        // With havocked pointers, an execution that refutes a guess may make invalid accesses.
+        let analysis = match (self.phase, technique) {
+            (Phase::Memory, Technique::Bmc) => Box::new(bmc(&task)?.of_abstraction()),
+            _ => build(&task)?,
+        };
+        Ok(Attempt { analysis, grafted: Some(cfa), chosen: Some(chosen) })
     }
 
     /// Runs an attempt. Returns `None` if it failed and the next one should be tried.
     fn try_attempt(&mut self, cx: &mut Cx, attempt: &mut Attempt) -> Result<Option<Outcome>, Stop> {
         let Some(grafted) = &attempt.grafted else { return Ok(Some(attempt.analysis.run(cx))) };
-        let is_last = self.phase == Phase::Abstractions
-            && !self.task.config.loop_fallback
-            && !self.wants_invariants();
+        let only_invariants_follow = self.phase == Phase::Memory
+            || (self.phase == Phase::Abstractions && !self.wants_memory());
+        let is_last =
+            only_invariants_follow && !self.task.config.loop_fallback && !self.wants_invariants();
         let time = if is_last { Duration::MAX / 4 } else { self.phase.time(cx, self.purpose) };
         let deadline = *self.deadline.get_or_insert(cx.elapsed() + time);
         let outcome = attempt.analysis.run(&mut cx.share(deadline.saturating_sub(cx.elapsed())));
@@ -285,6 +330,12 @@ impl LoopAbstraction {
             Verdict::Unknown(_) => cx.check()?,
             Verdict::False(_) if self.strengthen(cx, deadline) => return Ok(None),
             Verdict::False(run) => {
+                if let Some(guess) = grafted.refuted_at(run.end(&grafted.program))
+                    && self.refuted.insert(guess)
+                {
+                    self.guess();
+                    return Ok(None);
+                }
                 let (pivot, Task { program, targets, .. }) = (pivot(grafted, run), &self.task);
                 let found = Concretisation { from: &grafted.program, run, to: program, targets };
                 let synthetic = |edge| grafted.is_synthetic(edge);
@@ -347,6 +398,7 @@ impl Engine for LoopAbstraction {
             .with("Number of loops with strategies left", abstracted)
             .with("Number of programs analysed", self.attempts)
             .with("Number of excluded strategies", self.removed)
+            .with("Number of refuted guesses", self.refuted.len())
             .and(self.attempt.as_ref().map(|a| a.analysis.statistics()).unwrap_or_default())
     }
 }

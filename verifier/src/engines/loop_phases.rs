@@ -16,6 +16,8 @@ pub(super) enum Phase {
     Exact,
     /// The strategies that need no invariants.
     Abstractions,
+    /// Memory abstraction, with fewer guesses in each attempt.
+    Memory,
     /// Those with invariants of k-induction.
     WithInvariants,
     /// The program itself.
@@ -27,6 +29,7 @@ impl Phase {
     pub(super) fn time(self, cx: &Cx, purpose: Purpose) -> Duration {
         let part = match self {
             Phase::Exact | Phase::Abstractions => 0.1,
+            Phase::Memory => 0.4,
             // A proof of the program itself yields nothing to emit, so it is left less time.
             Phase::WithInvariants if purpose == Purpose::Emission => 0.6,
             Phase::WithInvariants => 0.2,

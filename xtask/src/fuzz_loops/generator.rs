@@ -12,9 +12,31 @@ use rand_pcg::Pcg64;
 pub(super) const PROBE: &str = "<probe>";
 
 /// The state of a program.
-pub(super) const STATE: [&str; 20] = [
-    "i", "j", "m", "x", "y", "c", "w", "b", "s.u", "s.f.lo", "a[0].u", "a[1].u", "a[1].v", "g",
-    "seen", "(q - h)", "h[0]", "h[1]", "h[2]", "h[3]",
+pub(super) const STATE: [&str; 24] = [
+    "i",
+    "j",
+    "m",
+    "x",
+    "y",
+    "c",
+    "w",
+    "b",
+    "s.u",
+    "s.f.lo",
+    "a[0].u",
+    "a[1].u",
+    "a[1].v",
+    "g",
+    "seen",
+    "(q - h)",
+    "h[0]",
+    "h[1]",
+    "h[2]",
+    "h[3]",
+    "h[4]",
+    "h[5]",
+    "h[6]",
+    "(slot[1] - h)",
 ];
 
 /// A second translation unit, which `cpa-loopabs` does not see.
@@ -25,14 +47,15 @@ void note(void);
 int __VERIFIER_nondet_int(void);
 void *calloc(__typeof__(sizeof 0), __typeof__(sizeof 0));
 void *memset(void *, int, __typeof__(sizeof 0));
-unsigned char *h, *q;
+unsigned char *h, *q, *slot[2];
 struct pair { unsigned u; unsigned short v, rest; };
 unsigned g, seen;
 static unsigned bump(unsigned by) { g += by; return g; }
+static void put(unsigned char *to, unsigned value) { *to += value; }
 static struct pair next(void) { struct pair p = { ++g, 0, 0 }; return p; }
 ";
 
-const ALLOCATION: &str = "q = h = calloc(4096, 1); if (!h) return 0;";
+const ALLOCATION: &str = "slot[0] = slot[1] = q = h = calloc(4096, 1); if (!h) return 0;";
 
 const VARIABLES: [&str; 6] = [
     "int i = 0, j = 0;",
@@ -125,7 +148,17 @@ const NONLINEAR: [&str; 13] = [
 ];
 
 /// Statements on the heap block `h`, which is large enough for all moves of `q`.
-const MEMORY: [&str; 8] = [
+const MEMORY: [&str; 18] = [
+    "h[$i + 2] += $K;",
+    "h[300 - $i] = h[301 - $i] + $K, x += h[300 - $i];",
+    "h[$i + 3] = h[$i + 2] + 1;",
+    "h[$K]++;",
+    "x += h[$K];",
+    "++*q;",
+    "put(q + 1, $K);",
+    "*slot[1]++ = $K;",
+    "slot[$i & 1] = q;",
+    "((unsigned short *)h)[$i + 2] += 257;",
     "*q++ = $K;",
     "*++q = x;",
     "q += $K;",
@@ -155,14 +188,14 @@ const CONDITIONS: [&str; 7] =
     ["$i == $K", "$i < $K", "$i >= $K", "x > $K", "x != $K", "(y & 1)", "c > 251"];
 
 /// The program of a seed, with [`PROBE`] marks. It is deterministic unless its outer loops are
-/// `unbounded`; inputs then decide when they end.
-pub(super) fn program(seed: u64, unbounded: bool) -> String {
+/// `unbounded`; inputs then decide when they end. If it `uses_heap`, most of its statements move
+/// pointers or access the heap.
+pub(super) fn program(seed: u64, unbounded: bool, uses_heap: bool) -> String {
     let mut rng = Pcg64::seed_from_u64(seed);
     let in_callee = rng.random_bool(0.2);
     let (globals, locals): (Vec<&str>, Vec<&str>) =
         VARIABLES.iter().partition(|_| in_callee || rng.random_bool(0.2));
     let (globals, locals) = (globals.join("\n"), locals.join("\n"));
-    let uses_heap = seed % 2 == 1;
     let mut generator = Generator { rng, in_callee, unbounded, uses_heap, productions: 0 };
     let code = generator.expand(&POSITIONS, 0);
     let (callee, code) = match in_callee {

@@ -23,6 +23,9 @@ const PRESETS: [&str; 5] = ["bmc-la", "value-la", "predicate-la", "octagon-la", 
 /// Strategy `i` needs a proof by k-induction first, so it is tried on one in this many programs.
 const INVARIANT_PERIOD: u64 = 16;
 
+/// One in this many runs with strategy `m` takes the next of the presets; the others take BMC.
+const MEMORY_ROTATION_PERIOD: usize = 7;
+
 /// The number of programs whose abstractions are also given to CBMC.
 const CBMC_SAMPLE: u64 = 100;
 
@@ -38,8 +41,11 @@ pub(crate) fn run(root: &Path, count: &str, options: &[&str]) -> Result<String, 
     let path =
         |text: &str| fs::canonicalize(text).map_err(|error| format!("cannot find {text}: {error}"));
     let (mut first, mut per_program, mut binaries, mut cbmc) = (0, 1, None, None);
+    let mut only_memory = false;
     for option in options.chunks(2) {
         match option {
+            ["--loops", "all"] => only_memory = false,
+            ["--loops", "memory"] => only_memory = true,
             ["--first", seed] => first = number(seed)?,
             ["--per-program", strategies] => per_program = number(strategies)? as usize,
             ["--bin-dir", folder] => binaries = Some(path(folder)?),
@@ -50,8 +56,13 @@ pub(crate) fn run(root: &Path, count: &str, options: &[&str]) -> Result<String, 
     let count = number(count)?;
     let binaries = binaries.map_or_else(|| built(root, "", true), Ok)?;
     let scratch = crate::system::temp_dir()?;
-    let mut fuzzer =
-        Fuzzer { binaries, per_program, scratch: scratch.path().to_owned(), ..Fuzzer::default() };
+    let mut fuzzer = Fuzzer {
+        binaries,
+        per_program,
+        only_memory,
+        scratch: scratch.path().to_owned(),
+        ..Fuzzer::default()
+    };
     fuzzer.write("other.c", OTHER_UNIT)?;
     let mut sampled = 0;
     for seed in first..first + count {
@@ -80,6 +91,8 @@ struct Fuzzer {
     scratch: PathBuf,
     /// How many of the applicable strategies are tested on each program.
     per_program: usize,
+    /// Whether all programs use the heap, and only memory abstraction is tested.
+    only_memory: bool,
     seed: u64,
     /// The number of preset runs with each strategy, to rotate through the presets.
     turns: BTreeMap<&'static str, usize>,
@@ -90,23 +103,12 @@ struct Fuzzer {
 impl Fuzzer {
     /// Checks the program of the current seed; returns whether a loop of it was abstracted.
     fn check(&mut self, cbmc: Option<&Path>) -> Result<bool, String> {
-        let with_invariants = self.seed.is_multiple_of(INVARIANT_PERIOD);
-        let (twin, check) = self.generate(with_invariants)?;
+        let unbounded = self.seed.is_multiple_of(INVARIANT_PERIOD);
+        let with_invariants = unbounded && !self.only_memory;
+        let (twin, check) = self.generate(unbounded)?;
         self.write("program.c", &twin.replace(SAFE_CHECK, &check))?;
         self.write("twin.c", &twin)?;
-        let (_, report) =
-            self.execute(self.binaries.join("cpa-loopabs"), &["--64", "program.c"])?;
-        if !report.contains(" strategies: ") {
-            self.fail("report", &report)?;
-        }
-        // The least tested strategies come first. Where none can be emitted, some may still be
-        // grafted.
-        let mut strategies = STRATEGIES.to_vec();
-        if strategies.iter().any(|strategy| is_listed(&report, strategy)) {
-            strategies.retain(|strategy| is_listed(&report, strategy));
-        }
-        strategies.sort_by_key(|strategy| self.turns.get(strategy));
-        strategies.truncate(self.per_program);
+        let strategies = if self.only_memory { vec!["m"] } else { self.least_tested()? };
         let mut seen = BTreeSet::new();
         for strategy in strategies.iter().copied().chain(with_invariants.then_some("i")) {
             let Some(emitted) = self.emit(strategy)? else { continue };
@@ -115,7 +117,11 @@ impl Fuzzer {
             if !seen.insert(emitted) {
                 continue;
             }
-            self.verify(&format!("emitted {strategy}"), &["--preset", "bmc", "emitted.c"])?;
+            self.verify(
+                &format!("emitted {strategy}"),
+                "assertions",
+                &["--preset", "bmc", "emitted.c"],
+            )?;
             if let Some(cbmc) = cbmc {
                 // Without unwinding assertions only the call of `reach_error` can fail.
                 self.write(
@@ -135,24 +141,41 @@ impl Fuzzer {
         for strategy in strategies {
             let turn = self.turns.entry(strategy).or_default();
             *turn += 1;
-            // Memory abstraction can only be emitted.
-            if strategy == "m" {
-                continue;
-            }
-            let preset = PRESETS[*turn % PRESETS.len()];
+            // Only BMC decides most programs with memory in time, so it has more turns at those.
+            let is_rotated = strategy != "m" || turn.is_multiple_of(MEMORY_ROTATION_PERIOD);
+            let preset = PRESETS[if is_rotated { *turn % PRESETS.len() } else { 0 }];
+            // The state of the default checks is more that memory abstraction must account for.
+            let checks = if strategy == "m" && *turn % 2 == 0 { "default" } else { "assertions" };
             let option = format!("loopabs.strategies={strategy}");
-            self.verify(
-                &format!("preset {preset} {strategy}"),
-                &["--preset", preset, "--option", &option, "program.c"],
-            )?;
+            let options = ["--option", &option, "--option", "loopabs.fallback=false"];
+            let arguments = [&["--preset", preset, "program.c"][..], &options].concat();
+            self.verify(&format!("preset {preset} {strategy}"), checks, &arguments)?;
         }
         Ok(!seen.is_empty())
+    }
+
+    /// The strategies for the current program: of those that apply, the least tested ones.
+    fn least_tested(&mut self) -> Result<Vec<&'static str>, String> {
+        let (_, report) =
+            self.execute(self.binaries.join("cpa-loopabs"), &["--64", "program.c"])?;
+        if !report.contains(" strategies: ") {
+            self.fail("report", &report)?;
+        }
+        // Where none can be emitted, some may still be grafted.
+        let mut strategies = STRATEGIES.to_vec();
+        if strategies.iter().any(|strategy| is_listed(&report, strategy)) {
+            strategies.retain(|strategy| is_listed(&report, strategy));
+        }
+        strategies.sort_by_key(|strategy| self.turns.get(strategy));
+        strategies.truncate(self.per_program);
+        Ok(strategies)
     }
 
     /// Generates and runs a program. Returns it with [`SAFE_CHECK`] at the first probe that it
     /// reaches, and a check that fails in the state there.
     fn generate(&self, unbounded: bool) -> Result<(String, String), String> {
-        let template = generator::program(self.seed, unbounded);
+        let uses_heap = self.only_memory || self.seed % 2 == 1;
+        let template = generator::program(self.seed, unbounded, uses_heap);
         let instantiate = |probe: &dyn Fn(usize) -> String| -> String {
             let parts = template.split(PROBE).enumerate();
             parts
@@ -213,13 +236,13 @@ impl Fuzzer {
         Ok((abstracted > 0).then_some(text))
     }
 
-    fn verify(&mut self, row: &str, arguments: &[&str]) -> Result<(), String> {
+    fn verify(&mut self, row: &str, checks: &str, arguments: &[&str]) -> Result<(), String> {
         // A release build typically decides these programs in a tenth of the time limit.
         let common =
             ["other.c", "--64", "--exit-code-verdict", "--cores", "1", "--timelimit", "300ms"];
         let result = self.execute(
             self.binaries.join("cpa-verify"),
-            &[arguments, &common, &["--checks", "assertions"]].concat(),
+            &[arguments, &common, &["--checks", checks]].concat(),
         )?;
         self.record(row, result)
     }

@@ -6,15 +6,19 @@
 //! copy of that subgraph with its boundary locations bound to locations of the summary. A jump out
 //! of the loop resolves in the enclosing instance.
 
+mod lazy_havoc;
+mod memory;
+
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 use cfa::{
-    ExprId, HavocOrigin, IntTy, LoopGraph, LoopSite, NodeId, Op, Program, Rewriter, Scope, Var,
-    VarId,
+    EdgeId, ExprId, HavocOrigin, IntTy, LoopGraph, LoopSite, NodeId, Op, Program, Rewriter, Scope,
+    Var, VarId,
 };
 
-use crate::augment::{Augmented, Choice, ChoiceId};
+use self::lazy_havoc::LazyHavoc;
+use crate::augment::{Augmented, Choice, ChoiceId, Guess};
 use crate::loops::Loops;
 use crate::modified::Storage;
 use crate::strategy::Strategy;
@@ -33,6 +37,12 @@ pub(crate) struct Tag {
     pub(crate) approximation: Option<(usize, Strategy)>,
 }
 
+impl Tag {
+    fn summary(approximation: Option<(usize, Strategy)>) -> Self {
+        Self { role: Role::Summary, approximation }
+    }
+}
+
 /// What an edge is for. The indices refer to [`Choice::strategies`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Role {
@@ -44,8 +54,8 @@ pub(crate) enum Role {
     Select(ChoiceId, usize),
     Enter(ChoiceId, usize),
     Decline,
-    /// Leads to the location where a proof obligation has failed.
-    Violation,
+    /// Leads to the location where a proof obligation has failed, which may be that of a guess.
+    Violation(Option<Guess>),
 }
 
 /// Rewrites the program; `plan` lists the applicable strategies to offer at each loop.
@@ -70,13 +80,22 @@ pub(crate) fn graft(
         instances: vec![Instance { within: None, nodes: BTreeMap::new() }],
         worklist: VecDeque::new(),
         choices: Vec::new(),
-        auxiliaries: BTreeMap::new(),
+        replacements: Vec::new(),
+        lazy_havoc: LazyHavoc::new(program.machine.size_type()),
     };
+    for plan in plans.values().filter(|plan| plan.strategies.contains(&Strategy::Memory)) {
+        let summary = loops.summary(plan.site, Strategy::Memory).expect("planned strategies apply");
+        grafter.declare_ranges(plan.site, &summary.stmts);
+    }
+    let start = grafter.start();
     for node in program.boundaries() {
         grafter.resolve(0, node);
     }
     let limit = (program.edges.len() * MAX_GROWTH).max(MIN_EDGE_LIMIT);
-    while let Some((instance, original, copy)) = grafter.worklist.pop_front() {
+    while let Some((instance, original, mut copy)) = grafter.worklist.pop_front() {
+        if original == start {
+            copy = grafter.initialise_ranges(original, copy);
+        }
         let within = grafter.instances[instance].within;
         let approximation = within.and_then(|cx| cx.approximation);
         if let Some(plan) = plans.get(&original)
@@ -85,17 +104,18 @@ pub(crate) fn graft(
         {
             let statement = &program.loop_sites.sites[plan.site];
             let graph = statement.graph.as_ref().expect("planned loops have a subgraph");
-            grafter.replace(
-                Context { statement, graph, parent: instance, approximation },
-                plan,
-                copy,
-            );
+            let (site, replacement) = (plan.site, grafter.replacements.len());
+            let cx =
+                Context { site, replacement, statement, graph, parent: instance, approximation };
+            grafter.replace(cx, plan, copy);
             continue;
         }
-        for edge in program.node(original).leaving.iter().map(|id| program.edge(*id)) {
+        for &id in &program.node(original).leaving {
+            let edge = program.edge(id);
+            let src = grafter.prepare(within, id, copy);
             let dst = grafter.resolve(instance, edge.dst);
             grafter.out.edge(
-                copy,
+                src,
                 dst,
                 edge.op.clone(),
                 edge.span,
@@ -104,7 +124,7 @@ pub(crate) fn graft(
         }
     }
     let (mut program, tags) = grafter.out.finish();
-    for (&edge, _) in tags.iter().filter(|(_, tag)| tag.role == Role::Violation) {
+    for (&edge, _) in tags.iter().filter(|(_, tag)| matches!(tag.role, Role::Violation(_))) {
         let cfa::Edge { dst, span, .. } = *program.edge(edge);
         program.calls.push((Augmented::OBLIGATION.into(), dst, span));
     }
@@ -114,11 +134,24 @@ pub(crate) fn graft(
 /// The loop that is being replaced.
 #[derive(Clone, Copy)]
 struct Context<'p> {
+    /// Its index in [`cfa::LoopSites::sites`].
+    site: usize,
+    /// An index into [`Grafter::replacements`].
+    replacement: usize,
     statement: &'p LoopSite,
     graph: &'p LoopGraph,
     /// The instance that contains the loop.
     parent: usize,
     approximation: Option<(usize, Strategy)>,
+}
+
+/// The state of one summary at one copy of its loop.
+#[derive(Default)]
+struct Replacement<'p> {
+    /// The variables of the result for the auxiliary variables of the summary.
+    auxiliaries: BTreeMap<VarId, VarId>,
+    /// The statements that precede edges of the loop.
+    before: Vec<(EdgeId, &'p Summary, &'p Stmt)>,
 }
 
 /// A copy of a part of a loop, or of the whole program.
@@ -136,8 +169,8 @@ struct Grafter<'p> {
     /// Locations whose edges are still to be copied: instance, original, copy.
     worklist: VecDeque<(usize, NodeId, NodeId)>,
     choices: Vec<Choice>,
-    /// The variables of the result for the auxiliary variables of the current summary.
-    auxiliaries: BTreeMap<VarId, VarId>,
+    replacements: Vec<Replacement<'p>>,
+    lazy_havoc: LazyHavoc,
 }
 
 impl<'p> Grafter<'p> {
@@ -183,7 +216,9 @@ impl<'p> Grafter<'p> {
             let summary =
                 self.loops.summary(plan.site, strategy).expect("planned strategies apply");
             let own = (summary.fidelity == Fidelity::Over).then_some((plan.site, strategy));
-            let inner = Context { approximation: cx.approximation.or(own), ..cx };
+            let replacement = self.replacements.len();
+            self.replacements.push(Replacement::default());
+            let inner = Context { replacement, approximation: cx.approximation.or(own), ..cx };
             let mut entry = at;
             if index + 1 < plan.strategies.len() {
                 let (var, cond) = self.variable(cx, "__strategy", IntTy::INT, true);
@@ -205,37 +240,44 @@ impl<'p> Grafter<'p> {
     }
 
     /// Lowers statements starting at `at`; returns the location after them.
-    fn block(&mut self, cx: Context<'p>, summary: &Summary, stmts: &[Stmt], at: NodeId) -> NodeId {
+    fn block(
+        &mut self,
+        cx: Context<'p>,
+        summary: &'p Summary,
+        stmts: &'p [Stmt],
+        at: NodeId,
+    ) -> NodeId {
         stmts.iter().fold(at, |at, stmt| self.stmt(cx, summary, stmt, at))
     }
 
-    fn stmt(&mut self, cx: Context<'p>, summary: &Summary, stmt: &Stmt, at: NodeId) -> NodeId {
+    fn stmt(
+        &mut self,
+        cx: Context<'p>,
+        summary: &'p Summary,
+        stmt: &'p Stmt,
+        at: NodeId,
+    ) -> NodeId {
         match stmt {
             Stmt::Havoc(target) => self.havoc(cx, &target.storage, at),
             Stmt::Let(auxiliary, ty, value) => {
                 let (var, _) = self.variable(cx, &summary.names[auxiliary].text, *ty, false);
-                self.auxiliaries.insert(*auxiliary, var);
+                self.replacements[cx.replacement].auxiliaries.insert(*auxiliary, var);
                 let op = value.map_or(nondet(var), |value| Op::Assign {
                     var,
-                    value: self.expr(summary, value),
+                    value: self.expr(cx, summary, value),
                 });
                 self.append(cx, at, op, Role::Summary)
             }
             Stmt::Assign(var, value) => {
-                let value = self.expr(summary, *value);
+                let value = self.expr(cx, summary, *value);
                 self.assign(cx, at, *var, value)
             }
             Stmt::Assume(guard, truth) => {
                 let [yes, no] = self.branch(cx, summary, *guard, at);
                 if *truth { yes } else { no }
             }
-            Stmt::Assert(guard) => {
-                let [holds, fails] = self.branch(cx, summary, *guard, at);
-                // An edge other than a skip keeps its tag when the graph is contracted.
-                let (var, _) = self.variable(cx, "__violation", IntTy::INT, true);
-                self.append(cx, fails, nondet(var), Role::Violation);
-                holds
-            }
+            Stmt::Assert(guard) => self.assert(cx, summary, *guard, None, at),
+            Stmt::Memory(stmt) => self.memory_stmt(cx, summary, stmt, at),
             Stmt::Iteration(then) => {
                 let [test, exit] = [(); 2].map(|()| self.out.node(cx.statement.func));
                 self.instantiate(cx, at, cx.graph.body, Some((cx.graph.test, test)), exit);
@@ -269,6 +311,22 @@ impl<'p> Grafter<'p> {
         }
     }
 
+    /// Lowers a proof obligation; returns the location where it holds.
+    fn assert(
+        &mut self,
+        cx: Context<'p>,
+        summary: &Summary,
+        guard: Guard,
+        guess: Option<Guess>,
+        at: NodeId,
+    ) -> NodeId {
+        let [holds, fails] = self.branch(cx, summary, guard, at);
+        // An edge other than a skip keeps its tag when the graph is contracted.
+        let (var, _) = self.variable(cx, "__violation", IntTy::INT, true);
+        self.append(cx, fails, nondet(var), Role::Violation(guess));
+        holds
+    }
+
     /// Evaluates a guard; returns the locations where it is true and where it is false.
     fn branch(
         &mut self,
@@ -283,7 +341,7 @@ impl<'p> Grafter<'p> {
                 self.instantiate(cx, at, cx.graph.test, Some((cx.graph.body, yes)), no)
             }
             Guard::Expr(cond) | Guard::AsWritten(cond) => {
-                let cond = self.expr(summary, cond);
+                let cond = self.expr(cx, summary, cond);
                 self.out.branch(at, cond, [yes, no], cx.statement.span, cx.tag(Role::Summary));
             }
         }
@@ -292,7 +350,7 @@ impl<'p> Grafter<'p> {
 
     fn havoc(&mut self, cx: Context<'p>, storage: &Storage, at: NodeId) -> NodeId {
         match storage {
-            Storage::Var(var) => self.append(cx, at, nondet(*var), Role::Summary),
+            Storage::Var(var) => self.append(cx, at, nondet(self.renamed(cx, *var)), Role::Summary),
             Storage::Bool(var) => {
                 let (input, value) = self.variable(cx, "__havoc", IntTy::INT, true);
                 let at = self.append(cx, at, nondet(input), Role::Summary);
@@ -315,10 +373,13 @@ impl<'p> Grafter<'p> {
         self.append(cx, at, Op::Assign { var, value }, Role::Summary)
     }
 
-    fn expr(&mut self, summary: &Summary, id: ExprId) -> ExprId {
-        self.out
-            .exprs()
-            .import(&summary.exprs, id, &|var| self.auxiliaries.get(&var).copied().unwrap_or(var))
+    fn expr(&mut self, cx: Context<'p>, summary: &Summary, id: ExprId) -> ExprId {
+        let replacement = &self.replacements[cx.replacement];
+        self.out.exprs().import(&summary.exprs, id, &|var| replacement.renamed(var))
+    }
+
+    fn renamed(&self, cx: Context<'p>, var: VarId) -> VarId {
+        self.replacements[cx.replacement].renamed(var)
     }
 
     /// A new local variable and the expression that reads it.
@@ -351,6 +412,13 @@ impl<'p> Grafter<'p> {
 
     fn jump(&mut self, cx: Context<'p>, from: NodeId, to: NodeId) {
         self.out.edge(from, to, Op::Skip, cx.statement.span, cx.tag(Role::Summary));
+    }
+}
+
+impl Replacement<'_> {
+    /// The variable of the result for one of the summary.
+    fn renamed(&self, var: VarId) -> VarId {
+        self.auxiliaries.get(&var).copied().unwrap_or(var)
     }
 }
 

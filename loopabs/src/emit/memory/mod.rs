@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Memory abstraction, for loops that move pointers or write to memory. It can only be emitted.
+//! Memory abstraction as C code, for loops that move pointers or write to memory.
 //!
 //! The loop becomes one arbitrary iteration. Before it, pointers get any offset in their objects,
 //! and the frame, a list of ranges of memory, gets any contents. Invariant and frame are guessed
@@ -25,7 +25,7 @@ use crate::emit::{self, Piece, Printer, Template, Wrapper, check_function};
 
 /// The built-in functions that emitted code may use.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum Dialect {
+pub enum Builtins {
     /// Those of CBMC, which `cpa-verify` knows too.
     Cbmc,
     /// Those of SV-COMP. They cannot name the whole object of a pointer, so fewer loops qualify.
@@ -37,7 +37,7 @@ const COUNT: ScalarType = ScalarType::Int(IntTy { bits: 64, signed: false });
 const OFFSET: ScalarType = ScalarType::Int(IntTy { bits: 64, signed: true });
 
 /// The code for each loop of the program, or why there is none.
-pub(crate) fn templates(facts: &Facts<'_>, dialect: Dialect) -> Vec<Result<Template, String>> {
+pub(crate) fn templates(facts: &Facts<'_>, builtins: Builtins) -> Vec<Result<Template, String>> {
     let program = facts.program;
     let sources = &program.sources[..program.user_sources];
     let trees = Vec::from_iter(sources.iter().map(|source| c_syntax::parse(&source.text).ok()));
@@ -48,12 +48,16 @@ pub(crate) fn templates(facts: &Facts<'_>, dialect: Dialect) -> Vec<Result<Templ
         let site = Site::of_statement(facts, statement, &invariants)?;
         emit::check_preconditions(&site)?;
         let unit = units[statement.span.file as usize].as_ref();
-        apply(&site, unit.ok_or("a function of the file cannot be parsed")?, dialect)
+        apply(&site, unit.ok_or("a function of the file cannot be parsed")?, builtins)
     };
     program.loop_sites.sites.iter().map(template).collect()
 }
 
-fn apply<'a>(site: &'a Site<'a>, unit: &'a Unit<'a>, dialect: Dialect) -> Result<Template, String> {
+fn apply<'a>(
+    site: &'a Site<'a>,
+    unit: &'a Unit<'a>,
+    builtins: Builtins,
+) -> Result<Template, String> {
     let (program, span, ast) = (site.program, site.statement.span, unit.ast);
     if program.options.faults.contains(&Fault::UninitializedRead) {
         return Err("initialisation is checked".to_owned());
@@ -83,7 +87,7 @@ fn apply<'a>(site: &'a Site<'a>, unit: &'a Unit<'a>, dialect: Dialect) -> Result
         body: &body,
         induction,
         prefix: &prefix,
-        dialect,
+        builtins,
         entry: Vec::new(),
         havoc: Vec::new(),
         assumed: Vec::new(),
@@ -106,7 +110,7 @@ struct Code<'c, 'a> {
     body: &'c Body<'a>,
     induction: Induction<'c, 'a>,
     prefix: &'c str,
-    dialect: Dialect,
+    builtins: Builtins,
     /// Declarations that save values at the beginning of the first iteration.
     entry: Vec<String>,
     /// Statements that lead to the beginning of any later iteration.
@@ -139,7 +143,7 @@ impl Code<'_, '_> {
     }
 
     fn havoc_range(&mut self, start: &str, size: &str) -> String {
-        if self.dialect == Dialect::Cbmc {
+        if self.builtins == Builtins::Cbmc {
             return self.builtin("havoc_slice", &format!("{start}, {size}"));
         }
         self.printer.declare(format!("extern void __VERIFIER_nondet_memory(void *, {SIZE});\n"));
@@ -152,15 +156,15 @@ impl Code<'_, '_> {
             return Ok(known.clone());
         }
         let at = self.save("char *", "at", &format!("(char *)({})", anchor.pointer));
-        let (start, size) = match (self.dialect, &anchor.size) {
-            (Dialect::Competition, Some(size)) => (at.clone(), size.clone()),
-            (Dialect::Competition, None) => {
+        let (start, size) = match (self.builtins, &anchor.size) {
+            (Builtins::Competition, Some(size)) => (at.clone(), size.clone()),
+            (Builtins::Competition, None) => {
                 return Err(format!(
                     "the range that is written at '{}' is unknown",
                     anchor.pointer
                 ));
             }
-            (Dialect::Cbmc, size) => {
+            (Builtins::Cbmc, size) => {
                 let [offset, whole] =
                     ["POINTER_OFFSET", "OBJECT_SIZE"].map(|it| self.builtin(it, &at));
                 match size {
@@ -219,8 +223,8 @@ impl Code<'_, '_> {
         };
         let mut cases = Vec::new();
         for (start, size) in ranges {
-            let (same, offset) = match self.dialect {
-                Dialect::Cbmc => (
+            let (same, offset) = match self.builtins {
+                Builtins::Cbmc => (
                     self.builtin("same_object", &format!("{at}, {start}")) + " && ",
                     format!(
                         "{} - {}",
@@ -228,7 +232,7 @@ impl Code<'_, '_> {
                         self.builtin("POINTER_OFFSET", &start)
                     ),
                 ),
-                Dialect::Competition => {
+                Builtins::Competition => {
                     (String::new(), format!("({SIZE}){at} - ({SIZE})({start})"))
                 }
             };
@@ -272,14 +276,14 @@ impl Code<'_, '_> {
         let is_set = |it: &ExprRef| matches!(body.unit.ast.expr(*it), Expr::Assign(None, ..));
         if !assignments.iter().any(is_set) {
             self.havoc.push(format!("{name} = {first} + {offset};"));
-            if self.dialect == Dialect::Cbmc {
+            if self.builtins == Builtins::Cbmc {
                 let same = self.builtin("same_object", &format!("{name}, {first}"));
                 self.asserted.push(same);
             }
             self.asserted.push(format!("{name} == {first} + ({name} - {first})"));
             return Ok(());
         }
-        if self.dialect == Dialect::Competition || leaks {
+        if self.builtins == Builtins::Competition || leaks {
             return Err(format!("the pointer '{name}' may leave its object"));
         }
         let mut anchors = Anchors::new(body);

@@ -1,0 +1,261 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Guesses an invariant J(k) of the loop head after k > 0 iterations, by templates.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use cfa::{BinOp, CmpOp, ExprKind, IntTy, UnOp, VarId};
+
+use super::Claim;
+use super::iteration::{Alternative, Branch, Change, Iteration};
+use crate::builder::{Builder, COUNT, Term};
+
+/// Values of at most this width are small enough to bound what their sum grows by.
+const MAX_ADDEND_BITS: u32 = 16;
+
+/// A variable or a cell that keeps its value from one iteration to the next.
+pub(super) struct Carried<'b> {
+    pub(super) current: Term<'b>,
+    /// Its value when the loop is entered.
+    pub(super) first: Term<'b>,
+}
+
+/// A number of complete iterations.
+#[derive(Clone, Copy)]
+pub(super) struct Count<'b> {
+    pub(super) before: Term<'b>,
+    /// Whether the iteration that follows those is included.
+    pub(super) is_next: bool,
+}
+
+impl<'b> Count<'b> {
+    /// The product, multiplied out so that the solver need not derive the distributive law.
+    pub(super) fn times(self, factor: i128, ty: IntTy) -> Term<'b> {
+        self.before.cast(ty) * factor + if self.is_next { factor } else { 0 }
+    }
+}
+
+/// The templates, without the claims that have been refuted.
+pub(super) struct Invariant<'b> {
+    builder: &'b Builder<'b>,
+    iteration: &'b Iteration<'b>,
+    carried: &'b BTreeMap<VarId, Carried<'b>>,
+    refuted: &'b BTreeSet<Claim>,
+    /// What each iteration adds to the induction variables.
+    pub(super) steps: BTreeMap<VarId, i128>,
+}
+
+impl<'b> Invariant<'b> {
+    pub(super) fn new(
+        builder: &'b Builder<'b>,
+        iteration: &'b Iteration<'b>,
+        carried: &'b BTreeMap<VarId, Carried<'b>>,
+        refuted: &'b BTreeSet<Claim>,
+    ) -> Self {
+        let mut steps = BTreeMap::new();
+        for (&var, Carried { current, .. }) in carried {
+            let new = iteration.end.get(&var).copied().unwrap_or(*current);
+            if let Some((low, high)) = increment(Change { old: *current, new })
+                && low == high
+                && !refuted.contains(&Claim::Step(var))
+            {
+                steps.insert(var, low);
+            }
+        }
+        Self { builder, iteration, carried, refuted, steps }
+    }
+
+    /// The value that a term has in the first iteration.
+    pub(super) fn first(&self, term: Term<'b>) -> Term<'b> {
+        term.substitute(&|var| Some(self.carried.get(&var)?.first))
+    }
+
+    /// The value of an induction variable.
+    pub(super) fn induction(&self, var: VarId, count: Count<'b>) -> Term<'b> {
+        let first = self.carried[&var].first;
+        first + count.times(self.steps[&var], first.ty())
+    }
+
+    /// What each iteration adds to a term, if that is a constant.
+    pub(super) fn slope(&self, term: Term<'b>) -> Option<i128> {
+        let step = |var: VarId| match self.carried.contains_key(&var) {
+            true => self.steps.get(&var).copied(),
+            false => (!self.builder.site.effects.vars.contains(&var)).then_some(0),
+        };
+        if !self.iteration.is_known(term) {
+            return None;
+        }
+        if term.vars().into_iter().all(|var| step(var) == Some(0)) {
+            return Some(0);
+        }
+        let of = |id| self.slope(term.at(id));
+        let slope = match term.kind() {
+            ExprKind::Var(var) => step(var)?,
+            ExprKind::Cast(a) => of(a)?,
+            ExprKind::Unary(UnOp::Neg, a) => -of(a)?,
+            ExprKind::Binary(BinOp::Add, a, b) => of(a)? + of(b)?,
+            ExprKind::Binary(BinOp::Sub, a, b) => of(a)? - of(b)?,
+            ExprKind::Binary(BinOp::Mul, a, b) => match term.at(a).as_const() {
+                Some(factor) => of(b)?.wrapping_mul(factor),
+                None => of(a)?.wrapping_mul(term.at(b).as_const()?),
+            },
+            ExprKind::Binary(BinOp::Shl, a, b) => of(a)?.wrapping_mul(1 << term.at(b).as_const()?),
+            _ => return None,
+        };
+        Some(signed(term.ty()).wrap(slope))
+    }
+
+    /// The conjuncts of J.
+    pub(super) fn conjuncts(&self, count: Count<'b>) -> Vec<(Claim, Term<'b>)> {
+        let zero = self.builder.constant(COUNT, 0);
+        let mut all = vec![(Claim::Counts, count.times(1, COUNT).compare(CmpOp::Ne, zero))];
+        for (&var, carried) in self.carried {
+            if self.steps.contains_key(&var) {
+                let holds = carried.current.compare(CmpOp::Eq, self.induction(var, count));
+                all.push((Claim::Step(var), holds));
+            } else {
+                all.extend(self.of_variable(var, count));
+            }
+        }
+        let mut bounds = self.bounds(Alternative::Leaves, count);
+        if bounds.is_empty() {
+            bounds = self.bounds(Alternative::Fails, count);
+        }
+        all.extend(bounds);
+        for branch in &self.iteration.branches {
+            all.extend(self.retained(branch).map(|holds| (Claim::Condition(branch.edge), holds)));
+        }
+        // Equal conjuncts are one guess, which has the name of the first.
+        let mut seen = BTreeSet::new();
+        all.retain(|(claim, holds)| seen.insert(holds.id) && !self.refuted.contains(claim));
+        all
+    }
+
+    /// Guesses about a variable that is no induction variable.
+    fn of_variable(&self, var: VarId, count: Count<'b>) -> Vec<(Claim, Term<'b>)> {
+        let Carried { current, first } = self.carried[&var];
+        let changes = self.iteration.changes.get(&var).map_or(&[][..], Vec::as_slice);
+        let mut found = Vec::new();
+
+        let is_ghost = self.builder.site.program.vars.get(var.index()).is_some_and(|it| it.ghost);
+        let assigned = changes.iter().map(|change| change.new);
+        let fixed = Vec::from_iter(assigned.filter(|new| self.iteration.is_invariant(*new)));
+        if is_ghost || (!fixed.is_empty() && fixed.len() == changes.len()) {
+            let is = |value: Term<'b>| current.compare(CmpOp::Eq, value);
+            let others = fixed.into_iter().map(|value| is(self.first(value)));
+            return vec![(Claim::Values(var), others.fold(is(first), Term::or))];
+        }
+
+        let (mut may_fall, mut may_rise) = (true, true);
+        let increments: Option<Vec<_>> = changes.iter().copied().map(increment).collect();
+        if let Some(increments) = increments.filter(|it| !it.is_empty()) {
+            let low: i128 = increments.iter().map(|(low, _)| *low.min(&0)).sum();
+            let high: i128 = increments.iter().map(|(_, high)| *high.max(&0)).sum();
+            (may_fall, may_rise) = (low < 0, high > 0);
+            let excess = current.cast(COUNT) - first.cast(COUNT) - count.times(low, COUNT);
+            found.push((
+                Claim::Drift(var),
+                excess.compare(CmpOp::Le, count.times(high - low, COUNT)),
+            ));
+        }
+        if self.iteration.branches.iter().any(|branch| branch.cond.vars().contains(&var)) {
+            if may_rise {
+                found.push((Claim::Rises(var), first.compare(CmpOp::Le, current)));
+            }
+            if may_fall {
+                found.push((Claim::Falls(var), current.compare(CmpOp::Le, first)));
+            }
+        }
+        found
+    }
+
+    /// Bounds on k from the comparisons of induction variables that all iterations have passed.
+    fn bounds(&self, alternative: Alternative, count: Count<'b>) -> Vec<(Claim, Term<'b>)> {
+        let mut found = Vec::new();
+        for branch in &self.iteration.branches {
+            if branch.alternative != alternative || !self.iteration.is_certain(branch.edge) {
+                continue;
+            }
+            let Some(last) = self.last_passing(branch.cond) else { continue };
+            let (passes, completed) = (self.first(branch.cond), count.times(1, COUNT));
+            let bound = passes.and((completed - 1).compare(CmpOp::Le, last));
+            found.push((Claim::Bound(branch.edge), bound));
+            // A loop that searches for a sentinel ends before it comes to the end of its array.
+            if alternative == Alternative::Fails {
+                found.push((Claim::Condition(branch.edge), completed.compare(CmpOp::Le, last)));
+            }
+        }
+        found
+    }
+
+    /// The number of the last iteration that passes a comparison, if iteration 0 does.
+    fn last_passing(&self, cond: Term<'b>) -> Option<Term<'b>> {
+        let ExprKind::Cmp(op, left, right) = cond.kind() else { return None };
+        let (mut left, mut right) = (cond.at(left), cond.at(right));
+        let mut approach = self.slope(left)? - self.slope(right)?;
+        if op == CmpOp::Ne && approach < 0 {
+            (left, right, approach) = (right, left, -approach);
+        }
+        if op == CmpOp::Eq || approach <= 0 || approach > COUNT.max() {
+            return None;
+        }
+        let unsigned = IntTy { signed: false, ..left.ty() };
+        let distance = self.first(right).cast(unsigned) - self.first(left).cast(unsigned);
+        Some((distance.cast(COUNT) - i128::from(op != CmpOp::Le)) / approach)
+    }
+
+    /// What a branch suggests about variables that are no induction variables: that a check of them
+    /// holds, or that they reach a limit and do not exceed it.
+    fn retained(&self, branch: &Branch<'b>) -> Option<Term<'b>> {
+        let (cond, vars) = (branch.cond, branch.cond.vars());
+        let is_irregular = |var| self.carried.contains_key(var) && !self.steps.contains_key(var);
+        if !vars.iter().any(is_irregular) {
+            return None;
+        }
+        match cond.kind() {
+            _ if branch.alternative == Alternative::Fails => Some(cond),
+            ExprKind::Cmp(CmpOp::Lt, left, right) => {
+                Some(cond.at(left).compare(CmpOp::Le, cond.at(right)))
+            }
+            _ => None,
+        }
+    }
+}
+
+fn signed(ty: IntTy) -> IntTy {
+    IntTy { signed: true, ..ty }
+}
+
+/// The least and the greatest amount that an assignment adds.
+fn increment(Change { old, new }: Change<'_>) -> Option<(i128, i128)> {
+    let (old_base, old_offset) = split(old);
+    let (mut base, offset) = split(new);
+    let (mut low, mut high) = (0, 0);
+    if base.id != old_base.id
+        && let ExprKind::Binary(BinOp::Add, left, right) = base.kind()
+    {
+        let ((left, left_offset), (addend, addend_offset)) =
+            (split(base.at(left)), split(base.at(right)));
+        if addend.ty().bits > MAX_ADDEND_BITS {
+            return None;
+        }
+        let shift = left_offset + addend_offset;
+        (base, low, high) = (left, addend.ty().min() + shift, addend.ty().max() + shift);
+    }
+    let constant = signed(new.ty()).wrap(offset - old_offset);
+    (base.id == old_base.id).then_some((low + constant, high + constant))
+}
+
+/// A term as the sum of another one and a constant, regardless of conversions.
+fn split(term: Term<'_>) -> (Term<'_>, i128) {
+    let constant = |id| term.at(id).as_const().map(|value| signed(term.ty()).wrap(value));
+    let (rest, added) = match term.kind() {
+        ExprKind::Cast(inner) => (inner, Some(0)),
+        ExprKind::Binary(BinOp::Add, a, b) if constant(a).is_some() => (b, constant(a)),
+        ExprKind::Binary(BinOp::Add, a, b) => (a, constant(b)),
+        ExprKind::Binary(BinOp::Sub, a, b) => (a, constant(b).map(|value| -value)),
+        _ => return (term, 0),
+    };
+    let Some(added) = added else { return (term, 0) };
+    let (base, offset) = split(term.at(rest));
+    (base, offset + added)
+}
