@@ -2,10 +2,12 @@
 //! Memory abstraction in the CFA: it proves safe programs under the default checks, and none of
 //! their unsafe variants.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use cfa::{Category, MachineModel, Options, Property};
 use cpa_core::{Cx, Verdict};
+use loopabs::{Augmented, Loops, Purpose, Strategy};
 
 use crate::{HEADER, analysis, config, load_with};
 
@@ -26,6 +28,12 @@ fn verdict(text: &str, machine: MachineModel) -> Verdict {
     };
     let program = load_with(&format!("{HEADER}{PRELUDE}{text}"), &options);
     let targets = program.targets(&property);
+    let mut loops = Loops::new(&program, &targets, Purpose::Analysis);
+    loops.guess_memory(&program, &targets, &BTreeSet::new());
+    let grafted = Augmented::fixed(&program, &loops, |_| Strategy::Memory).program;
+    assert_eq!(cfa::verify::verify(&grafted), Ok(()));
+    assert!(grafted.loops.heads.is_empty());
+
     let config = config("bmc-la", &[("loopabs.strategies", "m"), ("loopabs.fallback", "false")]);
     let mut analysis = analysis(Arc::new(program), targets, &config).unwrap();
     analysis.run(&mut Cx::unlimited()).verdict().clone()
@@ -127,6 +135,24 @@ fn an_index_advances_irregularly() {
         int main(void) { int at = 0;
           while (__VERIFIER_nondet_int()) { ring[at] = 1; if (++at == $) at = 0; } }";
     check(text, "100", &["101"]);
+}
+
+#[test]
+fn a_pointer_and_a_length_move_together() {
+    let text = "char a[1000];
+        int main(void) { char *p = a; unsigned n = $;
+          while (n > 0) { unsigned k = __VERIFIER_nondet_uint(); if (k == 0 || k > n) break;
+            p[k - 1] = 1; p += k; n -= k; } }";
+    check(text, "1000", &["1001"]);
+}
+
+#[test]
+fn a_sum_of_narrower_values_is_bounded() {
+    let text = "unsigned char a[500];
+        int main(void) { int sum = 0;
+          for (int i = 0; i < 500; i++) { a[i] = __VERIFIER_nondet_int(); sum += a[i]; }
+          if (sum $ 255 * 500) reach_error(); }";
+    check(text, ">", &[">="]);
 }
 
 #[test]

@@ -3,14 +3,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use cfa::{BinOp, CmpOp, ExprKind, IntTy, UnOp, VarId};
+use cfa::{BinOp, CmpOp, ExprId, ExprKind, IntTy, UnOp, VarId};
 
 use super::Claim;
 use super::iteration::{Alternative, Branch, Change, Iteration};
 use crate::builder::{Builder, COUNT, Term};
 
-/// Values of at most this width are small enough to bound what their sum grows by.
-const MAX_ADDEND_BITS: u32 = 16;
+/// A sum of terms with their factors. The term `None` is 1.
+type Sum = BTreeMap<Option<ExprId>, i128>;
 
 /// A variable or a cell that keeps its value from one iteration to the next.
 pub(super) struct Carried<'b> {
@@ -116,6 +116,7 @@ impl<'b> Invariant<'b> {
                 all.extend(self.of_variable(var, count));
             }
         }
+        all.extend(self.proportions());
         let mut bounds = self.bounds(Alternative::Leaves, count);
         if bounds.is_empty() {
             bounds = self.bounds(Alternative::Fails, count);
@@ -157,12 +158,49 @@ impl<'b> Invariant<'b> {
                 excess.compare(CmpOp::Le, count.times(high - low, COUNT)),
             ));
         }
-        if self.iteration.branches.iter().any(|branch| branch.cond.vars().contains(&var)) {
+        if self.is_tested(var) {
             if may_rise {
                 found.push((Claim::Rises(var), first.compare(CmpOp::Le, current)));
             }
             if may_fall {
                 found.push((Claim::Falls(var), current.compare(CmpOp::Le, first)));
+            }
+        }
+        found
+    }
+
+    fn is_tested(&self, var: VarId) -> bool {
+        self.iteration.branches.iter().any(|branch| branch.cond.vars().contains(&var))
+    }
+
+    /// Equations between variables that move in proportion, but by varying amounts, as a pointer and
+    /// the remaining length do.
+    fn proportions(&self) -> Vec<(Claim, Term<'b>)> {
+        let mut moves = BTreeMap::new();
+        for &var in self.carried.keys().filter(|var| !self.steps.contains_key(var)) {
+            let mut sum = Sum::new();
+            for change in self.iteration.changes.get(&var).into_iter().flatten() {
+                add(&mut sum, change.new, 1);
+                add(&mut sum, change.old, -1);
+            }
+            sum.retain(|_, factor| *factor != 0);
+            moves.insert(var, sum);
+        }
+        let mut found = Vec::new();
+        for (&leader, unit) in moves.iter().filter(|(var, _)| self.is_tested(**var)) {
+            for (&follower, multiple) in moves.iter().filter(|(var, _)| **var != leader) {
+                let Some(factor) = ratio(multiple, unit) else { continue };
+                let is_mirrored =
+                    factor.abs() == 1 && follower < leader && self.is_tested(follower);
+                if is_mirrored {
+                    continue;
+                }
+                let [moved, expected] = [follower, leader].map(|var| {
+                    let Carried { current, first } = self.carried[&var];
+                    current.cast(COUNT) - first.cast(COUNT)
+                });
+                let holds = moved.compare(CmpOp::Eq, expected * factor);
+                found.push((Claim::Proportion(follower, leader), holds));
             }
         }
         found
@@ -225,6 +263,35 @@ fn signed(ty: IntTy) -> IntTy {
     IntTy { signed: true, ..ty }
 }
 
+/// Adds a multiple of a term, regardless of conversions.
+fn add(sum: &mut Sum, term: Term<'_>, factor: i128) {
+    let (base, offset) = split(term);
+    let mut add_atom = |atom, amount: i128| {
+        let total = sum.entry(atom).or_default();
+        *total = signed(COUNT).wrap(total.wrapping_add(amount.wrapping_mul(factor)));
+    };
+    add_atom(None, offset);
+    match base.kind() {
+        ExprKind::Const(value) => add_atom(None, value),
+        ExprKind::Binary(op @ (BinOp::Add | BinOp::Sub), a, b) => {
+            add(sum, base.at(a), factor);
+            add(sum, base.at(b), if op == BinOp::Add { factor } else { factor.wrapping_neg() });
+        }
+        ExprKind::Binary(BinOp::Mul, a, b) if let Some(scale) = base.at(b).as_const() => {
+            add(sum, base.at(a), factor.wrapping_mul(scale));
+        }
+        _ => add_atom(Some(base.id), 1),
+    }
+}
+
+/// The integer other than 0 by which `unit` must be multiplied to give `multiple`.
+fn ratio(multiple: &Sum, unit: &Sum) -> Option<i128> {
+    let (atom, factor) = unit.first_key_value()?;
+    let ratio = multiple.get(atom)? / factor;
+    let scaled = unit.iter().map(|(atom, factor)| (*atom, factor * ratio));
+    (Sum::from_iter(scaled) == *multiple).then_some(ratio)
+}
+
 /// The least and the greatest amount that an assignment adds.
 fn increment(Change { old, new }: Change<'_>) -> Option<(i128, i128)> {
     let (old_base, old_offset) = split(old);
@@ -235,7 +302,8 @@ fn increment(Change { old, new }: Change<'_>) -> Option<(i128, i128)> {
     {
         let ((left, left_offset), (addend, addend_offset)) =
             (split(base.at(left)), split(base.at(right)));
-        if addend.ty().bits > MAX_ADDEND_BITS {
+        // Only a narrower type bounds the addend usefully.
+        if addend.ty().bits >= new.ty().bits {
             return None;
         }
         let shift = left_offset + addend_offset;

@@ -38,6 +38,8 @@ pub(crate) enum Claim {
     Rises(VarId),
     /// It is at most its first value.
     Falls(VarId),
+    /// The first variable moves in proportion to the second.
+    Proportion(VarId, VarId),
     /// A branch limits the number of iterations.
     Bound(EdgeId),
     /// The condition of a branch holds at the head.
@@ -136,7 +138,7 @@ struct Entry<'b> {
 impl<'b> Entry<'b> {
     fn save(&mut self, var: VarId, ty: IntTy) {
         let current = self.builder.read(var, ty);
-        let first = self.builder.bind(&mut self.stmts, "first", current);
+        let first = self.builder.bind(&mut self.stmts, &format!("first_{var}"), current);
         self.carried.insert(var, Carried { current, first });
     }
 
