@@ -145,7 +145,8 @@ impl Fuzzer {
             let is_rotated = strategy != "m" || turn.is_multiple_of(MEMORY_ROTATION_PERIOD);
             let preset = PRESETS[if is_rotated { *turn % PRESETS.len() } else { 0 }];
             // The state of the default checks is more that memory abstraction must account for.
-            let checks = if strategy == "m" && *turn % 2 == 0 { "default" } else { "assertions" };
+            let checks =
+                if strategy == "m" && turn.is_multiple_of(2) { "default" } else { "assertions" };
             let option = format!("loopabs.strategies={strategy}");
             let options = ["--option", &option, "--option", "loopabs.fallback=false"];
             let arguments = [&["--preset", preset, "program.c"][..], &options].concat();
