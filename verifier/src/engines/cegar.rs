@@ -23,7 +23,7 @@ use cpa_predicate::{Manager, PathCheck, PredicateCpa};
 use loopabs::{Augmented, Order, Strategy, StrategyCpa, StrategyRefiner};
 
 use super::loop_bounds::loop_bounds;
-use super::path_program::PathProgramCheck;
+use super::path_program::{ExecutionSearch, PathProgramCheck};
 use crate::domains::{Assembly, Exporter, Reporter, predicate, waitlist};
 use crate::{Error, Task};
 
@@ -37,7 +37,7 @@ fn install(task: &Task, assembly: &mut Assembly) -> Result<Box<dyn Refiner>, Err
             && matches!(assembly.remerge, Remerge::Keep)
             && assembly.bam.is_none()
         {
-            assembly.refiners.push(Box::new(PathProgramCheck::search(task, time)?));
+            assembly.refiners.push(Box::new(ExecutionSearch::new(task, time)?));
         }
         assembly.refiners.push(Box::new(PathCheck::new(task.program.clone(), task.manager()?)));
     }

@@ -2,13 +2,17 @@
 //! Checks a counterexample by analysing its path program (Stieglmaier, 2014, section 2.3.4).
 //!
 //! A proof of the path program ends the analysis without a verdict, so that the next stage can
-//! start. An execution of the path program is one of the original program. After a merge, an error
-//! state has many paths, so the same check also searches those for an execution.
+//! start. An execution of the path program is one of the original program.
+//!
+//! Without that check, the thesis reports any abstract error state as a violation. FALSE needs an
+//! execution, which after a merge is not the path in the graph, so [`ExecutionSearch`] looks for one.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use cpa_core::{Arg, ArgId, Cx, Reason, Refinement, Refiner, Stop, Target, Verdict};
+use cfa::{EdgeId, NodeId, Program};
+use cpa_core::{Arg, ArgId, Cx, Outcome, Reason, Refinement, Refiner, Stop, Target, Verdict};
 
 use crate::error::require;
 use crate::{Error, Task};
@@ -16,20 +20,13 @@ use crate::{Error, Task};
 pub(super) struct PathProgramCheck {
     task: Task,
     preset: String,
-    /// The time for a search whose failure leaves the path to the next refiner.
-    search_time: Option<Duration>,
 }
 
 impl PathProgramCheck {
     pub(super) fn new(task: &Task, preset: &str) -> Result<Self, Error> {
         let task = task.nested("counterexample.checker.config", preset)?;
         require(task.config.cex_checker.is_none(), "counterexample checks cannot be nested")?;
-        Ok(Self { task, preset: preset.into(), search_time: None })
-    }
-
-    /// A check that only looks for an execution, for some time.
-    pub(super) fn search(task: &Task, time: Duration) -> Result<Self, Error> {
-        Ok(Self { search_time: Some(time), ..Self::new(task, "bmc-sat")? })
+        Ok(Self { task, preset: preset.into() })
     }
 }
 
@@ -42,17 +39,8 @@ impl Refiner for PathProgramCheck {
         let Some(&Target::Violation(node)) = arg.target(target) else {
             return Ok(Refinement::Inconclusive);
         };
-        let steps = arg.ancestors(target).into_iter().flat_map(|id| arg.parents(id));
-        let program = self.task.program.path_program(&steps.map(|(_, step)| step.edge()).collect());
-        let task = Task { program: Arc::new(program), targets: [node].into(), ..self.task.clone() };
-        let mut checker = super::build(&task).map_err(|error| Stop::GaveUp(error.to_string()))?;
-        if let Some(time) = self.search_time {
-            return Ok(match checker.run(&mut cx.share(time)).verdict() {
-                Verdict::False(cex) => Refinement::Feasible(cex.clone()),
-                Verdict::True | Verdict::Unknown(_) => Refinement::Inconclusive,
-            });
-        }
-        match checker.run(cx).verdict() {
+        let program = Arc::new(self.task.program.path_program(&edges_to(arg, target)));
+        match check(cx, &self.task, program, node)?.verdict() {
             Verdict::True => {
                 let place = self.task.program.place(node);
                 Err(Stop::GaveUp(format!("'{}' refutes the path to {place}", self.preset)))
@@ -64,4 +52,59 @@ impl Refiner for PathProgramCheck {
             Verdict::Unknown(_) => Ok(Refinement::Inconclusive),
         }
     }
+}
+
+/// Bounded model checking of the path program and, if that has no execution to the error, of the
+/// whole program. Its failure leaves the path to the next refiner.
+pub(super) struct ExecutionSearch {
+    task: Task,
+    time: Duration,
+    /// The edges of the last path program, which a refinement without effect yields again.
+    searched: Option<BTreeSet<EdgeId>>,
+}
+
+impl ExecutionSearch {
+    pub(super) fn new(task: &Task, time: Duration) -> Result<Self, Error> {
+        let task = task.nested("counterexample.searchTime", "bmc-sat")?;
+        Ok(Self { task, time, searched: None })
+    }
+}
+
+impl Refiner for ExecutionSearch {
+    fn name(&self) -> &'static str {
+        "execution search"
+    }
+
+    fn refine(&mut self, cx: &mut Cx, arg: &Arg, target: ArgId) -> Result<Refinement, Stop> {
+        let Some(&Target::Violation(node)) = arg.target(target) else {
+            return Ok(Refinement::Inconclusive);
+        };
+        let edges = edges_to(arg, target);
+        if self.searched.as_ref() == Some(&edges) {
+            return Ok(Refinement::Inconclusive);
+        }
+        let path_program = Arc::new(self.task.program.path_program(&edges));
+        self.searched = Some(edges);
+        // A false alarm is to be reported as one, and not as the end of the time.
+        let mut share = cx.share(cx.remaining().map_or(self.time, |left| self.time.min(left / 2)));
+        if let Verdict::False(cex) = check(&mut share, &self.task, path_program, node)?.verdict() {
+            return Ok(Refinement::Feasible(cex.clone()));
+        }
+        Ok(match check(&mut share, &self.task, self.task.program.clone(), node)?.verdict() {
+            Verdict::False(cex) => Refinement::Feasible(cex.clone()),
+            Verdict::True | Verdict::Unknown(_) => Refinement::Inconclusive,
+        })
+    }
+}
+
+/// The edges on the paths of the graph to a node.
+fn edges_to(arg: &Arg, node: ArgId) -> BTreeSet<EdgeId> {
+    let steps = arg.ancestors(node).into_iter().flat_map(|id| arg.parents(id));
+    steps.map(|(_, step)| step.edge()).collect()
+}
+
+/// Runs the analysis of `task` on another problem.
+fn check(cx: &mut Cx, task: &Task, program: Arc<Program>, target: NodeId) -> Result<Outcome, Stop> {
+    let task = Task { program, targets: [target].into(), ..task.clone() };
+    Ok(super::build(&task).map_err(|error| Stop::GaveUp(error.to_string()))?.run(cx))
 }

@@ -130,3 +130,22 @@ impl Budget for Expansions {
         None
     }
 }
+
+#[test]
+fn a_join_that_does_not_converge_still_reaches_the_exit_of_its_loop() {
+    let text = "int main(void) { unsigned n = __VERIFIER_nondet_uint(), x = n, y = 0;
+        while (x > 0) { x--; y++; } if (y == n) reach_error(); }";
+    assert_eq!(verdict(text, "octagon-join", &[]), "FALSE");
+}
+
+#[test]
+fn an_execution_may_leave_the_paths_to_the_first_error_state() {
+    let text = "int main(void) { int b = __VERIFIER_nondet_int() ? 1 : 5;
+        if (__VERIFIER_nondet_int()) { if (b == 3) goto error; return 0; }
+        for (int i = 0; i < 3; i++) b++;
+        if (b != 8) return 0;
+        error: reach_error(); }";
+    for preset in ["octagon-join", "octagon-widening"] {
+        assert_eq!(verdict(text, preset, &[]), "FALSE", "{preset}");
+    }
+}
