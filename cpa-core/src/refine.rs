@@ -3,8 +3,10 @@
 //! 3.3). A refiner only computes changes; the CEGAR loop applies them.
 
 use std::collections::BTreeMap;
+use std::hash::BuildHasher;
 
 use cfa::{EdgeId, NodeId, Program};
+use rustc_hash::{FxBuildHasher, FxHashSet};
 
 use crate::arg::{Arg, ArgId};
 use crate::cx::{Cx, Stop};
@@ -148,11 +150,23 @@ impl Target {
 /// Detects that refinement makes no progress, as can happen with Cartesian abstraction (Wendler,
 /// 2010, section 5.1.2).
 #[derive(Debug, Default)]
-pub struct StallDetector(rustc_hash::FxHashSet<Vec<Step>>);
+pub struct StallDetector {
+    /// The paths that were refuted since a refinement has changed something.
+    unchanged: FxHashSet<Vec<Step>>,
+    /// The hashes of all refuted paths.
+    seen: FxHashSet<u64>,
+    /// The number of refinements since a path was new.
+    repeats: usize,
+}
 
 impl StallDetector {
+    /// The refinements without a new path that are tolerated: in any case, and for each known path.
+    const MIN_REPEATS: usize = 200;
+    const REPEATS_PER_PATH: usize = 4;
+
     /// Records a refuted path. Returns an unknown verdict if the path was refuted before and no
-    /// refinement has `changed` anything since.
+    /// refinement has `changed` anything since. So it does after a long run of known paths, in which
+    /// lazy refinement only restores the precisions that it has removed with their states.
     pub fn refuted(
         &mut self,
         program: &Program,
@@ -160,10 +174,13 @@ impl StallDetector {
         changed: bool,
     ) -> Option<Verdict> {
         let end = path.last().map_or(program.entry, |step| step.destination(program));
+        let is_new = self.seen.insert(FxBuildHasher.hash_one(&path));
+        self.repeats = if is_new { 0 } else { self.repeats + 1 };
+        let cycles = self.repeats > Self::MIN_REPEATS + Self::REPEATS_PER_PATH * self.seen.len();
         if changed {
-            self.0.clear();
+            self.unchanged.clear();
         }
-        (!changed && !self.0.insert(path)).then(|| {
+        (cycles || (!changed && !self.unchanged.insert(path))).then(|| {
             let detail = format!("refining the path to {} makes no progress", program.place(end));
             Verdict::Unknown(Reason::Imprecise(detail))
         })

@@ -8,14 +8,14 @@ use std::rc::Rc;
 use cfa_smt::Decoder;
 use cpa_core::{Arg, Handle, Statistics};
 use cpa_predicate::{
-    BlockOperator, BlockOptions, BlockPredicates, ImpactCovering, Manager, PredicateCpa,
-    PredicateOptions, PredicateReducer, PredicateRefiner, RefinerOptions, Representation, Scope,
-    Sharing, Strategy,
+    BlockOperator, BlockOptions, BlockPredicates, Computation, ImpactCovering, Manager,
+    PredicateCpa, PredicateOptions, PredicateReducer, PredicateRefiner, RefinerOptions,
+    Representation, Scope, Sharing, Strategy,
 };
 use smt_itp::{Portfolio, PortfolioConfig};
 
 use super::Assembly;
-use crate::config::{ForcedCoverings, PredicateMerge, Technique};
+use crate::config::{ForcedCoverings, PredicateMerge, Technique, Traversal};
 use crate::error::require;
 use crate::{Error, Task};
 
@@ -34,7 +34,11 @@ pub(super) fn install(task: &Task, assembly: &mut Assembly) -> Result<(), Error>
         handle = assembly.composite.add(cpa);
         reducers.add(handle, PredicateReducer::new(manager.clone(), relevant));
     } else {
-        let merge = config.predicate_merge == PredicateMerge::Abe;
+        // Depth first, a merge replaces the finished analysis of one path by that of a disjunction,
+        // which saves nothing and which Cartesian abstraction cannot express.
+        let is_depth_first = !config.use_rpo && config.traversal == Traversal::Dfs;
+        let keeps_paths = is_depth_first && config.computation == Computation::Cartesian;
+        let merge = config.predicate_merge == PredicateMerge::Abe && !keeps_paths;
         let options = PredicateOptions { merge, sat_check: config.sat_check };
         let cpa = PredicateCpa::with_options(manager.clone(), block_operator(task), options);
         handle = assembly.composite.add(cpa);

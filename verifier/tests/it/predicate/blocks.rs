@@ -171,3 +171,36 @@ int main(void) {
         assert!(matches!(found, Verdict::False(_)), "{sharing}: {found}");
     }
 }
+
+/// Tables 5.3 and 5.4: with larger blocks, Cartesian abstraction proves the locks in depth-first
+/// order. In reverse post-order it is too imprecise, which ends the analysis.
+#[test]
+fn cartesian_abstraction_on_locks() {
+    let locks = |count: u32| {
+        let each =
+            |line: &str| String::from_iter((0..count).map(|i| line.replace('#', &i.to_string())));
+        format!(
+            "{}int main(void) {{ {} while (__VERIFIER_nondet_int()) {{ {} {} {} }}
+             return 0; error: reach_error(); return 1; }}",
+            crate::HEADER,
+            each("int wanted# = __VERIFIER_nondet_int(), held#;"),
+            each("held# = 0;"),
+            each("if (wanted#) held# = 1;"),
+            each("if (wanted#) { if (held# != 1) goto error; held# = 0; }"),
+        )
+    };
+    let verdict = |count, threshold, is_sorted| {
+        let options = [
+            ("cpa.predicate.abstraction.computation", "CARTESIAN"),
+            ("cpa.predicate.blk.threshold", threshold),
+            ("analysis.traversal.useReversePostorder", is_sorted),
+        ];
+        check(&locks(count), "main", &options).verdict
+    };
+    for threshold in ["1", "4", "7", "10"] {
+        assert_eq!(verdict(3, threshold, "false"), Verdict::True, "{threshold}");
+    }
+    for count in 3..=5 {
+        assert!(verdict(count, "4", "true").to_string().contains("makes no progress"), "{count}");
+    }
+}
