@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Iterative-deepening k-induction (Beyer, Dangl and Wendler, 2018, Algorithm 3). Bounded model
 //! checking provides the base case and the forward condition; the step case is repeated whenever
-//! the invariants become stronger.
+//! the invariants become stronger. The data-flow analysis that refines them beside the induction may
+//! also prove the program by itself.
 
 use std::cell::RefCell;
 use std::collections::BTreeSet;
@@ -21,7 +22,7 @@ use cpa_predicate::Manager;
 use invgen::generators::octagons::encode_bounds;
 use invgen::generators::{CandidateGenerator, LoopContext};
 use invgen::houdini::Candidates;
-use invgen::{InvariantGenerator, Strategy, TransitionSystem, Unsupported};
+use invgen::{InvariantGenerator, SpareCore, Strategy, TransitionSystem, Unsupported};
 use smt::TermId;
 
 use crate::step_case::{errors_contain, holds, holds_algebraically};
@@ -110,6 +111,28 @@ impl KInduction {
         self
     }
 
+    /// Starts the data-flow analysis on a thread of its own, instead of interleaving it.
+    pub fn with_spare_core(mut self, core: SpareCore) -> Self {
+        if let Ok(generator) = &mut self.generator {
+            generator.context.data_flow.run_on(core);
+        }
+        self
+    }
+
+    /// Ignores proofs of the data-flow analysis, so that the solver has shown all exported
+    /// invariants to be inductive.
+    pub fn by_induction_only(mut self) -> Self {
+        if let Ok(generator) = &mut self.generator {
+            generator.accepts_proofs = false;
+        }
+        self
+    }
+
+    /// Whether the data-flow analysis has proved the program.
+    pub fn is_proved_by_data_flow(&self) -> bool {
+        self.generator.as_ref().is_ok_and(InvariantGenerator::has_proof)
+    }
+
     /// The transition system with its auxiliary invariants.
     ///
     /// # Errors
@@ -158,7 +181,8 @@ impl KInduction {
         }
     }
 
-    /// Whether the step case holds for `k`, strengthening the invariants as needed.
+    /// Whether the step case holds for `k`, strengthening the invariants as needed, or whether the
+    /// search for them yields a proof.
     fn step_case(&mut self, cx: &mut Cx, k: u32, method: Method) -> Result<bool, Stop> {
         let Ok(generator) = &mut self.generator else { return Ok(false) };
         if self.base.open().is_some() {
@@ -211,8 +235,8 @@ impl KInduction {
                     if stronger { Convergence::Converging } else { Convergence::Unknown };
                 cx.report(&Progress::Convergence(convergence));
             }
-            if !stronger {
-                return Ok(false);
+            if !stronger || generator.has_proof() {
+                return Ok(generator.has_proof());
             }
         }
     }
@@ -220,8 +244,12 @@ impl KInduction {
 
 impl Engine for KInduction {
     fn run(&mut self, cx: &mut Cx) -> Outcome {
-        let verdict =
-            self.search(cx).unwrap_or_else(|stop| Verdict::Unknown(Reason::Stopped(stop)));
+        let verdict = match self.search(cx) {
+            // A proof on the spare core interrupts the search.
+            Err(Stop::Cancelled) if self.is_proved_by_data_flow() => Verdict::True,
+            Err(stop) => Verdict::Unknown(Reason::Stopped(stop)),
+            Ok(verdict) => verdict,
+        };
         Outcome::conclude(verdict, Assurance::full(), Vec::new())
     }
 
@@ -238,20 +266,29 @@ impl Engine for KInduction {
             .with("Time for induction formula creation", self.times.formula)
             .with("Time for induction check", self.times.check)
             .with("Time for invariant generation", self.times.invariants);
-        if let Ok(system) = self.system() {
-            statistics = statistics.with("Number of cut points", system.steps.len());
+        if let Ok(InvariantGenerator { context, .. }) = &self.generator {
+            statistics = statistics
+                .with("Number of cut points", context.system.steps.len())
+                .and(context.data_flow.statistics())
+                .with("Number of data-flow proofs", usize::from(self.is_proved_by_data_flow()));
         }
         self.proved.into_iter().fold(statistics, |all, k| all.with("Step case held for k", k))
     }
 
     fn invariants(&mut self) -> Invariants {
         let mut invariants = Invariants::new();
-        if let (Some(_), Ok(system)) = (self.proved, self.system()) {
-            let Manager { terms, encoder, .. } = &*system.manager.borrow();
-            for (point, &known) in system.cutpoints.iter().zip(system.invariants()) {
-                let known = Decoder::new(terms, encoder, &mut invariants.exprs).conjuncts(known);
-                invariants.add_case(point.head, known);
-            }
+        let Ok(generator) = &self.generator else { return invariants };
+        let system = &generator.context.system;
+        let mut known = system.invariants().to_vec();
+        if self.proved.is_none() {
+            let Some(proof) = generator.proof() else { return invariants };
+            let terms = &mut system.manager.borrow_mut().terms;
+            known = proof.iter().map(|facts| terms.and_all(facts)).collect();
+        }
+        let Manager { terms, encoder, .. } = &*system.manager.borrow();
+        for (point, known) in system.cutpoints.iter().zip(known) {
+            let known = Decoder::new(terms, encoder, &mut invariants.exprs).conjuncts(known);
+            invariants.add_case(point.head, known);
         }
         invariants
     }

@@ -23,7 +23,7 @@
 //! | `cpa` | [`IntervalCpa`], for composite analyses |
 //! | `prover`, `fixpoint`, `zonotope_fixpoint`, `trace_partitioning` | [`IntervalProver`] |
 //! | `branch_and_bound`, `input_box` | [`BranchAndBound`] |
-//! | [`dataflow`], `set_state` | invariant candidates over interval sets and congruences |
+//! | [`dataflow`], `set_state` | continuously refined invariants over interval sets and congruences |
 
 mod affine;
 mod assume;

@@ -3,7 +3,7 @@
 //! variable, and order relations between compared variables. Memory and floats are unconstrained.
 
 use std::collections::BTreeMap;
-use std::rc::Rc;
+use std::sync::Arc;
 
 use cfa::{BinOp, CmpOp, Expr, ExprId, ExprKind, IntTy, Op, Program, UnOp, VarId};
 use cpa_core::evaluator::Evaluator;
@@ -18,7 +18,7 @@ const MAX_ORDERS: usize = 16;
 /// A set of values per variable.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct SetState {
-    values: BTreeMap<VarId, Rc<IntervalSet>>,
+    values: BTreeMap<VarId, Arc<IntervalSet>>,
     /// For a pair `(x, y)`, a lower bound of `y - x`: 0 or 1.
     orders: BTreeMap<(VarId, VarId), i128>,
     /// The most intervals per set.
@@ -35,23 +35,29 @@ impl SetState {
         self.values.iter().map(|(&var, values)| (var, &**values))
     }
 
+    /// The value of a variable, if it has only one.
+    pub(crate) fn constant(&self, var: VarId) -> Option<i128> {
+        self.values.get(&var)?.hull().as_constant()
+    }
+
     fn constrain(&mut self, program: &Program, var: VarId, values: IntervalSet) {
         if values == Interval::of_type(program.var(var).ty).into() {
             self.values.remove(&var);
         } else {
-            self.values.insert(var, Rc::new(values));
+            self.values.insert(var, Arc::new(values));
         }
     }
 
     pub(crate) fn leq(&self, other: &Self) -> bool {
-        let within = |(var, set): (_, &Rc<_>)| {
+        let within = |(var, set): (_, &Arc<_>)| {
             self.values.get(var).is_some_and(|own| own == set || own.leq(set))
         };
         other.values.iter().all(within)
             && other.orders.iter().all(|(pair, gap)| self.orders.get(pair) >= Some(gap))
     }
 
-    pub(crate) fn join(&self, program: &Program, other: &Self) -> Self {
+    /// An upper bound of two states.
+    pub fn join(&self, program: &Program, other: &Self) -> Self {
         self.combine(program, other, |a, b, _| a.join(b).coarsen(self.parts))
     }
 
@@ -65,7 +71,7 @@ impl SetState {
         let mut result = Self::top(self.parts);
         for (&var, own) in &self.values {
             match other.values.get(&var) {
-                Some(set) if set == own => result.values.extend([(var, Rc::clone(own))]),
+                Some(set) if set == own => result.values.extend([(var, Arc::clone(own))]),
                 Some(set) => result.constrain(program, var, f(own, set, program.var(var).ty)),
                 None => {}
             }
@@ -196,7 +202,7 @@ impl Environment for SetState {
 
     fn copy(&mut self, program: &Program, var: VarId, from: VarId) {
         self.havoc(program, var);
-        self.values.extend(self.values.get(&from).map(|values| (var, Rc::clone(values))));
+        self.values.extend(self.values.get(&from).map(|values| (var, Arc::clone(values))));
     }
 
     fn havoc(&mut self, _program: &Program, var: VarId) {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Guess-and-check invariant generation: untrusted generators propose candidates, and Houdini keeps
-//! a mutually inductive subset.
+//! a mutually inductive subset. The data-flow analysis among them may also prove a program by itself.
 //!
 //! ```
 //! # use std::{cell::RefCell, rc::Rc, sync::Arc};
@@ -16,7 +16,8 @@
 //!
 //! let system = invgen::TransitionSystem::new(&program, &targets, &manager).unwrap();
 //! let mut generator = invgen::InvariantGenerator::new(system, invgen::Strategy::Induction);
-//! assert!(generator.strengthen(&mut cpa_core::Cx::unlimited()).unwrap());
+//! while generator.strengthen(&mut cpa_core::Cx::unlimited()).unwrap() {}
+//! assert!(generator.has_proof());
 //! ```
 //!
 //! | Module | Contents |
@@ -25,6 +26,7 @@
 //! | `signature` | the inputs and outputs of recursive functions |
 //! | [`houdini`] | the fixpoint, quantifier instantiation, nonlinear arithmetic |
 //! | [`generators`] | intervals, octagons, function contracts |
+//! | `data_flow` | the interval analysis that is refined beside k-induction: [`DataFlow`] |
 //! | `templates` | scalar, polynomial and quantified array templates |
 //! | `schedule` | the order of generators: [`InvariantGenerator`] |
 //! | `sampling`, `observable` | random executions, and equations fitted to them |
@@ -32,6 +34,7 @@
 //! | `syntax`, `terms` | syntactic hints and term builders |
 
 mod cutpoints;
+mod data_flow;
 pub mod generators;
 pub mod houdini;
 mod memory;
@@ -45,6 +48,7 @@ mod templates;
 mod terms;
 
 pub use cutpoints::{Cutpoint, Cutpoints, Unsupported};
+pub use data_flow::{DataFlow, SpareCore};
 pub use houdini::instantiation::with_instances;
 pub use sampling::calls::{Activation, Activations, sample_calls};
 pub use schedule::{InvariantGenerator, Strategy};

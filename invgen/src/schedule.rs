@@ -2,9 +2,10 @@
 //! Runs the generators of loop invariants in order of increasing cost, each followed by Houdini.
 
 use cpa_core::{Cx, Stop};
-use cpa_interval::dataflow::PRECISIONS;
+use cpa_interval::dataflow::BASIC_ROUNDS;
 
-use crate::generators::intervals::Intervals;
+use crate::data_flow::DataFlow;
+use crate::generators::intervals::{Intervals, encode_round};
 use crate::generators::sampled::Sampled;
 use crate::generators::{Generators, LoopContext};
 use crate::houdini::Candidates;
@@ -16,9 +17,9 @@ use crate::system::TransitionSystem;
 pub enum Strategy {
     /// None.
     Nothing,
-    /// The interval analysis.
+    /// The interval analysis, refined without end.
     DataFlow,
-    /// The interval analysis and all sample-based generators.
+    /// The first rounds of the interval analysis, and all sample-based generators.
     Induction,
 }
 
@@ -30,13 +31,21 @@ pub struct InvariantGenerator {
     pub generators: Generators,
     /// The first generator's candidates before Houdini, and those that it has not dropped yet.
     pending: Option<(Candidates, Candidates)>,
+    /// Whether a proof by the data-flow analysis ends the generation, as it does by default.
+    pub accepts_proofs: bool,
 }
 
 impl InvariantGenerator {
     /// Schedules the generators of a strategy.
     pub fn new(system: TransitionSystem, strategy: Strategy) -> Self {
-        let context = LoopContext::new(system);
-        let [coarse, fine] = PRECISIONS.map(|precision| Box::new(Intervals(precision)));
+        let rounds = match strategy {
+            Strategy::Nothing => 0,
+            Strategy::DataFlow => u32::MAX,
+            Strategy::Induction => BASIC_ROUNDS,
+        };
+        let data_flow = DataFlow::new(&system.program, &system.targets, rounds);
+        let context = LoopContext::new(system, data_flow);
+        let [coarse, fine] = [const { Intervals::Next }; BASIC_ROUNDS as usize].map(Box::new);
         let mut generators: Generators = Vec::new();
         match strategy {
             Strategy::Nothing => {}
@@ -52,19 +61,39 @@ impl InvariantGenerator {
                 }
             }
         }
-        Self { context, generators, pending: None }
+        Self { context, generators, pending: None, accepts_proofs: true }
     }
 
-    /// Runs generators until the invariants change. Returns `false` if all are exhausted first.
+    /// Runs generators until the invariants change or there is a [proof](Self::proof). Returns
+    /// whether they have changed; if not, a later call may still find a new data-flow round.
     ///
     /// # Errors
     /// If the budget runs out; a later call resumes.
     pub fn strengthen(&mut self, cx: &mut Cx) -> Result<bool, Stop> {
         let before = self.context.system.invariants.clone();
-        while !self.generators.is_empty() && self.context.system.invariants == before {
+        if self.generators.is_empty()
+            && let Some(round) = self.context.data_flow.latest(cx)?
+        {
+            self.generators.push(Box::new(Intervals::Of(round)));
+        }
+        while !self.generators.is_empty()
+            && self.context.system.invariants == before
+            && !self.has_proof()
+        {
             self.advance(cx)?;
         }
         Ok(self.context.system.invariants != before)
+    }
+
+    /// Whether the data-flow analysis has proved the program by itself.
+    pub fn has_proof(&self) -> bool {
+        self.accepts_proofs && self.context.data_flow.proof().is_some()
+    }
+
+    /// The facts at each cut point in the proof of the data-flow analysis, if there is one.
+    pub fn proof(&self) -> Option<Candidates> {
+        let round = self.context.data_flow.proof().filter(|_| self.accepts_proofs)?;
+        Some(encode_round(&self.context.system, round))
     }
 
     /// Generates the candidates of the first generator or, if they exist, proves them.
@@ -84,7 +113,7 @@ impl InvariantGenerator {
         system.extend(cx, 1)?;
         system.entry.extend(cx, &system.cutpoints, 1)?;
         let mut candidates = self.generators[0].generate(cx, &mut self.context)?;
-        if candidates.is_empty() {
+        if candidates.is_empty() || self.has_proof() {
             self.generators.remove(0);
             return Ok(());
         }

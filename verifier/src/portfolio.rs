@@ -259,6 +259,7 @@ impl<'a, 'd> Portfolio<'a, 'd> {
 
     fn start_slice(&mut self, index: usize) -> Result<(), Error> {
         let stack = stack_size(self.runners.len());
+        let has_spare_core = self.cores > 1 && self.runners.len() == 1;
         let (runner, account) = (&mut self.runners[index], &mut self.accounts[index]);
         account.start_slice();
         if let Some(thread) = &runner.thread {
@@ -269,6 +270,7 @@ impl<'a, 'd> Portfolio<'a, 'd> {
             let gate = Gate::new(self.verifier.preemption, &self.heartbeat);
             let worker = Worker {
                 index,
+                has_spare_core,
                 stage: runner.stage.clone(),
                 problem: Arc::clone(&self.problem),
                 verifier: self.verifier.clone(),

@@ -10,6 +10,7 @@ use cfa::{NodeId, Program};
 use cfa_smt::Encoding;
 use cpa_predicate::region::Library;
 use cpa_predicate::{Manager, Settings};
+use invgen::SpareCore;
 
 use crate::config::BddChoice;
 use crate::{Config, Error, Observer};
@@ -26,18 +27,21 @@ pub struct Task {
     pub(crate) observer: Arc<dyn Observer>,
     /// Remarks for the user, shared with nested tasks.
     pub(crate) notes: Rc<RefCell<Vec<String>>>,
+    /// A core for the invariant generator of k-induction.
+    pub(crate) spare_core: Option<SpareCore>,
 }
 
 impl Task {
     /// A task without an observer.
     pub fn new(program: Arc<Program>, targets: BTreeSet<NodeId>, config: Config) -> Self {
-        Self { program, targets, config, observer: Arc::new(()), notes: Rc::default() }
+        let (observer, notes) = (Arc::new(()), Rc::default());
+        Self { program, targets, config, observer, notes, spare_core: None }
     }
 
     /// The same problem for the nested analysis that `option` names.
     pub(crate) fn nested(&self, option: &str, preset: &str) -> Result<Self, Error> {
         let config = Config::single_analysis(preset).map_err(|error| error.within(option))?;
-        Ok(Self { config, ..self.clone() })
+        Ok(Self { config, spare_core: None, ..self.clone() })
     }
 
     pub(crate) fn note(&self, text: String) {

@@ -86,15 +86,29 @@ fn invariants_include_the_first_visit_of_a_loop_head() {
 fn dataflow_finds_bounds_and_congruences() {
     let program = load("int i = 1; int main(void) { while (i < 1000) i += 4; check(i == 1001); }");
     let targets = program.targets(&Property::default_errors());
-    for precision in dataflow::PRECISIONS {
-        let states =
-            dataflow::analyse(&Cx::unlimited(), &program, &targets, precision).unwrap().unwrap();
-        let (_, state) = states.iter().find(|(at, _)| program.loops.is_head(at.1)).unwrap();
-        let (_, values) = state.iter().next().unwrap();
-        assert_eq!(
-            (values.hull().low, values.hull().high, values.congruence().modulus()),
-            (1, 1001, 4)
-        );
+    let mut refinement = dataflow::Refinement::new(program, targets);
+    let round = refinement.next_round(&Cx::unlimited()).unwrap().unwrap();
+    let (_, states) = round.heads.unwrap().pop_first().unwrap();
+    let (_, values) = states[0].iter().next().unwrap();
+    assert_eq!(
+        (values.hull().low, values.hull().high, values.congruence().modulus()),
+        (1, 1001, 4)
+    );
+    assert!(round.is_safe);
+}
+
+#[test]
+fn dataflow_is_refined_until_it_has_a_proof_or_is_exact() {
+    let text = "int main(void) { int mode = 0, lock = 0; while (__VERIFIER_nondet_int()) {
+        if (mode == 0) { lock = 1; mode = 1; } else { check(lock == VALUE); lock = 0; mode = 0; } } }";
+    for (value, expected) in [("1", [false, false, true]), ("0", [false, false, false])] {
+        let program = load(&text.replace("VALUE", value));
+        let targets = program.targets(&Property::default_errors());
+        let mut refinement = dataflow::Refinement::new(program, targets);
+        let rounds = std::iter::from_fn(|| refinement.next_round(&Cx::unlimited()).unwrap());
+        let mut proofs = Vec::from_iter(rounds.map(|round| round.is_safe));
+        let last = proofs.pop().unwrap();
+        assert_eq!([proofs[0], proofs.contains(&true), last], expected);
     }
 }
 

@@ -5,8 +5,8 @@
 use cfa::Program;
 use cfa::ir::CmpOp;
 use cpa_core::{Cx, Stop};
-use cpa_interval::dataflow::Precision;
-use cpa_interval::{SetState, dataflow};
+use cpa_interval::SetState;
+use cpa_interval::dataflow::Round;
 use cpa_predicate::Manager;
 use numeric::Interval;
 use smt::TermId;
@@ -17,21 +17,56 @@ use crate::houdini::Candidates;
 use crate::observable::Observable;
 use crate::system::TransitionSystem;
 
-/// The interval analysis at one precision.
-pub(crate) struct Intervals(pub(crate) Precision);
+/// With more states at a cut point, only their join is proposed.
+const MAX_CASES: usize = 64;
+
+/// The result of a round of the data-flow analysis.
+pub(crate) enum Intervals {
+    /// The next round, which is waited for.
+    Next,
+    /// A round that has been completed.
+    Of(Round),
+}
 
 impl CandidateGenerator for Intervals {
     fn generate(&mut self, cx: &Cx, context: &mut LoopContext) -> Result<Candidates, Stop> {
-        let TransitionSystem { program, targets, manager, cutpoints, .. } = &context.system;
-        let Some(found) = dataflow::analyse(cx, program, targets, self.0)? else {
-            return Ok(Vec::new());
-        };
-        let at_point = |point: &Cutpoint| match found.get(&(point.calls.clone(), point.head)) {
-            Some(env) => encode(&mut manager.borrow_mut(), program, env),
-            None => vec![TermId::FALSE],
-        };
-        Ok(cutpoints.iter().map(at_point).collect())
+        Ok(match self {
+            Self::Next => {
+                let round = context.data_flow.next(cx)?;
+                round.map_or_else(Vec::new, |round| encode_round(&context.system, &round))
+            }
+            Self::Of(round) => encode_round(&context.system, round),
+        })
     }
+}
+
+/// The facts at each cut point; no lists if the round has given up.
+pub(crate) fn encode_round(system: &TransitionSystem, round: &Round) -> Candidates {
+    let Some(heads) = &round.heads else { return Vec::new() };
+    let manager = &mut *system.manager.borrow_mut();
+    let at_point = |point: &Cutpoint| {
+        let states = heads.get(&(point.calls.clone(), point.head));
+        encode_union(manager, &system.program, states.map_or(&[], Vec::as_slice))
+    };
+    system.cutpoints.iter().map(at_point).collect()
+}
+
+/// The facts of the join of the states, and the disjunction of what each state adds to them.
+fn encode_union(manager: &mut Manager, program: &Program, states: &[SetState]) -> Vec<TermId> {
+    let Some(join) = states.iter().cloned().reduce(|all, state| all.join(program, &state)) else {
+        return vec![TermId::FALSE];
+    };
+    let mut facts = encode(manager, program, &join);
+    if (2..=MAX_CASES).contains(&states.len()) {
+        let mut cases = Vec::new();
+        for state in states {
+            let mut own = encode(manager, program, state);
+            own.retain(|fact| !facts.contains(fact));
+            cases.push(manager.terms.and_all(&own));
+        }
+        facts.push(manager.terms.or_all(&cases));
+    }
+    facts
 }
 
 fn encode(manager: &mut Manager, program: &Program, env: &SetState) -> Vec<TermId> {

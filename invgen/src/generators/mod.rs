@@ -10,6 +10,7 @@ use cfa::liveness::Current;
 use cfa_smt::Encoding;
 use cpa_core::{Cx, Stop};
 
+use crate::data_flow::DataFlow;
 use crate::houdini::Candidates;
 use crate::memory::layout::Layout;
 use crate::sampling::loops::{Sample, sample_loops};
@@ -42,6 +43,8 @@ pub trait CandidateGenerator<C = LoopContext> {
 pub struct LoopContext {
     /// The system, unrolled for at least one segment.
     pub system: TransitionSystem,
+    /// The analysis that runs beside the induction.
+    pub data_flow: DataFlow,
     layout: Layout,
     /// Liveness at the cut points; computed with the first samples of a program that has memory.
     current: Current,
@@ -51,10 +54,11 @@ pub struct LoopContext {
 }
 
 impl LoopContext {
-    pub(crate) fn new(system: TransitionSystem) -> Self {
+    pub(crate) fn new(system: TransitionSystem, data_flow: DataFlow) -> Self {
         Self {
             layout: Layout::of(&system.program),
             system,
+            data_flow,
             current: Current::default(),
             samples: None,
             preconditions: Vec::new(),

@@ -154,6 +154,7 @@ fn check(text: &str, stages: usize, random: &mut Pcg64Mcg) -> (bool, bool) {
     let mut cx = Cx::unlimited();
     let system = TransitionSystem::new(&program, &targets, &manager).expect("no recursion");
     let mut generator = InvariantGenerator::new(system, Strategy::Induction);
+    generator.accepts_proofs = false;
     generator.generators.truncate(stages);
     while generator.strengthen(&mut cx).expect("no limits") {}
     let system = &generator.context.system;

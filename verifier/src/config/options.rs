@@ -64,7 +64,7 @@ options! {
     /// The portfolio schedule: `default`, or a `.toml` file in the format of
     /// `verifier/schedules/default.toml`. With `none`, the other options describe one analysis.
     "analysis.schedule" schedule: Option<String> = "none";
-    /// How many stages run in parallel; 0 means one per core.
+    /// How many stages run in parallel; 0 means one per core. k-induction alone uses up to two.
     "analysis.cores" cores: u32 = "0";
     /// Presets to run in sequence until one has a verdict, each with an optional CPU time limit, as
     /// in `octagon-widening-cex:100s, octagon-refiner`. Overrides the schedule.
@@ -73,7 +73,7 @@ options! {
     /// refuted counterexample ends the analysis without a verdict.
     "counterexample.checker.config" cex_checker: Option<String> = "none";
     /// If states are merged and no checker is set, the CPU time in which bounded model checking
-    /// searches all paths to an abstract error state for an execution.
+    /// searches for an execution to an abstract error state; at most half of the time that is left.
     "counterexample.searchTime" cex_search_time: Option<Duration> = "2s";
     /// The entry function, used when the program is loaded.
     "analysis.entryFunction" entry_function: String = "main";
@@ -146,7 +146,7 @@ options! {
     "cpa.predicate.blk.functions" blk_functions: bool = "false";
     /// Abstract at control-flow joins.
     "cpa.predicate.blk.alwaysAtJoin" blk_at_join: bool = "false";
-    /// How states inside a block are merged.
+    /// How states inside a block are merged. Cartesian abstraction in depth-first order merges none.
     "cpa.predicate.merge" predicate_merge: PredicateMerge = "ABE";
     /// Check the satisfiability of a path at branches, when this many edges were added since the
     /// last check; 0 means never.

@@ -32,7 +32,7 @@ impl InductionProof {
         let heads = heads.collect();
         let targets = compact.targets(&super::loop_abstraction::property_of(program, targets));
         let task = Task { program: compact, targets, ..task.nested("loopabs", "kinduction")? };
-        let mut kind = super::k_induction(&task)?;
+        let mut kind = super::k_induction(&task)?.by_induction_only();
         let is_proved = *kind.run(cx).verdict() == Verdict::True;
         Ok(is_proved.then_some(Self { kind, heads }))
     }

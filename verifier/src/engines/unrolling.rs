@@ -54,6 +54,9 @@ pub fn k_induction(task: &Task) -> Result<KInduction, Error> {
         require(task.config.uses_only("octagon"), "invariantGeneration.config must be numerical")?;
         engine = engine.with_generator(Box::new(NumericalCandidates(task)));
     }
+    if let Some(core) = &task.spare_core {
+        engine = engine.with_spare_core(core.clone());
+    }
     if let Err(why) = engine.system() {
         task.note(format!("{why}, so nothing is proved by induction"));
     }

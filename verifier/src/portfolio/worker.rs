@@ -15,11 +15,12 @@ use cpa_core::{
     Budget, CancelToken, Convergence, Cx, Engine, Invariants, Outcome, Progress, Reason, Stop,
     Verdict,
 };
+use invgen::SpareCore;
 use smt::solver::ThreadClock;
 
 use super::Problem;
 use super::preemption::Gate;
-use crate::resources::{Meter, RunBudget, thread_time};
+use crate::resources::{Meter, RunBudget, stack_size, thread_time};
 use crate::schedule::Stage;
 use crate::{Error, StageReport, Task, Verifier};
 
@@ -68,6 +69,8 @@ impl Signals {
 
 pub(super) struct Worker {
     pub(super) index: usize,
+    /// Whether it is the only stage, on more than one core.
+    pub(super) has_spare_core: bool,
     pub(super) stage: Stage,
     pub(super) problem: Arc<Problem>,
     pub(super) verifier: Verifier,
@@ -109,6 +112,27 @@ impl Worker {
         if self.stage.config.loop_abstraction { original } else { program }
     }
 
+    /// A second thread for the engine, which may end the stage with a proof. Hence there is none for
+    /// loop abstraction, whose inner analyses do not decide the stage.
+    fn spare_core(&self) -> Option<SpareCore> {
+        let Stage { config, time_slice, .. } = &self.stage;
+        if !self.has_spare_core || time_slice.is_some() || config.loop_abstraction {
+            return None;
+        }
+        let meter = Arc::clone(&self.meter);
+        let budget = move || -> Box<dyn Budget> {
+            Box::new(StageBudget {
+                run: meter.attach(),
+                limit: None,
+                signals: Arc::default(),
+                gate: Arc::default(),
+                next_poll: Cell::new(Instant::now()),
+            })
+        };
+        let on_proof = self.signals.cancel.clone();
+        Some(SpareCore { stack_size: stack_size(2), budget: Arc::new(budget), on_proof })
+    }
+
     /// An engine for the targets that are open now.
     fn build(&self, task: &mut Task) -> Result<Box<dyn Engine>, Error> {
         task.targets = self.problem.facts.open();
@@ -127,6 +151,7 @@ impl Worker {
         let program = self.program();
         let mut task = Task::new(program.clone(), Default::default(), config.clone());
         task.observer = verifier.observer.clone();
+        task.spare_core = self.spare_core();
         let engine = engine.insert(self.build(&mut task)?);
         let (signals, observer) = (self.signals.clone(), verifier.observer.clone());
         let (stage, observed) = (name.clone(), program.clone());

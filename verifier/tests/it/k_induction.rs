@@ -282,3 +282,20 @@ fn realloc_adds_uninitialised_memory() {
     }
     assert!(answers(&body("q[0] != 1")).contains('T'));
 }
+
+#[test]
+fn the_data_flow_analysis_proves_a_program_by_itself() {
+    let text = format!(
+        "{HEADER}int main(void) {{ int x = 0; while (__VERIFIER_nondet_int()) if (x < 1000) x++;
+         if (x > 5000) reach_error(); }}"
+    );
+    let mut run = analysis(&text, "kinduction-dfInvariants", &[]);
+    assert_eq!(*run.run(&mut Cx::unlimited()).verdict(), Verdict::True);
+    assert_eq!((run.is_proved_by_data_flow(), run.proved()), (true, None));
+    let head = run.system().unwrap().cutpoints.iter().next().unwrap().head;
+    assert!(!run.invariants().at(head)[0].is_empty());
+
+    let mut run = analysis(&text, "kinduction-dfInvariants", &[]).by_induction_only();
+    assert_eq!(*run.run(&mut Cx::unlimited()).verdict(), Verdict::True);
+    assert_eq!((run.is_proved_by_data_flow(), run.proved()), (false, Some(1)));
+}

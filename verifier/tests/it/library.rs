@@ -234,3 +234,38 @@ fn errors_are_typed() {
     assert!(matches!(run(Verifier::new(contradictory)), Err(Error::Incompatible(_))));
     assert!(matches!(run(observed("value", |_| panic!("expected"))), Err(Error::Panic)));
 }
+
+#[test]
+fn k_induction_refines_its_invariants_on_a_second_core() {
+    // No k suffices, and neither does one interval for each variable.
+    let text = "int main(void) {
+        int mode = 0, lock = 0;
+        while (__VERIFIER_nondet_int()) {
+            if (mode == 0) { lock = 1; mode = 1; } else { lock = 0; mode = 0; }
+            while (__VERIFIER_nondet_int()) {}
+        }
+        if (mode == 1 && lock != 1) reach_error();
+    }";
+    for cores in ["1", "2"] {
+        let verifier =
+            Verifier::new(config("kinduction-dfInvariants", &[("analysis.cores", cores)]));
+        assert_eq!(verdicts(&verifier, text), "T", "{cores}");
+        assert_eq!(verdicts(&verifier, &text.replace("lock != 1", "lock == 1")), "F", "{cores}");
+    }
+}
+
+#[test]
+fn the_invariant_generator_ends_with_its_run() {
+    // The loop needs widening at every precision, so there is always another round.
+    let text = "int main(void) { unsigned s = 0;
+        for (unsigned i = 0; i < 1000000000; i++) s += 2; if (s == 2000000000) reach_error(); }";
+    let cancel = CancelToken::new();
+    let token = cancel.clone();
+    let mut verifier = observed("kinduction-dfInvariants", move |progress| {
+        if matches!(progress, Progress::Unrolled { bound: 8.. }) {
+            token.cancel();
+        }
+    });
+    verifier.config.cores = 2;
+    assert_stopped(verify(&verifier, text, &cancel), Stop::Cancelled);
+}

@@ -10,6 +10,7 @@ use algo_absint::{Analyser, PRECISIONS, Precision};
 use cfa::{Category, EdgeId, IntTy, MachineModel, Options, Program, Property};
 use cfa_interp::{Code, InputRequest, Inputs, Interpreter, Setup, Storage};
 use cpa_core::{Cx, Engine, Reason, Stop, Verdict};
+use cpa_interval::dataflow::Refinement;
 use rand::prelude::*;
 use rand_pcg::Pcg64Mcg;
 
@@ -212,4 +213,25 @@ fn bounded_model_checking_finds_executions() {
         }
     }
     assert!(found > 0);
+}
+
+#[test]
+fn the_data_flow_analysis_excludes_no_execution() {
+    let mut proofs = 0;
+    for Sample { seed, program, covered } in samples() {
+        let proves = |edge: EdgeId| {
+            let targets = BTreeSet::from([program.edge(edge).dst]);
+            let mut refinement = Refinement::new(Arc::clone(&program), targets);
+            let cx = Cx::new(Box::new(Fuel(150.into())), Default::default());
+            std::iter::from_fn(|| refinement.next_round(&cx).ok()?).any(|round| round.is_safe)
+        };
+        for &edge in covered.iter().step_by(covered.len() / 12 + 1) {
+            assert!(!proves(edge), "{}", describe(seed, &program, edge));
+        }
+        let mut uncovered = program.edge_ids().filter(|edge| {
+            matches!(program.edge(*edge).op, cfa::Op::Assume { .. }) && !covered.contains(edge)
+        });
+        proofs += usize::from(uncovered.next().is_some_and(proves));
+    }
+    assert!(proofs > 0);
 }

@@ -1,0 +1,188 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The continuously refined data-flow analysis beside k-induction (Beyer, Dangl and Wendler,
+//! *Boosting k-Induction with Continuously-Refined Invariants*, 2015).
+//!
+//! With a spare core it runs on a thread of its own. Otherwise it is interleaved with the induction
+//! and gets a share of the time. In both cases the induction waits for the basic rounds when it
+//! needs them, and takes later ones as they become available.
+
+use std::collections::BTreeSet;
+use std::sync::mpsc::{self, Receiver, RecvTimeoutError, Sender};
+use std::sync::{Arc, OnceLock};
+use std::thread::{self, JoinHandle};
+use std::time::Duration;
+
+use cfa::{NodeId, Program};
+use cpa_core::{Budget, CancelToken, Cx, Statistics, Stop};
+use cpa_interval::dataflow::{Refinement, Round};
+
+/// On one core, the rounds that are not waited for get this fraction of the time.
+const TIME_DIVISOR: u32 = 5;
+/// The wall time between two checks of the budget while a round is waited for.
+const WAIT_INTERVAL: Duration = Duration::from_millis(5);
+
+/// The means to run the analysis on another thread.
+#[derive(Clone)]
+pub struct SpareCore {
+    /// The stack size of the thread, in bytes.
+    pub stack_size: usize,
+    /// Called on the thread: a budget that charges it to the run and measures its own time.
+    pub budget: Arc<dyn Fn() -> Box<dyn Budget> + Send + Sync>,
+    /// Cancelled as soon as the analysis has a proof, to interrupt the induction.
+    pub on_proof: CancelToken,
+}
+
+/// The analysis, and the rounds that have not been taken yet.
+pub struct DataFlow {
+    /// `None` if the analysis is on its own thread or has ended.
+    producer: Option<Producer>,
+    thread: Option<(JoinHandle<()>, CancelToken)>,
+    rounds: Receiver<Report>,
+    /// The round that is a proof; it is set before the induction is interrupted.
+    proof: Arc<OnceLock<Round>>,
+    /// The number of rounds that have been taken.
+    taken: u32,
+    /// The time of the analysis up to the last round that was taken.
+    time: Duration,
+}
+
+/// A completed round, with the time of all rounds so far.
+struct Report {
+    round: Round,
+    time: Duration,
+}
+
+/// The side that computes.
+struct Producer {
+    program: Arc<Program>,
+    targets: BTreeSet<NodeId>,
+    /// Created with the first round, which many proofs do not need.
+    refinement: Option<Refinement>,
+    rounds_left: u32,
+    time: Duration,
+    rounds: Sender<Report>,
+    proof: Arc<OnceLock<Round>>,
+}
+
+impl Producer {
+    /// Computes and sends a round. Returns whether there may be another.
+    fn advance(&mut self, cx: &Cx) -> Result<bool, Stop> {
+        let begin = cx.elapsed();
+        let refinement = self
+            .refinement
+            .get_or_insert_with(|| Refinement::new(self.program.clone(), self.targets.clone()));
+        let round = refinement.next_round(cx);
+        self.time += cx.elapsed().saturating_sub(begin);
+        let Some(round) = round? else { return Ok(false) };
+        if round.is_safe {
+            self.proof.get_or_init(|| round.clone());
+        }
+        self.rounds_left -= 1;
+        let is_wanted = self.rounds.send(Report { round, time: self.time }).is_ok();
+        Ok(is_wanted && self.rounds_left > 0 && self.proof.get().is_none())
+    }
+}
+
+impl DataFlow {
+    /// An analysis of at most `max_rounds` rounds, which has not started.
+    pub(crate) fn new(program: &Arc<Program>, targets: &BTreeSet<NodeId>, max_rounds: u32) -> Self {
+        let ((sender, rounds), proof) = (mpsc::channel(), Arc::default());
+        let producer = (max_rounds > 0).then(|| Producer {
+            program: Arc::clone(program),
+            targets: targets.clone(),
+            refinement: None,
+            rounds_left: max_rounds,
+            time: Duration::ZERO,
+            rounds: sender,
+            proof: Arc::clone(&proof),
+        });
+        Self { producer, thread: None, rounds, proof, taken: 0, time: Duration::ZERO }
+    }
+
+    /// Moves the analysis to a thread, which ends with the last round, with its budget, or when
+    /// `self` is dropped. If no thread can be started, the analysis stays interleaved.
+    pub fn run_on(&mut self, core: SpareCore) {
+        let Some(producer) = self.producer.take() else { return };
+        let (cancel, (handover, received)) = (CancelToken::new(), mpsc::channel::<Producer>());
+        let builder = thread::Builder::new().name("invariants".into()).stack_size(core.stack_size);
+        let cancelled = cancel.clone();
+        let work = move || {
+            let Ok(mut producer) = received.recv() else { return };
+            let cx = Cx::new((core.budget)(), cancelled);
+            while producer.advance(&cx) == Ok(true) {}
+            if producer.proof.get().is_some() {
+                core.on_proof.cancel();
+            }
+        };
+        self.thread = builder.spawn(work).ok().map(|thread| (thread, cancel));
+        self.producer = handover.send(producer).err().map(|unsent| unsent.0);
+    }
+
+    /// The round that has proved the program safe, if there is one.
+    pub(crate) fn proof(&self) -> Option<&Round> {
+        self.proof.get()
+    }
+
+    /// Waits for the next round; `None` if there is none.
+    pub(crate) fn next(&mut self, cx: &Cx) -> Result<Option<Round>, Stop> {
+        self.advance(cx)?;
+        loop {
+            match self.rounds.recv_timeout(WAIT_INTERVAL) {
+                Ok(report) => return Ok(Some(self.take(report))),
+                Err(RecvTimeoutError::Disconnected) => return Ok(None),
+                Err(RecvTimeoutError::Timeout) => cx.check()?,
+            }
+        }
+    }
+
+    /// The most precise round that has not been taken, without waiting for one. An interleaved
+    /// analysis first uses the time that is due to it.
+    pub(crate) fn latest(&mut self, cx: &Cx) -> Result<Option<Round>, Stop> {
+        if let Some(producer) = &self.producer {
+            let share = cx.share((cx.elapsed() / TIME_DIVISOR).saturating_sub(producer.time));
+            while self.producer.is_some() && share.check().is_ok() && self.advance(&share).is_ok() {
+            }
+            cx.check()?;
+        }
+        let mut latest = None;
+        while let Ok(report) = self.rounds.try_recv() {
+            latest = Some(self.take(report));
+        }
+        Ok(latest)
+    }
+
+    /// Computes a round, if that is up to this thread.
+    fn advance(&mut self, cx: &Cx) -> Result<(), Stop> {
+        if let Some(producer) = &mut self.producer
+            && !producer.advance(cx)?
+        {
+            self.producer = None;
+        }
+        Ok(())
+    }
+
+    fn take(&mut self, Report { round, time }: Report) -> Round {
+        self.taken += 1;
+        self.time = time;
+        round
+    }
+
+    /// The rounds that were taken and their time.
+    pub fn statistics(&self) -> Statistics {
+        let time = self.producer.as_ref().map_or(self.time, |producer| producer.time);
+        Statistics::default()
+            .with("Number of data-flow rounds", self.taken)
+            .with("Time for data-flow analysis", time)
+            .with("Number of data-flow threads", usize::from(self.thread.is_some()))
+    }
+}
+
+impl Drop for DataFlow {
+    fn drop(&mut self) {
+        if let Some((thread, cancel)) = self.thread.take() {
+            cancel.cancel();
+            // A panic has been reported, and has only ended the rounds.
+            _ = thread.join();
+        }
+    }
+}
