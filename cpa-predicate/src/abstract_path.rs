@@ -5,11 +5,12 @@
 //! Dangl and Wendler, 2018, section 3.2.1). A block is the acyclic subgraph between two consecutive
 //! abstraction states.
 
+use cfa::{EdgeId, NodeId};
 use cpa_core::{Arg, ArgId, Handle, Step, Stop};
 use rustc_hash::FxHashMap;
 use smt::TermId;
 use smt::path::Stmt;
-use smt_itp::{BlockDag, DagEdge};
+use smt_itp::{BlockDag, CutHint, DagEdge, Hints};
 
 use crate::cpa::{PredicateCpa, PredicateState};
 use crate::manager::Manager;
@@ -21,21 +22,8 @@ pub(crate) struct Block {
     pub(crate) steps: Vec<Option<Step>>,
 }
 
-impl Block {
-    /// The steps of some path from the entry to the exit.
-    pub(crate) fn some_path(&self) -> Vec<Step> {
-        let (mut node, mut steps) = (self.dag.nodes - 1, Vec::new());
-        // Each edge comes after those that enter its source.
-        for (edge, step) in self.dag.edges.iter().zip(&self.steps).rev() {
-            if edge.to == node {
-                node = edge.from;
-                steps.extend(step);
-            }
-        }
-        steps.reverse();
-        steps
-    }
-}
+/// A location with its call stack.
+pub(crate) type Context = (NodeId, Vec<EdgeId>);
 
 /// A block consisting of one assumption.
 pub(crate) fn assumption(condition: TermId) -> BlockDag {
@@ -57,6 +45,36 @@ impl<'a> ArgView<'a> {
     /// The abstraction formula of a node as a term.
     pub(crate) fn term(self, manager: &mut Manager, node: ArgId) -> TermId {
         manager.formula_term(self.state(node).formula())
+    }
+
+    /// Numbers the contexts of consecutive abstraction states. The numbers are valid for the whole run.
+    pub(crate) fn contexts(self, manager: &mut Manager, nodes: &[ArgId]) -> Vec<u32> {
+        let Some(&last) = nodes.last() else { return Vec::new() };
+        let (path, mut calls, mut numbers) = (self.arg.path_to(last), Vec::new(), Vec::new());
+        for (at, &node) in path.nodes.iter().enumerate() {
+            if node == nodes[numbers.len()] {
+                let number =
+                    manager.contexts.insert_full((self.arg.location(node), calls.clone())).0;
+                numbers.push(u32::try_from(number).expect("fewer than 2^32 contexts"));
+            }
+            match path.steps.get(at) {
+                Some(&Step::Enter(call)) => calls.push(call),
+                Some(Step::Leave(_)) => _ = calls.pop(),
+                Some(Step::Edge(_)) | None => {}
+            }
+        }
+        numbers
+    }
+
+    /// The hints for a path that is cut at consecutive abstraction states.
+    pub(crate) fn hints(self, manager: &mut Manager, cuts: &[ArgId]) -> Hints {
+        let contexts = self.contexts(manager, cuts);
+        let hint = |(&node, location): (&ArgId, u32)| CutHint {
+            location,
+            is_loop_head: manager.encoder.program().loops.is_head(self.arg.location(node)),
+            known: self.state(node).tracked().iter().map(|&p| manager.predicates.atom(p)).collect(),
+        };
+        Hints { cuts: cuts.iter().zip(contexts).map(hint).collect() }
     }
 
     /// The blocks of an abstract path, preceded by an assumption of its first abstraction formula.

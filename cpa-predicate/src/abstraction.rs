@@ -11,6 +11,7 @@
 //! later abstractions of the same block, since evaluation is much cheaper than solving.
 
 use std::collections::BTreeSet;
+use std::time::Duration;
 
 use cpa_core::{Cx, Stop};
 use indexmap::IndexSet;
@@ -53,6 +54,10 @@ enum SlotValue {
 /// A predicate is ignored after this many unknown answers to queries about it alone.
 const MAX_TIMEOUTS: u32 = 2;
 
+/// The CPU time for a nonlinear query whose answer is dispensable. Rewriting refutes such a formula
+/// quickly or not at all, and a model can take any time.
+const NONLINEAR_TIMEOUT: Duration = Duration::from_millis(150);
+
 /// The capacity of each block's model cache.
 const MODELS_PER_BLOCK: usize = 4096;
 
@@ -78,6 +83,7 @@ struct AllSatQuery {
     atoms: Vec<TermId>,
     /// The values of the slots in the models found.
     found: IndexSet<Vec<bool>>,
+    timeout: Option<Duration>,
 }
 
 impl AllSatQuery {
@@ -137,7 +143,13 @@ impl Manager {
         if let Some(&known) = self.feasible.get(&block) {
             return Ok(known);
         }
-        let answer = self.check(cx, &[path.pc, start], &limits(cx), |_, _| {})?;
+        // Refinement decides it from the whole path, where more variables are constants.
+        let is_hard = start != Terms::tru() && smt_algebra::has_product(&self.terms, block);
+        let limits = if is_hard { limits(cx).at_most(NONLINEAR_TIMEOUT) } else { limits(cx) };
+        let answer = self.check(cx, &[path.pc, start], &limits, |_, _| {})?;
+        if answer.is_none() {
+            self.undecided.insert(block);
+        }
         Ok(self.cache_feasibility(block, answer))
     }
 
@@ -210,7 +222,12 @@ impl Manager {
         self.solver.assert(&self.terms, start);
         let mut contained = slots.clone();
         contained.push(block);
+        let mut timeout = self.settings.query_timeout;
+        if smt_algebra::has_product(&self.terms, start) {
+            timeout = timeout.map(|timeout| timeout.min(NONLINEAR_TIMEOUT));
+        }
         let mut query = AllSatQuery {
+            timeout,
             start: Evaluator::new(&self.terms, &[start]),
             slots: Evaluator::new(&self.terms, &slots),
             instances: self.terms.symbols_of_all(&contained).into_iter().collect(),
@@ -298,7 +315,7 @@ impl Manager {
         cx.check()?;
         self.stats.checks += 1;
 
-        let limits = Limits { timeout: self.settings.query_timeout, ..limits(cx) };
+        let limits = Limits { timeout: query.timeout, ..limits(cx) };
         let model = match self.solver.check(&mut self.terms, &[], &limits) {
             CheckResult::Sat(model) => {
                 Valuation::new(&self.terms, &model, query.instances.iter().copied())
@@ -398,7 +415,8 @@ impl Manager {
             while let Some(values) = query.found.get_index(next) {
                 next += 1;
                 let mut cube = self.regions.constant(true);
-                for &(number, slot, negated) in varying {
+                // From the bottom of the variable order, each literal adds one node.
+                for &(number, slot, negated) in varying.iter().rev() {
                     cube = self.regions.and_literal(cube, number, values[slot] != negated)?;
                 }
                 result = self.regions.or(result, cube)?;

@@ -359,20 +359,23 @@ impl Cpa for PredicateCpa {
         let (formula, tracked) = {
             let manager = &mut *self.manager.borrow_mut();
             manager.stats.count_end(end, state.length);
-            if end == BlockEnd::Target {
+            let (formula, tracked) = if end == BlockEnd::Target {
                 manager.stats.false_precision += 1;
                 let feasible = if self.options.sat_check > 0 {
-                    manager.branch_feasible(cx, state.formula, &state.path)?
+                    manager.branch_feasible(cx, state.formula, &state.path)
                 } else {
-                    manager.feasible(cx, state.formula, &state.path)?
+                    manager.feasible(cx, state.formula, &state.path)
                 };
-                (feasible.then(|| manager.top()), Rc::new([]) as Rc<[PredId]>)
+                let top = manager.top();
+                (feasible.map(|feasible| feasible.then_some(top)), Rc::new([]) as Rc<[PredId]>)
             } else {
                 let tracked = tracked(manager, precision, at.node, step, self.bam.as_deref());
-                (manager.abstraction(cx, state.formula, &state.path, &tracked)?, tracked)
-            }
+                (manager.abstraction(cx, state.formula, &state.path, &tracked), tracked)
+            };
+            // An abstraction that runs into the time limit counts too.
+            Times::add(&mut manager.stats.times.abstraction, cx, start);
+            (formula?, tracked)
         };
-        Times::add(&mut self.manager.borrow_mut().stats.times.abstraction, cx, start);
         Ok(match formula {
             Some(formula) => Adjusted::Keep(
                 self.abstraction_state(formula, Some(state), tracked),

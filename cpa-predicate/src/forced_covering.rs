@@ -8,10 +8,12 @@
 use std::cell::RefCell;
 use std::collections::BTreeSet;
 use std::rc::Rc;
+use std::time::Duration;
 
 use cpa_core::{Arg, ArgId, Cx, Forced, ForcedCovering, Handle, Stop, Strengthening};
 use smt::TermId;
-use smt_itp::{CutHint, Hints, PathQuery, PathResult, Portfolio};
+use smt::solver::Limits;
+use smt_itp::{Budget, PathQuery, PathResult, Portfolio};
 
 use crate::abstract_path::{ArgView, assumption};
 use crate::cpa::PredicateCpa;
@@ -23,11 +25,17 @@ use crate::stats::Times;
 /// which over-approximates the prefix.
 const MAX_STATEMENTS: u32 = 400;
 
+/// Forced covering only saves refinements, so it gets this time and one in `PARTS` parts of the run.
+/// Coverings that strengthen no other state are free.
+const ALLOWANCE: Duration = Duration::from_millis(100);
+const PARTS: u32 = 3;
+
 /// The forced-covering operator fcover^IMPACT.
 pub struct ImpactCovering {
     manager: Rc<RefCell<Manager>>,
     handle: Handle<PredicateCpa>,
     portfolio: Rc<RefCell<Portfolio>>,
+    budget: Budget,
 }
 
 impl ImpactCovering {
@@ -37,7 +45,7 @@ impl ImpactCovering {
         handle: Handle<PredicateCpa>,
         portfolio: Rc<RefCell<Portfolio>>,
     ) -> Self {
-        Self { manager, handle, portfolio }
+        Self { manager, handle, portfolio, budget: Budget::new(ALLOWANCE, PARTS) }
     }
 
     /// Strengthens `path` so that its last state implies `goal`. Requires that [`holds`] has proved
@@ -49,6 +57,7 @@ impl ImpactCovering {
         view: ArgView<'_>,
         path: &[ArgId],
         goal: TermId,
+        limits: &Limits,
     ) -> Result<Option<Vec<Strengthening>>, Stop> {
         let node = *path.last().expect("a path has nodes");
         let mut strengthener = Strengthener::new(view);
@@ -56,21 +65,9 @@ impl ImpactCovering {
             // There is one cut point for each state of the path.
             let mut blocks = view.blocks_from(manager, path)?;
             blocks.push(assumption(manager.terms.not(goal)));
-            let mut cuts = Vec::with_capacity(path.len());
-            for &node in path {
-                let location = u32::try_from(view.arg.location(node).index())
-                    .expect("fewer than 2^32 locations");
-                let holds = view.term(manager, node);
-                cuts.push(CutHint { location, holds, ..CutHint::default() });
-            }
-            let query = PathQuery { blocks };
-            let limits = limits(cx).at_most(ATTEMPT_TIMEOUT);
-            let result = self.portfolio.borrow_mut().solve(
-                &mut manager.terms,
-                &query,
-                &Hints { cuts },
-                &limits,
-            );
+            let (query, hints) = (PathQuery { blocks }, view.hints(manager, path));
+            let result =
+                self.portfolio.borrow_mut().solve(&mut manager.terms, &query, &hints, limits);
             cx.check()?;
             let PathResult::Infeasible(sequence) = result else { return Ok(None) };
             for (&between, &interpolant) in
@@ -95,10 +92,16 @@ impl ForcedCovering for ImpactCovering {
         node: ArgId,
         candidates: &[ArgId],
     ) -> Result<Option<Forced>, Stop> {
+        let Some(attempt) = self.budget.attempt() else { return Ok(None) };
         let start = cx.elapsed();
         let manager = &mut *self.manager.borrow_mut();
-        let answer =
-            self.search(cx, manager, ArgView { arg, handle: self.handle }, node, candidates);
+        let strengthened = manager.stats.strengthened;
+        let limits = attempt.within(&limits(cx).at_most(ATTEMPT_TIMEOUT));
+        let view = ArgView { arg, handle: self.handle };
+        let answer = self.search(cx, manager, view, node, candidates, &limits);
+        if !matches!(answer, Ok(Some(_))) || manager.stats.strengthened > strengthened + 1 {
+            self.budget.waste(attempt, attempt.elapsed());
+        }
         Times::add(&mut manager.stats.times.forced, cx, start);
         answer
     }
@@ -125,6 +128,7 @@ impl ImpactCovering {
         view: ArgView<'_>,
         node: ArgId,
         candidates: &[ArgId],
+        limits: &Limits,
     ) -> Result<Option<Forced>, Stop> {
         let to_node = view.abstraction_path(node);
         // Index of the nearest common ancestor in `to_node`, candidate, and its formula.
@@ -158,16 +162,19 @@ impl ImpactCovering {
             for &(ancestor, candidate, goal) in &choices {
                 let start =
                     if last_block_only { to_node.len() - 2 } else { ancestor.max(earliest) };
+                if limits.interrupted() {
+                    return Ok(None);
+                }
                 if ends.refute(&manager.terms, goal) {
                     continue;
                 }
                 let path = &to_node[start..];
-                if !holds(cx, manager, view, path, goal, &mut ends)? {
+                if !holds(cx, manager, view, path, goal, &mut ends, limits)? {
                     continue;
                 }
-                let first = sufficient_suffix(cx, manager, view, path, goal)?.unwrap_or(0);
+                let first = sufficient_suffix(cx, manager, view, path, goal, limits)?.unwrap_or(0);
                 if let Some(strengthened) =
-                    self.strengthened(cx, manager, view, &path[first..], goal)?
+                    self.strengthened(cx, manager, view, &path[first..], goal, limits)?
                 {
                     manager.stats.forced += 1;
                     return Ok(Some(Forced { by: candidate, strengthened }));

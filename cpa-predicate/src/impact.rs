@@ -11,10 +11,11 @@ use std::time::Duration;
 
 use cpa_core::{ArgId, Cx, Stop, Strengthening};
 use rustc_hash::FxHashMap;
+use smt::solver::Limits;
 use smt::{PathFormula, SymId, TermId, Terms, Value};
 
 use crate::abstract_path::ArgView;
-use crate::manager::{Manager, limits};
+use crate::manager::Manager;
 
 /// Collects strengthened states. Intermediate states carry their block's abstraction formula and
 /// are updated with it.
@@ -98,6 +99,7 @@ pub(crate) fn holds(
     path: &[ArgId],
     goal: TermId,
     ends: &mut EndStates,
+    limits: &Limits,
 ) -> Result<bool, Stop> {
     let start = view.term(manager, path[0]);
     let mut formula = PathFormula::empty();
@@ -116,8 +118,7 @@ pub(crate) fn holds(
 
     let values: Vec<(SymId, TermId)> =
         ends.symbols.iter().map(|&sym| (sym, formula.value(&mut manager.terms, sym))).collect();
-    let limits = limits(cx).at_most(ATTEMPT_TIMEOUT);
-    let answer = manager.check(cx, &[formula.pc, start, negated], &limits, |terms, model| {
+    let answer = manager.check(cx, &[formula.pc, start, negated], limits, |terms, model| {
         ends.add(terms, &values, model)
     })?;
     Ok(!manager.cache_feasibility(query, answer))
@@ -131,11 +132,20 @@ pub(crate) fn sufficient_suffix(
     view: ArgView<'_>,
     path: &[ArgId],
     goal: TermId,
+    limits: &Limits,
 ) -> Result<Option<usize>, Stop> {
     let last = path.len() - 1;
     let mut blocks = 1;
     while blocks < last {
-        if holds(cx, manager, view, &path[last - blocks..], goal, &mut EndStates::default())? {
+        if holds(
+            cx,
+            manager,
+            view,
+            &path[last - blocks..],
+            goal,
+            &mut EndStates::default(),
+            limits,
+        )? {
             return Ok(Some(last - blocks));
         }
         blocks += blocks.div_ceil(2);

@@ -7,13 +7,15 @@ use std::time::Duration;
 
 use cfa::Program;
 use cpa_core::{Cx, Step, Stop};
-use rustc_hash::FxHashMap;
+use indexmap::IndexSet;
+use rustc_hash::{FxHashMap, FxHashSet};
 use smt::path::PathFormula;
 use smt::solver::{CheckResult, Limits, Model, Recorded, Solver, TimeLeft, Timed};
 use smt::{TermId, Terms};
 use smt_bv::{LayeredSolver, Sums};
 use smt_z3::Z3Config;
 
+use crate::abstract_path::Context;
 use crate::formula::{Implications, Representation};
 use crate::model_cache::Valuation;
 use crate::precision::{Precision, PredId, Predicates};
@@ -87,6 +89,8 @@ pub struct Manager {
     /// Models of blocks by path condition.
     pub(crate) models: FxHashMap<TermId, Vec<Valuation>>,
     pub(crate) feasible: FxHashMap<TermId, bool>,
+    /// Blocks to targets whose feasibility the solver did not decide.
+    pub(crate) undecided: FxHashSet<TermId>,
     /// Created on first use by symbolic execution.
     pub(crate) branches: Option<IncrementalSolver>,
     /// The number of unknown answers per predicate.
@@ -95,6 +99,8 @@ pub struct Manager {
     pub(crate) implications: Implications,
     /// Predicates tracked in addition to each state's precision; see [`crate::Sharing`].
     pub(crate) shared: Precision,
+    /// The contexts of the cuts of abstract paths.
+    pub(crate) contexts: IndexSet<Context>,
     region_terms: FxHashMap<RegionId, TermId>,
     pub(crate) term_regions: FxHashMap<TermId, RegionId>,
 }
@@ -124,11 +130,13 @@ impl Manager {
             abstractions: FxHashMap::default(),
             models: FxHashMap::default(),
             feasible: FxHashMap::default(),
+            undecided: FxHashSet::default(),
             branches: None,
             hard: FxHashMap::default(),
             settings: Settings::default(),
             implications: Implications::default(),
             shared: Precision::default(),
+            contexts: IndexSet::new(),
             region_terms: FxHashMap::default(),
             term_regions: FxHashMap::default(),
         })

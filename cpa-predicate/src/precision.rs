@@ -90,15 +90,19 @@ impl Precision {
         all.into()
     }
 
-    /// This precision with more predicates in one scope.
-    pub fn with(&self, scope: Scope, predicates: impl IntoIterator<Item = PredId>) -> Self {
-        let mut scopes = (*self.scopes).clone();
-        let mut set = scopes.get(&scope).map(|set| (**set).clone()).unwrap_or_default();
-        set.extend(predicates);
-        if !set.is_empty() {
-            scopes.insert(scope, Rc::new(set));
+    /// Adds predicates to one scope. Clones share their parts until they change.
+    pub fn add(&mut self, scope: Scope, predicates: impl IntoIterator<Item = PredId>) {
+        for predicate in predicates {
+            if !self.scopes.get(&scope).is_some_and(|set| set.contains(&predicate)) {
+                let set = Rc::make_mut(&mut self.scopes).entry(scope).or_default();
+                Rc::make_mut(set).insert(predicate);
+            }
         }
-        Self { scopes: Rc::new(scopes) }
+    }
+
+    /// Equal for a precision and its unchanged clones.
+    pub(crate) fn address(&self) -> usize {
+        Rc::as_ptr(&self.scopes).addr()
     }
 
     /// Keeps the scopes and predicates that pass the filters.
@@ -122,13 +126,13 @@ impl Precision {
 
     /// The predicates of both precisions.
     pub fn union(&self, other: &Self) -> Self {
-        if Rc::ptr_eq(&self.scopes, &other.scopes) || other.scopes.is_empty() {
-            return self.clone();
+        let mut both = self.clone();
+        if !Rc::ptr_eq(&self.scopes, &other.scopes) {
+            for (scope, set) in other.iter() {
+                both.add(scope, set.iter().copied());
+            }
         }
-        other
-            .scopes
-            .iter()
-            .fold(self.clone(), |result, (&scope, set)| result.with(scope, set.iter().copied()))
+        both
     }
 
     /// The scopes with predicates, and their predicates.

@@ -16,12 +16,13 @@ use cfa::Program;
 use cfa::ids::NodeId;
 use cfa::ir::Op;
 use cpa_core::{Arg, ArgId, Counterexample, Cut, Cx, Handle, Refinement, Refiner, Stop};
+use rustc_hash::FxHashSet;
 use smt::{TermId, Terms};
-use smt_itp::{CutHint, Hints, PathQuery, PathResult, Portfolio, Witness};
+use smt_itp::{Hints, PathQuery, PathResult, Portfolio, Sequence, Witness};
 
 use crate::abstract_path::{ArgView, Block};
 use crate::cpa::PredicateCpa;
-use crate::impact::{Strengthener, sufficient_suffix};
+use crate::impact::{ATTEMPT_TIMEOUT, Strengthener, sufficient_suffix};
 use crate::manager::{Manager, limits};
 use crate::precision::{Precision, PredId, Scope, Sharing};
 use crate::stats::Times;
@@ -53,6 +54,9 @@ pub struct RefinerOptions {
     /// An interpolant with more atoms than this becomes a predicate as a whole, except in
     /// Cartesian abstraction.
     pub max_atoms: usize,
+    /// The same for invariants of the path program. They need no combination with other predicates
+    /// to be inductive, whereas their atoms would have to be enumerated in every iteration.
+    pub max_invariant_atoms: usize,
     /// Whether abstract counterexamples are also tried with more iterations of their loops.
     pub unwind: bool,
 }
@@ -65,6 +69,7 @@ impl Default for RefinerOptions {
             suffix: false,
             split_atoms: true,
             max_atoms: 32,
+            max_invariant_atoms: 8,
             unwind: false,
         }
     }
@@ -99,33 +104,11 @@ impl PredicateRefiner {
         portfolio: Rc<RefCell<Portfolio>>,
         options: RefinerOptions,
     ) -> Self {
-        Self { program, manager, handle, portfolio, options, unwinder: Unwinder::default() }
+        Self { program, manager, handle, portfolio, options, unwinder: Unwinder::new() }
     }
 
     fn view<'a>(&self, arg: &'a Arg) -> ArgView<'a> {
         ArgView { arg, handle: self.handle }
-    }
-
-    fn hints(&self, manager: &mut Manager, arg: &Arg, cuts: &[ArgId]) -> Hints {
-        let cuts = cuts
-            .iter()
-            .map(|&node| {
-                let location = arg.location(node);
-                let known = arg.state(node).get(self.handle).tracked();
-                // Along the path the abstraction of a state and a block imply the next one.
-                let holds = match self.options.strategy {
-                    Strategy::Predicate => Terms::tru(),
-                    Strategy::Impact | Strategy::Both => self.view(arg).term(manager, node),
-                };
-                CutHint {
-                    location: u32::try_from(location.index()).expect("fewer than 2^32 locations"),
-                    is_loop_head: manager.encoder.program().loops.is_head(location),
-                    known: known.iter().map(|&p| manager.predicates.atom(p)).collect(),
-                    holds,
-                }
-            })
-            .collect();
-        Hints { cuts }
     }
 
     fn solve(
@@ -152,20 +135,74 @@ impl PredicateRefiner {
         arg: &Arg,
         path: &[ArgId],
     ) -> Result<Option<Refinement>, Stop> {
-        let start = cx.elapsed();
-        let first = sufficient_suffix(cx, manager, self.view(arg), path, Terms::fls())?;
+        let (start, limits) = (cx.elapsed(), limits(cx).at_most(ATTEMPT_TIMEOUT));
+        let first = sufficient_suffix(cx, manager, self.view(arg), path, Terms::fls(), &limits)?;
         Times::add(&mut manager.stats.times.interpolation, cx, start);
         let Some(first) = first.filter(|first| first + 2 < path.len()) else { return Ok(None) };
         let path = &path[first..];
         let blocks = self.view(arg).blocks_from(manager, path)?;
-        let hints = self.hints(manager, arg, &path[..path.len() - 1]);
+        let hints = self.view(arg).hints(manager, &path[..path.len() - 1]);
         Ok(match self.solve(cx, manager, &PathQuery { blocks }, &hints)? {
-            PathResult::Infeasible(sequence) => {
+            PathResult::Infeasible(mut sequence) => {
                 // Skip the cut point directly after the assumption.
-                Some(self.spurious(cx, manager, arg, path, &sequence.interpolants[1..])?)
+                sequence.interpolants.remove(0);
+                Some(self.spurious(cx, manager, arg, path, &sequence)?)
             }
             PathResult::Feasible(_) | PathResult::Unknown(_) => None,
         })
+    }
+
+    /// Whether the target at the end of `path` is in the ARG only because the solver did not decide its
+    /// block. That is so if the state before implies the `last` interpolant; the block is then
+    /// recorded as infeasible.
+    fn was_undecided(
+        &self,
+        cx: &mut Cx,
+        manager: &mut Manager,
+        arg: &Arg,
+        path: &[ArgId],
+        last: TermId,
+    ) -> Result<bool, Stop> {
+        let &[.., before, target] = path else { return Ok(false) };
+        let (view, is_single_block) = (self.view(arg), path.len() == 2);
+        let start = view.term(manager, before);
+        let block = manager.terms.and(start, view.state(target).entry().pc);
+        if !is_single_block && !manager.undecided.contains(&block) {
+            return Ok(false);
+        }
+        let is_refuted = manager.implied(cx, start, last)?;
+        if is_refuted {
+            manager.cache_feasibility(block, Some(false));
+        }
+        Ok(is_refuted)
+    }
+
+    /// An execution of `path` with further iterations of a loop, if the search is enabled and finds
+    /// one in its share of the time.
+    fn unwound(
+        &mut self,
+        cx: &Cx,
+        manager: &mut Manager,
+        arg: &Arg,
+        path: &[ArgId],
+        blocks: &[Block],
+    ) -> Option<Counterexample> {
+        if !self.options.unwind {
+            return None;
+        }
+        let contexts = self.view(arg).contexts(manager, &path[1..]);
+        let solver = (&mut manager.terms, &mut *self.portfolio.borrow_mut());
+        let (order, witness) = self.unwinder.search(cx, solver, blocks, &contexts)?;
+        let blocks = Vec::from_iter(order.into_iter().map(|at| &blocks[at]));
+        Some(self.counterexample(manager, &blocks, &witness))
+    }
+
+    /// An execution of consecutive blocks, if one is found quickly.
+    fn confirm(&self, cx: &Cx, manager: &mut Manager, blocks: &[&Block]) -> Option<Counterexample> {
+        let query = PathQuery { blocks: blocks.iter().map(|block| block.dag.clone()).collect() };
+        let limits = limits(cx).at_most(ATTEMPT_TIMEOUT);
+        let witness = self.portfolio.borrow_mut().witness(&mut manager.terms, &query, &limits);
+        Some(self.counterexample(manager, blocks, &witness.ok()??))
     }
 
     fn counterexample(
@@ -192,17 +229,27 @@ impl PredicateRefiner {
         manager.encoder.counterexample(&mut manager.terms, steps, &inputs, &initial)
     }
 
-    /// The predicates of an interpolant: its atoms, or itself if it is not to be split or has too
-    /// many.
-    fn predicates(&self, manager: &mut Manager, interpolant: TermId, split: bool) -> Vec<PredId> {
+    /// The predicates of an interpolant: its atoms, or itself if it has more than `most`.
+    fn predicates(&self, manager: &mut Manager, interpolant: TermId, most: usize) -> Vec<PredId> {
         if interpolant == Terms::fls() {
             return vec![manager.predicates.intern(interpolant)];
         }
         let atoms = manager.terms.atoms(interpolant);
-        let too_many = atoms.len() > self.options.max_atoms && !is_cartesian(manager);
-        let whole = !atoms.is_empty() && (!split || too_many);
-        let chosen = if whole { vec![interpolant] } else { atoms };
+        let chosen = if atoms.len() > most { vec![interpolant] } else { atoms };
         chosen.into_iter().map(|atom| manager.predicates.intern(atom)).collect()
+    }
+
+    /// The most atoms into which an interpolant of a sequence is split.
+    fn most_atoms(&self, manager: &Manager, sequence: &Sequence) -> usize {
+        if !self.options.split_atoms {
+            0
+        } else if is_cartesian(manager) {
+            usize::MAX
+        } else if sequence.is_invariant {
+            self.options.max_invariant_atoms
+        } else {
+            self.options.max_atoms
+        }
     }
 
     fn scope(&self, location: NodeId) -> Scope {
@@ -220,17 +267,30 @@ impl PredicateRefiner {
         manager: &mut Manager,
         arg: &Arg,
         cuts: &[ArgId],
-        interpolants: &[TermId],
+        sequence: &Sequence,
     ) -> Refinement {
-        let mut tracked = self.track(manager, arg, cuts, interpolants, self.options.split_atoms);
+        let (interpolants, most) = (&sequence.interpolants, self.most_atoms(manager, sequence));
+        let mut tracked = self.track(manager, arg, cuts, interpolants, most);
         if tracked.first_new.is_none() && !is_cartesian(manager) {
-            tracked = self.track(manager, arg, cuts, interpolants, false);
+            tracked = self.track(manager, arg, cuts, interpolants, 0);
         }
         // Without a new predicate the counterexample recurs, which the CEGAR loop detects.
         let pivot = tracked.first_new.or(tracked.first).or(cuts.first().copied());
-        let precisions = vec![self.handle.precision(tracked.precision)];
-        let cuts = pivot.map(|pivot| Cut { pivot, precisions });
+        let cuts = pivot.map(|pivot| {
+            let precision = self.with_subtree(arg, pivot, tracked.precision);
+            Cut { pivot, precisions: vec![self.handle.precision(precision)] }
+        });
         Refinement::Spurious { cuts: cuts.into_iter().collect() }
+    }
+
+    /// Adds the predicates that were found for other paths through the pivot. Its subtree is removed,
+    /// and they would have to be found again.
+    fn with_subtree(&self, arg: &Arg, pivot: ArgId, precision: Precision) -> Precision {
+        let subtree = arg.reachable(&[pivot]).into_iter();
+        let all = subtree.map(|node| arg.precision(node).get(self.handle));
+        let mut seen = FxHashSet::default();
+        all.filter(|other| seen.insert(other.address()))
+            .fold(precision, |all, other| all.union(other))
     }
 
     /// Tracks the predicates of the interpolants.
@@ -240,16 +300,16 @@ impl PredicateRefiner {
         arg: &Arg,
         cuts: &[ArgId],
         interpolants: &[TermId],
-        split: bool,
+        most_atoms: usize,
     ) -> RefinedPrecision {
         let mut precision = cuts
             .last()
             .map(|&node| arg.precision(node).get(self.handle).clone())
             .unwrap_or_default();
         let found: Vec<Vec<PredId>> =
-            interpolants.iter().map(|&term| self.predicates(manager, term, split)).collect();
+            interpolants.iter().map(|&term| self.predicates(manager, term, most_atoms)).collect();
         for (&node, predicates) in cuts.iter().zip(&found) {
-            precision = precision.with(self.scope(arg.location(node)), predicates.iter().copied());
+            precision.add(self.scope(arg.location(node)), predicates.iter().copied());
         }
         self.share(manager, arg, cuts, &found);
         let is_new = |node: ArgId, predicates: &[PredId]| {
@@ -280,8 +340,7 @@ impl PredicateRefiner {
             return;
         }
         for (&node, predicates) in cuts.iter().zip(found) {
-            manager.shared =
-                manager.shared.with(self.scope(arg.location(node)), predicates.iter().copied());
+            manager.shared.add(self.scope(arg.location(node)), predicates.iter().copied());
         }
     }
 
@@ -291,16 +350,16 @@ impl PredicateRefiner {
         manager: &mut Manager,
         arg: &Arg,
         path: &[ArgId],
-        interpolants: &[TermId],
+        sequence: &Sequence,
     ) -> Result<Refinement, Stop> {
-        let cuts = &path[1..path.len() - 1];
+        let (cuts, interpolants) = (&path[1..path.len() - 1], &sequence.interpolants);
         if self.options.strategy == Strategy::Predicate {
-            return Ok(self.new_predicates(manager, arg, cuts, interpolants));
+            return Ok(self.new_predicates(manager, arg, cuts, sequence));
         }
         if self.options.strategy == Strategy::Both {
-            let split = self.options.split_atoms;
+            let most = self.most_atoms(manager, sequence);
             let found: Vec<_> =
-                interpolants.iter().map(|&term| self.predicates(manager, term, split)).collect();
+                interpolants.iter().map(|&term| self.predicates(manager, term, most)).collect();
             self.share(manager, arg, cuts, &found);
         }
         let mut strengthener = Strengthener::new(self.view(arg));
@@ -333,7 +392,8 @@ impl Refiner for PredicateRefiner {
 
     fn refine(&mut self, cx: &mut Cx, arg: &Arg, target: ArgId) -> Result<Refinement, Stop> {
         let path = self.view(arg).abstraction_path(target);
-        let manager = &mut *self.manager.borrow_mut();
+        let shared = Rc::clone(&self.manager);
+        let manager = &mut *shared.borrow_mut();
         manager.stats.refinements += 1;
         manager.stats.max_path = manager.stats.max_path.max(path.len() - 1);
         if path.len() == 1 {
@@ -351,15 +411,10 @@ impl Refiner for PredicateRefiner {
             blocks.push(self.view(arg).block(manager, pair[0], pair[1])?);
         }
         let cuts = &path[1..path.len() - 1];
-        let hints = self.hints(manager, arg, cuts);
+        let hints = self.view(arg).hints(manager, cuts);
         let query = PathQuery { blocks: blocks.iter().map(|block| block.dag.clone()).collect() };
-        if self.options.unwind {
-            let ends = Vec::from_iter(path[1..].iter().map(|&node| arg.location(node)));
-            let solver = (&mut manager.terms, &mut *self.portfolio.borrow_mut());
-            if let Some((order, witness)) = self.unwinder.search(cx, solver, &blocks, &ends) {
-                let blocks = Vec::from_iter(order.into_iter().map(|at| &blocks[at]));
-                return Ok(Refinement::Feasible(self.counterexample(manager, &blocks, &witness)));
-            }
+        if let Some(counterexample) = self.unwound(cx, manager, arg, &path, &blocks) {
+            return Ok(Refinement::Feasible(counterexample));
         }
         let result = self.solve(cx, manager, &query, &hints)?;
         match result {
@@ -368,12 +423,24 @@ impl Refiner for PredicateRefiner {
                 Ok(Refinement::Feasible(self.counterexample(manager, &blocks, &witness)))
             }
             PathResult::Infeasible(sequence) => {
-                if cuts.is_empty() {
-                    // A single block, whose earlier feasibility check returned unknown.
+                if let Some(order) = sequence.unwinding.as_ref().filter(|_| self.options.unwind) {
+                    let unwound = Vec::from_iter(order.iter().map(|&at| &blocks[at]));
+                    if let Some(counterexample) = self.confirm(cx, manager, &unwound) {
+                        return Ok(Refinement::Feasible(counterexample));
+                    }
+                }
+                // The time of the interpolation has earned the search some more.
+                if !sequence.is_invariant
+                    && let Some(counterexample) = self.unwound(cx, manager, arg, &path, &blocks)
+                {
+                    return Ok(Refinement::Feasible(counterexample));
+                }
+                let last = sequence.interpolants.last().copied().unwrap_or(Terms::tru());
+                if self.was_undecided(cx, manager, arg, &path, last)? {
                     let cut = Cut { pivot: target, precisions: Vec::new() };
                     return Ok(Refinement::Spurious { cuts: vec![cut] });
                 }
-                self.spurious(cx, manager, arg, &path, &sequence.interpolants)
+                self.spurious(cx, manager, arg, &path, &sequence)
             }
             PathResult::Unknown(reason) => Err(Stop::GaveUp(reason)),
         }

@@ -9,11 +9,10 @@
 use std::ops::Range;
 use std::time::Duration;
 
-use cfa::{EdgeId, NodeId};
-use cpa_core::{Cx, Step};
+use cpa_core::Cx;
 use rustc_hash::FxHashMap;
 use smt::Terms;
-use smt_itp::{PathQuery, Portfolio, Witness};
+use smt_itp::{Budget, PathQuery, Portfolio, Witness};
 
 use crate::abstract_path::Block;
 use crate::manager::limits;
@@ -25,16 +24,11 @@ const MAX_STATEMENTS: usize = 50_000;
 /// The CPU time for the first query; it doubles when it does not suffice.
 const FIRST_TIMEOUT: Duration = Duration::from_millis(100);
 
-/// A location with its call stack.
-type Context = (NodeId, Vec<EdgeId>);
-
 /// The progress of the search.
-#[derive(Default)]
 pub(crate) struct Unwinder {
     /// By the contexts of a cycle and of the rest of the path.
-    tried: FxHashMap<(Vec<Context>, Vec<Context>), Tried>,
-    started: Option<Duration>,
-    spent: Duration,
+    tried: FxHashMap<(Vec<u32>, Vec<u32>), Tried>,
+    budget: Budget,
 }
 
 #[derive(Default)]
@@ -45,24 +39,25 @@ struct Tried {
 }
 
 impl Unwinder {
+    pub(crate) fn new() -> Self {
+        Unwinder { tried: FxHashMap::default(), budget: Budget::new(Duration::ZERO, SHARE) }
+    }
+
     /// A feasible unwinding of the last cycle of a path, as positions in `blocks`, with its witness.
-    /// `ends` has the location after each block.
+    /// `contexts` has the context after each block.
     pub(crate) fn search(
         &mut self,
         cx: &Cx,
         (terms, portfolio): (&mut Terms, &mut Portfolio),
         blocks: &[Block],
-        ends: &[NodeId],
+        contexts: &[u32],
     ) -> Option<(Vec<usize>, Witness)> {
-        let (start, contexts) = (cx.elapsed(), contexts(blocks, ends));
-        let total = start.saturating_sub(*self.started.get_or_insert(start));
-        let cycle = last_cycle(&contexts)?;
+        let (cycle, attempt) = (last_cycle(contexts)?, self.budget.attempt()?);
         let key = (contexts[cycle.clone()].to_vec(), contexts[cycle.end..].to_vec());
         let (tried, mut order) =
             (self.tried.entry(key).or_default(), Vec::from_iter(0..blocks.len()));
-        let allowed = (total.saturating_sub(self.spent) / (SHARE - 1)).saturating_sub(self.spent);
         let mut found = None;
-        while found.is_none() && cx.check().is_ok() && cx.elapsed() < start + allowed {
+        while found.is_none() && cx.check().is_ok() && !attempt.is_over() {
             order.splice(cycle.end..cycle.end, cycle.clone());
             if order.iter().map(|&at| blocks[at].steps.len()).sum::<usize>() > MAX_STATEMENTS {
                 break;
@@ -81,29 +76,13 @@ impl Unwinder {
                 }
             }
         }
-        self.spent += cx.elapsed().saturating_sub(start);
+        self.budget.charge(attempt.elapsed());
         Some((order, found?))
     }
 }
 
-/// The context after each block.
-fn contexts(blocks: &[Block], ends: &[NodeId]) -> Vec<Context> {
-    let mut calls = Vec::new();
-    let after = |(block, &end): (&Block, &NodeId)| {
-        for step in block.some_path() {
-            match step {
-                Step::Enter(call) => calls.push(call),
-                Step::Leave(_) => _ = calls.pop(),
-                Step::Edge(_) => {}
-            }
-        }
-        (end, calls.clone())
-    };
-    blocks.iter().zip(ends).map(after).collect()
-}
-
 /// The positions of the last blocks that lead from a context back to it.
-fn last_cycle(contexts: &[Context]) -> Option<Range<usize>> {
+fn last_cycle(contexts: &[u32]) -> Option<Range<usize>> {
     (0..contexts.len()).rev().find_map(|last| {
         let before = contexts[..last].iter().rposition(|other| *other == contexts[last])?;
         Some(before + 1..last + 1)

@@ -57,5 +57,5 @@ pub(crate) fn check(
             Violation::Unknown(why) => return Err(Rejection::Unknown { block, why }),
         }
     }
-    Ok(Sequence { interpolants: proposal.to_vec(), engine })
+    Ok(Sequence { interpolants: proposal.to_vec(), engine, is_invariant: false, unwinding: None })
 }

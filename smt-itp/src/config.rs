@@ -8,40 +8,28 @@ use smt_z3::{Z3Config, Z3Logic};
 /// The engines.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum EngineKind {
-    /// IC3/PDR along the path.
+    /// Invariants of the path program, by Houdini.
+    Invariants,
+    /// IC3/PDR on the path program.
     Ic3,
     /// Weakest preconditions of a slice.
     Newton,
     /// Weakest preconditions of single blocks, generalised at every cut.
     Stepwise,
-    /// Invariants of the path program.
-    Invariants,
-    /// Conjunctions and Boolean combinations of candidate atoms.
-    Candidates,
-    /// Constants and equalities from the symbolic store.
-    Strongest,
 }
 
 impl EngineKind {
     /// All engines in their default order. [`EngineKind::Stepwise`] leads on paths without a loop.
-    pub const ALL: [EngineKind; 6] = [
-        EngineKind::Invariants,
-        EngineKind::Ic3,
-        EngineKind::Newton,
-        EngineKind::Candidates,
-        EngineKind::Strongest,
-        EngineKind::Stepwise,
-    ];
+    pub const ALL: [EngineKind; 4] =
+        [EngineKind::Invariants, EngineKind::Ic3, EngineKind::Newton, EngineKind::Stepwise];
 
     /// The name in statistics and configurations.
     pub fn name(self) -> &'static str {
         match self {
-            EngineKind::Ic3 => "ic3",
-            EngineKind::Newton => "newton",
-            EngineKind::Stepwise => "stepwise",
             EngineKind::Invariants => "invariants",
-            EngineKind::Candidates => "candidates",
-            EngineKind::Strongest => "sp",
+            EngineKind::Ic3 => "ic3",
+            EngineKind::Stepwise => "stepwise",
+            EngineKind::Newton => "newton",
         }
     }
 
@@ -62,8 +50,10 @@ pub struct PortfolioConfig {
     pub simplify_attempts: usize,
     /// This many atoms at a location that differ only in constants indicate divergence.
     pub family: usize,
-    /// How many more engines run after a diverging sequence.
-    pub alternatives: usize,
+    /// CPU time that each engine may waste, besides its share of the run.
+    pub engine_allowance: Duration,
+    /// The same for IC3's search for a fixpoint.
+    pub fixpoint_allowance: Duration,
     /// The logic of all formulas; `None` selects the general solver.
     pub logic: Option<Z3Logic>,
     /// CPU time per solver call that an engine depends on.
@@ -79,7 +69,8 @@ impl Default for PortfolioConfig {
             core_attempts: 8,
             simplify_attempts: 12,
             family: 3,
-            alternatives: 3,
+            engine_allowance: Duration::from_secs(1),
+            fixpoint_allowance: Duration::from_millis(400),
             logic: None,
             engine_timeout: Duration::from_secs(10),
             attempt_timeout: Duration::from_millis(500),

@@ -75,12 +75,12 @@ pub(crate) fn growth(task: &mut Task<'_>, cuts: &[TermId], family: usize) -> Gro
 }
 
 /// The subterms of a path's conditions and the constants of its assignments.
-struct Vocabulary {
+pub(crate) struct Vocabulary {
     terms: BTreeSet<TermId>,
 }
 
 impl Vocabulary {
-    fn new(task: &Task<'_>) -> Self {
+    pub(crate) fn new(task: &Task<'_>) -> Self {
         let (mut conditions, mut values) = (BTreeSet::new(), BTreeSet::new());
         for (_, _, stmt) in task.path.edges() {
             match stmt {
@@ -98,7 +98,7 @@ impl Vocabulary {
     }
 
     /// Whether all non-variable subterms of an atom's operands are in the vocabulary.
-    fn covers(&self, terms: &Terms, atom: TermId) -> bool {
+    pub(crate) fn covers(&self, terms: &Terms, atom: TermId) -> bool {
         let sides = terms.get(atom).children();
         terms
             .post_order(&sides, |_| false)

@@ -128,7 +128,7 @@ fn by_variable(terms: &Terms, literals: &[TermId]) -> BTreeMap<SymId, Vec<TermId
 }
 
 /// The leaves of an if-then-else tree, if they are a few constants.
-pub(crate) fn constant_leaves(terms: &Terms, value: TermId) -> Option<Vec<TermId>> {
+fn constant_leaves(terms: &Terms, value: TermId) -> Option<Vec<TermId>> {
     let mut leaves = Vec::new();
     let mut stack = vec![value];
     let mut seen = rustc_hash::FxHashSet::default();

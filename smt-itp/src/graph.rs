@@ -138,22 +138,6 @@ pub(crate) fn extend(
     start: PathFormula,
     inputs: &mut Vec<(usize, TermId)>,
 ) -> Option<PathFormula> {
-    extend_by(terms, dag, graph, graph.deterministic, start, inputs, &mut |e| {
-        dag.edges[e as usize].stmt
-    })
-}
-
-/// Like [`extend`], with `stmt` supplying each edge's statement. `exclusive` promises deterministic
-/// branching.
-pub(crate) fn extend_by(
-    terms: &mut Terms,
-    dag: &BlockDag,
-    graph: &Graph,
-    exclusive: bool,
-    start: PathFormula,
-    inputs: &mut Vec<(usize, TermId)>,
-    stmt: &mut dyn FnMut(u32) -> Stmt,
-) -> Option<PathFormula> {
     let mut at: Vec<Option<PathFormula>> = vec![None; dag.nodes as usize];
     at[0] = Some(start);
     for node in 0..dag.nodes - 1 {
@@ -163,7 +147,7 @@ pub(crate) fn extend_by(
         for &e in others.iter().chain([last]) {
             let mut next = if e == *last { here.take() } else { here.clone() }
                 .expect("taken by the last edge only");
-            let stmt = stmt(e);
+            let stmt = dag.edges[e as usize].stmt;
             next.apply(terms, &stmt);
             if next.pc == TermId::FALSE {
                 continue;
@@ -173,7 +157,7 @@ pub(crate) fn extend_by(
             }
             let target = dag.edges[e as usize].to as usize;
             at[target] = Some(match at[target].take() {
-                Some(there) => there.merge(terms, &next, exclusive),
+                Some(there) => there.merge(terms, &next, graph.deterministic),
                 None => next,
             });
         }

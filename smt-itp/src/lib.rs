@@ -21,20 +21,17 @@
 //! assert_eq!(sequence.interpolants, [terms.eq(x, zero)]);
 //! ```
 //!
-//! * Driver: `portfolio`, `feasibility`, `checker`, `simplify`, `divergence`, `backoff`.
-//! * Engines: `path_invariants`, `ic3`, `newton`, `stepwise`, `candidates`, `strongest_post`.
+//! * Driver: `portfolio`, `feasibility`, `checker`, `simplify`, `divergence`, `budget`.
+//! * Engines: `path_invariants`, `ic3`, `stepwise`, `newton`.
 //! * Slicing: `graph`, `ssa`, `unsat_core`, `slice`.
 //! * Preconditions: `weakest_pre`, `quantifier_elimination`, `wraparound`.
-//! * Abstraction: `hoare`, `cartesian`, `boolean_abstraction`, `generalise`.
+//! * Abstraction: `hoare`, `generalise`.
 //! * Candidate generation: `templates`, `path_program`, `samples`, `affine_equalities`.
 //!
 //! A new engine is a function from a `Task` to a `Proposal` and a variant of [`EngineKind`].
 
 mod affine_equalities;
-mod backoff;
-mod boolean_abstraction;
-mod candidates;
-mod cartesian;
+mod budget;
 mod checker;
 mod config;
 mod divergence;
@@ -54,7 +51,6 @@ mod simplify;
 mod slice;
 mod ssa;
 mod stepwise;
-mod strongest_post;
 mod task;
 mod templates;
 #[cfg(test)]
@@ -63,6 +59,7 @@ mod unsat_core;
 mod weakest_pre;
 mod wraparound;
 
+pub use budget::{Attempt, Budget};
 pub use config::{EngineKind, PortfolioConfig};
 pub use portfolio::{EngineStats, Portfolio};
 pub use query::{

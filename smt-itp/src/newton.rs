@@ -4,32 +4,19 @@
 //! Follows Dietsch et al. (2017), with acyclic blocks instead of single statements. Projection to
 //! live variables is unnecessary, since preconditions only mention variables that are read later.
 
-use crate::slice::Slice;
 use crate::task::{Proposal, Task};
 use crate::unsat_core::{infeasible_slice, slice_for};
 use crate::weakest_pre::WeakestPre;
 use crate::wraparound::WrapCases;
 
-/// An infeasible slice, derived from an earlier sequence or else from an unsatisfiable core.
-pub(crate) fn slice(task: &mut Task<'_>) -> Result<Slice, String> {
-    if let Some(slice) = &task.found.slice {
-        return Ok(slice.clone());
-    }
+/// Interpolates with the weakest preconditions of an infeasible slice, which is derived from an
+/// earlier sequence or else from an unsatisfiable core.
+pub(crate) fn interpolate(task: &mut Task<'_>) -> Result<Proposal, String> {
     let local = task.found.sequence.clone().and_then(|cuts| slice_for(task, &cuts));
     let slice = local.map_or_else(|| infeasible_slice(task), Ok)?;
-    task.found.slice = Some(slice.clone());
-    Ok(slice)
-}
-
-/// Interpolates with the weakest preconditions of an infeasible slice.
-pub(crate) fn interpolate(task: &mut Task<'_>) -> Proposal {
-    let slice = slice(task)?;
     let cases = WrapCases::default();
     let mut backward = WeakestPre::new(task.path, slice, &cases, task.solver, &task.attempt);
     let mut cuts = backward.sequence(task.terms)?;
     cuts.remove(0);
-    // Later engines reuse the slice, with any restored assignments, and its preconditions.
-    task.found.slice = Some(backward.slice);
-    task.found.preconditions = Some(cuts.clone());
-    Ok(cuts)
+    Ok(Proposal::Preconditions(cuts))
 }

@@ -26,21 +26,50 @@ pub(crate) struct Transition<'p> {
     pub(crate) from: Option<u32>,
     pub(crate) to: Option<u32>,
     pub(crate) formula: &'p PathFormula,
+    /// The position in the path where the block first occurs.
+    pub(crate) block: usize,
 }
 
-/// The distinct transitions of a path, in the order of their first occurrence; `None` if a block has
-/// no execution.
-pub(crate) fn transitions<'p>(task: &Task<'p>) -> Option<Vec<Transition<'p>>> {
-    let mut found: Vec<Transition> = Vec::new();
-    for (block, formula) in task.path.formulas.iter().enumerate() {
-        let from = block.checked_sub(1).map(|cut| task.location(cut));
-        let to = (block + 1 < task.path.len()).then(|| task.location(block));
-        let formula = formula.as_ref()?;
-        if !found.iter().any(|old| (old.from, old.to) == (from, to) && old.formula == formula) {
-            found.push(Transition { from, to, formula });
-        }
+/// Identifies a path program across paths.
+#[derive(PartialEq, Eq, Hash)]
+pub(crate) struct Key(Vec<TransitionKey>);
+
+#[derive(PartialEq, Eq, PartialOrd, Ord, Hash)]
+struct TransitionKey {
+    from: Option<u32>,
+    to: Option<u32>,
+    condition: TermId,
+    assignments: Vec<(SymId, TermId)>,
+}
+
+impl Transition<'_> {
+    fn key(&self) -> TransitionKey {
+        let (condition, assignments) = (self.formula.pc, self.formula.assignments().collect());
+        TransitionKey { from: self.from, to: self.to, condition, assignments }
     }
-    Some(found)
+}
+
+/// The distinct transitions of a path, ordered by their keys.
+pub(crate) struct PathProgram<'p> {
+    pub(crate) transitions: Vec<Transition<'p>>,
+}
+
+impl<'p> PathProgram<'p> {
+    /// The path program of a task; `None` if a block has no execution.
+    pub(crate) fn of(task: &Task<'p>) -> Option<Self> {
+        let mut found = BTreeMap::new();
+        for (block, formula) in task.path.formulas.iter().enumerate() {
+            let from = block.checked_sub(1).map(|cut| task.location(cut));
+            let to = (block + 1 < task.path.len()).then(|| task.location(block));
+            let transition = Transition { from, to, formula: formula.as_ref()?, block };
+            found.entry(transition.key()).or_insert(transition);
+        }
+        Some(PathProgram { transitions: found.into_values().collect() })
+    }
+
+    pub(crate) fn key(&self) -> Key {
+        Key(self.transitions.iter().map(Transition::key).collect())
+    }
 }
 
 /// A transition compiled for execution.

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The portfolio: decides feasibility, then runs engines in order until one yields a good sequence.
 //!
-//! Each proposal is checked, simplified and checked again. If it appears to diverge, further
-//! engines are tried and the best sequence wins.
+//! Each proposal is checked. If it appears to diverge, further engines are tried and the best
+//! sequence wins. The time of an engine whose sequence is not taken is charged to its [`Budget`], so
+//! the engines that work on a program get nearly all of the time. If no engine succeeds within its
+//! budget, those that lacked time run again with doubling limits.
 
 use std::time::Duration;
 
@@ -10,7 +12,7 @@ use smt::solver::{Limits, Recorded, Solver, Timed};
 use smt::{TermId, Terms};
 use smt_bv::LayeredSolver;
 
-use crate::backoff::Backoff;
+use crate::budget::{Attempt, Budget};
 use crate::checker::{Rejection, check};
 use crate::config::{EngineKind, PortfolioConfig};
 use crate::divergence::{Growth, growth};
@@ -21,7 +23,10 @@ use crate::path_invariants::PathInvariants;
 use crate::query::{Hints, PathQuery, PathResult, Sequence, Witness};
 use crate::simplify::simplify;
 use crate::task::{Proposal, Task};
-use crate::{candidates, newton, stepwise, strongest_post};
+use crate::{newton, stepwise};
+
+/// An engine may waste one part in this many of the run.
+const ENGINE_PARTS: u32 = 8;
 
 /// Statistics of one engine.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -40,6 +45,8 @@ pub struct EngineStats {
     pub taken: u64,
     /// Sequences that appeared to diverge.
     pub diverging: u64,
+    /// CPU time, with that for checking and simplifying its proposals.
+    pub time: Duration,
 }
 
 /// The portfolio. Keeps its solver between calls; all calls must use the same term store.
@@ -47,23 +54,18 @@ pub struct Portfolio {
     config: PortfolioConfig,
     solver: Box<dyn Solver>,
     engines: Engines,
-    /// Per engine: throttles requests for an alternative to a diverging sequence.
-    backoffs: Vec<Backoff<6>>,
+    /// Per engine, in configuration order.
+    budgets: Vec<Budget>,
+    /// For all runs that only look for a better sequence.
+    alternatives: Budget,
     stats: Vec<EngineStats>,
-    /// Paths so far.
-    paths: u64,
 }
 
 /// The engines that learn from earlier paths.
-#[derive(Default)]
 struct Engines {
     ic3: Ic3,
     invariants: PathInvariants,
 }
-
-/// IC3 has its place in the order on this many paths, and then on every other path. Otherwise it runs
-/// last, because it can succeed on every path and still diverge.
-const IC3_LEADING_PATHS: u64 = 6;
 
 impl Portfolio {
     /// A portfolio on a solver of its own.
@@ -81,9 +83,11 @@ impl Portfolio {
     fn with_solver(config: PortfolioConfig, solver: Box<dyn Solver>) -> Self {
         let named = |kind: &EngineKind| EngineStats { name: kind.name(), ..EngineStats::default() };
         let stats = config.engines.iter().map(named).collect();
-        let (engines, backoffs) =
-            (Engines::default(), vec![Backoff::default(); config.engines.len()]);
-        Portfolio { config, solver, engines, backoffs, stats, paths: 0 }
+        let engines = Engines { ic3: Ic3::new(&config), invariants: PathInvariants::default() };
+        let budgets =
+            vec![Budget::new(config.engine_allowance, ENGINE_PARTS); config.engines.len()];
+        let alternatives = Budget::new(config.engine_allowance / 4, ENGINE_PARTS);
+        Portfolio { config, solver, engines, budgets, alternatives, stats }
     }
 
     /// Statistics per engine, in configuration order.
@@ -128,71 +132,72 @@ impl Portfolio {
         }
         let path = Path::new(terms, query);
         let mut task = Task::new(terms, &mut *self.solver, &path, hints, &self.config, limits);
-        let mut selection = Selection {
-            config: &self.config,
-            stats: &mut self.stats,
-            best: None,
-            alternatives: 0,
-            failures: Vec::new(),
+        // The first check is brief, since engines that look at one block at a time need none.
+        let mut undecided = match feasibility(task.terms, task.solver, &path, &task.attempt) {
+            Feasibility::Feasible(witness) => return PathResult::Feasible(witness),
+            Feasibility::Infeasible => None,
+            Feasibility::Unknown(why) => Some(why),
         };
-        self.paths += 1;
         let mut order = Vec::from_iter(0..self.config.engines.len());
-        if self.paths > IC3_LEADING_PATHS && !self.paths.is_multiple_of(2) {
-            order.sort_by_key(|&i| self.config.engines[i] == EngineKind::Ic3);
-        }
         // The other engines generalise over visits of a location, which for calls only costs time.
         if hints.is_straight() {
             order.sort_by_key(|&i| self.config.engines[i] != EngineKind::Stepwise);
         }
-        // The first check is brief, since engines that look at one block at a time need none.
-        let (mut undecided, mut checks) = (None, vec![limits.clone(), task.attempt.clone()]);
-        let mut check = |task: &mut Task<'_>, undecided: &mut Option<String>| {
-            match feasibility(task.terms, task.solver, &path, &checks.pop()?) {
-                Feasibility::Feasible(witness) => return Some(witness),
-                Feasibility::Infeasible => *undecided = None,
-                Feasibility::Unknown(why) => *undecided = Some(why),
-            }
-            None
+        let mut selection = Selection {
+            engines: &mut self.engines,
+            stats: &mut self.stats,
+            best: None,
+            runs: Vec::new(),
+            failures: Vec::new(),
         };
-        if let Some(witness) = check(&mut task, &mut undecided) {
-            return PathResult::Feasible(witness);
-        }
+        let mut postponed = Vec::new();
         for i in order {
-            let kind = self.config.engines[i];
             if limits.interrupted() || selection.is_done() {
                 break;
             }
-            if undecided.is_some() && !matches!(kind, EngineKind::Ic3 | EngineKind::Invariants) {
-                if let Some(witness) = check(&mut task, &mut undecided) {
-                    return PathResult::Feasible(witness);
-                }
-                // The other engines need a core of the whole path.
-                if undecided.is_some() && kind != EngineKind::Stepwise {
-                    continue;
-                }
-            }
-            let is_alternative = selection.best.is_some();
-            if is_alternative && !self.backoffs[i].is_due() {
-                continue;
-            }
-            let outcome = interpolate(kind, &mut self.engines, &mut task);
-            selection.consider(&mut task, i, outcome);
-            if is_alternative {
-                selection.alternatives += 1;
-                self.backoffs[i]
-                    .record(selection.best.as_ref().is_some_and(|best| best.engine == i));
+            let needs_core = self.config.engines[i] == EngineKind::Newton && undecided.is_some();
+            let budget =
+                if selection.best.is_some() { &self.alternatives } else { &self.budgets[i] };
+            match budget.attempt().filter(|_| !needs_core) {
+                Some(attempt) if selection.run(&mut task, i, attempt) => {}
+                _ => postponed.push(i),
             }
         }
-        match (selection.best, undecided) {
+        if selection.best.is_none() && undecided.is_some() {
+            undecided = match feasibility(task.terms, task.solver, &path, limits) {
+                Feasibility::Feasible(witness) => return PathResult::Feasible(witness),
+                Feasibility::Infeasible => None,
+                Feasibility::Unknown(why) => Some(why),
+            };
+        }
+        let mut granted = self.config.engine_allowance.max(Duration::from_millis(1));
+        while selection.best.is_none() && !postponed.is_empty() && !limits.interrupted() {
+            granted = granted.saturating_mul(2);
+            postponed.retain(|&i| {
+                selection.best.is_none() && !selection.run(&mut task, i, Attempt::new(granted))
+            });
+        }
+        let Selection { best, runs, failures, .. } = selection;
+        for Run { engine, is_alternative, attempt, time } in runs {
+            let budget =
+                if is_alternative { &mut self.alternatives } else { &mut self.budgets[engine] };
+            if best.as_ref().is_none_or(|best| best.engine != engine) {
+                budget.waste(attempt, time);
+            }
+        }
+        match (best, undecided) {
             (Some(best), _) => {
                 self.stats[best.engine].taken += 1;
-                PathResult::Infeasible(best.sequence)
+                PathResult::Infeasible(Sequence {
+                    unwinding: task.found.unwinding,
+                    ..best.sequence
+                })
             }
             (None, Some(why)) => PathResult::Unknown(why),
             (None, None) if limits.interrupted() => PathResult::Unknown("interrupted".to_owned()),
             (None, None) => PathResult::Unknown(format!(
                 "infeasible, but no interpolants: {}",
-                selection.failures.join("; ")
+                failures.join("; ")
             )),
         }
     }
@@ -200,12 +205,20 @@ impl Portfolio {
 
 /// Selects the best proposal for one path.
 struct Selection<'a> {
-    config: &'a PortfolioConfig,
+    engines: &'a mut Engines,
     stats: &'a mut [EngineStats],
     best: Option<Best>,
-    /// Engines run since the first accepted proposal.
-    alternatives: usize,
+    runs: Vec<Run>,
     failures: Vec<String>,
+}
+
+/// One invocation of an engine.
+struct Run {
+    engine: usize,
+    /// Whether there was a sequence already.
+    is_alternative: bool,
+    attempt: Attempt,
+    time: Duration,
 }
 
 struct Best {
@@ -217,29 +230,42 @@ struct Best {
 impl Selection<'_> {
     /// Whether no further engine should run.
     fn is_done(&self) -> bool {
-        self.best.as_ref().is_some_and(|best| {
-            is_good(best.growth) || self.alternatives >= self.config.alternatives
-        })
+        self.best.as_ref().is_some_and(|best| is_good(best.growth))
     }
 
-    /// Checks, simplifies and rates a proposal.
-    fn consider(&mut self, task: &mut Task<'_>, engine: usize, outcome: Proposal) {
+    /// Runs an engine. Returns `false` if it gave up for lack of time.
+    fn run(&mut self, task: &mut Task<'_>, engine: usize, attempt: Attempt) -> bool {
+        let is_alternative = self.best.is_some();
+        task.limit(Some(&attempt.within(&task.outer)));
+        let outcome = match task.config.engines[engine] {
+            EngineKind::Invariants => self.engines.invariants.interpolate(task),
+            EngineKind::Ic3 => self.engines.ic3.interpolate(task),
+            EngineKind::Stepwise => stepwise::interpolate(task),
+            EngineKind::Newton => newton::interpolate(task),
+        };
+        task.limit(None);
+        let had_time = outcome.is_ok() || !attempt.is_over();
         let stats = &mut self.stats[engine];
         stats.asked += 1;
-        let proposal = match outcome {
-            Ok(proposal) => proposal,
+        match outcome {
+            Ok(proposal) => self.consider(task, engine, &proposal),
             Err(why) => {
                 stats.given_up += 1;
                 self.failures.push(format!("{}: {why}", stats.name));
-                return;
             }
-        };
-        // Invariants and IC3's clauses must recur verbatim to give coverage: they are not simplified.
-        let is_final =
-            matches!(self.config.engines[engine], EngineKind::Ic3 | EngineKind::Invariants);
-        let checked = match is_final {
-            true => check(task, &proposal, stats.name),
-            false => refined(task, &proposal, stats.name),
+        }
+        let time = attempt.elapsed();
+        self.stats[engine].time += time;
+        self.runs.push(Run { engine, is_alternative, attempt, time });
+        had_time
+    }
+
+    /// Checks, simplifies and rates a proposal.
+    fn consider(&mut self, task: &mut Task<'_>, engine: usize, proposal: &Proposal) {
+        let stats = &mut self.stats[engine];
+        let checked = match proposal {
+            Proposal::Invariants(cuts) | Proposal::Lemmas(cuts) => check(task, cuts, stats.name),
+            Proposal::Preconditions(cuts) => refined(task, cuts, stats.name),
         };
         let sequence = match checked {
             Ok(sequence) => sequence,
@@ -251,14 +277,17 @@ impl Selection<'_> {
         };
         stats.answered += 1;
         task.found.sequence = Some(sequence.interpolants.clone());
-        let growth = match is_final {
-            // They are good unless they add no predicate.
-            true => Growth { stuck: is_known(task, &sequence.interpolants), ..Growth::default() },
-            false => growth(task, &sequence.interpolants, self.config.family),
+        // Only loops make refinement diverge, and invariants cover all their iterations.
+        let growth = if matches!(proposal, Proposal::Invariants(_)) || !task.has_loop() {
+            Growth { stuck: is_known(task, &sequence.interpolants), ..Growth::default() }
+        } else {
+            growth(task, &sequence.interpolants, task.config.family)
         };
         stats.diverging += u64::from(!is_good(growth));
         if self.best.as_ref().is_none_or(|best| growth < best.growth) {
-            self.best = Some(Best { growth, engine, sequence });
+            let is_invariant = matches!(proposal, Proposal::Invariants(_));
+            self.best =
+                Some(Best { growth, engine, sequence: Sequence { is_invariant, ..sequence } });
         }
     }
 }
@@ -291,15 +320,4 @@ fn refined(
     }
     // Simplification checks its steps, but only the checker is trusted.
     Ok(check(task, &simpler, engine).unwrap_or(sequence))
-}
-
-fn interpolate(kind: EngineKind, engines: &mut Engines, task: &mut Task<'_>) -> Proposal {
-    match kind {
-        EngineKind::Ic3 => engines.ic3.interpolate(task),
-        EngineKind::Newton => newton::interpolate(task),
-        EngineKind::Stepwise => stepwise::interpolate(task),
-        EngineKind::Invariants => engines.invariants.interpolate(task),
-        EngineKind::Candidates => candidates::interpolate(task),
-        EngineKind::Strongest => strongest_post::interpolate(task),
-    }
 }

@@ -79,24 +79,29 @@ pub struct Sequence {
     pub interpolants: Vec<TermId>,
     /// The engine that proposed it.
     pub engine: &'static str,
+    /// Whether the interpolants are invariants of the path program: each holds at every visit of its
+    /// location, however often the path's loops are unwound.
+    pub is_invariant: bool,
+    /// If an engine came across a feasible unwinding of the path: the positions of its blocks, each
+    /// of which starts at the location where the one before ends.
+    pub unwinding: Option<Vec<usize>>,
 }
 
 /// Hints for a cut, the boundary between two blocks.
 #[derive(Clone, Debug)]
 pub struct CutHint {
-    /// Identifies the program location, such as a loop head.
+    /// Identifies the program location together with its call stack. A block that starts at a cut
+    /// may follow any block that ends at a cut of the same location.
     pub location: u32,
-    /// Whether it is a loop head. Others recur on a path because a function is called again.
+    /// Whether it is a loop head.
     pub is_loop_head: bool,
     /// The predicates that are tracked there already.
     pub known: Vec<TermId>,
-    /// A known invariant. Together with the next block, it must imply that of the next cut.
-    pub holds: TermId,
 }
 
 impl Default for CutHint {
     fn default() -> Self {
-        CutHint { location: 0, is_loop_head: true, known: Vec::new(), holds: TermId::TRUE }
+        CutHint { location: 0, is_loop_head: true, known: Vec::new() }
     }
 }
 

@@ -7,7 +7,6 @@
 use rand::{RngExt, SeedableRng};
 use rand_pcg::Pcg32;
 use std::collections::BTreeMap;
-use std::rc::Rc;
 
 use crate::feasibility::ComposedPath;
 use crate::query::Witness;
@@ -35,18 +34,8 @@ pub(crate) struct Samples {
 }
 
 impl Samples {
-    /// The samples of a task, computed on first use.
-    pub(crate) fn of(task: &mut Task<'_>) -> Rc<Self> {
-        if let Some(samples) = &task.found.samples {
-            return Rc::clone(samples);
-        }
-        let samples = Rc::new(Samples::new(task));
-        task.found.samples = Some(Rc::clone(&samples));
-        samples
-    }
-
     /// Samples the longest feasible proper prefix.
-    fn new(task: &mut Task<'_>) -> Self {
+    pub(crate) fn new(task: &mut Task<'_>) -> Self {
         let composed = ComposedPath::new(task.terms, task.path);
         // Usually only the last block is infeasible; otherwise bisect.
         let (mut few, mut many) = (0, composed.conditions.len().min(task.path.len() - 1));
@@ -65,6 +54,7 @@ impl Samples {
         }
         Samples { runs: best }
     }
+
     /// Replays the samples, continuing past their end where possible. Calls `at_edge` for each
     /// outgoing edge of a visited node and `at_cut` for each cut reached.
     pub(crate) fn replay(

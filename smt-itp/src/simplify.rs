@@ -18,10 +18,14 @@ const MAX_ATOMS: usize = 150;
 pub(crate) fn simplify(task: &mut Task<'_>, sequence: &[TermId]) -> Vec<TermId> {
     let mut cuts = sequence.to_vec();
     for i in 0..cuts.len() {
-        if is_simple(task.terms, cuts[i]) {
+        if task.terms.conjuncts(cuts[i]).into_iter().all(|part| is_literal(task.terms, part)) {
             continue;
         }
         let before = if i == 0 { TermId::TRUE } else { cuts[i - 1] };
+        if i > 0 && sequence[i - 1] == sequence[i] && task.preserves(i, before) {
+            cuts[i] = before;
+            continue;
+        }
         let nothing = PathFormula::empty();
         let problem = CutProblem {
             prefix: task.path.formulas[i].as_ref(),
@@ -47,10 +51,10 @@ pub(crate) fn simplify(task: &mut Task<'_>, sequence: &[TermId]) -> Vec<TermId> 
     cuts
 }
 
-fn is_simple(terms: &Terms, t: TermId) -> bool {
+fn is_literal(terms: &Terms, t: TermId) -> bool {
     match terms.get(t) {
         Term::And(_) | Term::Or(_) | Term::Ite(..) => false,
-        &Term::Not(a) => is_simple(terms, a),
+        &Term::Not(a) => is_literal(terms, a),
         _ => true,
     }
 }
@@ -89,7 +93,8 @@ pub(crate) fn fewer_disjuncts(
 
 /// Drops conjuncts of `fact` while it implies `goal` over the block.
 fn fewer_conjuncts(task: &mut Task<'_>, block: usize, fact: TermId, goal: TermId) -> TermId {
-    if fact == TermId::TRUE || fact == TermId::FALSE {
+    if fact == TermId::TRUE || fact == TermId::FALSE || fact == goal && task.preserves(block, goal)
+    {
         return fact;
     }
     let mut facts = task.terms.conjuncts(fact);

@@ -8,8 +8,8 @@
 use fixedbitset::FixedBitSet;
 use rustc_hash::FxHashMap;
 
-use crate::graph::{Path, extend_by};
-use smt::path::{PathFormula, Stmt};
+use crate::graph::Path;
+use smt::path::Stmt;
 use smt::term::{SymId, TermId, Terms};
 
 /// Which statements of a path are kept.
@@ -46,27 +46,6 @@ impl Slice {
             Stmt::Assign(sym, _) if !self.keeps(block, edge) => Stmt::Havoc(sym),
             stmt => stmt,
         }
-    }
-
-    /// Appends a sliced block to `start`; `None` if it is syntactically infeasible.
-    pub(crate) fn extend(
-        &self,
-        terms: &mut Terms,
-        path: &Path<'_>,
-        block: usize,
-        start: PathFormula,
-    ) -> Option<PathFormula> {
-        let (dag, graph) = (path.dag(block), &path.graphs[block]);
-        // Dropping one of two opposite assumptions makes the branching nondeterministic.
-        let mut exclusive = graph.deterministic;
-        for node in 0..dag.nodes {
-            if let &[e, f] = graph.outs(node) {
-                exclusive &= self.keeps(block, e) && self.keeps(block, f);
-            }
-        }
-        extend_by(terms, dag, graph, exclusive, start, &mut Vec::new(), &mut |e| {
-            self.stmt(path, block, e)
-        })
     }
 }
 

@@ -13,14 +13,15 @@ use crate::slice::Slice;
 use crate::task::{Proposal, Task};
 use crate::weakest_pre::WeakestPre;
 use crate::wraparound::WrapCases;
+use itertools::Itertools;
 use smt::path::PathFormula;
-use smt::term::TermId;
+use smt::term::{SymId, TermId, Terms};
 
 /// Maximum number of atoms per cut.
 const MAX_ATOMS: usize = 200;
 
 /// Interpolates backwards, one block at a time.
-pub(crate) fn interpolate(task: &mut Task<'_>) -> Proposal {
+pub(crate) fn interpolate(task: &mut Task<'_>) -> Result<Proposal, String> {
     let cuts = task.path.len() - 1;
     let composed = ComposedPath::new(task.terms, task.path);
     let cases = WrapCases::new(task);
@@ -36,7 +37,7 @@ pub(crate) fn interpolate(task: &mut Task<'_>) -> Proposal {
             break;
         }
     }
-    Ok(interpolants)
+    Ok(Proposal::Preconditions(interpolants))
 }
 
 /// A formula that holds after `prefix` and establishes `goal` after the block.
@@ -50,6 +51,10 @@ fn step(
     if task.open_block(block).implies(&[], goal) {
         return Ok(TermId::TRUE);
     }
+    // Most blocks have nothing to do with the goal.
+    if task.preserves(block, goal) && task.open(Some(prefix)).implies(&[], goal) {
+        return Ok(goal);
+    }
     // First speculate that nothing wraps around.
     if !cases.is_empty() {
         for cases in [cases, &cases.without_requirements()] {
@@ -59,6 +64,27 @@ fn step(
         }
     }
     replaced(task, block, prefix, goal, &WrapCases::default())
+}
+
+/// Replaces each atom that computes with variables whose values the prefix fixes by those values, as
+/// in value interpolation (Beyer and Löwe, 2013). Otherwise every further call of a function would
+/// add its effect to the atoms.
+fn with_values(terms: &mut Terms, prefix: &PathFormula, atoms: Vec<TermId>) -> Vec<TermId> {
+    let replace = |atom: TermId| {
+        let is_leaf = |&side: &TermId| terms.get(side).children().is_empty();
+        if terms.get(atom).children().iter().all(is_leaf) {
+            return vec![atom];
+        }
+        let values = terms.symbols(atom).into_iter().map(|(sym, _)| value_of(terms, prefix, sym));
+        values.collect::<Option<_>>().unwrap_or_else(|| vec![atom])
+    };
+    atoms.into_iter().flat_map(replace).unique().collect()
+}
+
+/// The equation between a variable and its value after `prefix`, if that is a constant.
+fn value_of(terms: &mut Terms, prefix: &PathFormula, sym: SymId) -> Option<TermId> {
+    let (var, value) = (terms.var(sym, 0), prefix.value(terms, sym));
+    terms.as_value(value).is_some().then(|| terms.eq(var, value))
 }
 
 /// The precondition of `goal` under `cases`, generalised with respect to `prefix`.
@@ -72,8 +98,19 @@ fn replaced(
     let formula = task.path.formulas[block].as_ref();
     let slice = Slice::uniform(task.path, true);
     let mut backward = WeakestPre::new(task.path, slice, cases, task.solver, &task.attempt);
-    let precondition = backward.block(task.terms, block, goal)?;
-    let mut atoms = task.terms.atoms(precondition);
+    let precondition = backward.block(task.terms, block, goal);
+    let mut atoms = match precondition {
+        Ok(precondition) if task.hints.is_straight() => {
+            let atoms = task.terms.atoms(precondition);
+            with_values(task.terms, prefix, atoms)
+        }
+        Ok(precondition) => task.terms.atoms(precondition),
+        // The values that the prefix fixes need no quantifier elimination.
+        Err(_) => {
+            let assigned = Vec::from_iter(prefix.modified());
+            assigned.into_iter().filter_map(|sym| value_of(task.terms, prefix, sym)).collect()
+        }
+    };
     atoms.truncate(MAX_ATOMS);
     let problem = CutProblem {
         prefix: Some(prefix),
@@ -85,6 +122,7 @@ fn replaced(
     if let Some(solution) = problem.solve(task, &atoms) {
         return Ok(solution);
     }
+    let precondition = precondition?;
     let suffices = cases.is_empty() || task.open(formula).implies(&[precondition], goal);
     let mut open = task.open(Some(prefix));
     let explained = cases.is_empty() || suffices && open.implies(&[], precondition);

@@ -1,21 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The context that the portfolio passes to its engines.
 //!
-//! An engine is a function from a [`Task`] with an infeasible path to a [`Proposal`].
+//! An engine is a function from a [`Task`] with an infeasible path to a [`Proposal`], or to the
+//! reason why it has none.
 
-use crate::config::PortfolioConfig;
-use crate::hoare::HoareChecker;
-use smt::PathFormula;
 use std::collections::BTreeSet;
-use std::rc::Rc;
 
-use crate::graph::Path;
-use crate::query::Hints;
-use crate::samples::Samples;
-use crate::slice::Slice;
-use crate::templates::Facts;
+use itertools::Itertools;
+use smt::PathFormula;
 use smt::solver::{Limits, Solver};
 use smt::term::{TermId, Terms};
+
+use crate::config::PortfolioConfig;
+use crate::graph::Path;
+use crate::hoare::HoareChecker;
+use crate::query::Hints;
+use crate::templates::Facts;
 
 /// An interpolation problem with the resources for solving it.
 pub(crate) struct Task<'a> {
@@ -25,10 +25,14 @@ pub(crate) struct Task<'a> {
     pub(crate) path: &'a Path<'a>,
     pub(crate) hints: &'a Hints,
     pub(crate) config: &'a PortfolioConfig,
+    /// The caller's limits.
+    pub(crate) outer: Limits,
     /// Limits of the solver calls on which the answer depends.
     pub(crate) limits: Limits,
     /// Limits of the solver calls that only improve an answer.
     pub(crate) attempt: Limits,
+    /// Whether every cut counts as a location of its own.
+    pub(crate) is_unrolled: bool,
     pub(crate) found: SharedResults,
 }
 
@@ -40,20 +44,30 @@ impl<'a> Task<'a> {
         path: &'a Path<'a>,
         hints: &'a Hints,
         config: &'a PortfolioConfig,
-        limits: &Limits,
+        outer: &Limits,
     ) -> Self {
-        let attempt = limits.at_most(config.attempt_timeout);
-        let limits = limits.at_most(config.engine_timeout);
+        let limits = outer.at_most(config.engine_timeout);
+        let attempt = outer.at_most(config.attempt_timeout);
+        let (outer, found) = (outer.clone(), SharedResults::default());
         Task {
             terms,
             solver,
             path,
             hints,
             config,
+            outer,
             limits,
             attempt,
-            found: SharedResults::default(),
+            is_unrolled: false,
+            found,
         }
+    }
+
+    /// Derives the limits of solver calls from `limits`, or from the caller's if there are none.
+    pub(crate) fn limit(&mut self, limits: Option<&Limits>) {
+        let limits = limits.unwrap_or(&self.outer);
+        self.limits = limits.at_most(self.config.engine_timeout);
+        self.attempt = limits.at_most(self.config.attempt_timeout);
     }
 
     /// Asserts a formula for optional queries, until the result is dropped.
@@ -67,9 +81,21 @@ impl<'a> Task<'a> {
         self.open(self.path.formulas[block].as_ref())
     }
 
+    /// Whether a block changes no variable of a formula.
+    pub(crate) fn preserves(&mut self, block: usize, fact: TermId) -> bool {
+        let formula = self.path.formulas[block].as_ref();
+        formula.is_some_and(|formula| formula.instantiate(self.terms, fact) == fact)
+    }
+
     /// The program location of a cut. Without hints, all cuts have distinct locations.
     pub(crate) fn location(&self, cut: usize) -> u32 {
-        self.hints.cuts.get(cut).map_or(u32::MAX - cut as u32, |hint| hint.location)
+        let hint = self.hints.cuts.get(cut).filter(|_| !self.is_unrolled);
+        hint.map_or(u32::MAX - cut as u32, |hint| hint.location)
+    }
+
+    /// Whether the path visits a location twice.
+    pub(crate) fn has_loop(&self) -> bool {
+        !(0..self.path.len() - 1).map(|cut| self.location(cut)).all_unique()
     }
 
     /// The predicates that the caller tracks at a cut.
@@ -81,17 +107,28 @@ impl<'a> Task<'a> {
 /// Intermediate results shared between engines.
 #[derive(Default)]
 pub(crate) struct SharedResults {
-    /// An infeasible slice.
-    pub(crate) slice: Option<Slice>,
     /// A sequence that was checked.
     pub(crate) sequence: Option<Vec<TermId>>,
-    /// The weakest preconditions of the slice at the cuts.
-    pub(crate) preconditions: Option<Vec<TermId>>,
     /// Invariants of the path program.
     pub(crate) invariants: Facts,
-    /// Executions of a prefix of the path.
-    pub(crate) samples: Option<Rc<Samples>>,
+    /// The blocks of an execution of the path program.
+    pub(crate) unwinding: Option<Vec<usize>>,
 }
 
-/// An engine's unchecked sequence, one term per cut, or the reason why it has none.
-pub(crate) type Proposal = Result<Vec<TermId>, String>;
+/// An engine's unchecked sequence, one term per cut.
+pub(crate) enum Proposal {
+    /// Invariants of the path program, which refute all unwindings of the path.
+    Invariants(Vec<TermId>),
+    /// Clauses that must recur verbatim on later paths to give coverage.
+    Lemmas(Vec<TermId>),
+    /// Formulas that are worth simplifying.
+    Preconditions(Vec<TermId>),
+}
+
+impl Proposal {
+    pub(crate) fn cuts(&self) -> &[TermId] {
+        match self {
+            Self::Invariants(cuts) | Self::Lemmas(cuts) | Self::Preconditions(cuts) => cuts,
+        }
+    }
+}

@@ -75,18 +75,15 @@ fn retain_true(terms: &Terms, facts: &mut Vec<TermId>, states: &[State]) {
 }
 
 /// The facts of `pool` that read only `live` variables, and comparisons between these.
-pub(crate) fn over_variables(
-    terms: &mut Terms,
-    pool: &[TermId],
-    live: &BTreeSet<SymId>,
-) -> Vec<TermId> {
+fn over_variables(terms: &mut Terms, pool: &[TermId], live: &BTreeSet<SymId>) -> Vec<TermId> {
     let (mut found, mut reads) = (pool.to_vec(), Reads::default());
     found.retain(|&t| reads.of(terms, t).iter().all(|sym| live.contains(sym)));
     found.extend(pairs(terms, live, pool));
     found
 }
 
-/// The low bits that a variable has in all states, and its least and greatest value.
+/// The low bits that a variable has in all states, its least and greatest value, and whether it is a
+/// power of two.
 fn congruences_and_bounds(terms: &mut Terms, sym: SymId, states: &[State]) -> Vec<TermId> {
     let values = states.iter().filter_map(|state| state.get(&sym)?.as_signed()).collect_vec();
     let (Sort::Bv(width), Some((&least, &greatest))) =
@@ -97,6 +94,13 @@ fn congruences_and_bounds(terms: &mut Terms, sym: SymId, states: &[State]) -> Ve
     let (var, [low, high]) =
         (terms.var(sym, 0), [least, greatest].map(|bound| terms.bv(width, bound as u128)));
     let mut facts = vec![terms.bv_cmp(BvCmp::Sle, low, var), terms.bv_cmp(BvCmp::Sle, var, high)];
+    // Variables that are doubled or halved.
+    if greatest > 0 && values.iter().all(|value| value & value.wrapping_sub(1) == 0) {
+        let [zero, one] = [0, 1].map(|constant| terms.bv(width, constant));
+        let below = terms.bv_bin(BvBin::Sub, var, one);
+        let other_bits = terms.bv_bin(BvBin::And, var, below);
+        facts.push(terms.eq(other_bits, zero));
+    }
     let common_bits = values.iter().fold(0, |any, value| any | (value ^ least)).trailing_zeros();
     for bits in 1..=common_bits.min(MAX_LOW_BITS).min(width) {
         let mask = terms.bv(width, (1 << bits) - 1);
@@ -141,7 +145,7 @@ fn counter_relations(terms: &mut Terms, body: &Transition, variables: &[SymId]) 
 }
 
 /// The atoms of the slice's conditions and of the tracked predicates, with their variants.
-pub(crate) fn pool(task: &mut Task<'_>, slice: &Slice) -> Vec<TermId> {
+fn pool(task: &mut Task<'_>, slice: &Slice) -> Vec<TermId> {
     let conditions: BTreeSet<TermId> = task
         .path
         .edges()
@@ -183,6 +187,10 @@ fn with_block_conditions(
 /// The atom, its negation, and comparisons of the same sides by other relations.
 fn variants(terms: &mut Terms, atom: TermId) -> Vec<TermId> {
     let mut out = vec![atom, terms.not(atom)];
+    // Each nonlinear candidate needs queries of its own.
+    if smt_algebra::has_product(terms, atom) {
+        return out;
+    }
     match *terms.get(atom) {
         Term::IntLe(a, b) => {
             let one = terms.int(1);

@@ -33,7 +33,7 @@ impl WrapCases {
             return WrapCases::default();
         }
         let mut entries: BTreeMap<usize, Vec<State>> = BTreeMap::new();
-        Samples::of(task).replay(
+        Samples::new(task).replay(
             task,
             |block, edge, state| {
                 if wrapping.contains_key(&(block, edge)) {

@@ -44,7 +44,17 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("cfa-smt", &["numeric", "smt", "smt-z3", "cfa", "cpa-core"]),
     (
         "cpa-predicate",
-        &["smt", "smt-z3", "smt-bv", "smt-itp", "cfa", "cfa-analysis", "cpa-core", "cfa-smt"],
+        &[
+            "smt",
+            "smt-algebra",
+            "smt-z3",
+            "smt-bv",
+            "smt-itp",
+            "cfa",
+            "cfa-analysis",
+            "cpa-core",
+            "cfa-smt",
+        ],
     ),
     ("cpa-value", &["numeric", "cfa", "cfa-analysis", "cpa-core"]),
     ("cpa-interval", &["numeric", "cfa", "cfa-analysis", "cpa-core", "cfa-interp"]),

@@ -1,408 +1,418 @@
 // SPDX-License-Identifier: Apache-2.0
-//! IC3/PDR along a path (Bradley, 2011; Eén, Mishchenko and Brayton, 2011).
+//! IC3/PDR on the path program (Bradley, 2011; Eén, Mishchenko and Brayton, 2011; for control-flow
+//! automata, Lange, Neuhäußer and Noll, 2015).
 //!
-//! Each cut has a frame of clauses. Cubes that reach the end of the path are blocked recursively,
-//! with queries over single blocks only. A lemma is made relatively inductive at all earlier cuts
-//! of its location if possible, is generalised by dropping literals, and is propagated to later
-//! cuts. The interpolants at a loop head thus repeat the same clauses, which leads to coverage.
-//!
-//! Unlike in a transition system, frames are not monotone: a lemma that is not inductive is kept
-//! only at the cut that needs it.
+//! Frame `k` of a location contains the states that executions of at most `k` blocks reach there.
+//! Once the frames are as deep as the path is long, they interpolate it. The search then goes on for
+//! a while, since a fixpoint refutes all unwindings of the path at once. The frames of a path
+//! program are kept, and its lemmas are candidates for other path programs.
 
+mod frames;
 mod justify;
 mod relation;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, BTreeSet, BinaryHeap};
 
 use indexmap::IndexSet;
-use rustc_hash::{FxBuildHasher, FxHashSet};
-
-use super::generalise::worst_first;
-use super::task::{Proposal, Task};
-use crate::backoff::Backoff;
-use crate::path_invariants::with_invariants;
-use relation::StepResult;
-use smt::PathFormula;
+use itertools::Itertools;
+use rustc_hash::{FxBuildHasher, FxHashMap};
 use smt::term::TermId;
 
-/// Base budget of solver queries per path.
-const MAX_QUERIES: usize = 200;
+use crate::budget::Budget;
+use crate::config::PortfolioConfig;
+use crate::divergence::Vocabulary;
+use crate::generalise::{needed, worst_first};
+use crate::path_invariants::invariant_sequence;
+use crate::path_program::{Key, PathProgram, Transition};
+use crate::query::CutHint;
+use crate::task::{Proposal, Task};
+use frames::{Frames, INVARIANT, Lemma};
+use relation::StepResult;
 
-/// Additional budget per cut.
-const QUERIES_PER_CUT: usize = 40;
-
-/// Maximum number of different blocks on a path.
-const MAX_BLOCKS: usize = 20;
-
-/// Maximum size of a cube.
+/// The most literals of a cube.
 const MAX_LITERALS: usize = 200;
+/// Atoms that are not made of the program's own terms are *foreign*. Many of them indicate that IC3
+/// enumerates the values of a counter or an input. It may introduce this many for each block of the
+/// path, and the search for a fixpoint ends when it has introduced this many more.
+const MAX_FOREIGN_ATOMS: usize = 8;
+/// That search also ends this many levels beyond the length of the path.
+const MAX_EXTRA_LEVELS: usize = 100;
+/// It may waste one part in this many of the run.
+const FIXPOINT_PARTS: u32 = 3;
 
-type Clauses = IndexSet<TermId, FxBuildHasher>;
-
-/// The engine. Lemmas are retained across paths.
-#[derive(Default)]
+/// The engine.
 pub(crate) struct Ic3 {
-    backoff: Backoff<8>,
-    lemmas: BTreeMap<u32, Clauses>,
-    /// Failed propagations, as (block key, frame, clause).
-    stuck: FxHashSet<(TermId, TermId, TermId)>,
+    programs: FxHashMap<Key, Progress>,
+    /// The cubes that were excluded at each location, in any path program.
+    cubes: BTreeMap<u32, IndexSet<Vec<TermId>, FxBuildHasher>>,
+    fixpoint: Budget,
+}
+
+/// What is known about one path program.
+#[derive(Default)]
+struct Progress {
+    frames: Frames,
+    /// No execution of at most this many blocks reaches the end.
+    depth: usize,
+    /// No lemma below this level was added since the last propagation.
+    lowest_change: usize,
+    /// A level whose frames are inductive and do not reach the end.
+    fixpoint: Option<usize>,
+    /// The transitions of an execution that reaches the end.
+    execution: Option<Vec<usize>>,
 }
 
 impl Ic3 {
-    /// Unlike the other engines, this one may be given a feasible path.
-    pub(crate) fn interpolate(&mut self, task: &mut Task<'_>) -> Proposal {
+    pub(crate) fn new(config: &PortfolioConfig) -> Self {
+        let fixpoint = Budget::new(config.fixpoint_allowance, FIXPOINT_PARTS);
+        Ic3 { programs: FxHashMap::default(), cubes: BTreeMap::new(), fixpoint }
+    }
+
+    /// The path may be feasible. An execution of the path program is left in `task`.
+    pub(crate) fn interpolate(&mut self, task: &mut Task<'_>) -> Result<Proposal, String> {
         let cuts = task.path.len() - 1;
-        if cuts == 0 {
-            return Err("the path has no cut".to_owned());
-        }
         if let Some(block) = task.path.formulas.iter().position(Option::is_none) {
             let cut = |i| if i < block { TermId::TRUE } else { TermId::FALSE };
-            return Ok((0..cuts).map(cut).collect());
+            return Ok(Proposal::Lemmas((0..cuts).map(cut).collect()));
         }
-        // Do not delay the other engines after repeated failures.
-        if !self.backoff.is_due() {
-            return Err("backing off after failures".to_owned());
+        let outcome = self.search(task);
+        let is_short = |unwinding: &Vec<usize>| unwinding.len() <= task.path.len();
+        if outcome.is_ok()
+            || !task.has_loop()
+            || !task.found.unwinding.as_ref().is_some_and(is_short)
+        {
+            return outcome;
         }
-        let blocks: BTreeSet<TermId> =
-            task.path.formulas.iter().flatten().map(|formula| formula.pc).collect();
-        if blocks.len() > MAX_BLOCKS {
-            return Err("there are too many different blocks".to_owned());
-        }
-        let frames = (0..cuts).map(|cut| {
-            let holds = task.hints.cuts.get(cut).map_or(TermId::TRUE, |hint| hint.holds);
-            task.terms.conjuncts(holds).into_iter().filter(|&t| t != TermId::TRUE).collect()
-        });
-        let frames: Vec<Clauses> = frames.collect();
-        let locations = (0..cuts).map(|cut| task.location(cut)).collect();
-        let queries = MAX_QUERIES + QUERIES_PER_CUT * cuts;
-        let mut search = PathFrames { engine: self, task, frames, locations, queries };
-        let outcome = search.run();
-        let (frames, locations) = (search.frames, search.locations);
-        for (frame, location) in frames.iter().zip(locations) {
-            self.lemmas.entry(location).or_default().extend(frame.iter().copied());
-        }
-        self.backoff.record(outcome.is_ok());
-        outcome?;
-        let conjunction = |frame: Clauses| task.terms.and_all(&Vec::from_iter(frame));
-        let relative = Vec::from_iter(frames.into_iter().map(conjunction));
-        if task.found.invariants.values().all(Vec::is_empty) {
-            return Ok(relative);
-        }
-        with_invariants(task, &relative).ok_or("the solver gave up on the invariants".into())
-    }
-}
-
-/// The state of IC3 on one path.
-struct PathFrames<'a, 'b> {
-    engine: &'a mut Ic3,
-    task: &'a mut Task<'b>,
-    /// The frame of each cut.
-    frames: Vec<Clauses>,
-    locations: Vec<u32>,
-    queries: usize,
-}
-
-/// The cuts of a location that have the same incoming block and source location.
-struct Transition {
-    /// A representative block.
-    block: usize,
-    /// Its path condition.
-    key: TermId,
-    /// The source location; `None` at the start of the path.
-    from: Option<u32>,
-    /// The clauses common to all source frames.
-    before: Vec<TermId>,
-    /// Whether the block is a self-loop.
-    is_loop: bool,
-}
-
-impl Transition {
-    /// The premises for relative induction of `clause`.
-    fn premises(&self, clause: TermId) -> Vec<TermId> {
-        self.before.iter().copied().chain(self.is_loop.then_some(clause)).collect()
-    }
-}
-
-/// The result of trying to block a cube.
-enum Blocked {
-    /// A lemma blocks it.
-    Yes,
-    /// This predecessor cube must be blocked first.
-    From(Vec<TermId>),
-}
-
-/// Where a lemma must hold.
-#[derive(Clone, Copy, PartialEq, Eq)]
-enum Scope {
-    /// Inductively, at all cuts of the location so far.
-    Location,
-    /// At one cut.
-    Cut,
-}
-
-impl<'b> PathFrames<'_, 'b> {
-    fn formula(&self, block: usize) -> &'b PathFormula {
-        self.task.path.formulas[block].as_ref().expect("no block is trivially infeasible")
+        // The frames cannot tell the path from that execution, unless each cut has its own.
+        task.is_unrolled = true;
+        let outcome = self.search(task);
+        task.is_unrolled = false;
+        outcome.map(|proposal| Proposal::Lemmas(proposal.cuts().to_vec()))
     }
 
-    fn run(&mut self) -> Result<(), String> {
-        self.propagate();
-        let last = self.frames.len();
-        loop {
-            let before: Vec<TermId> = self.frame(last - 1);
-            let Some(bad) = self.predecessor(last, &before, &[])? else { break };
-            let mut obligations = vec![(bad, last - 1)];
-            while let Some((cube, cut)) = obligations.last() {
-                let (cube, cut) = (cube.clone(), *cut);
-                match self.block(&cube, cut)? {
-                    Blocked::Yes => {
-                        obligations.pop();
-                    }
-                    Blocked::From(_) if cut == 0 => {
-                        return Err("the path is feasible".to_owned());
-                    }
-                    Blocked::From(cube) => obligations.push((cube, cut - 1)),
-                }
+    fn search(&mut self, task: &mut Task<'_>) -> Result<Proposal, String> {
+        let program = PathProgram::of(task).expect("every block has an execution");
+        let key = program.key();
+        let mut progress = self.programs.remove(&key).unwrap_or_else(|| self.start(task));
+        for (&location, facts) in task.found.invariants.iter().filter(|_| !task.is_unrolled) {
+            for &fact in facts {
+                let cube = vec![task.terms.not(fact)];
+                progress.frames.add(location, Lemma::excluding(task.terms, cube, INVARIANT));
             }
         }
-        self.propagate();
+        let mut search = Search {
+            vocabulary: Vocabulary::new(task),
+            foreign: BTreeSet::new(),
+            max_foreign: MAX_FOREIGN_ATOMS * task.path.len(),
+            task,
+            transitions: &program.transitions,
+            progress,
+        };
+        let outcome = search.refute_path().and_then(|()| {
+            search.seek_fixpoint(&mut self.fixpoint);
+            search.sequence()
+        });
+        let progress = search.progress;
+        if let Some(execution) = &progress.execution {
+            let blocks = execution.iter().map(|&transition| program.transitions[transition].block);
+            task.found.unwinding = Some(blocks.collect());
+        }
+        for (location, hinted) in locations(task) {
+            let learnt = progress.frames.lemmas(location).iter().filter(|l| l.level != INVARIANT);
+            if let Some(hinted) = hinted {
+                self.cubes.entry(hinted).or_default().extend(learnt.map(|l| l.cube.clone()));
+            }
+        }
+        self.programs.insert(key, progress);
+        outcome
+    }
+
+    /// The frames of level 0. No state is reachable there, so every candidate holds.
+    fn start(&self, task: &mut Task<'_>) -> Progress {
+        let mut frames = Frames::default();
+        for (location, hinted) in locations(task) {
+            frames.add(location, Lemma::excluding(task.terms, Vec::new(), 0));
+            for cube in hinted.and_then(|hinted| self.cubes.get(&hinted)).into_iter().flatten() {
+                frames.add(location, Lemma::excluding(task.terms, cube.clone(), 0));
+            }
+        }
+        Progress { frames, ..Progress::default() }
+    }
+}
+
+/// The locations of the path program, each with the one that the caller knows it by.
+fn locations(task: &Task<'_>) -> BTreeMap<u32, Option<u32>> {
+    let hinted = |cut| task.hints.cuts.get(cut).map(|hint: &CutHint| hint.location);
+    (0..task.path.len() - 1).map(|cut| (task.location(cut), hinted(cut))).collect()
+}
+
+/// States that reach the end of the path program.
+struct Obligation {
+    location: u32,
+    /// Sorted literals.
+    cube: Vec<TermId>,
+    /// The transition that they take.
+    transition: usize,
+    /// The obligation that it leads to; `None` for the end.
+    successor: Option<usize>,
+}
+
+/// Whether a frame's predecessors reach a cube.
+enum Consecution {
+    /// They do not even reach this subcube.
+    Blocked(Vec<TermId>),
+    /// They do, by this transition from this state.
+    Reached(usize, justify::State),
+}
+
+/// IC3 on one path program.
+struct Search<'a, 'b> {
+    task: &'a mut Task<'b>,
+    transitions: &'a [Transition<'b>],
+    progress: Progress,
+    vocabulary: Vocabulary,
+    /// The foreign atoms of the lemmas that this search has learnt.
+    foreign: BTreeSet<TermId>,
+    max_foreign: usize,
+}
+
+impl Search<'_, '_> {
+    /// Deepens the frames until they refute the path.
+    fn refute_path(&mut self) -> Result<(), String> {
+        let length = self.task.path.len();
+        while self.progress.fixpoint.is_none() && self.progress.depth < length {
+            if self.progress.execution.as_ref().is_some_and(|found| found.len() <= length) {
+                return Err("the path program is feasible".to_owned());
+            }
+            self.deepen()?;
+        }
         Ok(())
     }
 
-    /// The invariants and the lemmas at a cut.
-    fn frame(&self, cut: usize) -> Vec<TermId> {
-        self.invariants(cut).iter().chain(&self.frames[cut]).copied().collect()
-    }
-
-    fn invariants(&self, cut: usize) -> &[TermId] {
-        self.task.found.invariants.get(&self.locations[cut]).map_or(&[], Vec::as_slice)
-    }
-
-    /// The frame before a block.
-    fn before(&self, block: usize) -> Vec<TermId> {
-        block.checked_sub(1).map(|cut| self.frame(cut)).unwrap_or_default()
-    }
-
-    fn step(
-        &mut self,
-        block: usize,
-        before: &[TermId],
-        after: &[TermId],
-    ) -> Result<StepResult, String> {
-        if self.queries == 0 || self.task.limits.interrupted() {
-            return Err("the query budget is exhausted".to_owned());
+    /// Deepens the frames further while that promises a fixpoint.
+    fn seek_fixpoint(&mut self, budget: &mut Budget) {
+        let is_open =
+            |progress: &Progress| progress.fixpoint.is_none() && progress.execution.is_none();
+        if !is_open(&self.progress) || !self.task.has_loop() {
+            return;
         }
-        self.queries -= 1;
-        let formula = self.formula(block);
-        let Task { terms, solver, attempt, .. } = &mut *self.task;
-        Ok(relation::step(terms, *solver, formula, (before, after), attempt))
-    }
-
-    /// A cube around a state in `before` that has a successor in `after`, if there is such a state.
-    fn predecessor(
-        &mut self,
-        block: usize,
-        before: &[TermId],
-        after: &[TermId],
-    ) -> Result<Option<Vec<TermId>>, String> {
-        match self.step(block, before, after)? {
-            StepResult::Blocked(_) => Ok(None),
-            StepResult::Reachable(state) => self.lift(block, after, &state).map(Some),
-            StepResult::Unknown(why) => Err(why),
+        let Some(attempt) = budget.attempt() else { return };
+        self.task.limit(Some(&attempt.within(&self.task.outer)));
+        self.max_foreign = self.foreign.len() + MAX_FOREIGN_ATOMS;
+        while is_open(&self.progress)
+            && self.progress.depth < self.task.path.len() + MAX_EXTRA_LEVELS
+            && self.deepen().is_ok()
+        {}
+        self.task.limit(None);
+        if self.progress.fixpoint.is_none() {
+            budget.charge(attempt.elapsed());
         }
     }
 
-    /// Lifts a predecessor state of `after` to a cube.
-    fn lift(
+    /// The lemmas that the refutation of the path needs.
+    fn sequence(&mut self) -> Result<Proposal, String> {
+        let (task, frames) = (&mut *self.task, &self.progress.frames);
+        let gave_up = || "the solver gave up on the frames".to_owned();
+        if let Some(level) = self.progress.fixpoint {
+            return invariant_sequence(task, &frames.facts(level)).ok_or_else(gave_up);
+        }
+        let (mut cuts, mut goal) = (vec![TermId::TRUE; task.path.len() - 1], TermId::FALSE);
+        for cut in (0..cuts.len()).rev() {
+            let clauses = frames.clauses(task.location(cut), cut + 1);
+            let kept = task.open_block(cut + 1).core(&clauses, goal).ok_or_else(gave_up)?;
+            let kept =
+                needed(&mut task.open_block(cut + 1), kept.iter().rev().copied().collect(), goal)
+                    .unwrap_or(kept);
+            goal = task.terms.and_all(&kept);
+            cuts[cut] = goal;
+        }
+        Ok(Proposal::Lemmas(cuts))
+    }
+
+    /// Shows that one more block does not reach the end, or finds an execution that does.
+    fn deepen(&mut self) -> Result<(), String> {
+        let top = self.progress.depth;
+        while let Consecution::Reached(transition, state) = self.consecution(None, &[], top + 1)? {
+            if !self.block(transition, &state, top)? {
+                return Ok(());
+            }
+        }
+        self.propagate(top)?;
+        self.progress.depth += 1;
+        Ok(())
+    }
+
+    /// Excludes from frame `top` a state from which `transition` reaches the end. Returns `false` if
+    /// it finds an execution instead.
+    fn block(
         &mut self,
-        block: usize,
-        after: &[TermId],
+        transition: usize,
         state: &justify::State,
-    ) -> Result<Vec<TermId>, String> {
-        let formula = self.formula(block);
-        let mut goals = vec![formula.pc];
-        goals.extend(after.iter().map(|&t| formula.instantiate(self.task.terms, t)));
-        match justify::cube(self.task.terms, &goals, state) {
-            Some(literals) if literals.len() <= MAX_LITERALS => Ok(literals),
-            Some(_) => Err("a cube has too many literals".to_owned()),
-            None => Err("a number is too large".to_owned()),
-        }
-    }
-
-    /// Tries to block a cube at a cut.
-    fn block(&mut self, cube: &[TermId], cut: usize) -> Result<Blocked, String> {
-        let transitions = self.transitions(cut);
-        if let Some(needed) = self.blocked_subcube(cube, cut, Scope::Location, &transitions)? {
-            let clause = self.generalise(needed, cut, Scope::Location, &transitions)?;
-            let location = self.locations[cut];
-            for earlier in 0..=cut {
-                if self.locations[earlier] == location {
-                    self.frames[earlier].insert(clause);
-                }
-            }
-            return Ok(Blocked::Yes);
-        }
-        let before = self.before(cut);
-        if let Some(cube) = self.predecessor(cut, &before, cube)? {
-            return Ok(Blocked::From(cube));
-        }
-        let Some(needed) = self.blocked_subcube(cube, cut, Scope::Cut, &transitions)? else {
-            return Err("the solver contradicts itself".to_owned());
-        };
-        let clause = self.generalise(needed, cut, Scope::Cut, &transitions)?;
-        self.frames[cut].insert(clause);
-        Ok(Blocked::Yes)
-    }
-
-    /// The transitions into the location of `cut` so far, latest first.
-    fn transitions(&mut self, cut: usize) -> Vec<Transition> {
-        let location = self.locations[cut];
-        let mut transitions: Vec<Transition> = Vec::new();
-        for earlier in (0..=cut).rev().filter(|&c| self.locations[c] == location) {
-            let key = self.formula(earlier).pc;
-            let from = earlier.checked_sub(1).map(|c| self.locations[c]);
-            match transitions
-                .iter_mut()
-                .find(|transition| (transition.from, transition.key) == (from, key))
-            {
-                Some(transition) => {
-                    let frame = Clauses::from_iter(self.before(earlier));
-                    transition.before.retain(|clause| frame.contains(clause));
-                }
-                None => {
-                    let before = self.before(earlier);
-                    transitions.push(Transition {
-                        block: earlier,
-                        key,
-                        from,
-                        before,
-                        is_loop: from == Some(location),
-                    });
-                }
-            }
-        }
-        transitions
-    }
-
-    /// A subcube that is unreachable in the given scope, if the cube is.
-    fn blocked_subcube(
-        &mut self,
-        cube: &[TermId],
-        cut: usize,
-        scope: Scope,
-        transitions: &[Transition],
-    ) -> Result<Option<Vec<TermId>>, String> {
-        let mut needed = vec![false; cube.len()];
-        let mut note = |result| match result {
-            StepResult::Blocked(core) => {
-                core.into_iter().for_each(|i| needed[i] = true);
-                Ok(true)
-            }
-            StepResult::Reachable(_) => Ok(false),
-            StepResult::Unknown(why) => Err(why),
-        };
-        match scope {
-            Scope::Cut => {
-                let before = self.before(cut);
-                if !note(self.step(cut, &before, cube)?)? {
-                    return Ok(None);
-                }
-            }
-            Scope::Location => {
-                let clause = self.clause(cube);
-                for transition in transitions {
-                    let before = transition.premises(clause);
-                    if !note(self.step(transition.block, &before, cube)?)? {
-                        return Ok(None);
-                    }
-                }
-            }
-        }
-        let needed: Vec<TermId> =
-            cube.iter().zip(needed).filter(|&(_, n)| n).map(|(&l, _)| l).collect();
-        if needed.len() < cube.len()
-            && scope == Scope::Location
-            && transitions.iter().any(|transition| transition.is_loop)
-        {
-            // Recheck, since the induction hypothesis has changed.
-            return match self.is_inductive(&needed, transitions)? {
-                true => Ok(Some(needed)),
-                false => Ok(Some(cube.to_vec())),
-            };
-        }
-        Ok(Some(needed))
-    }
-
-    /// Whether the negation of a cube is relatively inductive.
-    fn is_inductive(
-        &mut self,
-        cube: &[TermId],
-        transitions: &[Transition],
+        top: usize,
     ) -> Result<bool, String> {
-        let clause = self.clause(cube);
-        for transition in transitions {
-            let before = transition.premises(clause);
-            if !matches!(self.step(transition.block, &before, cube)?, StepResult::Blocked(_)) {
-                return Ok(false);
+        let mut obligations = Vec::new();
+        // The lowest level first, and there the latest obligation.
+        let mut queue = BinaryHeap::new();
+        if !self.add_obligation(&mut obligations, transition, state, None)? {
+            return Ok(false);
+        }
+        queue.push((Reverse(top), 0));
+        while let Some((Reverse(level), at)) = queue.pop() {
+            let Obligation { location, ref cube, .. } = obligations[at];
+            let known = self.progress.frames.excluded_up_to(location, cube);
+            let excluded = match known.filter(|&known| known >= level) {
+                Some(known) => known,
+                None => match self.consecution(Some(location), cube, level)? {
+                    Consecution::Blocked(core) => self.learn(location, core, level, top)?,
+                    Consecution::Reached(transition, state) => {
+                        if !self.add_obligation(&mut obligations, transition, &state, Some(at))? {
+                            return Ok(false);
+                        }
+                        queue.push((Reverse(level), at));
+                        queue.push((Reverse(level - 1), obligations.len() - 1));
+                        continue;
+                    }
+                },
+            };
+            // Higher frames must exclude the cube too. Trying that now finds executions that are
+            // longer than the frames are deep; one of those is enough.
+            if excluded < top && self.progress.execution.is_none() {
+                queue.push((Reverse(excluded + 1), at));
             }
         }
         Ok(true)
     }
 
-    /// The negation of a cube.
-    fn clause(&mut self, cube: &[TermId]) -> TermId {
-        let negated: Vec<TermId> = cube.iter().map(|&l| self.task.terms.not(l)).collect();
-        self.task.terms.or_all(&negated)
+    /// Lifts a state from which `transition` leads into the obligation `successor`. If it is an
+    /// initial state, records the execution instead and returns `false`.
+    fn add_obligation(
+        &mut self,
+        obligations: &mut Vec<Obligation>,
+        transition: usize,
+        state: &justify::State,
+        successor: Option<usize>,
+    ) -> Result<bool, String> {
+        let Transition { from, formula, .. } = self.transitions[transition];
+        let Some(location) = from else {
+            let rest = std::iter::successors(successor, |&at| obligations[at].successor);
+            let rest = rest.map(|at| obligations[at].transition);
+            self.progress.execution = Some(std::iter::once(transition).chain(rest).collect());
+            return Ok(false);
+        };
+        let after = successor.map_or(&[][..], |at| &obligations[at].cube);
+        let mut goals = vec![formula.pc];
+        goals.extend(after.iter().map(|&literal| formula.instantiate(self.task.terms, literal)));
+        let cube = justify::cube(self.task.terms, &goals, state).ok_or("a number is too large")?;
+        if cube.len() > MAX_LITERALS {
+            return Err("a cube has too many literals".to_owned());
+        }
+        obligations.push(Obligation { location, cube, transition, successor });
+        Ok(true)
     }
 
-    /// Inductive generalisation: drops literals while the cube stays blocked.
-    fn generalise(
+    /// Whether the frames below `level` reach a cube at a location, or the end. On a self-loop the
+    /// negation of the cube is assumed, which makes this a check of relative induction.
+    fn consecution(
         &mut self,
+        location: Option<u32>,
+        cube: &[TermId],
+        level: usize,
+    ) -> Result<Consecution, String> {
+        let mut is_needed = vec![false; cube.len()];
+        for (at, transition) in self.transitions.iter().enumerate() {
+            if transition.to != location {
+                continue;
+            }
+            let mut before = self.source_frame(transition, level - 1);
+            let Task { terms, solver, attempt, .. } = &mut *self.task;
+            if transition.from == location && location.is_some() {
+                before.push(Lemma::excluding(terms, cube.to_vec(), level).clause);
+            }
+            match relation::step(terms, *solver, transition.formula, (&before, cube), attempt) {
+                StepResult::Blocked(core) => core.into_iter().for_each(|i| is_needed[i] = true),
+                StepResult::Reachable(state) => return Ok(Consecution::Reached(at, state)),
+                StepResult::Unknown(why) => return Err(why),
+            }
+        }
+        // The negation of a subcube implies the hypothesis, so the subcube is blocked too.
+        let core = cube.iter().zip(is_needed).filter_map(|(&l, is_needed)| is_needed.then_some(l));
+        Ok(Consecution::Blocked(core.collect()))
+    }
+
+    fn source_frame(&self, transition: &Transition<'_>, level: usize) -> Vec<TermId> {
+        transition.from.map_or(Vec::new(), |from| self.progress.frames.clauses(from, level))
+    }
+
+    /// Generalises a cube that is blocked at `level` by dropping literals, and adds its lemma at the
+    /// highest level up to `top` where it holds. Returns that level.
+    fn learn(
+        &mut self,
+        location: u32,
         mut cube: Vec<TermId>,
-        cut: usize,
-        scope: Scope,
-        transitions: &[Transition],
-    ) -> Result<TermId, String> {
-        let known = self.task.known(cut);
+        mut level: usize,
+        top: usize,
+    ) -> Result<usize, String> {
+        let known = self.progress.frames.lemmas(location).iter().flat_map(|lemma| &lemma.cube);
+        let known = known.map(|&literal| self.task.terms.strip_not(literal).0).collect();
         worst_first(self.task.terms, &mut cube, &known);
         let mut at = 0;
         while at < cube.len() && cube.len() > 1 {
             let mut fewer = cube.clone();
             fewer.remove(at);
-            match self.blocked_subcube(&fewer, cut, scope, transitions)? {
-                Some(needed) => cube = needed,
-                None => at += 1,
+            match self.consecution(Some(location), &fewer, level)? {
+                Consecution::Blocked(core) => cube = core,
+                Consecution::Reached(..) => at += 1,
             }
         }
-        Ok(self.clause(&cube))
+        while level < top {
+            let Consecution::Blocked(core) = self.consecution(Some(location), &cube, level + 1)?
+            else {
+                break;
+            };
+            (cube, level) = (core, level + 1);
+        }
+        self.progress.lowest_change = self.progress.lowest_change.min(level);
+        let lemma = Lemma::excluding(self.task.terms, cube, level);
+        let atoms = self.task.terms.atoms(lemma.clause).into_iter();
+        self.foreign.extend(atoms.filter(|&atom| !self.vocabulary.covers(self.task.terms, atom)));
+        self.progress.frames.add(location, lemma);
+        if self.foreign.len() > self.max_foreign {
+            return Err("the lemmas diverge".to_owned());
+        }
+        Ok(level)
     }
 
-    /// Propagates lemmas to later cuts of their location, and from earlier paths to its first cut.
-    fn propagate(&mut self) {
-        for cut in 0..self.frames.len() {
-            let location = self.locations[cut];
-            let source = match (0..cut).rev().find(|&c| self.locations[c] == location) {
-                Some(earlier) => Some(&self.frames[earlier]),
-                None => self.engine.lemmas.get(&location),
-            };
-            let Some(source) = source else { continue };
-            let before = self.before(cut);
-            let from = self.task.terms.and_all(&before);
-            let mut candidates: Vec<TermId> =
-                source.iter().copied().filter(|c| !self.frames[cut].contains(c)).collect();
-            let key = self.formula(cut).pc;
-            candidates.retain(|&clause| !self.engine.stuck.contains(&(key, from, clause)));
-            if candidates.is_empty() {
-                continue;
-            }
-            let holding = self.task.open_block(cut).implied(&before, &candidates);
-            for clause in candidates {
-                if holding.contains(&clause) {
-                    self.frames[cut].insert(clause);
-                } else {
-                    self.engine.stuck.insert((key, from, clause));
+    /// Raises the lemmas up to level `top` as far as they hold, and looks for a fixpoint.
+    fn propagate(&mut self, top: usize) -> Result<(), String> {
+        let locations = self.transitions.iter().filter_map(|it| it.to).unique().collect_vec();
+        for level in self.progress.lowest_change.min(top)..=top {
+            for &location in &locations {
+                let mut clauses = Vec::from_iter(self.progress.frames.delta(location, level));
+                for transition in self.transitions.iter().filter(|it| it.to == Some(location)) {
+                    if !clauses.is_empty() && !self.is_unchanged(transition, level) {
+                        let before = self.source_frame(transition, level);
+                        clauses =
+                            self.task.open(Some(transition.formula)).implied(&before, &clauses);
+                    }
                 }
+                self.progress.frames.raise(location, level, &clauses);
+            }
+            if self.task.attempt.interrupted() {
+                return Err("interrupted".to_owned());
+            }
+            if self.progress.frames.is_fixpoint(level) {
+                self.progress.fixpoint = Some(level);
+                break;
             }
         }
+        self.progress.lowest_change = top + 1;
+        Ok(())
+    }
+
+    /// Whether a transition starts in the same states at `level` as one level below.
+    fn is_unchanged(&self, transition: &Transition<'_>, level: usize) -> bool {
+        let is_equal = |from| self.progress.frames.delta(from, level - 1).next().is_none();
+        level > 0 && transition.from.is_none_or(is_equal)
     }
 }

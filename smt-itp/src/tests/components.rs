@@ -161,9 +161,9 @@ fn engines_restore_the_assertion_stack() {
     let path = Path::new(&mut ctx.terms, &query);
     let (hints, config, limits) = (Hints::default(), untimed(), Limits::none());
     let mut task = Task::new(&mut ctx.terms, &mut solver, &path, &hints, &config, &limits);
-    newton::interpolate(&mut task).unwrap();
-    candidates::interpolate(&mut task).unwrap();
-    strongest_post::interpolate(&mut task).unwrap();
+    assert!(newton::interpolate(&mut task).is_ok());
+    assert!(stepwise::interpolate(&mut task).is_ok());
+    assert!(ic3::Ic3::new(&config).interpolate(&mut task).is_ok());
     assert!(matches!(solver.check(&mut ctx.terms, &[zero], &Limits::none()), CheckResult::Sat(_)));
     assert!(matches!(solver.check(&mut ctx.terms, &[one], &Limits::none()), CheckResult::Sat(_)));
 }

@@ -90,64 +90,68 @@ fn most_known_problems_are_interpolated() {
     assert!(2 * explained > count, "only {explained} of {count} paths are explained");
 }
 
-/// The frames at a loop head converge after about as many iterations as the protocol has states.
+/// One iteration of a protocol on the path suffices for an invariant that refutes all of them.
 #[test]
-fn ic3_frames_converge() {
+fn ic3_finds_the_invariant_of_a_protocol() {
     for mode in [Mode::Signed(32), Mode::Int] {
-        let mut problem = one(mode, "states", 30);
-        let blocks = problem.query.blocks.clone();
-        let config = PortfolioConfig { engines: vec![EngineKind::Ic3], ..untimed() };
-        let mut portfolio = Portfolio::new(config);
-        let mut known: Vec<TermId> = Vec::new();
-        let covered_after = (2..30).find(|&iterations| {
-            let mut query = PathQuery { blocks: blocks[..iterations].to_vec() };
-            query.blocks.push(blocks[blocks.len() - 1].clone());
-            let mut hints = one_location(&query);
-            for (hint, &holds) in hints.cuts.iter_mut().zip(&known) {
-                hint.holds = holds;
-            }
-            let result = portfolio.solve(&mut problem.ctx.terms, &query, &hints, &Limits::none());
-            let PathResult::Infeasible(sequence) = result else { panic!("{result:?}") };
-            known = sequence.interpolants;
-            let clauses: Vec<Vec<TermId>> =
-                known.iter().map(|&cut| problem.ctx.terms.conjuncts(cut)).collect();
-            let covered = |later: usize| {
-                (0..later)
-                    .any(|earlier| clauses[earlier].iter().all(|c| clauses[later].contains(c)))
-            };
-            (1..clauses.len()).any(covered)
-        });
-        assert!(
-            covered_after.is_some_and(|iterations| iterations < 20),
-            "{covered_after:?}: {}",
-            problem.ctx.show(&known)
-        );
-        assert_eq!(portfolio.stats()[0].rejected + portfolio.stats()[0].given_up, 0);
+        let mut problem = one(mode, "states", 1);
+        let (result, _) = solve(&mut problem, vec![EngineKind::Ic3]);
+        let PathResult::Infeasible(sequence) = result else { panic!("{result:?}") };
+        assert!(sequence.is_invariant);
+        assert_eq!(sequence.interpolants[0], sequence.interpolants[1]);
     }
 }
 
-/// Lemmas carry over to the next path, and known invariants are reused.
+/// `x = 0`, then `iterations` times `x = x + 1`, then `x == 5`.
+fn counting_to_five(ctx: &mut Ctx, iterations: usize) -> PathQuery {
+    let is_five = ctx.is("x", 5);
+    let mut blocks = vec![vec![ctx.set_num("x", 0)]];
+    blocks.extend(vec![vec![ctx.inc("x", 1)]; iterations]);
+    blocks.push(vec![ctx.assume(is_five)]);
+    ctx.query(&blocks)
+}
+
+/// The frames refute the path, whether the feasible unwinding is longer or shorter than it.
 #[test]
-fn ic3_reuses_known_invariants() {
-    let mut problem = one(Mode::Signed(32), "counters", 4);
-    let mut portfolio =
-        Portfolio::new(PortfolioConfig { engines: vec![EngineKind::Ic3], ..untimed() });
-    let mut hints = one_location(&problem.query);
-    let mut answers = Vec::new();
-    for _ in 0..2 {
-        let terms = &mut problem.ctx.terms;
-        match portfolio.solve(terms, &problem.query, &hints, &Limits::none()) {
-            PathResult::Infeasible(sequence) => {
-                for (hint, &cut) in hints.cuts.iter_mut().zip(&sequence.interpolants) {
-                    hint.holds = cut;
-                }
-                answers.push(problem.ctx.show(&sequence.interpolants));
-            }
-            other => panic!("{other:?}"),
-        }
+fn ic3_reports_a_feasible_unwinding() {
+    for iterations in [2, 7] {
+        let mut ctx = Ctx::new(Mode::Signed(32));
+        let query = counting_to_five(&mut ctx, iterations);
+        let config = PortfolioConfig { engines: vec![EngineKind::Ic3], ..untimed() };
+        let hints = one_location(&query);
+        let result = Portfolio::new(config).solve(&mut ctx.terms, &query, &hints, &Limits::none());
+        let PathResult::Infeasible(sequence) = result else { panic!("{result:?}") };
+        assert!(!sequence.is_invariant);
+        assert_eq!(sequence.unwinding, Some(vec![0, 1, 1, 1, 1, 1, iterations + 1]));
     }
-    assert_eq!(answers[0], "x = y\n".repeat(5));
-    assert_eq!(answers[0], answers[1]);
+}
+
+/// An engine without budget is passed over, but still runs if no other one succeeds.
+#[test]
+fn an_exhausted_budget_loses_no_answer() {
+    let mut ctx = Ctx::new(Mode::Signed(32));
+    let query = counting_to_five(&mut ctx, 2);
+    let config = PortfolioConfig { engine_allowance: Duration::from_nanos(1), ..untimed() };
+    let hints = one_location(&query);
+    let result = Portfolio::new(config).solve(&mut ctx.terms, &query, &hints, &Limits::none());
+    assert!(matches!(result, PathResult::Infeasible(_)), "{result:?}");
+}
+
+/// Between calls, the interpolants state values instead of accumulating the effects of later calls.
+#[test]
+fn stepwise_states_the_values_that_a_straight_path_fixes() {
+    let mut ctx = Ctx::new(Mode::Signed(32));
+    let (x, limit) = (ctx.var("x"), ctx.num(100));
+    let square = ctx.terms.bv_bin(BvBin::Mul, x, x);
+    let is_large = ctx.lt(limit, square);
+    let blocks =
+        [ctx.set_num("x", 1), ctx.inc("x", 2), ctx.assume(is_large)].map(|code| vec![code]);
+    let query = ctx.query(&blocks);
+    let call = |location| CutHint { location, is_loop_head: false, known: Vec::new() };
+    let hints = Hints { cuts: vec![call(0), call(1)] };
+    let result = Portfolio::new(untimed()).solve(&mut ctx.terms, &query, &hints, &Limits::none());
+    let PathResult::Infeasible(sequence) = result else { panic!("{result:?}") };
+    assert_eq!(ctx.show(&sequence.interpolants), "x = 1\nx = 3\n");
 }
 
 /// The portfolio finds the witness of a feasible path before it starts an engine.

@@ -237,6 +237,11 @@ pub(super) fn replay(terms: &Terms, query: &PathQuery, witness: &Witness) {
 
 /// The default configuration without timeouts.
 pub(super) fn untimed() -> PortfolioConfig {
-    let [engine_timeout, attempt_timeout] = [Duration::MAX; 2];
-    PortfolioConfig { engine_timeout, attempt_timeout, ..PortfolioConfig::default() }
+    PortfolioConfig {
+        engine_timeout: Duration::MAX,
+        attempt_timeout: Duration::MAX,
+        engine_allowance: Duration::MAX,
+        fixpoint_allowance: Duration::MAX,
+        ..PortfolioConfig::default()
+    }
 }

@@ -176,7 +176,7 @@ options! {
     /// The interpolation engines, in the order in which they are tried. On a path through calls that
     /// repeats no loop, `stepwise` is first.
     "cpa.predicate.refinement.engines"
-    engines: Vec<smt_itp::EngineKind> = "invariants,ic3,newton,candidates,sp,stepwise";
+    engines: Vec<smt_itp::EngineKind> = "invariants,ic3,newton,stepwise";
     /// The maximum number of solver calls for minimising the unsatisfiable core of a path.
     "cpa.predicate.refinement.coreAttempts" core_attempts: u32 = "8";
     /// The maximum number of solver calls for simplifying one interpolant, in each of two passes.

@@ -128,8 +128,14 @@ fn statistics(
         .with("BDD library", manager.bdd_library().to_string());
     itp.stats().iter().fold(all, |all, e| {
         let counts = format!(
-            "asked {}, answered {}, taken {}, rejected {}, gave up {}, diverging {}",
-            e.asked, e.answered, e.taken, e.rejected, e.given_up, e.diverging
+            "asked {}, answered {}, taken {}, rejected {}, gave up {}, diverging {}, time {:.3}s",
+            e.asked,
+            e.answered,
+            e.taken,
+            e.rejected,
+            e.given_up,
+            e.diverging,
+            e.time.as_secs_f64()
         );
         all.with(format!("Interpolation engine {}", e.name), counts)
     })
