@@ -8,7 +8,7 @@ use cfa::Program;
 use cfa_analysis::Blocks;
 use cfa_interp::replay;
 use cpa_core::{
-    Composite, Cx, Engine, Outcome, Progress, Reducers, Refinement, Refiner, Remerge,
+    Arg, Composite, Cx, Engine, Outcome, Progress, Reducers, Refinement, Refiner, Remerge,
     StallDetector, Statistics, Stop, Verdict, Waitlist,
 };
 
@@ -69,7 +69,11 @@ pub struct Bam {
     refiner: Box<dyn Refiner>,
     pending: Option<Found>,
     stalls: StallDetector,
+    reporters: Vec<Box<Reporter>>,
 }
+
+/// Computes the statistics of a component, given the graph of the whole program.
+type Reporter = dyn Fn(&Arg) -> Statistics;
 
 impl Bam {
     /// Creates the analysis.
@@ -94,7 +98,14 @@ impl Bam {
             refiner,
             pending: None,
             stalls: StallDetector::default(),
+            reporters: Vec::new(),
         })
+    }
+
+    /// Adds the statistics of components to those of the analysis.
+    #[must_use]
+    pub fn with_reporters(self, reporters: Vec<Box<Reporter>>) -> Self {
+        Self { reporters, ..self }
     }
 
     /// The blocks.
@@ -204,7 +215,7 @@ impl Engine for Bam {
 
     fn statistics(&self) -> Statistics {
         let (run, cache) = (&self.counters, &self.store.counters);
-        Statistics::default()
+        let own = Statistics::default()
             .with("Number of blocks", self.blocks.ids().count())
             .with("Number of block graphs", self.store.len())
             .with("Number of block graphs made", self.store.created())
@@ -217,6 +228,9 @@ impl Engine for Bam {
             .with("Number of CEGAR refinements", run.refinements)
             .with("Refinements for missing block abstractions", run.holes)
             .with("Copies of block graphs", cache.copies)
-            .with("Block graphs dropped from the cache", cache.evicted)
+            .with("Block graphs dropped from the cache", cache.evicted);
+        let Some(main) = self.main else { return own };
+        let components = self.reporters.iter().map(|report| report(self.store.get(main).arg()));
+        components.fold(own, Statistics::and)
     }
 }

@@ -60,7 +60,8 @@ pub fn bam(task: &Task) -> Result<Bam, Error> {
         max_cached: config.bam_max_cached as usize,
         waitlist: Box::new(move || waitlist(&config)),
     };
-    Ok(Bam::new(Parts { composite: assembly.composite, reducers, blocks, refiner }, settings)?)
+    let parts = Parts { composite: assembly.composite, reducers, blocks, refiner };
+    Ok(Bam::new(parts, settings)?.with_reporters(assembly.reporters))
 }
 
 /// The loop abstractions among which CEGAR chooses.
