@@ -1,29 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //! CPU time for work that may turn out to be useless.
 
-use std::time::{Duration, Instant};
+use std::time::Duration;
 
-use smt::solver::{Limits, ThreadClock, TimeLeft};
-
-/// Measures the CPU time of the calling thread, or wall time on systems without such a clock.
-#[derive(Clone, Copy, Debug)]
-struct Stopwatch {
-    cpu: Option<(ThreadClock, Duration)>,
-    wall: Instant,
-}
-
-impl Stopwatch {
-    /// A stopwatch that starts now.
-    fn start() -> Self {
-        let cpu = ThreadClock::of_this_thread().and_then(|clock| Some((clock, clock.now()?)));
-        Stopwatch { cpu, wall: Instant::now() }
-    }
-
-    fn elapsed(&self) -> Duration {
-        let cpu = self.cpu.and_then(|(clock, start)| Some(clock.now()?.saturating_sub(start)));
-        cpu.unwrap_or_else(|| self.wall.elapsed())
-    }
-}
+use smt::solver::{Limits, Stopwatch, TimeLeft};
 
 /// Bounds the time that one activity wastes by a fixed allowance and a share of the whole run.
 /// Useful work is free, so an activity that keeps succeeding is never held back.

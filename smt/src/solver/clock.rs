@@ -12,13 +12,20 @@ pub struct ThreadClock {
     id: libc::clockid_t,
 }
 
+/// Measures the CPU time of the thread that started it.
+#[derive(Copy, Clone, Debug)]
+pub struct Stopwatch {
+    /// The thread's clock and its reading at the start, if the system has such clocks.
+    cpu: Option<(ThreadClock, Duration)>,
+    /// The fallback in wall time.
+    wall: Instant,
+}
+
 /// A point in the CPU time of a thread.
 #[derive(Copy, Clone, Debug)]
 pub struct Deadline {
-    /// The thread's clock and its reading at the deadline, if the system has such clocks.
-    computed: Option<(ThreadClock, Duration)>,
-    /// The fallback in wall time.
-    wall: Instant,
+    watch: Stopwatch,
+    time: Duration,
 }
 
 impl ThreadClock {
@@ -56,20 +63,30 @@ impl ThreadClock {
     }
 }
 
+impl Stopwatch {
+    /// A stopwatch that starts now.
+    pub fn start() -> Self {
+        let cpu = ThreadClock::of_this_thread().and_then(|clock| Some((clock, clock.now()?)));
+        Stopwatch { cpu, wall: Instant::now() }
+    }
+
+    /// The time since the start.
+    pub fn elapsed(&self) -> Duration {
+        let cpu = self.cpu.and_then(|(clock, start)| Some(clock.now()?.saturating_sub(start)));
+        cpu.unwrap_or_else(|| self.wall.elapsed())
+    }
+}
+
 impl Deadline {
     /// The deadline after `time` more CPU time of this thread; `None` on overflow.
     pub fn after(time: Duration) -> Option<Self> {
-        let clock = ThreadClock::of_this_thread();
-        let computed = clock.and_then(|clock| Some((clock, clock.now()?.checked_add(time)?)));
-        Some(Deadline { computed, wall: Instant::now().checked_add(time)? })
+        let watch = Stopwatch::start();
+        watch.wall.checked_add(time).map(|_| Deadline { watch, time })
     }
 
     /// Whether the deadline has passed.
     pub fn is_over(&self) -> bool {
-        match self.computed.and_then(|(clock, end)| Some(clock.now()? >= end)) {
-            Some(over) => over,
-            None => Instant::now() >= self.wall,
-        }
+        self.watch.elapsed() >= self.time
     }
 }
 

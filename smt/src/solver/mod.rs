@@ -14,7 +14,7 @@ mod recorded;
 mod stats;
 mod timed;
 
-pub use clock::{Deadline, ThreadClock};
+pub use clock::{Deadline, Stopwatch, ThreadClock};
 pub use limits::{Limits, TimeLeft};
 pub use model::{Assignment, Model};
 pub use recorded::Recorded;
