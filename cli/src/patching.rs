@@ -72,9 +72,10 @@ struct LoopArgs {
     /// program also asserts that they are inductive, for the other verifier to check.
     #[arg(long)]
     trust_invariants: bool,
-    /// The analysis that looks for a proof and that verifies emitted programs.
-    #[arg(long, value_name = "NAME", default_value = "bmc")]
-    preset: String,
+    /// The analysis that looks for a proof and that verifies emitted programs [default: bmc for the
+    /// search, and the default of cpa-verify for --check]
+    #[arg(long, value_name = "NAME")]
+    preset: Option<String>,
     /// Limit for the CPU time of the search for invariants and proofs, together with --check.
     #[arg(long, value_name = "TIME", default_value = "60s")]
     timelimit: String,
@@ -217,7 +218,7 @@ impl<'a> Job<'a> {
 
     fn new(args: &'a LoopArgs) -> Result<Self, Failure> {
         let clock = Clock { inherited: limits::cpu_time(), is_checked: args.check };
-        let mut config = Config::preset(&args.preset)?;
+        let mut config = Config::preset(args.preset.as_deref().unwrap_or("bmc"))?;
         config.set("limits.time.cpu", &args.timelimit)?;
         let wanted = match &args.strategies {
             Some(list) => list.split(',').map(strategy).collect::<Result<_, _>>()?,
@@ -400,17 +401,22 @@ impl<'a> Job<'a> {
     fn verify(&self, name: &str, text: String) -> Result<(), Failure> {
         let options = cfa::Options { loop_sites: false, ..self.program.options.clone() };
         let program = input::load(&[cfa::Source { name: name.into(), text }], &options)?;
+        let preset = Config::preset(self.args.preset.as_deref().unwrap_or("default"))?;
+        let config = Config { time_cpu: self.config.time_cpu, ..preset };
         let verifier = Verifier {
             until: Until::FirstViolation,
             preemption: Preemption::Signal,
-            ..Verifier::new(self.clock.rest(&self.config))
+            ..Verifier::new(self.clock.rest(&config))
         };
         let checks = Check::all(&program, &self.input.property);
         let result = verifier.verify(&program, &checks, &CancelToken::new())?;
         let line = match result.outcome.verdict() {
             Verdict::True => VerdictLine::True,
             Verdict::False(run) => self.input.violated(&program, run.end(&program)),
-            Verdict::Unknown(_) => VerdictLine::Unknown,
+            Verdict::Unknown(reason) => {
+                print(&format!("{name}: Reason: {reason}"))?;
+                VerdictLine::Unknown
+            }
         };
         print(&format!("{name}: {line}"))
     }

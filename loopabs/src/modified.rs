@@ -173,7 +173,8 @@ impl Site<'_> {
     }
 }
 
-fn out_of_scope(name: &str) -> String {
+fn out_of_scope(qualified_name: &str) -> String {
+    let name = qualified_name.rsplit("::").next().unwrap_or(qualified_name);
     format!("the loop may modify '{name}', which is not in scope")
 }
 

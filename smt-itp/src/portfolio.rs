@@ -6,6 +6,7 @@
 //! the engines that work on a program get nearly all of the time. If no engine succeeds within its
 //! budget, those that lacked time run again with doubling limits.
 
+use std::ops::ControlFlow;
 use std::time::Duration;
 
 use smt::solver::{Limits, Recorded, Solver, Timed};
@@ -54,11 +55,28 @@ pub struct Portfolio {
     config: PortfolioConfig,
     solver: Box<dyn Solver>,
     engines: Engines,
+    budgets: Budgets,
+    stats: Vec<EngineStats>,
+}
+
+/// The time that the engines may waste.
+struct Budgets {
     /// Per engine, in configuration order.
-    budgets: Vec<Budget>,
+    engines: Vec<Budget>,
     /// For all runs that only look for a better sequence.
     alternatives: Budget,
-    stats: Vec<EngineStats>,
+}
+
+impl Budgets {
+    fn new(config: &PortfolioConfig) -> Self {
+        let budget = |allowance| Budget::new(allowance, ENGINE_PARTS);
+        let engines = vec![budget(config.engine_allowance); config.engines.len()];
+        Budgets { engines, alternatives: budget(config.engine_allowance / 4) }
+    }
+
+    fn of(&mut self, engine: usize, is_alternative: bool) -> &mut Budget {
+        if is_alternative { &mut self.alternatives } else { &mut self.engines[engine] }
+    }
 }
 
 /// The engines that learn from earlier paths.
@@ -84,10 +102,8 @@ impl Portfolio {
         let named = |kind: &EngineKind| EngineStats { name: kind.name(), ..EngineStats::default() };
         let stats = config.engines.iter().map(named).collect();
         let engines = Engines { ic3: Ic3::new(&config), invariants: PathInvariants::default() };
-        let budgets =
-            vec![Budget::new(config.engine_allowance, ENGINE_PARTS); config.engines.len()];
-        let alternatives = Budget::new(config.engine_allowance / 4, ENGINE_PARTS);
-        Portfolio { config, solver, engines, budgets, alternatives, stats }
+        let budgets = Budgets::new(&config);
+        Portfolio { config, solver, engines, budgets, stats }
     }
 
     /// Statistics per engine, in configuration order.
@@ -95,7 +111,7 @@ impl Portfolio {
         &self.stats
     }
 
-    /// The wall time spent in Z3 so far.
+    /// The wall time spent in the solver so far.
     pub fn solver_time(&self) -> Duration {
         self.solver.stats().time
     }
@@ -132,73 +148,18 @@ impl Portfolio {
         }
         let path = Path::new(terms, query);
         let mut task = Task::new(terms, &mut *self.solver, &path, hints, &self.config, limits);
-        // The first check is brief, since engines that look at one block at a time need none.
-        let mut undecided = match feasibility(task.terms, task.solver, &path, &task.attempt) {
-            Feasibility::Feasible(witness) => return PathResult::Feasible(witness),
-            Feasibility::Infeasible => None,
-            Feasibility::Unknown(why) => Some(why),
-        };
-        let mut order = Vec::from_iter(0..self.config.engines.len());
-        // The other engines generalise over visits of a location, which for calls only costs time.
-        if hints.is_straight() {
-            order.sort_by_key(|&i| self.config.engines[i] != EngineKind::Stepwise);
-        }
         let mut selection = Selection {
             engines: &mut self.engines,
             stats: &mut self.stats,
+            budgets: &mut self.budgets,
             best: None,
+            undecided: None,
             runs: Vec::new(),
             failures: Vec::new(),
         };
-        let mut postponed = Vec::new();
-        for i in order {
-            if limits.interrupted() || selection.is_done() {
-                break;
-            }
-            let needs_core = self.config.engines[i] == EngineKind::Newton && undecided.is_some();
-            let budget =
-                if selection.best.is_some() { &self.alternatives } else { &self.budgets[i] };
-            match budget.attempt().filter(|_| !needs_core) {
-                Some(attempt) if selection.run(&mut task, i, attempt) => {}
-                _ => postponed.push(i),
-            }
-        }
-        if selection.best.is_none() && undecided.is_some() {
-            undecided = match feasibility(task.terms, task.solver, &path, limits) {
-                Feasibility::Feasible(witness) => return PathResult::Feasible(witness),
-                Feasibility::Infeasible => None,
-                Feasibility::Unknown(why) => Some(why),
-            };
-        }
-        let mut granted = self.config.engine_allowance.max(Duration::from_millis(1));
-        while selection.best.is_none() && !postponed.is_empty() && !limits.interrupted() {
-            granted = granted.saturating_mul(2);
-            postponed.retain(|&i| {
-                selection.best.is_none() && !selection.run(&mut task, i, Attempt::new(granted))
-            });
-        }
-        let Selection { best, runs, failures, .. } = selection;
-        for Run { engine, is_alternative, attempt, time } in runs {
-            let budget =
-                if is_alternative { &mut self.alternatives } else { &mut self.budgets[engine] };
-            if best.as_ref().is_none_or(|best| best.engine != engine) {
-                budget.waste(attempt, time);
-            }
-        }
-        match (best, undecided) {
-            (Some(best), _) => {
-                self.stats[best.engine].taken += 1;
-                PathResult::Infeasible(Sequence {
-                    unwinding: task.found.unwinding,
-                    ..best.sequence
-                })
-            }
-            (None, Some(why)) => PathResult::Unknown(why),
-            (None, None) if limits.interrupted() => PathResult::Unknown("interrupted".to_owned()),
-            (None, None) => PathResult::Unknown(format!(
-                "infeasible, but no interpolants: {}",
-                failures.join("; ")
-            )),
+        match selection.search(&mut task) {
+            ControlFlow::Break(witness) => PathResult::Feasible(witness),
+            ControlFlow::Continue(()) => selection.finish(task),
         }
     }
 }
@@ -207,7 +168,10 @@ impl Portfolio {
 struct Selection<'a> {
     engines: &'a mut Engines,
     stats: &'a mut [EngineStats],
+    budgets: &'a mut Budgets,
     best: Option<Best>,
+    /// Why the feasibility of the path is not known.
+    undecided: Option<String>,
     runs: Vec<Run>,
     failures: Vec<String>,
 }
@@ -228,9 +192,70 @@ struct Best {
 }
 
 impl Selection<'_> {
-    /// Whether no further engine should run.
-    fn is_done(&self) -> bool {
-        self.best.as_ref().is_some_and(|best| is_good(best.growth))
+    /// Runs engines until one has a good sequence. Breaks with a witness if the path is feasible.
+    fn search(&mut self, task: &mut Task<'_>) -> ControlFlow<Witness> {
+        let (engines, limits) = (&task.config.engines, task.outer.clone());
+        // The first check is brief, since the engines on the path program need none.
+        self.decide(task, &task.attempt.clone())?;
+        let mut full_check = self.undecided.is_some().then_some(&limits);
+        let mut order = Vec::from_iter(0..engines.len());
+        // The other engines generalise over visits of a location, which for calls only costs time.
+        if task.hints.is_straight() {
+            order.sort_by_key(|&i| engines[i] != EngineKind::Stepwise);
+        }
+        let mut postponed = Vec::new();
+        for i in order {
+            if limits.interrupted() || self.best.as_ref().is_some_and(|best| is_good(best.growth)) {
+                break;
+            }
+            let needs_check = matches!(engines[i], EngineKind::Newton | EngineKind::Stepwise);
+            if let Some(limits) = full_check.take_if(|_| needs_check && self.best.is_none()) {
+                self.decide(task, limits)?;
+            }
+            match self.budgets.of(i, self.best.is_some()).attempt() {
+                Some(attempt) if self.run(task, i, attempt) => {}
+                _ => postponed.push(i),
+            }
+        }
+        if let Some(limits) = full_check.take_if(|_| self.best.is_none()) {
+            self.decide(task, limits)?;
+        }
+        let mut granted = task.config.engine_allowance.max(Duration::from_millis(1));
+        while self.best.is_none() && !postponed.is_empty() && !limits.interrupted() {
+            granted = granted.saturating_mul(2);
+            postponed.retain(|&i| self.best.is_none() && !self.run(task, i, Attempt::new(granted)));
+        }
+        ControlFlow::Continue(())
+    }
+
+    fn decide(&mut self, task: &mut Task<'_>, limits: &Limits) -> ControlFlow<Witness> {
+        self.undecided = match feasibility(task.terms, task.solver, task.path, limits) {
+            Feasibility::Feasible(witness) => return ControlFlow::Break(witness),
+            Feasibility::Infeasible => None,
+            Feasibility::Unknown(why) => Some(why),
+        };
+        ControlFlow::Continue(())
+    }
+
+    /// Charges the engines whose sequences are not taken, and returns the best sequence.
+    fn finish(self, task: Task<'_>) -> PathResult {
+        for Run { engine, is_alternative, attempt, time } in self.runs {
+            if self.best.as_ref().is_none_or(|best| best.engine != engine) {
+                self.budgets.of(engine, is_alternative).waste(attempt, time);
+            }
+        }
+        match (self.best, self.undecided) {
+            (Some(Best { engine, sequence, .. }), _) => {
+                self.stats[engine].taken += 1;
+                PathResult::Infeasible(Sequence { unwinding: task.found.unwinding, ..sequence })
+            }
+            (None, Some(why)) => PathResult::Unknown(why),
+            (None, None) if task.outer.interrupted() => PathResult::Unknown("interrupted".into()),
+            (None, None) => PathResult::Unknown(format!(
+                "infeasible, but no interpolants: {}",
+                self.failures.join("; ")
+            )),
+        }
     }
 
     /// Runs an engine. Returns `false` if it gave up for lack of time.
@@ -277,15 +302,15 @@ impl Selection<'_> {
         };
         stats.answered += 1;
         task.found.sequence = Some(sequence.interpolants.clone());
+        let is_invariant = matches!(proposal, Proposal::Invariants(_));
         // Only loops make refinement diverge, and invariants cover all their iterations.
-        let growth = if matches!(proposal, Proposal::Invariants(_)) || !task.has_loop() {
+        let growth = if is_invariant || !task.has_loop() {
             Growth { stuck: is_known(task, &sequence.interpolants), ..Growth::default() }
         } else {
             growth(task, &sequence.interpolants, task.config.family)
         };
         stats.diverging += u64::from(!is_good(growth));
         if self.best.as_ref().is_none_or(|best| growth < best.growth) {
-            let is_invariant = matches!(proposal, Proposal::Invariants(_));
             self.best =
                 Some(Best { growth, engine, sequence: Sequence { is_invariant, ..sequence } });
         }

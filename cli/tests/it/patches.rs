@@ -247,6 +247,50 @@ fn memory_abstraction_asserts_its_frame_and_its_invariant() {
     }
 }
 
+/// The emitted C of a program whose only loop is abstracted by `m` if possible, and the messages.
+fn with_memory_abstraction(source: &str) -> [String; 2] {
+    let folder = Folder::new(&format!("memory-{:?}", std::thread::current().id()));
+    let (program, out) = (folder.file("p.c", source), folder.0.join("out.c"));
+    let output =
+        loopabs(&[text(&program), "--strategies", "m", "--emit-program", text(&out), "--check"]);
+    [fs::read_to_string(&out).unwrap_or_default(), String::from_utf8(output.stdout).unwrap()]
+}
+
+/// With a size that is no constant, `__CPROVER_havoc_slice` of CBMC 6.6.0 leaves the last array
+/// element unchanged (findings/cbmc-havoc-slice-variable-size.sh).
+#[test]
+fn only_slices_of_constant_size_are_havocked_for_cbmc() {
+    let source = "void reach_error(void); int a[1000];
+        int main(void) { int i, *p = a;
+          for (i = 0; i < 1000; i++) { a[i] = 1; p[i] = 2; }
+          if (i != 1000) reach_error(); }";
+    let [emitted, printed] = with_memory_abstraction(source);
+    let slices = emitted.lines().filter(|it| it.contains("havoc_slice(") && !it.contains("extern"));
+    let is_guarded = |line: &str| line.contains("__builtin_constant_p(sizeof(a)) ?");
+    assert_eq!(Vec::from_iter(slices.map(is_guarded)), [true], "{emitted}");
+    assert!(printed.contains("result: TRUE"), "{printed}");
+}
+
+#[test]
+fn memory_abstraction_misses_no_write_behind_a_name_that_is_used_twice() {
+    let check = "if (g[0] > 7) reach_error();";
+    for (declarations, statements) in [
+        ("void run(void step(void)) { for (int i = 0; i < 16; i++) step(); }", "run(count);"),
+        ("", "__typeof__(&count) step = count; for (int i = 0; i < 16; i++) step();"),
+        (
+            "struct S { int v[2]; };",
+            "(void)sizeof(struct S { int *v; });
+             for (int i = 0; i < 16; i++) { struct S t = {g}; t.v[0]++; }",
+        ),
+    ] {
+        let [_, printed] = with_memory_abstraction(&format!(
+            "void reach_error(void); int g[2]; void step(void) {{}} void count(void) {{ g[0]++; }}
+             {declarations} int main(void) {{ {statements} {check} }}"
+        ));
+        assert!(printed.contains("strategies: none"), "{statements}: {printed}");
+    }
+}
+
 #[test]
 fn a_replacement_that_does_not_compile_is_dropped() {
     let source = "int main(void) { const int k = 1; int x = 0, *p = (int *)&k; p = &x;

@@ -217,11 +217,11 @@ fn what_is_modified_needs_a_name() {
     };
     refused(
         "void f(int *p) { while (*p) (*p)--; } int main(void) { int x = 3; f(&x); }",
-        "the loop may modify 'main::x', which is not in scope",
+        "the loop may modify 'x', which is not in scope",
     );
     refused(
         "int next(void) { static int c; return ++c; } int main(void) { while (next() < 5) ; }",
-        "the loop may modify 'next::c', which is not in scope",
+        "the loop may modify 'c', which is not in scope",
     );
     refused(
         "int main(void) { int a[3]; int *p = a; while (p < a + 3) p++; }",

@@ -126,8 +126,8 @@ impl<'a> Body<'a> {
     ) -> Result<(), String> {
         let name = self.unit.spelling(callee);
         let refusal = || format!("the loop calls '{name}', which may write to memory");
-        let is_variable = !matches!(self.unit.shape(callee), Shape::Unknown);
-        if is_variable || depth == MAX_CALL_DEPTH || program.loop_sites.weak.contains(&name) {
+        let is_direct = self.unit.names_function(callee);
+        if !is_direct || depth == MAX_CALL_DEPTH || program.loop_sites.weak.contains(&name) {
             return Err(refusal());
         }
         if let Some(&range) = self.unit.functions.get(&*name) {

@@ -136,18 +136,25 @@ impl Code<'_, '_> {
         let (result, parameters) = match name {
             "same_object" => ("_Bool", "const void *, const void *".to_owned()),
             "havoc_slice" => ("void", format!("void *, {SIZE}")),
+            "havoc_object" => ("void", "void *".to_owned()),
             _ => (SIZE, "const void *".to_owned()),
         };
         self.printer.declare(format!("extern {result} __CPROVER_{name}({parameters});\n"));
         format!("__CPROVER_{name}({arguments})")
     }
 
-    fn havoc_range(&mut self, start: &str, size: &str) -> String {
-        if self.builtins == Builtins::Cbmc {
-            return self.builtin("havoc_slice", &format!("{start}, {size}"));
-        }
+    fn nondet_memory(&mut self, start: &str, size: &str) -> String {
         self.printer.declare(format!("extern void __VERIFIER_nondet_memory(void *, {SIZE});\n"));
         format!("__VERIFIER_nondet_memory({start}, {size})")
+    }
+
+    /// Gives any contents to `size` bytes at `start` if that is a constant, and else to the whole
+    /// object. With any other size, `havoc_slice` of CBMC 6.6 misses the last array element.
+    fn cprover_havoc(&mut self, start: &str, size: Option<&str>) -> String {
+        let object = self.builtin("havoc_object", start);
+        let Some(size) = size else { return object };
+        let slice = self.builtin("havoc_slice", &format!("{start}, {size}"));
+        format!("__builtin_constant_p({size}) ? {slice} : {object}")
     }
 
     /// Adds an anchor to the frame; returns its start and size. An invalid one is empty.
@@ -180,8 +187,11 @@ impl Code<'_, '_> {
         };
         let size = self.save(SIZE, "size", &format!("{at} ? ({size}) : 0"));
         // The choice keeps the executions in which the memory is invalid and is never written.
-        let (choice, havoc) =
-            (self.printer.nondet(ScalarType::Bool)?, self.havoc_range(&start, &size));
+        let choice = self.printer.nondet(ScalarType::Bool)?;
+        let havoc = match self.builtins {
+            Builtins::Cbmc => self.cprover_havoc(&start, anchor.size.as_deref()),
+            Builtins::Competition => self.nondet_memory(&start, &size),
+        };
         self.havoc.push(format!("if ({size} && {choice}) {havoc};"));
         self.frames.insert(anchor, (start.clone(), size.clone()));
         Ok((start, size))
@@ -190,10 +200,12 @@ impl Code<'_, '_> {
     /// Adds the target of a store to the frame, and makes the store check that it is in there.
     fn store(&mut self, store: Store) -> Result<(), String> {
         let (unit, prefix) = (self.body.unit, self.prefix);
-        let ranges = if let Some(sweep) = self.induction.sweep(store) {
+        // Only SV-COMP can havoc a range that grows with the iterations.
+        let sweep = self.induction.sweep(store).filter(|_| self.builtins == Builtins::Competition);
+        let ranges = if let Some(sweep) = sweep {
             let start = self.save("char *", "start", &format!("(char *)({})", sweep.first));
             let (earlier, size) = sweep.hull(&start, &format!("({prefix}count - 1)"));
-            let havoc = self.havoc_range(&earlier, &size);
+            let havoc = self.nondet_memory(&earlier, &size);
             self.havoc.push(format!("{havoc};"));
             vec![sweep.hull(&start, &format!("{prefix}count"))]
         } else {

@@ -7,6 +7,7 @@ use c_syntax::ast::{
     Ast, Binary, Decl, Declarator, Expr, ExprRef, Field, Item, Range, Stmt, Storage, TypeSpec,
     Unary,
 };
+use c_syntax::tokens::tokenize;
 
 /// As much of a type as is needed to tell where a write goes.
 #[derive(Clone, Debug)]
@@ -46,11 +47,22 @@ pub(super) struct Unit<'a> {
     /// The definition of each function.
     pub(super) functions: BTreeMap<&'a str, Range>,
     names: BTreeMap<&'a str, Vec<Declared<'a>>>,
-    records: BTreeMap<&'a str, Vec<&'a [Field<'a>]>>,
+    /// The fields of each tag that the file defines only once, so that scopes do not matter.
+    records: BTreeMap<&'a str, &'a [Field<'a>]>,
 }
 
 pub(super) fn contains(outer: Range, inner: Range) -> bool {
     outer.0 <= inner.0 && inner.1 <= outer.1
+}
+
+fn declares_function(declarator: &Declarator<'_>) -> bool {
+    match declarator {
+        Declarator::Name(..) | Declarator::Abstract => false,
+        Declarator::Function(inner, ..) if matches!(**inner, Declarator::Name(..)) => true,
+        Declarator::Function(inner, ..)
+        | Declarator::Pointer(inner, _)
+        | Declarator::Array(inner, _) => declares_function(inner),
+    }
 }
 
 impl<'a> Unit<'a> {
@@ -80,6 +92,12 @@ impl<'a> Unit<'a> {
                 unit.declare(decl, *scope);
             }
         }
+        // A type can be defined wherever one can be named, so definitions are counted by tokens.
+        let mut definitions = BTreeMap::<&str, usize>::new();
+        for pair in tokenize(text).windows(2).filter(|pair| matches!(pair[1].text, "{" | "<%")) {
+            *definitions.entry(pair[0].text).or_default() += 1;
+        }
+        unit.records.retain(|tag, _| definitions.get(tag) == Some(&1));
         unit
     }
 
@@ -107,7 +125,7 @@ impl<'a> Unit<'a> {
     fn add_records(&mut self, spec: &'a TypeSpec<'a>) {
         if let TypeSpec::Record { tag, fields: Some(fields), .. } = spec.unqualified() {
             if let Some(tag) = tag {
-                self.records.entry(tag).or_default().push(fields);
+                self.records.insert(tag, fields);
             }
             fields.iter().for_each(|field| self.add_records(&field.spec));
         }
@@ -117,6 +135,13 @@ impl<'a> Unit<'a> {
     pub(super) fn lookup(&self, name: &str, at: u32) -> Option<&Declared<'a>> {
         let is_visible = |it: &&Declared<'_>| it.at < at && contains(it.scope, (at, at));
         self.names.get(name)?.iter().filter(is_visible).max_by_key(|it| it.at)
+    }
+
+    /// Whether an expression is the name of a function, and not that of a pointer or a parameter.
+    pub(super) fn names_function(&self, expr: ExprRef) -> bool {
+        let Expr::Ident(name) = *self.ast.expr(expr) else { return false };
+        self.lookup(name, self.ast.expr_range(expr).0)
+            .is_none_or(|declared| !declared.is_parameter && declares_function(declared.declarator))
     }
 
     /// The tokens of an expression, on one line.
@@ -155,10 +180,7 @@ impl<'a> Unit<'a> {
             TypeSpec::Name(name) => self.of_name(name, at),
             TypeSpec::Record { fields: Some(fields), .. } => Shape::Record(fields),
             TypeSpec::Record { tag: Some(tag), .. } => {
-                match self.records.get(tag).map(Vec::as_slice) {
-                    Some([fields]) => Shape::Record(fields),
-                    _ => Shape::Unknown,
-                }
+                self.records.get(tag).map_or(Shape::Unknown, |fields| Shape::Record(fields))
             }
             _ => Shape::Unknown,
         }
