@@ -43,7 +43,7 @@ pub struct Check {
     /// Only tasks that all named configurations solve.
     #[serde(default)]
     common: bool,
-    /// Why the check fails; reported only if it does.
+    /// Why the check does not hold or is not decided; reported only then.
     explanation: Option<String>,
     /// Only tasks on which this statistic is in the range for all configurations that have it.
     range: Option<Range>,
@@ -150,7 +150,7 @@ pub struct Finding {
     pub outcome: Outcome,
     /// What was observed, or why nothing could be.
     pub observed: String,
-    /// The explanation from the experiment file, if the check fails.
+    /// The explanation from the experiment file, unless the check holds.
     pub explanation: Option<String>,
 }
 
@@ -162,7 +162,7 @@ impl Claim {
             let (outcome, observed) = check
                 .outcome(matrix, unavailable)
                 .unwrap_or_else(|why| (Outcome::NotMeasured, why.to_string()));
-            let explanation = check.explanation.clone().filter(|_| outcome == Outcome::Fails);
+            let explanation = check.explanation.clone().filter(|_| outcome != Outcome::Holds);
             Finding { outcome, observed: check.scope(matrix) + &observed, explanation }
         };
         self.check.iter().map(evaluate).dedup().collect()

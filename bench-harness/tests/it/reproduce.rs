@@ -134,7 +134,7 @@ fn comparison_with_published_tables() {
     write(&bench, "mine/one.csv", table);
     write(&bench, "mine/two.csv", "number,ours,missing\ncorrect,1506,1801\n");
     let (_, page) = reproduce(&bench, &["--experiments", "mine"]);
-    assert!(page.contains("Of 2 claims, 0 hold, 1 do not hold, 0 are inconclusive and 1 were not"));
+    assert!(page.contains("Of 2 claims, 0 hold and 1 do not. Inconclusive: 0. Not measured: 1."));
     assert!(page.contains("- Tools: fake 1.0.\n"), "{page}");
     expect![[r#"
         | claim | statement | result | experiment |
