@@ -12,6 +12,11 @@ use loopabs::{Emitter, same_tokens};
 use crate::compiler::Mode;
 use crate::input::Input;
 
+/// CBMC would prove the emitted program as if its loops wrote no memory.
+const NONDET_MEMORY_NOTE: &str = "it calls __VERIFIER_nondet_memory, which CBMC 6.6 silently skips; \
+    give CBMC a second file with `void __VERIFIER_nondet_memory(void *p, __CPROVER_size_t n) \
+    { __CPROVER_havoc_object(p); }`";
+
 /// Where an emitted text will be compiled.
 #[derive(Clone, Copy)]
 pub(super) enum Destination<'a> {
@@ -60,6 +65,9 @@ impl Unit<'_> {
             })
         };
         let mut notes = Vec::new();
+        if emitter.uses_nondet_memory() {
+            notes.push(NONDET_MEMORY_NOTE.to_owned());
+        }
         if let Err(error) = compiler(Mode::CheckSyntax, &preprocessed) {
             match compiler(Mode::CheckSyntax, &self.source.text) {
                 Ok(_) => return Err(format!("the replacement does not compile: {error}")),

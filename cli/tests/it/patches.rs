@@ -271,6 +271,21 @@ fn only_slices_of_constant_size_are_havocked_for_cbmc() {
     assert!(printed.contains("result: TRUE"), "{printed}");
 }
 
+/// CBMC 6.6.0 skips calls of that function (findings/cbmc-skips-nondet-memory.sh).
+#[test]
+fn a_note_says_how_to_give_nondet_memory_to_cbmc() {
+    let folder = Folder::new("nondet-memory");
+    let source = "int a[99]; int main(void) { for (int i = 0; i < 99; i++) a[i] = 1; }";
+    let (program, out) = (folder.file("p.c", source), folder.0.join("out.c"));
+    let has_note = |dialect: &[&str]| {
+        let common = [text(&program), "--strategies", "m", "--emit-program", text(&out)];
+        let printed = loopabs(&[&common, dialect].concat()).stdout;
+        String::from_utf8(printed).unwrap().contains("which CBMC 6.6 silently skips")
+    };
+    assert!(has_note(&["--sv-comp"]));
+    assert!(!has_note(&[]));
+}
+
 #[test]
 fn memory_abstraction_misses_no_write_behind_a_name_that_is_used_twice() {
     let check = "if (g[0] > 7) reach_error();";
@@ -287,7 +302,7 @@ fn memory_abstraction_misses_no_write_behind_a_name_that_is_used_twice() {
             "void reach_error(void); int g[2]; void step(void) {{}} void count(void) {{ g[0]++; }}
              {declarations} int main(void) {{ {statements} {check} }}"
         ));
-        assert!(printed.contains("strategies: none"), "{statements}: {printed}");
+        assert!(printed.contains("result: FALSE"), "{statements}: {printed}");
     }
 }
 

@@ -132,6 +132,12 @@ impl<'a> Emitter<'a> {
             .into()
     }
 
+    /// Whether the emitted code calls `__VERIFIER_nondet_memory`.
+    pub fn uses_nondet_memory(&self) -> bool {
+        let mut prototypes = self.plan.iter().flat_map(|(_, template)| &template.prototypes);
+        prototypes.any(|prototype| prototype.contains("__VERIFIER_nondet_memory("))
+    }
+
     fn wrappers(&self) -> impl Iterator<Item = &Wrapper> {
         self.plan.iter().flat_map(|(_, template)| &template.wrappers)
     }

@@ -29,6 +29,12 @@ const MEMORY_ROTATION_PERIOD: usize = 7;
 /// The number of programs whose abstractions are also given to CBMC.
 const CBMC_SAMPLE: u64 = 100;
 
+/// The functions of SV-COMP that CBMC 6.6 lacks. Without its standard checks, it would silently
+/// skip their calls.
+const CBMC_PRELUDE: &str = "void reach_error(void) { __CPROVER_assert(0, \"reached\"); }
+void __VERIFIER_nondet_memory(void *start, __CPROVER_size_t size) { __CPROVER_havoc_object(start); }
+";
+
 /// The check of the safe twin, a program with the same states from which invariants are taken.
 const SAFE_CHECK: &str = "if (n != 2 * m) reach_error();";
 
@@ -124,10 +130,7 @@ impl Fuzzer {
             )?;
             if let Some(cbmc) = cbmc {
                 // Without unwinding assertions only the call of `reach_error` can fail.
-                self.write(
-                    "error.c",
-                    "void reach_error(void) { __CPROVER_assert(0, \"reached\"); }\n",
-                )?;
+                self.write("error.c", CBMC_PRELUDE)?;
                 let arguments =
                     ["--no-standard-checks", "--no-unwinding-assertions", "--unwind", "8"];
                 let result = self.execute(
