@@ -157,7 +157,7 @@ impl Tables {
             .chain(results)
             .for_each(|var| is_read[var.index()] = true);
         let has_handlers =
-            module.funcs.iter().any(|it| it.name.starts_with(cfa::firmware::DISPATCHER));
+            module.funcs.iter().any(|func| func.role == cfa::FunctionRole::Dispatcher);
         Self { is_pointer, has_handlers, is_read, tree_sizes: exprs.tree_sizes(), is_arithmetic }
     }
 }

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The local program of a function: its control flow with some calls inlined, and a label for each goal.
+//! The local program of a function: its control flow with some calls inlined, and a mark for each goal.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -41,7 +41,7 @@ pub(crate) struct Context {
     pub(crate) goals: BTreeSet<Goal>,
 }
 
-/// A local program. It reaches the label `i` if the `i`th goal may fail.
+/// A local program. It reaches the mark of goal `i` if the `i`th goal may fail.
 pub(crate) struct Abstraction {
     pub(crate) program: Program,
     /// The goals that it covers.
@@ -187,10 +187,10 @@ impl Abstraction {
         let Builder { exprs, vars, graph, failures, .. } = builder;
         let failures =
             Vec::from_iter(failures.into_iter().filter_map(|(goal, node)| Some((goal, node?))));
-        let labels =
-            failures.iter().enumerate().map(|(at, it)| (at.to_string().into(), it.1)).collect();
+        let mark = |(at, &(_, node))| (cfa::Mark::Goal(cfa::GoalId::new(at)), node);
+        let marks = failures.iter().enumerate().map(mark).collect();
         let program =
-            Program::of_function(module.machine, exprs, vars, graph, Body { entry, exit }, labels);
+            Program::of_function(module.machine, exprs, vars, graph, Body { entry, exit }, marks);
         Some(Self { program, goals: failures.into_iter().map(|it| it.0).collect() })
     }
 }

@@ -10,7 +10,7 @@ pub(crate) fn any() -> HavocOrigin {
     HavocOrigin::Nondet { function: "any".into() }
 }
 
-/// An acyclic program that reaches every label which `program`, a single function, reaches.
+/// An acyclic program that reaches every mark which `program`, a single function, reaches.
 pub(crate) fn cut(program: &Program) -> Program {
     let (mut rewriter, func, span) = (Rewriter::<()>::new(program), program.main, Span::default());
     let copies = Vec::from_iter(program.node_ids().map(|node| rewriter.copy_node(node)));

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use algo_absint::{Analyser, Bounds, Feasible, Hints, Point};
-use cfa::{FuncId, NodeId, Program};
+use cfa::{FuncId, GoalId, Mark, NodeId, Program};
 use cpa_core::{Cx, Engine, Facts, Verdict};
 use itertools::Itertools;
 use rustc_hash::FxHashMap;
@@ -156,20 +156,19 @@ impl Search<'_> {
         }
         let program = Arc::new(program);
         let reachable = self.reachable(cx, &program);
-        let failing = program.labels.iter().filter(|(_, node)| reachable.contains(node));
-        let failing = BTreeSet::from_iter(failing.map(|(name, _)| &**name));
         for (index, goal) in goals.iter().enumerate() {
-            if !failing.contains(index.to_string().as_str()) {
+            let mut failures = Mark::Goal(GoalId::new(index)).sites(&program);
+            if !failures.any(|(node, _)| reachable.contains(&node)) {
                 unproved.remove(goal);
             }
         }
         unproved
     }
 
-    /// The labelled locations that are not proved unreachable.
+    /// The marked locations that are not proved unreachable.
     fn reachable(&self, cx: &Cx, program: &Arc<Program>) -> BTreeSet<NodeId> {
-        let mut labels = BTreeSet::from_iter(program.labels.iter().map(|(_, node)| *node));
-        let (facts, mut engine) = (Facts::new(labels.iter().copied()), None::<Box<dyn Engine>>);
+        let mut marked = BTreeSet::from_iter(program.marks.iter().map(|(_, node, _)| *node));
+        let (facts, mut engine) = (Facts::new(marked.iter().copied()), None::<Box<dyn Engine>>);
         while !facts.open().is_empty() && cx.check().is_ok() {
             let mut current =
                 engine.take().filter(|engine| engine.is_incremental()).unwrap_or_else(|| {
@@ -186,7 +185,7 @@ impl Search<'_> {
             }
             engine = Some(current);
         }
-        labels.retain(|&node| !facts.is_unreachable(node));
-        labels
+        marked.retain(|&node| !facts.is_unreachable(node));
+        marked
     }
 }

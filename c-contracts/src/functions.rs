@@ -2,11 +2,12 @@
 //! Function contracts. Each use of a function is redirected to a generated one with the same type.
 
 use std::collections::BTreeMap;
+use std::hash::{DefaultHasher, Hash, Hasher};
 use std::path::Path;
 
 use c_syntax::ast::{Declarator, Expr, Item, Param, Stmt, Storage, TypeSpec};
 use c_syntax::error::{LoadError, ParseError};
-use cfa::Options;
+use cfa::{FunctionRole, Options};
 use itertools::Itertools;
 
 use crate::clauses::{Group, Kind, RESULT};
@@ -114,6 +115,15 @@ impl<'t> Contract<'_, 't> {
             let construct = "a contract of a function with unnamed or variable arguments";
             ParseError::new(self.declaration.offset as u32, construct, "name all its parameters")
         })
+    }
+
+    /// A digest of the tokens of the clauses.
+    fn digest(&self) -> String {
+        let mut hasher = DefaultHasher::new();
+        for token in self.group.clauses.iter().flat_map(|clause| &clause.tokens) {
+            token.text.hash(&mut hasher);
+        }
+        format!("{:016x}", hasher.finish())
     }
 
     fn has_result(&self) -> bool {
@@ -281,7 +291,7 @@ fn reaches(unit: &Unit<'_>, function: &str, is_wanted: impl Fn(&Tokens<'_>) -> b
 
 /// The name of the function that takes the place of one with a contract.
 pub(crate) fn stand_in(function: &str) -> String {
-    format!("{}{function}", cfa::CONTRACT_PREFIX)
+    format!("__contract_{function}")
 }
 
 /// Makes all uses of a function in a unit denote its stand-in.
@@ -420,8 +430,9 @@ pub(crate) fn apply(
     };
     for unit in units.iter_mut() {
         crate::predicates::define(unit);
-        crate::target_functions::define(unit);
+        options.contract_state.extend(crate::target_functions::define(unit));
     }
+    options.contract_state.push("__cpa_is_active".into());
     let mut calls = Vec::new();
     for (used, is_enforced) in selected(units, selection)? {
         let Use { function, contract: name } = &used;
@@ -431,7 +442,6 @@ pub(crate) fn apply(
             )));
         }
         check_unique(units, name, is_enforced)?;
-        options.replacements.extend((!is_enforced).then(|| stand_in(function)));
         let has_contract = |unit: &Unit<'_>| {
             contracts(unit).is_ok_and(|all| all.iter().any(|it| it.declaration.name == name))
         };
@@ -462,6 +472,17 @@ pub(crate) fn apply(
             }
             let generated = generate(contract, &used, is_enforced, is_static)
                 .map_err(|error| unit.locate(error))?;
+            let claim = cfa::Contract {
+                function: function.as_str().into(),
+                owner: name.as_str().into(),
+                digest: contract.digest().into(),
+            };
+            let role = if is_enforced {
+                FunctionRole::Enforcement(claim)
+            } else {
+                FunctionRole::Replacement(claim)
+            };
+            options.stand_ins.push((stand_in(function), role));
             calls.extend(generated.call.filter(|_| !has_any).map(|call| (at, call)));
             has_any = true;
             let unit = &mut units[at];

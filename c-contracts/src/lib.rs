@@ -163,6 +163,7 @@ pub fn apply(
     options.has_inferred_frames = units.iter().any(|unit| unit.has_inferred_frames);
     options.faults.extend(options.frame_slots.map(|_| cfa::Fault::OutsideFrame));
     options.line_markers = true;
+    options.has_contracts = true;
     sources.iter_mut().zip(units).for_each(|(source, unit)| source.text = unit.finish());
     Ok(notes)
 }

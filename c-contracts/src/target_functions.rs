@@ -110,15 +110,22 @@ fn names_targets(unit: &Unit<'_>, function: &str, depth: usize) -> bool {
     })
 }
 
-/// Appends the copies that the function contracts of a unit need.
-pub(crate) fn define(unit: &mut Unit<'_>) {
+/// Appends the copies that the function contracts of a unit need. Returns the names of their variables.
+pub(crate) fn define(unit: &mut Unit<'_>) -> Vec<String> {
     let groups = unit.groups.iter().filter(|group| !group.is_in_function);
     let items = groups.filter_map(|group| frames::items(group).ok()).flatten();
     let items = items.filter(|item| frames::extent(item.tokens, item.kind).is_none());
     let expansions = items.filter_map(|item| Expansion::of(unit, item.tokens, item.kind));
-    let definitions = String::from_iter(expansions.map(|it| it.definitions));
+    let (mut definitions, mut variables) = (String::new(), Vec::new());
+    for expansion in expansions {
+        definitions += &expansion.definitions;
+        for start in expansion.starts {
+            variables.extend([format!("{start}_size"), start]);
+        }
+    }
     if !definitions.is_empty() {
         unit.appendix.extend(["\n", &definitions]);
         unit.frame_slots.get_or_insert(0);
     }
+    variables
 }

@@ -168,6 +168,14 @@ pub struct Leaf {
     pub path: String,
 }
 
+impl Leaf {
+    /// Its path, unless it is the whole object, or only some words or bit-fields of a member.
+    pub fn member(&self) -> Option<&str> {
+        let is_member = !self.path.is_empty() && !self.path.contains('@');
+        is_member.then_some(&self.path)
+    }
+}
+
 /// What the definition of a record says about all its members.
 #[derive(Clone, Copy)]
 pub struct Attributes {

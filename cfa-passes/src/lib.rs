@@ -103,6 +103,8 @@ pub struct Sites {
     pub calls: Vec<(Arc<str>, NodeId, Span)>,
     /// The labels.
     pub labels: Vec<(Arc<str>, NodeId)>,
+    /// The marks.
+    pub marks: Vec<(cfa::Mark, NodeId, Span)>,
 }
 
 /// A module without objects and checks, and what the passes have found.

@@ -300,6 +300,8 @@ impl Program {
                     .filter(|(_, at, _)| *at == node)
                     .map(|(name, ..)| format!("call {name}")),
             );
+            let marks = self.marks.iter().filter(|(_, at, _)| *at == node);
+            notes.extend(marks.map(|(mark, ..)| format!("mark {mark}")));
             if !notes.is_empty() {
                 let _ = writeln!(out, "  {node}: {}", notes.join(", "));
             }

@@ -4,11 +4,7 @@
 use std::ops::RangeInclusive;
 use std::sync::Arc;
 
-use crate::{BinOp, CmpOp, ExprId, FuncId, Module, Program};
-
-/// The name of the generated functions that run handlers. A call of one is a point at which the
-/// program may be interrupted.
-pub const DISPATCHER: &str = "(interrupts)";
+use crate::{BinOp, CmpOp, ExprId, FuncId, FunctionRole, Module, Program};
 
 /// The hardware around a program.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -79,9 +75,9 @@ impl External {
 }
 
 impl Program {
-    /// Whether a function is a [`DISPATCHER`].
+    /// Whether a function is a [`FunctionRole::Dispatcher`].
     pub fn is_dispatcher(&self, func: FuncId) -> bool {
-        self.func(func).name.starts_with(DISPATCHER)
+        self.func(func).role == FunctionRole::Dispatcher
     }
 }
 

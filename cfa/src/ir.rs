@@ -15,6 +15,7 @@ pub use numeric::machine::{BinOp, CmpOp, FloatFn, FloatOp, FloatTy, IntTy, UnOp}
 
 use crate::ids::{EdgeId, ExprId, FuncId, NodeId, RegionId, VarId};
 use crate::objects::{ObjectOp, PointerExpr};
+use crate::roles::{FunctionRole, Role};
 
 /// The shape of a side-effect-free expression. Logical operators evaluate both operands, which is
 /// the same as C's short circuit because the lowering turns operands with side effects into control
@@ -230,6 +231,10 @@ pub struct Object {
     pub region: RegionId,
     /// Whether the program must not write to it.
     pub constant: bool,
+    /// What it holds.
+    pub role: Role,
+    /// The scope of its first declaration in the user's files, if it has one.
+    pub visible: Option<Span>,
 }
 
 /// The operation of an edge.
@@ -460,12 +465,26 @@ pub struct Var {
     pub truth: bool,
     /// Whether it is a temporary that only holds the state of checks, such as the bounds of a pointer.
     pub ghost: bool,
+    /// What it holds.
+    pub role: Role,
+    /// The path of the member that it is, such as `.x`, if a structure is split into variables.
+    pub member: Option<Arc<str>>,
 }
 
 impl Var {
     /// An integer variable that has no name in the source.
     pub fn temporary(name: Arc<str>, ty: IntTy, scope: Scope) -> Self {
-        Self { name, ty, float: None, scope, temporary: true, truth: false, ghost: false }
+        Self {
+            name,
+            ty,
+            float: None,
+            scope,
+            temporary: true,
+            truth: false,
+            ghost: false,
+            role: Role::Ordinary,
+            member: None,
+        }
     }
 }
 
@@ -503,4 +522,6 @@ pub struct Function {
     pub body: Option<Body>,
     /// Where it is defined or declared.
     pub span: Span,
+    /// What it is for.
+    pub role: FunctionRole,
 }

@@ -44,6 +44,7 @@ mod program;
 pub mod property;
 mod relevance;
 mod rewrite;
+mod roles;
 mod scc;
 pub mod sites;
 mod slice;
@@ -56,7 +57,7 @@ pub use construct::Construct;
 pub use eval::{Undefined, eval};
 pub use exprs::Exprs;
 pub use function_key::FunctionKey;
-pub use ids::{BlockId, EdgeId, ExprId, FuncId, LoopId, NodeId, ObjectId, RegionId, VarId};
+pub use ids::{BlockId, EdgeId, ExprId, FuncId, GoalId, LoopId, NodeId, ObjectId, RegionId, VarId};
 pub use ir::{
     AllocKind, BinOp, Body, CmpOp, Edge, Expr, ExprKind, FloatFn, FloatOp, FloatTy, Function,
     HavocOrigin, IntTy, Linkage, Node, Object, Op, Region, Roots, Scope, Span, UnOp, Var,
@@ -71,11 +72,10 @@ pub use machine_model::{
 pub use marks::Mark;
 pub use numeric::floats;
 pub use objects::{Module, ObjectOp, PointerExpr, removed_by_passes};
-pub use program::{
-    Allocation, CONTRACT_PREFIX, MAX_ARGC, Options, Program, Source, UndefinedFunctions, Unwinding,
-};
+pub use program::{Allocation, MAX_ARGC, Options, Program, Source, UndefinedFunctions, Unwinding};
 pub use property::{Property, PropertyError};
 pub use rewrite::Rewriter;
+pub use roles::{Contract, FunctionRole, Role};
 pub use scc::{components, on_cycles};
 pub use sites::{
     FileFunction, FileVariable, LoopGraph, LoopSite, LoopSites, LoopSyntax, Part, ScalarType,

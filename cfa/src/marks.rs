@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Locations whose reachability tells something about a harness, although it is no error.
+//! Locations whose reachability matters, although the source has no check there.
 //!
-//! They are listed in [`Program::calls`] under names that no function has, so every transformation
-//! keeps them. The marks of one construct have the same span. A mark that is missing is unreachable.
+//! They are listed in [`Program::marks`], which every transformation keeps. The marks of one
+//! construct have the same span. A mark that is missing is unreachable.
 
-use crate::{NodeId, Program, Span};
+use std::fmt;
+
+use crate::{GoalId, NodeId, Program, Span};
 
 /// What it means to reach a location.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -19,8 +21,12 @@ pub enum Mark {
     ReplacedCall,
     /// The function with a coverage goal is entered.
     Cover,
-    /// The condition that belongs to one of the other marks holds.
+    /// The condition that belongs to one of the marks above holds.
     Satisfied,
+    /// A proof obligation of the summary of a loop fails.
+    Obligation,
+    /// A goal of a generated program fails.
+    Goal(GoalId),
 }
 
 impl Mark {
@@ -28,26 +34,24 @@ impl Mark {
     pub const RESTRICTIONS: [Self; 4] =
         [Self::Assumption, Self::Alternative, Self::Precondition, Self::ReplacedCall];
 
-    /// Its name in [`Program::calls`].
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::Assumption => "(assumption)",
-            Self::Alternative => "(alternative)",
-            Self::Precondition => "(precondition)",
-            Self::ReplacedCall => "(replaced call)",
-            Self::Cover => "(cover)",
-            Self::Satisfied => "(satisfied)",
-        }
-    }
-
-    /// Whether a name in [`Program::calls`] is that of a mark.
-    pub fn is_name(name: &str) -> bool {
-        name.starts_with('(')
-    }
-
     /// Its locations in a program.
     pub fn sites(self, program: &Program) -> impl Iterator<Item = (NodeId, Span)> {
-        let own = program.calls.iter().filter(move |(name, ..)| **name == *self.name());
+        let own = program.marks.iter().filter(move |&&(mark, ..)| mark == self);
         own.map(|&(_, node, span)| (node, span))
+    }
+}
+
+impl fmt::Display for Mark {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match self {
+            Self::Assumption => f.write_str("assumption"),
+            Self::Alternative => f.write_str("alternative"),
+            Self::Precondition => f.write_str("precondition"),
+            Self::ReplacedCall => f.write_str("replaced call"),
+            Self::Cover => f.write_str("cover"),
+            Self::Satisfied => f.write_str("satisfied"),
+            Self::Obligation => f.write_str("proof obligation"),
+            Self::Goal(goal) => write!(f, "goal {goal}"),
+        }
     }
 }

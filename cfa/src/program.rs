@@ -14,8 +14,10 @@ use crate::ir::{
 use crate::location::{LineTable, Location};
 use crate::loops::Loops;
 use crate::machine_model::{Dialect, MachineModel};
+use crate::marks::Mark;
 use crate::names::{Declaration, LoopStatement};
 use crate::objects::{Origin, Uninstrumented};
+use crate::roles::FunctionRole;
 use crate::sites::LoopSites;
 
 /// A source file.
@@ -99,18 +101,19 @@ pub struct Options {
     pub nondet_static: bool,
     /// The names of those that keep their initial values nevertheless.
     pub initialised_statics: Vec<String>,
+    /// Whether contracts have been applied, so that the sources call their intrinsics.
+    pub has_contracts: bool,
+    /// The names of the functions that are generated for contracts, with their roles.
+    pub stand_ins: Vec<(String, FunctionRole)>,
+    /// The names of the static variables that are generated for contracts.
+    pub contract_state: Vec<String>,
     /// The most targets of a frame condition, if contracts have been applied whose writes are checked.
     pub frame_slots: Option<usize>,
     /// Whether one of the frame conditions is inferred, so that a write outside of it is no error.
     pub has_inferred_frames: bool,
-    /// The functions that stand for calls which are replaced by contracts.
-    pub replacements: Vec<String>,
-    /// Whether assumptions and replaced calls get [`Mark`](crate::Mark)s.
+    /// Whether assumptions and replaced calls get [`Mark`]s.
     pub marks_restrictions: bool,
 }
-
-/// The prefix of the function that takes the place of one with a contract.
-pub const CONTRACT_PREFIX: &str = "__contract_";
 
 impl Default for Options {
     fn default() -> Self {
@@ -129,9 +132,11 @@ impl Default for Options {
             firmware: Firmware::default(),
             nondet_static: false,
             initialised_statics: Vec::new(),
+            has_contracts: false,
+            stand_ins: Vec::new(),
+            contract_state: Vec::new(),
             frame_slots: None,
             has_inferred_frames: false,
-            replacements: Vec::new(),
             marks_restrictions: false,
         }
     }
@@ -173,12 +178,14 @@ pub struct Program {
     /// The loops of all functions.
     pub loops: Loops,
     /// All reachable call sites, also of functions without a body: the name of the function and the
-    /// node where the call happens next, its arguments being evaluated. Also the [`Mark`](crate::Mark)s.
+    /// node where the call happens next, its arguments being evaluated.
     pub calls: Vec<(Arc<str>, NodeId, Span)>,
     /// The called functions and the labels in the source of each function, reachable or not.
     pub mentions: Vec<(Arc<str>, FuncId)>,
     /// All reachable labels.
     pub labels: Vec<(Arc<str>, NodeId)>,
+    /// All reachable marks.
+    pub marks: Vec<(Mark, NodeId, Span)>,
     /// The guards in the functions that the entry function may call.
     pub guards: Vec<Guard>,
     /// The ghost variable that counts the live heap objects, if leaks are checked.
@@ -205,14 +212,14 @@ pub const MAX_ARGC: usize = 1000;
 
 impl Program {
     /// A program without memory and without source text. All nodes of `graph` belong to function 0,
-    /// which has the given `body`; those of `labels` must be pinned.
+    /// which has the given `body`; those of `marks` must be pinned.
     pub fn of_function(
         machine: MachineModel,
         exprs: Exprs,
         vars: Vec<Var>,
         graph: RawGraph,
         body: Body,
-        labels: Vec<(Arc<str>, NodeId)>,
+        marks: Vec<(Mark, NodeId)>,
     ) -> Self {
         let mut funcs = vec![Function {
             name: "main".into(),
@@ -221,9 +228,11 @@ impl Program {
             ret: None,
             body: Some(body),
             span: Span::default(),
+            role: FunctionRole::Ordinary,
         }];
         let Finished { nodes, edges, map, .. } = graph.finish(body.entry, &mut funcs, true);
-        let image = |(name, node): (Arc<str>, NodeId)| Some((name, map[node.index()]?));
+        let image =
+            |(mark, node): (Mark, NodeId)| Some((mark, map[node.index()]?, Span::default()));
         let mut program = Self {
             machine,
             options: Options { machine, ..Options::default() },
@@ -242,7 +251,8 @@ impl Program {
             loops: Loops::default(),
             calls: Vec::new(),
             mentions: Vec::new(),
-            labels: labels.into_iter().filter_map(image).collect(),
+            labels: Vec::new(),
+            marks: marks.into_iter().filter_map(image).collect(),
             guards: Vec::new(),
             heap_counter: None,
             loop_sites: LoopSites::default(),

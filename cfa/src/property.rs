@@ -45,13 +45,15 @@ impl Fault {
     }
 }
 
-/// A safety property: none of the calls, labels and faults is ever reached.
+/// A safety property: none of the calls, labels, marks and faults is ever reached.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Property {
     /// Functions that must not be called.
     pub calls: Vec<String>,
     /// Labels that must not be reached.
     pub labels: Vec<String>,
+    /// Marks that must not be reached.
+    pub marks: Vec<crate::Mark>,
     /// Faults that must not occur. The program must be loaded with them in [`crate::Options`].
     pub faults: Faults,
 }
@@ -122,7 +124,7 @@ impl Property {
         let calls = ["reach_error", "__VERIFIER_error"].into_iter().chain(REPLACEABLE_HANDLERS);
         let calls = calls.filter(|_| categories.contains(&Category::Assertions));
         let faults = categories.iter().flat_map(|category| category.faults()).collect();
-        Self { calls: calls.map(str::to_owned).collect(), labels: Vec::new(), faults }
+        Self { calls: calls.map(str::to_owned).collect(), faults, ..Self::default() }
     }
 
     /// The errors of verification benchmarks: assertions, error functions and the label `ERROR`.
@@ -176,7 +178,7 @@ impl Program {
         self.options.faults.iter().any(|fault| fault.category() != Category::Assertions)
     }
 
-    /// The nodes where the property is violated: call sites, labels and the targets of guards.
+    /// The nodes where the property is violated: call sites, labels, marks and the targets of guards.
     pub fn targets(&self, property: &Property) -> BTreeSet<NodeId> {
         let calls = self
             .calls
@@ -188,7 +190,8 @@ impl Program {
             .filter(|(name, _)| property.labels.iter().any(|wanted| **wanted == **name));
         let guards = self.guards.iter().filter(|guard| property.faults.contains(&guard.fault));
         let named = calls.map(|(_, node, _)| *node).chain(labels.map(|(_, node)| *node));
-        named.chain(guards.filter_map(|guard| guard.target)).collect()
+        let marked = property.marks.iter().flat_map(|mark| mark.sites(self)).map(|(node, _)| node);
+        named.chain(marked).chain(guards.filter_map(|guard| guard.target)).collect()
     }
 }
 

@@ -33,6 +33,7 @@ impl<T: Copy> Rewriter<T> {
         let mut pinned: FxHashSet<NodeId> = program.boundaries().collect();
         pinned.extend(program.calls.iter().map(|(_, node, _)| *node));
         pinned.extend(program.labels.iter().map(|(_, node)| *node));
+        pinned.extend(program.marks.iter().map(|(_, node, _)| *node));
         pinned.extend(program.guards.iter().filter_map(|guard| guard.target));
         let copies = vec![Vec::new(); program.nodes.len()];
         Self {
@@ -63,8 +64,8 @@ impl<T: Copy> Rewriter<T> {
         self.graph.node(func, false)
     }
 
-    /// Adds a copy of an original location, without edges. It inherits labels and call sites, and
-    /// is therefore a target if the original is one.
+    /// Adds a copy of an original location, without edges. It inherits labels, marks and call sites,
+    /// and is therefore a target if the original is one.
     pub fn copy_node(&mut self, original: NodeId) -> NodeId {
         let copy =
             self.graph.node(self.program.node(original).func, self.pinned.contains(&original));
@@ -123,6 +124,9 @@ impl<T: Copy> Rewriter<T> {
             .labels
             .iter()
             .flat_map(|(name, node)| images(*node).map(|node| (name.clone(), node)))
+            .collect();
+        program.marks = (program.marks.iter())
+            .flat_map(|&(mark, node, span)| images(node).map(move |node| (mark, node, span)))
             .collect();
         for guard in std::mem::take(&mut program.guards) {
             for node in guard.node.into_iter().flat_map(images).map(Some).chain([None]) {

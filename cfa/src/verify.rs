@@ -41,10 +41,11 @@ pub fn verify(program: &Program) -> Result<(), InvalidCfa> {
         .calls
         .iter()
         .map(|(_, node, _)| *node)
+        .chain(program.marks.iter().map(|(_, node, _)| *node))
         .chain(program.labels.iter().map(|(_, node)| *node));
     for site in sites {
         if site.index() >= program.nodes.len() {
-            return broken(site, "a call site or label that does not exist");
+            return broken(site, "a call site, mark or label that does not exist");
         }
     }
     Ok(())

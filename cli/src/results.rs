@@ -12,7 +12,7 @@ use cfa_analysis::CallGraph;
 use cpa_core::{Counterexample, Stop, Verdict};
 use report::checks::Status;
 use report::html::{self, Extras};
-use report::summary::Summary;
+use report::summary::{Summary, UsedContract};
 use report::verdict::VerdictLine;
 use report::witness::{self, Metadata, Version, file_hash};
 use report::{graphml, harness};
@@ -52,7 +52,7 @@ impl Results<'_> {
         let notes: BTreeSet<&String> =
             self.search.stages.iter().flat_map(|stage| &stage.notes).collect();
         summary.notes.extend(notes.into_iter().cloned());
-        summary.assumed_contracts = self.assumed_contracts();
+        summary.contracts = self.contracts();
         if self.args.describe && self.args.report.is_some() {
             summary.coverage = self.ledger.coverage();
         }
@@ -97,22 +97,17 @@ impl Results<'_> {
         Ok(summary)
     }
 
-    /// The functions for which a contract stands in, each as `FUNCTION[/CONTRACT]`.
-    fn assumed_contracts(&self) -> Vec<String> {
-        let options = &self.args.input;
-        let defined = self.program.funcs.iter().filter(|func| func.body.is_some());
-        let replaced = defined
-            .filter_map(|func| func.name.strip_prefix(cfa::CONTRACT_PREFIX))
-            .filter(|&name| options.enforce_contract.iter().all(|used| used.function != name));
-        let with_contract = |name: &str| match options
-            .replace_call_with_contract
-            .iter()
-            .find(|used| used.function == name)
-        {
-            Some(used) if used.contract != name => format!("{name}/{}", used.contract),
-            _ => name.into(),
-        };
-        Vec::from_iter(BTreeSet::from_iter(replaced.map(with_contract)))
+    /// The contracts that are enforced, or that replace calls.
+    fn contracts(&self) -> Vec<UsedContract> {
+        let used = self.program.funcs.iter().filter_map(|func| {
+            let contract = func.role.contract()?;
+            Some(UsedContract {
+                name: contract.to_string(),
+                digest: contract.digest.to_string(),
+                is_enforced: matches!(func.role, cfa::FunctionRole::Enforcement(_)),
+            })
+        });
+        Vec::from_iter(BTreeSet::from_iter(used))
     }
 
     /// Warnings about a proof that checks less than the user may expect.

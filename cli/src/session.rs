@@ -358,13 +358,8 @@ fn require_calls(
     entry: &str,
 ) -> Result<(), Failure> {
     for c_contracts::Use { function, .. } in enforced {
-        let checker = format!("{}{function}", cfa::CONTRACT_PREFIX);
-        // Copies of a static function have a suffix that is no part of an identifier.
-        let is_checker = |name: &str| {
-            let suffix = name.strip_prefix(&checker);
-            suffix.is_some_and(|it| !it.starts_with(|c: char| c.is_alphanumeric() || c == '_'))
-        };
-        if !program.funcs.iter().any(|it| is_checker(&it.name) && it.body.is_some()) {
+        let is_checker = |func: &cfa::Function| matches!(&func.role, cfa::FunctionRole::Enforcement(contract) if *contract.function == **function);
+        if !program.funcs.iter().any(is_checker) {
             return Err(Failure::Usage(format!(
                 "'{entry}' never calls '{function}', so its contract would not be checked; \
                  add --function {function}"

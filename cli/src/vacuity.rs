@@ -49,7 +49,10 @@ pub(crate) fn check(
 }
 
 fn warning(program: &Program, sources: &SourceMap<'_>, condition: &Condition) -> String {
-    let contract = |func| program.func(func).name.trim_start_matches(cfa::CONTRACT_PREFIX);
+    let contract = |func| {
+        let function = program.func(func);
+        function.role.contract().map_or(&function.name, |contract| &contract.function)
+    };
     let source = sources.excerpt(condition.span);
     let (place, text) = (&source.location, source.text());
     match condition.mark {
@@ -71,7 +74,7 @@ fn warning(program: &Program, sources: &SourceMap<'_>, condition: &Condition) ->
         Mark::Alternative => format!(
             "{place}: `{text}` never holds where the assumption needs it, so those cases are not checked"
         ),
-        Mark::Assumption | Mark::Cover | Mark::Satisfied => {
+        Mark::Assumption | Mark::Cover | Mark::Satisfied | Mark::Obligation | Mark::Goal(_) => {
             format!("{place}: `{text}` never holds, so nothing after it is checked")
         }
     }

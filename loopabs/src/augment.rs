@@ -44,10 +44,6 @@ pub struct Augmented {
 }
 
 impl Augmented {
-    /// The name under which [`Program::calls`] lists the failures of proof obligations. Only
-    /// [`Strategy::Memory`] and summaries with [`crate::Obligations::Emitted`] have any.
-    pub const OBLIGATION: &str = "(proof obligation)";
-
     /// Offers at each loop those of `strategies` that apply, and the loop itself.
     pub fn new(program: &Program, loops: &Loops, strategies: &BTreeSet<Strategy>) -> Self {
         graft(program, loops, |site| {

@@ -132,10 +132,8 @@ impl<'p> Facts<'p> {
     fn add_source_effects(&mut self) {
         let program = self.program;
         if program.options.undefined_functions != UndefinedFunctions::Skip {
-            for (name, node, _) in program
-                .calls
-                .iter()
-                .filter(|(name, node, _)| !self.targets.contains(node) && !cfa::Mark::is_name(name))
+            for (name, node, _) in
+                program.calls.iter().filter(|(_, node, _)| !self.targets.contains(node))
             {
                 let noreturn =
                     program.node(*node).leaving.is_empty() && !TERMINATORS.contains(&&**name);

@@ -58,7 +58,6 @@ fn contracts(table: &Proof, verifier: &Path) -> Result<Vec<Proof>, String> {
     let proof = |function: &str| {
         let mut proof = variant(table, function, function);
         proof.arguments.push(format!("--enforce-contract={function}"));
-        proof.enforced.push(function.into());
         proof
     };
     Ok(String::from_utf8_lossy(&output.stdout).split_whitespace().map(proof).collect())

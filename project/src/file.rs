@@ -48,8 +48,6 @@ pub(crate) struct Proof {
     /// Where it runs.
     pub(crate) directory: PathBuf,
     pub(crate) arguments: Vec<String>,
-    /// The functions whose contracts it enforces.
-    pub(crate) enforced: Vec<String>,
     /// Whether its settings have yet to be imported from a Makefile.
     pub(crate) has_makefile: bool,
     /// The settings of that without which it runs.
@@ -147,7 +145,6 @@ pub(crate) fn read(path: &Path, verifier: &Path) -> Result<Vec<Proof>, String> {
             name,
             place: place_of_name,
             arguments: [sources.clone(), options(&defaults, own, has_contracts)].concat(),
-            enforced: Vec::from_iter(own.enforce.clone().or(defaults.enforce.clone())),
             directory: directory(path).into(),
             problem: missing.map(|it| {
                 let at = place(it.span().start);

@@ -3,7 +3,8 @@
 
 use std::time::Duration;
 
-use report::summary::CoveredLine;
+use report::summary::{CoveredLine, UsedContract};
+use report::verdict::VerdictLine;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
@@ -29,7 +30,7 @@ pub(crate) struct Output {
 #[serde(rename_all = "camelCase")]
 struct Properties {
     verdict: String,
-    assumed_contracts: Vec<String>,
+    contracts: Vec<UsedContract>,
     lines: Lines,
 }
 
@@ -110,11 +111,11 @@ pub(crate) struct Outcome<'p> {
 
 impl Outcome<'_> {
     pub(crate) fn verdict(&self) -> Verdict {
-        match self.output.as_ref().map(|output| output.properties.verdict.as_str()) {
-            Ok(text) if text.contains("result: TRUE") => Verdict::Proved,
-            Ok(text) if text.contains("result: FALSE") => Verdict::Violated,
-            Ok(_) => Verdict::Open,
-            Err(_) => Verdict::Error,
+        let Ok(output) = &self.output else { return Verdict::Error };
+        match VerdictLine::parse(&output.properties.verdict) {
+            Some(VerdictLine::True) => Verdict::Proved,
+            Some(VerdictLine::False { .. }) => Verdict::Violated,
+            Some(VerdictLine::Unknown) | None => Verdict::Open,
         }
     }
 
@@ -122,9 +123,9 @@ impl Outcome<'_> {
         self.output.as_ref().map(|output| output.properties.lines).unwrap_or_default()
     }
 
-    /// The functions whose calls were replaced by their contracts, each as `FUNCTION[/CONTRACT]`.
-    pub(crate) fn assumed_contracts(&self) -> impl Iterator<Item = String> {
-        self.output.iter().flat_map(|output| output.properties.assumed_contracts.iter().cloned())
+    /// The contracts that it enforces, or that replace calls in it.
+    pub(crate) fn contracts(&self) -> impl Iterator<Item = &UsedContract> {
+        self.output.iter().flat_map(|output| &output.properties.contracts)
     }
 
     /// The most urgent first. There is one unless the verdict is TRUE.

@@ -33,15 +33,24 @@ fn cells(outcome: &Outcome<'_>) -> [String; 6] {
     ]
 }
 
-/// The contracts that are used, and that none of these proofs has proved.
+/// A line for each contract that is used, and that none of these proofs has proved.
 fn unproved_contracts(outcomes: &[Outcome<'_>]) -> BTreeSet<String> {
-    let mut used = BTreeSet::from_iter(outcomes.iter().flat_map(Outcome::assumed_contracts));
-    for outcome in outcomes.iter().filter(|it| it.verdict() == Verdict::Proved) {
-        for contract in &outcome.proof.enforced {
-            used.remove(contract);
+    let proofs = outcomes.iter().filter(|outcome| outcome.verdict() == Verdict::Proved);
+    let proved =
+        Vec::from_iter(proofs.flat_map(Outcome::contracts).filter(|used| used.is_enforced));
+    let mut lines = BTreeSet::new();
+    for assumed in outcomes.iter().flat_map(Outcome::contracts).filter(|used| !used.is_enforced) {
+        let name = &assumed.name;
+        let variants = Vec::from_iter(proved.iter().filter(|used| used.name == *name));
+        if variants.is_empty() {
+            lines.insert(format!("The contract of '{name}' is used, but not proved in this run"));
+        } else if variants.iter().all(|used| used.digest != assumed.digest) {
+            lines.insert(format!(
+                "The contract of '{name}' is used, but proved only with another text; compare the macros"
+            ));
         }
     }
-    used
+    lines
 }
 
 /// The lines below the table; `total` is the number of proofs in the project.
@@ -76,10 +85,7 @@ fn conclusion(outcomes: &[Outcome<'_>], baseline: &Baseline, total: usize) -> Ve
             format!("Not honoured: {setting} (in {count} of these proofs)")
         }),
     );
-    let contracts = unproved_contracts(outcomes).into_iter();
-    lines.extend(
-        contracts.map(|it| format!("The contract of '{it}' is used, but not proved in this run")),
-    );
+    lines.extend(unproved_contracts(outcomes));
     let count = |verdict| outcomes.iter().filter(|it| it.verdict() == verdict).count();
     let counts = [Verdict::Proved, Verdict::Violated, Verdict::Open, Verdict::Error]
         .map(|verdict| format!("{} {}", count(verdict), verdict.name()));

@@ -97,8 +97,8 @@ pub(crate) fn import(proof: &mut Proof, cache: Option<&Cache>) -> Result<(), Str
         arguments.extend_from_slice(&variables[list]);
     }
     let enforced = variables["CHECK_FUNCTION_CONTRACTS"].iter();
-    proof.enforced.extend(enforced.chain(&variables["CHECK_FUNCTION_CONTRACTS_REC"]).cloned());
-    arguments.extend(proof.enforced.iter().map(|name| format!("--enforce-contract={name}")));
+    let enforced = enforced.chain(&variables["CHECK_FUNCTION_CONTRACTS_REC"]);
+    arguments.extend(enforced.map(|name| format!("--enforce-contract={name}")));
     let replaced = variables["USE_FUNCTION_CONTRACTS"].iter();
     arguments.extend(replaced.map(|name| format!("--replace-call-with-contract={name}")));
     if !variables["APPLY_LOOP_CONTRACTS"].is_empty() {

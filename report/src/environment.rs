@@ -45,7 +45,7 @@ fn literal(bytes: &[u8]) -> String {
 /// Whether an edge allocates a static object, other than the one from which a havoc copies.
 fn is_static(program: &Program, edge: &cfa::Edge) -> bool {
     matches!(edge.op, Op::Alloc { kind: AllocKind::Static, var, .. }
-        if !program.var(var).name.contains("::__arbitrary"))
+        if program.var(var).role != cfa::Role::HavocSource)
 }
 
 /// The objects of a run in the order of their allocation.

@@ -85,7 +85,8 @@ pub fn obstacle(program: &Program, run: &Counterexample) -> Option<String> {
         return Some(format!("it depends on {what}, which a test harness cannot control"));
     }
     let firmware = &program.options.firmware;
-    let masks = |op: &Op| op.written().is_some_and(|var| &*program.var(var).name == "(masked)");
+    let masks =
+        |op: &Op| op.written().is_some_and(|var| program.var(var).role == cfa::Role::InterruptMask);
     (!firmware.device_memory.is_empty() || program.operations().any(|(_, op)| masks(op)))
         .then(|| "the program needs the registers of its hardware".to_owned())
 }

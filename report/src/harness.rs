@@ -254,7 +254,7 @@ fn other_functions(program: &Program, property: &Property, text: &mut String) {
             let _ = writeln!(text, "void {name}(int condition) {{ if (!condition) _exit(0); }}");
         }
     }
-    if missing(cfa::Mark::Cover.name()) {
+    if cfa::Mark::Cover.sites(program).next().is_some() {
         text.push_str("void __CPROVER_cover(int condition) {}\n");
     }
     for name in called.iter().filter(|name| missing(name) && !violation(name)) {

@@ -125,7 +125,7 @@ impl Summary {
             "found_by": self.found_by,
             "notes": self.notes,
             "assumptions": self.assumptions,
-            "assumed_contracts": self.assumed_contracts,
+            "assumed_contracts": self.assumed_contracts(),
             "counterexample": self.violation().map(counterexample),
             "goals": Value::from_iter(self.goals.iter().map(goal)),
             "invariants": Value::from_iter(invariants),

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use cfa::names::Declaration;
-use cfa::{AllocKind, Program, Span};
+use cfa::{AllocKind, Program, Role, Span};
 
 use crate::source::is_word;
 
@@ -21,8 +21,8 @@ pub(crate) struct Object<'a> {
 
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Origin<'a> {
-    /// The object has a fixed address and this qualified name.
-    Fixed(&'a str),
+    /// The object has a fixed address.
+    Fixed(&'a cfa::Object),
     Allocated(AllocKind, Span),
 }
 
@@ -35,10 +35,7 @@ pub(crate) struct Objects<'a> {
 impl<'a> Objects<'a> {
     pub(crate) fn new(program: &'a Program) -> Self {
         let fixed = program.objects.iter().map(|object| {
-            (
-                object.addr,
-                Object { size: object.size, origin: Origin::Fixed(&object.name), freed: None },
-            )
+            (object.addr, Object { size: object.size, origin: Origin::Fixed(object), freed: None })
         });
         Self { all: fixed.collect(), next: program.heap_start() }
     }
@@ -60,8 +57,8 @@ impl<'a> Objects<'a> {
             return if addr == 0 { "NULL".into() } else { format!("{addr:#x}") };
         };
         let start = match object.origin {
-            Origin::Fixed(name) if name.contains('"') => name.to_owned(),
-            Origin::Fixed(name) => format!("&{}", short(name)),
+            Origin::Fixed(fixed) if fixed.role == Role::StringLiteral => fixed.name.to_string(),
+            Origin::Fixed(fixed) => format!("&{}", short(&fixed.name)),
             Origin::Allocated(_, span) => {
                 format!("<object of line {}>", program.location(span).line)
             }
@@ -89,16 +86,7 @@ impl Object<'_> {
             Origin::Allocated(_, span) => {
                 all.find(|found| found.parts.is_empty() && starts_in(span, found))
             }
-            Origin::Fixed(name) => {
-                let function = |found: &Declaration| {
-                    let mut defined = program.funcs.iter().filter(|func| func.body.is_some());
-                    defined.find(|func| starts_in(func.span, found)).map(|func| &*func.name)
-                };
-                let owner = name.split_once("::").map(|(owner, _)| owner);
-                let number = name.split_once('#').and_then(|(_, number)| number.parse().ok());
-                all.filter(|found| *found.name == *short(name) && function(found) == owner)
-                    .nth(number.unwrap_or(1usize).saturating_sub(1))
-            }
+            Origin::Fixed(fixed) => all.find(|found| Some(found.visible) == fixed.visible),
         }
     }
 }

@@ -65,7 +65,7 @@ impl Summary {
                 "checked": self.checked,
                 "dataModel": self.data_model.map(|model| model.to_string()),
                 "assumptions": self.assumptions,
-                "assumedContracts": self.assumed_contracts,
+                "contracts": self.contracts,
                 "notes": self.notes,
                 "lines": review.total(),
                 "files": review.files,

@@ -39,8 +39,8 @@ pub struct Summary {
     pub notes: Vec<String>,
     /// The assumptions under which the verdict holds.
     pub assumptions: Vec<String>,
-    /// The functions whose calls were replaced by contracts, each as `FUNCTION[/CONTRACT]`.
-    pub assumed_contracts: Vec<String>,
+    /// The contracts that are enforced, or that replace calls.
+    pub contracts: Vec<UsedContract>,
     /// The lines that have code in the analysed functions, if requested.
     pub coverage: Vec<CoveredLine>,
     /// Requested dumps, printed first.
@@ -71,7 +71,25 @@ pub struct CoveredLine {
     pub may_be_reached: bool,
 }
 
+/// A contract that is used in a run.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, serde::Serialize, serde::Deserialize)]
+#[serde(rename_all = "camelCase")]
+pub struct UsedContract {
+    /// `FUNCTION[/CONTRACT]`.
+    pub name: String,
+    /// A digest of its preprocessed text, which tells variants under other macros apart.
+    pub digest: String,
+    /// Whether the function is checked against it. Otherwise it replaces the calls.
+    pub is_enforced: bool,
+}
+
 impl Summary {
+    /// The functions whose calls were replaced by contracts, each as `FUNCTION[/CONTRACT]`.
+    pub(crate) fn assumed_contracts(&self) -> std::collections::BTreeSet<&str> {
+        let assumed = self.contracts.iter().filter(|contract| !contract.is_enforced);
+        assumed.map(|contract| contract.name.as_str()).collect()
+    }
+
     /// An UNKNOWN result.
     pub fn unknown(version: &str, property: &str, reason: &str) -> Self {
         Self {

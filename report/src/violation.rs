@@ -48,7 +48,7 @@ impl Violation {
         let replayed = guard.filter(is_needed).map(|_| final_state(program, run));
         let mut explainer = Explainer { program, tracer: &tracer, replayed, related: Vec::new() };
         let detail = match &check.kind {
-            CheckKind::Call(name) if name.contains("assert") => {
+            CheckKind::Call(name) if cfa::assertions::AssertionFunction::named(name).is_some() => {
                 Some("the assertion does not hold".into())
             }
             CheckKind::Call(name) => Some(format!("`{name}` is called")),
@@ -221,7 +221,7 @@ impl Explainer<'_> {
             return Some(format!("`{name}` ({size})"));
         }
         let what = match object.origin {
-            Origin::Fixed(name) if name.contains('"') => "a string literal",
+            Origin::Fixed(fixed) if fixed.role == cfa::Role::StringLiteral => "a string literal",
             Origin::Fixed(_) => "an object",
             Origin::Allocated(AllocKind::Arguments, _) => "the argument vector",
             Origin::Allocated(AllocKind::Static, _) => "a string from the environment",

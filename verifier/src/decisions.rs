@@ -130,7 +130,7 @@ fn obstacles(program: &Program) -> Vec<Check> {
         return Vec::new();
     }
     let faults = [Fault::UnwindingBound].into_iter().collect();
-    let mut found = Check::all(program, &Property { calls: vec![], labels: vec![], faults });
+    let mut found = Check::all(program, &Property { faults, ..Property::default() });
     found.retain(|check| match &check.kind {
         CheckKind::Unsupported(construct) => construct.may_interfere(),
         _ => is_bound(check) && !check.targets.is_empty(),

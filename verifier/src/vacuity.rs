@@ -144,7 +144,7 @@ impl Verifier {
         }
         let check = |(id, targets): (u32, Vec<NodeId>)| Check {
             id: CheckId(id),
-            kind: CheckKind::Call(Mark::Satisfied.name().into()),
+            kind: CheckKind::Call(Mark::Satisfied.to_string().into()),
             span: program.func(program.main).span,
             tests: targets.clone(),
             targets,

@@ -69,7 +69,7 @@ impl Lower<'_> {
     fn redirect(&mut self, var: VarId, value: ExprId, range: Range) -> bool {
         let Some(edge) = self.last_result(value) else { return false };
         let data = &self.vars[var.index()];
-        let is_checked = data.scope == cfa::Scope::Global && self.is_in_frames(&data.name);
+        let is_checked = data.scope == cfa::Scope::Global && self.is_in_frames(data.role);
         if self.exprs.ty(value) != data.ty || is_checked {
             return false;
         }

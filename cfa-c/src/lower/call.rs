@@ -328,13 +328,13 @@ impl<'a> Lower<'a> {
         let result =
             signature.ret.storage(self.machine).map(|_| self.typed_temporary(&signature.ret));
         let is_replaced = self.options.marks_restrictions
-            && self.options.replacements.iter().any(|it| **it == *name);
+            && matches!(self.funcs[func.index()].role, cfa::FunctionRole::Replacement(_));
         if is_replaced {
-            self.call_site(Mark::ReplacedCall.name(), range);
+            self.mark(Mark::ReplacedCall, range);
         }
         self.emit(Op::Call { callee: func, args: passed, result }, range);
         if is_replaced {
-            self.call_site(Mark::Satisfied.name(), range);
+            self.mark(Mark::Satisfied, range);
         }
         self.forget_lists(&lists, range);
         if let Some(place) = large {

@@ -24,8 +24,8 @@ use c_emit::{Assumption, Emitter};
 use c_sema::environment::Environment;
 use cfa::objects::{CopyShape, Query};
 use cfa::{
-    AllocKind, BinOp, CmpOp, ExprId, Fault, FuncId, HavocOrigin, ObjectOp, Op, Operands, Scope,
-    VarId,
+    AllocKind, BinOp, CmpOp, ExprId, Fault, FuncId, HavocOrigin, ObjectOp, Op, Operands, Role,
+    Scope, VarId,
 };
 use rustc_hash::FxHashMap;
 
@@ -36,8 +36,8 @@ use crate::ast::{ExprRef, Range};
 use crate::layout::leaves;
 use crate::types::Type;
 
-/// The prefix of the intrinsics, and of the variables of generated code.
-pub(super) const PREFIX: &str = "__cpa_";
+/// The prefix of the intrinsics.
+const PREFIX: &str = "__cpa_";
 
 /// The frames of functions have lower numbers.
 const FIRST_LOOP: i128 = 2;
@@ -53,6 +53,10 @@ impl<'a> Lower<'a> {
     pub(super) fn contract_intrinsic(&mut self, call: &Call<'_, 'a>) -> Option<Val> {
         let (name, range, word) =
             (call.name.strip_prefix(PREFIX)?, call.range, self.machine.size_type());
+        // `<cpa.h>` uses this one outside of contracts too.
+        if !self.options.has_contracts && name != "unsupported" {
+            return None;
+        }
         let ast = self.ast();
         let text = |at| String::from_utf8(c_libc::literal_format(ast, at)?).ok();
         let pointer = Type::Pointer(Type::Void.into());
@@ -240,7 +244,7 @@ impl<'a> Lower<'a> {
     /// Copies the arbitrary contents of a new object, in units of so many bytes.
     pub(super) fn havoc_bytes(&mut self, to: ExprId, size: ExprId, unit: u32, range: Range) {
         let var = self.typed_temporary(&Type::Pointer(Type::Void.into()));
-        // Reports tell it by this name from the strings of the environment.
+        self.vars[var.index()].role = Role::HavocSource;
         self.vars[var.index()].name = self.names.fresh(&format!("{}::__arbitrary", self.cx.name));
         self.alloc(var, size, AllocKind::Static, range);
         let from = self.exprs.var(var, self.machine.size_type());
@@ -311,11 +315,10 @@ impl<'a> Lower<'a> {
     }
 
     /// Whether the current frame must permit writes to a variable or object with static storage.
-    pub(super) fn is_in_frames(&self, name: &str) -> bool {
+    pub(super) fn is_in_frames(&self, role: Role) -> bool {
         self.options.frame_slots.is_some()
             && self.file < self.library
-            && !name.starts_with('(')
-            && !name.contains(PREFIX)
+            && !matches!(role, Role::Errno | Role::LeakRoot | Role::ContractState)
     }
 
     /// Checks that the current frame permits an operation that is about to be emitted.
@@ -349,7 +352,7 @@ impl<'a> Lower<'a> {
                 let data = &self.vars[var.index()];
                 if data.scope == Scope::Global
                     && !data.temporary
-                    && self.needs_permission(&data.name.clone(), range)
+                    && self.needs_permission(data.role, range)
                 {
                     let begin = self.frame(range)[0];
                     let is_active = self.exprs.var(begin, word);
@@ -359,8 +362,8 @@ impl<'a> Lower<'a> {
             }
             _ => return,
         };
-        let object = self.declared_object(pointer).map(|it| it.name.clone());
-        if object.is_none_or(|name| self.needs_permission(&name, range)) {
+        let object = self.declared_object(pointer).map(|object| object.role);
+        if object.is_none_or(|role| self.needs_permission(role, range)) {
             // An invalid write is a violation, however the frame was guessed.
             if let Some(size) = size.filter(|_| self.options.has_inferred_frames) {
                 self.check_range(pointer, size, true, range);
@@ -389,15 +392,15 @@ impl<'a> Lower<'a> {
     ///
     /// No contract of a caller can list a static local. Its value is arbitrary when a function is
     /// checked, but a loop would have to change it.
-    fn needs_permission(&mut self, name: &str, range: Range) -> bool {
-        let is_private = name.contains("::");
-        if is_private && self.is_in_frames(name) {
+    fn needs_permission(&mut self, role: Role, range: Range) -> bool {
+        let is_private = role == Role::StaticLocal;
+        if is_private && self.is_in_frames(role) {
             self.refuse_in_loop("write to a static local", range);
-        } else if self.file >= self.library && !name.starts_with('(') && !name.contains("errno") {
+        } else if self.file >= self.library && !matches!(role, Role::Errno | Role::LeakRoot) {
             self.refuse_in_loop("change of the state of the C library", range);
             self.rely_on(Assumption::LibraryState, range);
         }
-        !is_private && self.is_in_frames(name)
+        !is_private && self.is_in_frames(role)
     }
 
     fn refuse_in_loop(&mut self, what: &str, range: Range) {

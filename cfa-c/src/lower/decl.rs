@@ -59,11 +59,15 @@ impl<'a> Lower<'a> {
         if known.is_some_and(|at| self.inits[at].rank >= rank) {
             return;
         }
+        let is_generated = self.options.contract_state.iter().any(|own| own == name);
+        if is_generated {
+            self.set_role(binding, cfa::Role::ContractState);
+        }
         let is_nondet = self.options.nondet_static
+            && !is_generated
             && !self.options.initialised_statics.iter().any(|it| it == name);
         let is_arbitrary = (is_nondet || self.ast().uninitialised.contains(&name))
             && self.file < self.library
-            && !name.starts_with(super::contracts::PREFIX)
             && !self.name_qualification(name).top().constant;
         let ops = self.captured(|lower| match init {
             // An undefined external object has an arbitrary value, as all memory has initially.
@@ -199,6 +203,7 @@ impl<'a> Lower<'a> {
                         || self.preanalysis.is_taken(name, (self.file, self.cx.start));
                     let more = flexible_room(self, &ty, *init);
                     let binding = self.static_binding(&full, name, ty, taken, more);
+                    self.set_role(&binding, cfa::Role::StaticLocal);
                     self.bind(name, binding.clone(), Some(name_range.1));
                     self.static_init(name, &binding, false, *init, *range);
                     self.protect_constant(name, &binding);

@@ -42,9 +42,9 @@ impl Lower<'_> {
             stream_allocator: self.memory.stream_allocator,
             device_memory: options.firmware.device_memory.clone(),
         };
-        let sites = Sites { calls: self.calls, labels: self.labels };
+        let sites = Sites { calls: self.calls, labels: self.labels, marks: self.marks };
         let flat = cfa_passes::run(module, annotations, sites, options)?;
-        let Flattened { module, sites: Sites { calls, labels }, .. } = flat;
+        let Flattened { module, sites: Sites { calls, labels, marks }, .. } = flat;
 
         let (sources, library) = (self.sources, self.library);
         let lines =
@@ -114,6 +114,10 @@ impl Lower<'_> {
                 .filter_map(|(name, at, span)| Some((name, map(at)?, span)))
                 .collect(),
             labels: labels.into_iter().filter_map(|(name, at)| Some((name, map(at)?))).collect(),
+            marks: marks
+                .into_iter()
+                .filter_map(|(mark, at, span)| Some((mark, map(at)?, span)))
+                .collect(),
             loop_statements: self.loop_statements.into_iter().filter_map(statement).collect(),
             mentions,
             assumptions,

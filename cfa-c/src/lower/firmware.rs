@@ -89,6 +89,7 @@ impl Lower<'_> {
         let known = self.annotations.interrupts.mask;
         let mask =
             known.unwrap_or_else(|| self.ghost("(masked)", c_emit::MASK_TYPE, Scope::Global));
+        self.vars[mask.index()].role = cfa::Role::InterruptMask;
         self.annotations.interrupts.mask = Some(mask);
         c_emit::access_mask(&mut self.emitter(range), mask, &accesses, inputs)
     }

@@ -79,6 +79,9 @@ impl<'a> Lower<'a> {
             .chain(ret_address)
             .collect();
         function.ret = ret;
+        if let Some((_, role)) = self.options.stand_ins.iter().find(|(own, _)| **own == *name) {
+            function.role = role.clone();
+        }
         function.body = Some(Body { entry, exit });
         function.span = Span {
             file: u32::try_from(self.file).expect("few files"),

@@ -35,6 +35,7 @@ impl Lower<'_> {
         let escapes = self.asts.iter().any(errno_escapes);
         let binding =
             self.static_binding("(errno)", "errno", Type::int(self.machine), escapes, Some(0));
+        self.set_role(&binding, cfa::Role::Errno);
         let Some(errno) = lvalue_of(&binding) else { return };
         let ops = self.captured(|lower| lower.static_zero(&errno.place, &errno.ty, (0, 0)));
         self.inits.push(Init { ops, rank: Rank::Explicit, span: self.funcs[func.index()].span });

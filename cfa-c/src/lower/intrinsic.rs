@@ -132,6 +132,7 @@ impl<'a> Lower<'a> {
     fn register_stream(&mut self, stream: VarId, range: Range) {
         let ty = self.machine.size_type();
         let var = self.new_var("(streams)", ty, Scope::Global, false);
+        self.vars[var.index()].role = cfa::Role::LeakRoot;
         let ops = vec![Op::Assign { var, value: self.exprs.constant(ty, 0) }];
         self.inits.push(Init { ops, rank: Rank::Explicit, span: self.span(range) });
         let [previous, value] = [var, stream].map(|var| self.exprs.var(var, ty));

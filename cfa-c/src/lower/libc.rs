@@ -366,6 +366,7 @@ impl<'a> Lower<'a> {
         for part in self.cx.ret_var.into_iter().chain(parts.iter().map(|slot| slot.var)) {
             let ty = self.vars[part.index()].ty;
             let var = self.new_var("(result)", ty, VarScope::Global, false);
+            self.vars[var.index()].role = cfa::Role::LeakRoot;
             let ops = vec![Op::Assign { var, value: self.exprs.constant(ty, 0) }];
             self.inits.push(Init { ops, rank: Rank::Explicit, span: self.span(range) });
             let value = self.exprs.var(part, ty);

@@ -84,6 +84,7 @@ impl<'a> Lower<'a> {
                 ret: None,
                 body: None,
                 span,
+                role: cfa::FunctionRole::Ordinary,
             });
             self.signatures.push(Signature {
                 ret: ty.ret.clone(),

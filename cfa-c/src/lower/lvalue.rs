@@ -635,6 +635,7 @@ impl<'a> Lower<'a> {
             .map(|part| {
                 let var = self.new_var(&format!("{name}{}", part.path), part.ty, scope, false);
                 self.vars[var.index()].float = part.float;
+                self.vars[var.index()].member = part.member().map(Into::into);
                 Slot { offset: part.offset, var }
             })
             .collect()

@@ -108,6 +108,17 @@ enum Binding {
     Const(i128, Type),
 }
 
+impl Binding {
+    /// The variables that hold it; none if it is in memory, or is no object.
+    fn vars(&self) -> Vec<VarId> {
+        match self {
+            Self::Var(var, _) => vec![*var],
+            Self::Place(Place::Vars(slots, _), _) => slots.iter().map(|slot| slot.var).collect(),
+            _ => Vec::new(),
+        }
+    }
+}
+
 /// The C-level information that supplements a [`Function`].
 #[derive(Clone)]
 struct Signature {
@@ -206,6 +217,7 @@ struct Lower<'a> {
     names: UniqueNames,
     calls: Vec<(Arc<str>, NodeId, Span)>,
     labels: Vec<(Arc<str>, NodeId)>,
+    marks: Vec<(cfa::Mark, NodeId, Span)>,
     assumptions: Vec<String>,
     evaluation_order: Option<Span>,
     /// What the passes must know about the source.
@@ -345,6 +357,7 @@ fn lowering<'a>(
         names: UniqueNames::default(),
         calls: Vec::new(),
         labels: Vec::new(),
+        marks: Vec::new(),
         assumptions: Vec::new(),
         evaluation_order: None,
         annotations: Annotations::default(),

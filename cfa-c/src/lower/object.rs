@@ -10,9 +10,9 @@ use c_sema::initialisers::{completed_by, flexible_room};
 use std::rc::Rc;
 use std::sync::Arc;
 
-use cfa::ObjectOp;
 use cfa::ids::{ExprId, FuncId, ObjectId, RegionId, VarId};
 use cfa::ir::{AllocKind, HavocOrigin, IntTy, Object, Op, Scope as VarScope};
+use cfa::{ObjectOp, Role};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::ast::{ExprRef, Range};
@@ -77,7 +77,17 @@ impl<'a> Lower<'a> {
     ) -> Option<ExprId> {
         self.memory.end = Some(self.machine.place(self.memory.end, size, align)? + size);
         let (id, region) = (ObjectId::new(self.memory.objects.len()), RegionId::SHARED);
-        self.memory.objects.push(Object { name, addr: 0, align, size, scope, region, constant });
+        self.memory.objects.push(Object {
+            name,
+            addr: 0,
+            align,
+            size,
+            scope,
+            region,
+            constant,
+            role: Role::Ordinary,
+            visible: None,
+        });
         Some(self.exprs.address(id, 0, self.machine.size_type()))
     }
 
@@ -96,6 +106,23 @@ impl<'a> Lower<'a> {
     /// The declared object that a constant pointer points to.
     pub(super) fn declared_object(&self, pointer: ExprId) -> Option<&Object> {
         self.exprs.as_address(pointer).map(|(object, _)| &self.memory.objects[object.index()])
+    }
+
+    /// The declared object that holds what a name denotes.
+    pub(super) fn object_of(&mut self, binding: &Binding) -> Option<&mut Object> {
+        let &Binding::Place(Place::Memory(address), _) = binding else { return None };
+        let (object, _) = self.exprs.as_address(address)?;
+        Some(&mut self.memory.objects[object.index()])
+    }
+
+    /// Gives a role to the variables or the declared object of a binding.
+    pub(super) fn set_role(&mut self, binding: &Binding, role: Role) {
+        if let Some(object) = self.object_of(binding) {
+            object.role = role;
+        }
+        for var in binding.vars() {
+            self.vars[var.index()].role = role;
+        }
     }
 
     /// The object of a string literal; equal literals are merged.
@@ -121,6 +148,10 @@ impl<'a> Lower<'a> {
         let room = (text.len() as u64 * width, width);
         match self.object(name.into(), room, VarScope::Global, true) {
             Some(addr) => {
+                self.set_role(
+                    &Binding::Place(Place::Memory(addr), ty.clone()),
+                    Role::StringLiteral,
+                );
                 self.memory.texts.push((addr, text.clone(), character));
                 self.memory.strings.insert(key, addr);
                 Lvalue::new(Place::Memory(addr), ty)

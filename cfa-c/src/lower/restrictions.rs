@@ -14,8 +14,8 @@ impl<'a> Lower<'a> {
         let &Call { name, args: &[cond], range, .. } = call else { return None };
         let mark = match name {
             "__VERIFIER_assume" | "__CPROVER_assume" | "__ESBMC_assume" => Some(Mark::Assumption),
-            "__cpa_require" => Some(Mark::Precondition),
-            "__cpa_assume" => None,
+            "__cpa_require" if self.options.has_contracts => Some(Mark::Precondition),
+            "__cpa_assume" if self.options.has_contracts => None,
             "__CPROVER_cover" => return Some(self.cover(call, cond)),
             _ => return None,
         };
@@ -104,9 +104,15 @@ impl<'a> Lower<'a> {
         self.cur = yes;
     }
 
+    /// Passes through a new node with a mark.
+    pub(super) fn mark(&mut self, mark: Mark, range: Range) {
+        let node = self.marked_node(mark, range);
+        self.flow_to(node, range);
+    }
+
     fn marked_node(&mut self, mark: Mark, range: Range) -> NodeId {
         let node = self.graph.node(self.cx.func, true);
-        self.calls.push((mark.name().into(), node, self.span(range)));
+        self.marks.push((mark, node, self.span(range)));
         node
     }
 
@@ -115,10 +121,10 @@ impl<'a> Lower<'a> {
         // At the entry, so that a goal in dead code is listed too.
         let entry = self.funcs[self.cx.func.index()].body.map(|body| body.entry);
         if let Some(entry) = entry.filter(|_| self.is_evaluated()) {
-            self.calls.push((Mark::Cover.name().into(), entry, self.span(range)));
+            self.marks.push((Mark::Cover, entry, self.span(range)));
         }
         let after = self.emitter(range).enter_if(cond);
-        self.call_site(Mark::Satisfied.name(), range);
+        self.mark(Mark::Satisfied, range);
         self.flow_to(after, range);
         Val::Void
     }

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Lexical scopes, and the name table that the program keeps for later lookups.
 
-use std::sync::Arc;
-
 use cfa::names::Declaration;
 
 use crate::ast::{Param, Range};
@@ -25,23 +23,21 @@ impl<'a> Lower<'a> {
 
     /// Records a binding and its visibility in the name table.
     pub(super) fn declare(&mut self, name: &str, binding: &Binding, visible: Range) {
-        let part = |slot: &Slot| {
-            // `f::s.x#2` is the member `.x` of the second `s` of `f`.
-            let full = &self.vars[slot.var.index()].name;
-            let own = full.rsplit("::").next().unwrap_or(full).split('#').next().unwrap_or(full);
-            let path = own.strip_prefix(name).filter(|path| !path.contains('@'))?;
-            Some((slot.var, Arc::<str>::from(path)))
-        };
+        let part = |slot: &Slot| Some((slot.var, self.vars[slot.var.index()].member.clone()?));
         let (parts, pointer) = match binding {
             Binding::Var(var, ty) => (vec![(*var, "".into())], matches!(ty, Type::Pointer(_))),
             // A union or a structure of bit-fields is one variable without a name for its bits.
-            Binding::Place(Place::Vars(slots, 0), _) => (
-                slots.iter().filter_map(part).filter(|(_, path)| !path.is_empty()).collect(),
-                false,
-            ),
+            Binding::Place(Place::Vars(slots, 0), _) => {
+                (slots.iter().filter_map(part).collect(), false)
+            }
             _ => (Vec::new(), false),
         };
         let visible = self.span(visible);
+        if self.file < self.library
+            && let Some(object) = self.object_of(binding)
+        {
+            object.visible.get_or_insert(visible);
+        }
         self.declarations.push(Declaration { name: name.into(), visible, parts, pointer });
     }
 

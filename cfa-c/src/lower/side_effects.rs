@@ -84,7 +84,15 @@ impl Lower<'_> {
         }
         let body = Body { entry: self.graph.node(func, true), exit: self.graph.node(func, true) };
         let (linkage, span) = (Linkage::Internal, self.span(range));
-        self.funcs.push(Function { name, linkage, params, ret: None, body: Some(body), span });
+        self.funcs.push(Function {
+            name,
+            linkage,
+            params,
+            ret: None,
+            body: Some(body),
+            span,
+            role: cfa::FunctionRole::Ordinary,
+        });
         self.signatures.push(Signature {
             ret_address: None,
             ret: Type::Void,

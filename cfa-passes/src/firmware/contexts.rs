@@ -7,7 +7,7 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
-use cfa::firmware::{DISPATCHER, External};
+use cfa::firmware::External;
 use cfa::objects::Check;
 use cfa::{
     Body, ExprId, ExprKind, FuncId, Function, HavocOrigin, IntTy, Linkage, Module, NodeId,
@@ -134,7 +134,8 @@ fn dispatcher(module: &mut Module, roots: &[Root], masks: &Masks) -> Dispatcher 
     // The span is empty, so that no source text is attributed to the function.
     let span = Span { end: roots[0].span.start, ..roots[0].span };
     module.funcs.push(Function {
-        name: module.names.fresh(DISPATCHER),
+        name: module.names.fresh("(interrupts)"),
+        role: cfa::FunctionRole::Dispatcher,
         linkage: Linkage::Internal,
         params: Vec::new(),
         ret: None,
@@ -358,6 +359,7 @@ impl Renaming {
         extend(&mut scopes.returns, node);
         extend(&mut sites.calls, |(name, at, span)| Some((name.clone(), node(at)?, *span)));
         extend(&mut sites.labels, |(name, at)| Some((name.clone(), node(at)?)));
+        extend(&mut sites.marks, |(mark, at, span)| Some((*mark, node(at)?, *span)));
         extend(prechecked, func);
         extend(&mut sequencing.exiting, func);
         extend(&mut sequencing.sorts, |(sort, name)| Some((func(sort)?, name.clone())));

@@ -66,6 +66,7 @@ impl Masks {
         let (mut processor, mut register_bits) = (interrupts.mask, Vec::new());
         if module.machine.architecture == Architecture::Avr {
             let mask = processor.unwrap_or_else(|| module.ghost("(masked)", FLAG, Scope::Global));
+            module.vars[mask.index()].role = cfa::Role::InterruptMask;
             let (address, bit) = (sreg_address(module), SREG_I);
             register_bits.push(RegisterBit { address, bit, mask, on_write: OnWrite::Assign });
             module.device_memory.push(address..=address);

@@ -50,6 +50,7 @@ impl Orders<'_> {
         !writes
             && !effects.unsupported
             && calls.all(|(name, node, _)| returns(name) || is_model_input(name, *node))
+            && !self.sites.marks.iter().any(|(_, node, _)| is_inside(*node))
             && !self.sites.labels.iter().any(|(_, node)| is_inside(*node))
     }
 }

@@ -344,6 +344,9 @@ impl Orders<'_> {
             .cloned()
             .collect();
         self.sites.labels.extend(labels.into_iter().map(|(name, node)| (name, map[&node])));
+        let marks = self.sites.marks.iter().filter(|(_, node, _)| piece.nodes.contains(node));
+        let marks = Vec::from_iter(marks.map(|&(mark, node, span)| (mark, map[&node], span)));
+        self.sites.marks.extend(marks);
         end
     }
 }

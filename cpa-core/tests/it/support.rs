@@ -87,6 +87,7 @@ impl Builder {
             ret: None,
             body,
             span: NOWHERE,
+            role: cfa::FunctionRole::Ordinary,
         });
         func
     }

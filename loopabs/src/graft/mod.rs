@@ -126,7 +126,7 @@ pub(crate) fn graft(
     let (mut program, tags) = grafter.out.finish();
     for (&edge, _) in tags.iter().filter(|(_, tag)| matches!(tag.role, Role::Violation(_))) {
         let cfa::Edge { dst, span, .. } = *program.edge(edge);
-        program.calls.push((Augmented::OBLIGATION.into(), dst, span));
+        program.marks.push((cfa::Mark::Obligation, dst, span));
     }
     Augmented { program: Arc::new(program), choices: grafter.choices, tags }
 }
@@ -392,15 +392,7 @@ impl<'p> Grafter<'p> {
     ) -> (VarId, ExprId) {
         let func = cx.statement.func;
         let name = format!("{}::{name}", self.program.func(func).name).into();
-        let var = self.out.var(Var {
-            ghost: false,
-            name,
-            ty,
-            float: None,
-            scope: Scope::Local(func),
-            temporary,
-            truth: false,
-        });
+        let var = self.out.var(Var { temporary, ..Var::temporary(name, ty, Scope::Local(func)) });
         (var, self.out.exprs().var(var, ty))
     }
 

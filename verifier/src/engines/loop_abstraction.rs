@@ -74,7 +74,7 @@ impl LoopAbstraction {
         let order = Order::parse(&config.loop_order);
         let order = order.ok_or(Error::Incompatible("loopabs.order must have the form b<n<h"))?;
         let mut property = property_of(program, targets);
-        property.calls.push(Augmented::OBLIGATION.to_owned());
+        property.marks.push(cfa::Mark::Obligation);
         // Targets are carried over to the abstracted programs by name, which must lose none.
         if !targets.is_subset(&program.targets(&property)) {
             config.loop_strategies.clear();
@@ -403,7 +403,7 @@ impl Engine for LoopAbstraction {
     }
 }
 
-/// The property that names the calls and labels among the targets.
+/// The property that names the calls, labels and marks among the targets.
 pub(super) fn property_of(program: &Program, targets: &BTreeSet<NodeId>) -> Property {
     let named = |all: Vec<(&str, NodeId)>| -> Vec<String> {
         let names: BTreeSet<&str> = all
@@ -413,7 +413,14 @@ pub(super) fn property_of(program: &Program, targets: &BTreeSet<NodeId>) -> Prop
             .collect();
         names.into_iter().map(str::to_owned).collect()
     };
+    let mut marks = Vec::new();
+    for (mark, node, _) in &program.marks {
+        if targets.contains(node) && !marks.contains(mark) {
+            marks.push(*mark);
+        }
+    }
     Property {
+        marks,
         faults: program
             .guards
             .iter()

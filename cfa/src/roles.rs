@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+//! What variables, objects and functions are for. Their names are only for display.
+
+use std::sync::Arc;
+
+/// What a variable or an object holds.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub enum Role {
+    /// None of the following.
+    #[default]
+    Ordinary,
+    /// An object with static storage that is declared in a function.
+    StaticLocal,
+    /// The characters of a string literal.
+    StringLiteral,
+    /// `errno`.
+    Errno,
+    /// The processor's interrupt mask.
+    InterruptMask,
+    /// A pointer that is kept only so that its object does not count as leaked.
+    LeakRoot,
+    /// A static variable of the code that is generated for contracts.
+    ContractState,
+    /// The address of the new object whose arbitrary contents a havoc copies.
+    HavocSource,
+}
+
+/// What a function is for.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub enum FunctionRole {
+    /// None of the following.
+    #[default]
+    Ordinary,
+    /// It runs handlers. A call of it is a point at which the program may be interrupted.
+    Dispatcher,
+    /// It calls a function, and checks it against a contract.
+    Enforcement(Contract),
+    /// It does what a contract permits, in place of a function.
+    Replacement(Contract),
+}
+
+impl FunctionRole {
+    /// The contract that is enforced, or that replaces calls.
+    pub fn contract(&self) -> Option<&Contract> {
+        match self {
+            Self::Ordinary | Self::Dispatcher => None,
+            Self::Enforcement(contract) | Self::Replacement(contract) => Some(contract),
+        }
+    }
+}
+
+/// The claim that a function satisfies a contract.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub struct Contract {
+    /// The name of the function.
+    pub function: Arc<str>,
+    /// The name of the function that has the contract; usually the same.
+    pub owner: Arc<str>,
+    /// A digest of the preprocessed text of the contract.
+    pub digest: Arc<str>,
+}
+
+/// `FUNCTION`, or `FUNCTION/CONTRACT`.
+impl std::fmt::Display for Contract {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        if self.function == self.owner {
+            f.write_str(&self.function)
+        } else {
+            write!(f, "{}/{}", self.function, self.owner)
+        }
+    }
+}
