@@ -8,7 +8,7 @@
 use std::collections::BTreeSet;
 
 use c_emit::Val;
-use c_syntax::ast::{Ast, Expr, ExprRef};
+use c_syntax::ast::{Ast, Expr, ExprRef, Item};
 
 use crate::format::literal_format;
 use crate::{Call, Caller};
@@ -19,6 +19,26 @@ const CHANGING: [&str; 3] = ["setenv", "unsetenv", "putenv"];
 
 /// What precedes the name of a variable in that of its function.
 const PREFIX: &str = "__getenv_";
+
+/// Whether a function reads or changes a variable.
+pub fn uses_environment(function: &str) -> bool {
+    READING.contains(&function) || CHANGING.contains(&function)
+}
+
+/// Whether a translation unit uses `environ` or the third parameter of `main`, of which the models
+/// know nothing.
+pub fn exposes_environment(ast: &Ast<'_>) -> bool {
+    let mut vectors = vec!["environ", "__environ"];
+    for item in &ast.items {
+        if let Item::Function { declarator, .. } = item
+            && let Some(("main", _)) = declarator.name()
+            && let Some([_, _, third]) = declarator.params()
+        {
+            vectors.extend(third.declarator.name().map(|(name, _)| name));
+        }
+    }
+    ast.exprs.iter().any(|(expr, _)| matches!(expr, Expr::Ident(name) if vectors.contains(name)))
+}
 
 /// The name of the function for the variable that a call reads.
 fn reader(ast: &Ast<'_>, function: &str, args: &[ExprRef]) -> Option<String> {

@@ -59,7 +59,7 @@ pub use atomic::atomic;
 pub use caller::{Call, Caller};
 pub use cprover::cprover;
 pub use declared::DeclaredTypes;
-pub use environment::variable;
+pub use environment::{exposes_environment, uses_environment, variable};
 pub use format::{format_of, literal_format, may_be_written, may_use_percent_n};
 pub use getopt::OPTION_INVARIANT;
 pub use links::Links;

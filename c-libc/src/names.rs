@@ -43,6 +43,7 @@ pub fn has_global_effects(name: &str) -> bool {
             "malloc calloc realloc alloca aligned_alloc memalign valloc pvalloc free brk sbrk mmap mmap64
              fork vfork _Fork daemon execl execle execlp execv execve execvp execvpe fexecve syscall
              setjmp _setjmp sigsetjmp longjmp _longjmp siglongjmp pthread_cancel dlopen clearenv
+             setenv unsetenv putenv
              raise gsignal kill killpg tgkill pthread_kill sigqueue pause sigpause
              sigblock sigsetmask sighold sigrelse sigignore sigset pthread_sigmask sigsuspend
              fesetround fesetenv fesetmode feupdateenv feenableexcept",
@@ -141,12 +142,11 @@ pub fn assumption(name: &str) -> Option<&'static str> {
         }
         "open" | "openat" | "creat" | "dup" | "pipe" | "fileno" | "socket" | "socketpair"
         | "accept" | "accept4" => {
-            "a new descriptor is any number below 1024, the default limit of Linux; the system has \
+            "a new descriptor is any unused number below 1024, the default limit of Linux; files have \
              no state, so a counterexample may need results that cannot occur together"
         }
         "getenv" | "secure_getenv" => {
-            "the value of an environment variable has less than 131072 bytes, as on Linux, and only \
-             'setenv', 'unsetenv' and 'putenv' change it"
+            "the value of an environment variable has less than 131072 bytes, as on Linux"
         }
         "getopt" | "getopt_long" => "the environment variable POSIXLY_CORRECT is not set",
         "strerror" => "a message of 'strerror' is any text of at most 49 characters, as in glibc",

@@ -110,6 +110,20 @@ fn pieces(format: &[u8], is_wide: bool) -> Option<Vec<Directive>> {
     Some(found)
 }
 
+/// Whether the libraries for small systems all have a conversion: newlib and avr-libc lack the
+/// length modifiers of C99, and avr-libc keeps widths and precisions in a byte.
+fn is_universal(directive: &Directive) -> bool {
+    let Directive::Argument(Argument { kind, width, .. }) = *directive else { return true };
+    let has_kind = match kind {
+        Conversion::Number { size, .. } => matches!(size, Size::Short | Size::Int | Size::Long),
+        Conversion::Text { most } => most.is_none_or(|most| most < 256),
+        Conversion::Character | Conversion::WideCharacter | Conversion::WideText { .. } => true,
+        // It may leave its argument to the next conversion.
+        Conversion::Any => false,
+    };
+    has_kind && width < 256
+}
+
 /// Expands a call of `printf` or a relative; `None` for other functions and formats.
 pub fn printing(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
     let Call { args, .. } = *call;
@@ -125,6 +139,9 @@ pub fn printing(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
         false => literal_format(call.ast, *args.get(at)?)?,
     };
     let pieces = pieces(&format, is_wide)?;
+    if !out.machine().is_linux && !pieces.iter().all(is_universal) {
+        return None;
+    }
     let arguments = pieces.iter().filter(|piece| matches!(piece, Directive::Argument(_))).count();
     let is_exact = !pieces
         .iter()

@@ -3,7 +3,7 @@
 
 use c_emit::Assumption;
 use c_sema::types::Type;
-use cfa::{CmpOp, ExprId};
+use cfa::{CmpOp, ExprId, HavocOrigin};
 
 use crate::{Call, Caller, Usage};
 
@@ -33,6 +33,21 @@ fn may_return_sign(name: &str) -> bool {
     name == "isdigit" || COMPARISONS.contains(&name)
 }
 
+/// 0 if `result` is, and otherwise an unmodelled number with as much of it as C specifies.
+fn with_any_magnitude(out: &mut impl Caller, name: &str, result: ExprId) -> ExprId {
+    let ty = out.exprs().ty(result);
+    let (zero, non_zero) = (out.exprs().constant(ty, 0), out.exprs().truth(result));
+    let origin = HavocOrigin::Unmodelled { what: format!("result of '{name}'").into() };
+    let any = out.havoc_if(non_zero, result, origin);
+    let mut fits = out.exprs().truth(any);
+    if specified_result(name) == Usage::Sign {
+        let [one, other] = [any, result].map(|value| out.exprs().cmp(CmpOp::Lt, value, zero));
+        let has_same_sign = out.exprs().cmp(CmpOp::Eq, one, other);
+        fits = out.exprs().and(fits, has_same_sign);
+    }
+    out.exprs().ite(fits, any, result)
+}
+
 /// The result of a call, given glibc's. If the program observes more of it than C specifies,
 /// that is an assumption. GCC's builtins for `isdigit` and the comparisons return only the
 /// sign.
@@ -40,6 +55,9 @@ pub fn unspecified_result(out: &mut impl Caller, call: &Call<'_>, glibc: ExprId)
     let name = call.name;
     if call.usage <= specified_result(name) {
         return glibc;
+    }
+    if !out.machine().is_linux && !matches!(name, "puts" | "fputs") {
+        return with_any_magnitude(out, name, glibc);
     }
     out.rely_on(Assumption::GlibcResult(name.into()));
     if call.usage < Usage::Value || !may_return_sign(name) {

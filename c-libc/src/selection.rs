@@ -199,7 +199,9 @@ fn closure<'k>(
         {
             todo.extend(texts.iter().flat_map(|text| callees(text)));
             // In a test harness, the system's `close` would hit a descriptor of the same number.
-            todo.extend((*name == "__descriptor").then_some("close"));
+            if *name == "__descriptor" {
+                todo.extend(["close", "__descriptors_any"]);
+            }
         }
     }
     chosen
@@ -231,6 +233,8 @@ fn referenced<'a>(ast: &Ast<'a>) -> Vec<&'a str> {
     let needed = ast.exprs.iter().zip(usages(ast)).filter_map(|((expr, _), usage)| match *expr {
         Expr::Ident(name) if usage == Usage::Discarded && names::is_side_effect_free(name) => None,
         Expr::Ident(name) if functions.contains(name) => Some(name),
+        // It is a variable in avr-libc and picolibc.
+        Expr::Ident("errno") => Some(names::ERRNO_LOCATION),
         Expr::Ident(name) if is_global(name) => Some("__globals_any"),
         _ => None,
     });

@@ -180,6 +180,10 @@ pub(crate) fn parsing(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
     }
     let format = literal_format(call.ast, *call.args.get(1)?)?;
     let directives = directives(&format)?;
+    // The libraries of other targets differ in their conversions and in how those fail.
+    if !out.machine().is_linux {
+        return None;
+    }
     if !helpers(&format, out.machine()).iter().all(|helper| out.is_linked(helper)) {
         return None;
     }

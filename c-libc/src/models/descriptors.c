@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Models of the functions of <fcntl.h>, <unistd.h>, <sys/stat.h>, <sys/select.h> and <poll.h> that
-// work on descriptors and paths. The system has no state: each call may fail, and what it yields is
-// an input.
+// work on descriptors and paths. The only state of the system is which descriptors are open: each call
+// may fail, and what it yields is an input.
 
 // The result of a system call that fails. The default code is EINTR; 133 is the last one of Linux.
 int __failure(void) {
@@ -23,10 +23,32 @@ int __status_of(int file) {
   return -1;
 }
 
-// A new descriptor. The input 0 gives the first one after those of the standard streams.
+// The entry of a descriptor: 0 unless the program holds it open, and then the size of its addresses
+// if that is known, or else 1.
+unsigned char *__descriptor_entry(int file) {
+  static unsigned char entries[1025];
+  return &entries[file >= 0 && file < 1024 ? file : 1024];
+}
+
+// Whether code without a model has run, which may have closed and opened any descriptor.
+_Bool *__descriptors_changed(void) {
+  static _Bool have_changed;
+  return &have_changed;
+}
+
+void __descriptors_any(void) { *__descriptors_changed() = 1; }
+
+// A new descriptor. The input 0 gives the first one after the previous new one.
 int __descriptor(void) {
-  unsigned short number = __VERIFIER_nondet_ushort();
-  return (number + 3u) % 1024;
+  static unsigned previous = 2;
+  unsigned short distance = __VERIFIER_nondet_ushort();
+  int file = previous = (previous + 1 + distance) % 1024;
+  if (*__descriptor_entry(file)) {
+    __VERIFIER_assume(*__descriptors_changed());
+    __over_approximate("which descriptors are open");
+  }
+  *__descriptor_entry(file) = 1;
+  return file;
 }
 
 // Stores at most `count` bytes from a descriptor. The caller has checked the buffer.
@@ -53,17 +75,26 @@ int openat(int directory, const char *path, int flags, ...) { return __status() 
 
 int creat(const char *path, unsigned mode) { return __status() ? -1 : __descriptor(); }
 
-int close(int file) { return __status_of(file); }
+// Linux releases the descriptor even if the call fails.
+int close(int file) {
+  *__descriptor_entry(file) = 0;
+  return __status_of(file);
+}
 
 int dup(int file) { return __status_of(file) ? -1 : __descriptor(); }
 
-int dup2(int file, int copy) { return __status_of(copy < 0 ? copy : file) ? -1 : copy; }
+int dup2(int file, int copy) {
+  if (__status_of(copy < 0 ? copy : file)) return -1;
+  *__descriptor_entry(copy) = 1;
+  return copy;
+}
 
 int pipe(int *ends) {
   if (__status()) return -1;
   int first = __descriptor(), second = __descriptor();
+  __VERIFIER_assume(first != second);
   ends[0] = first;
-  ends[1] = second != first ? second : (first + 1) % 1024;
+  ends[1] = second;
   return 0;
 }
 
@@ -97,6 +128,10 @@ off_t __position(void) {
 off_t lseek(int file, off_t offset, int whence) {
   if (__status_of(file)) return -1;
   if (whence != 0) return __position();
+  if (__VERIFIER_nondet_bool()) {
+    __over_approximate("result of 'lseek' on a device");
+    return __position();
+  }
   return offset < 0 ? __failure() : offset; // SEEK_SET
 }
 

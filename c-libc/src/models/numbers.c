@@ -45,6 +45,8 @@ uint64_t __number_CHAR(const CHAR *text, CHAR **end, int base, uint64_t most, ui
     value = value * base + digit;
     large |= value < digit;
   }
+  // newlib reads no digit of a prefix that stands alone.
+  if (!__is_linux() && at == first + 1 && *first == '0' && (*at | 32) == 'x' && __unmodelled_bool()) at = first;
   if (end) *end = (CHAR *)(at != first ? at : text);
   return __saturated(value, negative, large, most, least);
 }

@@ -1,7 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
-// Models of <sys/socket.h>, with the constants of Linux. Like files, sockets have no state.
+// Models of <sys/socket.h>, with the constants of Linux.
 
-int socket(int domain, int type, int protocol) { return __status() ? -1 : __descriptor(); }
+// An address of AF_INET, which is 2, has 16 bytes, and one of AF_INET6, which is 10, has 28.
+int socket(int domain, int type, int protocol) {
+  if (__status()) return -1;
+  int file = __descriptor();
+  if (__is_linux() && (domain == 2 || domain == 10)) *__descriptor_entry(file) = domain == 2 ? 16 : 28;
+  return file;
+}
 
 int socketpair(int domain, int type, int protocol, int *ends) { return pipe(ends); }
 
@@ -22,25 +28,31 @@ int shutdown(int file, int how) { return __status_of(file); }
 int setsockopt(int file, int level, int name, const void *value, uint32_t size) { return __status_of(file); }
 
 // Stores the beginning of an address, and its whole size. No address is longer than 128 bytes.
-void __store_address(char *address, uint32_t *size) {
+// The size is `known` if that exceeds 1.
+void __store_address(char *address, uint32_t *size, unsigned known) {
   if (!address) return;
   uint32_t room = *size, length = __VERIFIER_nondet_uchar();
   if (length > 128) length = 128;
+  if (known > 1 && (length == known || !*__descriptors_changed())) length = known;
+  else if (known > 1) __over_approximate("which descriptors are open");
   for (uint32_t i = 0; i < length && i < room; i++) address[i] = __VERIFIER_nondet_char();
   *size = length;
 }
 
 int accept(int file, void *address, uint32_t *size) {
   if (__status_of(file)) return -1;
-  __store_address(address, size);
-  return __descriptor();
+  unsigned known = *__descriptor_entry(file);
+  __store_address(address, size, known);
+  int accepted = __descriptor();
+  if (known > 1) *__descriptor_entry(accepted) = known;
+  return accepted;
 }
 
 int accept4(int file, void *address, uint32_t *size, int flags) { return accept(file, address, size); }
 
 int getsockname(int file, void *address, uint32_t *size) {
   if (__status_of(file)) return -1;
-  __store_address(address, size);
+  __store_address(address, size, *__descriptor_entry(file));
   return 0;
 }
 
@@ -50,6 +62,10 @@ int getsockopt(int file, int level, int name, void *value, uint32_t *size) {
   if (__status_of(file)) return -1;
   uint32_t room = *size, length = __VERIFIER_nondet_u32();
   if (length == 0 || length > room) length = room;
+  if (length > 0 && __VERIFIER_nondet_bool()) {
+    __over_approximate("whether the value of a socket option is empty");
+    length = 0;
+  }
   for (uint32_t i = 0; i < length; i++) ((char *)value)[i] = __VERIFIER_nondet_char();
   *size = length;
   return 0;
@@ -65,7 +81,7 @@ ssize_t recv(int file, void *buffer, size_t count, int flags) {
 
 ssize_t recvfrom(int file, void *buffer, size_t count, int flags, void *address, uint32_t *size) {
   ssize_t length = recv(file, buffer, count, flags);
-  if (length >= 0) __store_address(address, size);
+  if (length >= 0) __store_address(address, size, 0);
   return length;
 }
 

@@ -14,7 +14,7 @@ void *tmpfile(void) { return __status() ? 0 : fopen("", "w+"); }
 
 int fileno(void *stream) {
   extern void *stdin, *stdout, *stderr;
-  return stream == stdin ? 0 : stream == stdout ? 1 : stream == stderr ? 2 : __descriptor();
+  return stream == stdin ? 0 : stream == stdout ? 1 : stream == stderr ? 2 : __VERIFIER_nondet_ushort() % 1024;
 }
 
 int fseek(void *stream, long offset, int whence) { return __status(); }

@@ -36,6 +36,10 @@ impl<'a> Lower<'a> {
         let Call { name, range, .. } = *call;
         let uses_result = call.usage != c_libc::Usage::Discarded;
         let ty = self.declared.at_call(self.file, name, range.0).unwrap_or_else(|| {
+            // A builtin has the prototype of the function that it stands for.
+            if cfa::plain_name(name) != name {
+                return self.signatures[func.index()].function_type();
+            }
             // An implicit declaration, whose result type matters only if the result is used.
             let own = self.signatures[func.index()].ret.clone();
             FunctionType::unprototyped(if uses_result { Type::int(self.machine) } else { own })

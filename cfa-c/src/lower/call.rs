@@ -51,11 +51,7 @@ impl<'a> Lower<'a> {
             let func = match self.lookup(name) {
                 Some(Binding::Func(func)) => Some((self.with_body(name, *func), Some(*func))),
                 Some(_) => None,
-                None => match self
-                    .externals
-                    .get(name)
-                    .or_else(|| self.externals.get(cfa::plain_name(name)))
-                {
+                None => match self.externals.get(name).or_else(|| self.counterpart(name)) {
                     Some(Binding::Func(func)) if self.funcs[func.index()].body.is_some() => {
                         Some((Some(*func), None))
                     }
@@ -203,9 +199,20 @@ impl<'a> Lower<'a> {
         self.undefined(call, call.evaluated.unwrap_or_default())
     }
 
+    /// The function of the library that a builtin stands for. `__builtin_expect` has none, whatever
+    /// the program calls `expect`.
+    fn counterpart(&self, name: &str) -> Option<&Binding> {
+        let plain = cfa::plain_name(name);
+        if names::is_function(plain) || self.library_function(plain).is_some() {
+            self.externals.get(plain)
+        } else {
+            None
+        }
+    }
+
     /// Resolves a name to a defined function; a builtin resolves to its library counterpart.
     fn with_body(&self, name: &str, func: FuncId) -> Option<FuncId> {
-        let plain = match self.externals.get(cfa::plain_name(name)) {
+        let plain = match self.counterpart(name) {
             Some(Binding::Func(plain)) => *plain,
             _ => func,
         };

@@ -72,13 +72,18 @@ impl Lower<'_> {
     /// Writes a value, or else an unmodelled one, to a global variable of the library or to
     /// `errno`.
     pub(super) fn write_global(&mut self, name: &str, value: Option<Val>, range: Range) {
-        let lvalue = match name {
-            "errno" => {
-                self.libc.errno.clone().map(|place| Lvalue::new(place, Type::int(self.machine)))
-            }
-            _ => self.imported_global(name).map(|(lvalue, _)| lvalue),
-        };
-        let Some(lvalue) = lvalue else { return };
+        if name == "errno"
+            && let Some(place) = self.libc.errno.clone()
+        {
+            let errno = Lvalue::new(place, Type::int(self.machine));
+            self.write_variable(name, errno, value.clone(), range);
+        }
+        if let Some((lvalue, _)) = self.imported_global(name) {
+            self.write_variable(name, lvalue, value, range);
+        }
+    }
+
+    fn write_variable(&mut self, name: &str, lvalue: Lvalue, value: Option<Val>, range: Range) {
         if let Some(value) = value.filter(|_| lvalue.ty.storage(self.machine).is_some()) {
             let value = self.convert_int(value, &lvalue.ty, range);
             self.store_at(&lvalue.place, value, range);
@@ -107,7 +112,7 @@ impl Lower<'_> {
 
     /// Replaces the arbitrary initial values of the library's variables by the real ones.
     pub(super) fn initialise_library_globals(&mut self) {
-        for (name, initial) in GLOBALS {
+        for (name, initial) in GLOBALS.into_iter().chain([("errno", Initial::Value(0))]) {
             let Some((lvalue, at)) = self.imported_global(name) else { continue };
             let value = match initial {
                 Initial::Value(value) => Some(self.constant(value, Type::int(self.machine))),

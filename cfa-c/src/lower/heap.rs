@@ -62,7 +62,16 @@ impl<'a> Lower<'a> {
                 self.check_freeable(first, range);
                 // glibc frees an object that is resized to 0 bytes.
                 let is_empty = self.exprs.not(size);
-                let frees = self.exprs.and(is_empty, first);
+                let mut frees = self.exprs.and(is_empty, first);
+                // Other libraries may return a block.
+                if !self.machine.is_linux && self.exprs.as_const(frees) != Some(0) {
+                    let what = "whether 'realloc' frees an object that is resized to 0 bytes";
+                    let origin = cfa::HavocOrigin::Unmodelled { what: what.into() };
+                    let never = self.exprs.truth_const(false);
+                    let mut out = self.emitter(range);
+                    let chosen = c_emit::Emitter::havoc_if(&mut out, frees, never, origin);
+                    frees = self.exprs.truth(chosen);
+                }
                 let resize = |lower: &mut Self| lower.reallocation(first, size, range);
                 let free = |lower: &mut Self| lower.emit(Op::Free { addr: first }, range);
                 self.null_if(frees, range, free, |lower| lower.fallible(None, size, range, resize))

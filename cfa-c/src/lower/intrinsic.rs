@@ -9,6 +9,8 @@
 //! | `__set_global("x", v)`, `__clobber_global("x")` | the same for a variable of the library |
 //! | `__rounding_mode()`, `__set_rounding_mode(v)` | the floating-point rounding mode |
 //! | `__has_label("f", "g")` | whether a header selects the variant `g` of a function, as for a strict standard |
+//! | `__is_linux()` | whether the target is Linux, whose library is taken to be glibc |
+//! | `__over_approximate("what")` | nothing; proofs cover what follows, but no counterexample may pass |
 //! | `__has_checks()` | whether any run-time error is checked |
 //! | `__copy(to, from, n)`, `__fill(to, byte, n)` | the operations of the IR; the ranges must be checked |
 //! | `__new_stream()` | a pointer to a new `FILE` |
@@ -86,6 +88,15 @@ impl<'a> Lower<'a> {
                     (0..self.library).filter_map(|file| self.symbols.label(file, &function));
                 let is_selected = labels.map(str::as_bytes).any(|label| label == wanted);
                 return Some(self.constant(is_selected.into(), Type::int(self.machine)));
+            }
+            "__is_linux" => {
+                return Some(self.constant(self.machine.is_linux.into(), Type::int(self.machine)));
+            }
+            "__over_approximate" => {
+                let origin = HavocOrigin::Unmodelled { what: text?.into() };
+                let passes = self.havoc(origin, &Type::Bool, range);
+                let passes = self.condition(passes, range);
+                c_emit::Emitter::enter_if(&mut self.emitter(range), passes);
             }
             "__has_checks" => {
                 return Some(self.constant(self.checks.has_any().into(), Type::int(self.machine)));

@@ -32,6 +32,8 @@ pub(super) struct Libc {
     pub(super) errno: Option<Place>,
     /// Whether the program uses a `scanf` format that constrains the next character of a stream.
     pub(super) characters_restricted: bool,
+    /// Whether the program may change the environment without the functions for that.
+    exposes_environment: bool,
     /// The variables of [`Lower::implementation_choice`].
     choices: FxHashMap<String, ExprId>,
 }
@@ -43,6 +45,7 @@ impl Libc {
             usages: asts.iter().map(c_libc::usages).collect(),
             errno: None,
             characters_restricted: c_libc::restricts_characters(asts),
+            exposes_environment: asts.iter().any(c_libc::exposes_environment),
             choices: FxHashMap::default(),
         }
     }
@@ -69,6 +72,7 @@ impl<'a> Lower<'a> {
         let params = self.signatures[func.index()].params.clone();
         if call.args.len() < params.len()
             || (!self.machine.is_linux && names::concerns_signals(&name))
+            || (self.libc.exposes_environment && c_libc::uses_environment(&name))
             // A test harness replaces a function that reads inputs in all its calls.
             || (call.usage == Usage::Discarded && names::is_side_effect_free(&name) && !c_libc::reads_inputs(&name))
         {
@@ -101,6 +105,10 @@ impl<'a> Lower<'a> {
             );
         }
         self.check_preconditions(call, &values);
+        // The stream may be that of an open descriptor.
+        if &*name == "fclose" {
+            self.call_if_linked("__descriptors_any", Vec::new(), call.range);
+        }
         c_libc::check_extent(&mut self.library_call(call).0, &description, &values);
         match self.call_values(func, values, call.range) {
             Val::Int(result, ty) if self.file < self.library => Val::Int(

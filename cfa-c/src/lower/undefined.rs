@@ -83,6 +83,9 @@ impl<'a> Lower<'a> {
         if supported {
             self.check_skipped_call(call, values);
         }
+        if !side_effect_free || name == "fclose" {
+            self.call_if_linked("__descriptors_any", Vec::new(), range);
+        }
         if !supported {
             let call =
                 if in_library { Construct::UnmodelledCall } else { Construct::UndefinedCall };
