@@ -63,11 +63,13 @@ pub fn starts_concurrency(name: &str) -> bool {
     NAMES.contains(name)
 }
 
-/// Whether a function belongs to `<signal.h>`, whose models hold only on Linux.
-pub fn concerns_signals(name: &str) -> bool {
+/// Whether a function has a model that holds only for glibc.
+pub fn needs_glibc(name: &str) -> bool {
     static NAMES: Names = LazyLock::new(|| {
         names(
-            "signal raise sigaction sigprocmask sigemptyset sigfillset sigaddset sigdelset sigismember",
+            "signal raise sigaction sigprocmask sigemptyset sigfillset sigaddset sigdelset sigismember
+             getopt getopt_long getline getdelim getwchar getwc fgetwc fgetws strerror
+             setenv unsetenv putenv",
         )
     });
     NAMES.contains(name)

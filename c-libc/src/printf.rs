@@ -139,7 +139,7 @@ pub fn printing(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
         false => literal_format(call.ast, *args.get(at)?)?,
     };
     let pieces = pieces(&format, is_wide)?;
-    if !out.machine().is_linux && !pieces.iter().all(is_universal) {
+    if !out.machine().has_glibc() && !pieces.iter().all(is_universal) {
         return None;
     }
     let arguments = pieces.iter().filter(|piece| matches!(piece, Directive::Argument(_))).count();

@@ -53,10 +53,16 @@ fn with_any_magnitude(out: &mut impl Caller, name: &str, result: ExprId) -> Expr
 /// sign.
 pub fn unspecified_result(out: &mut impl Caller, call: &Call<'_>, glibc: ExprId) -> ExprId {
     let name = call.name;
+    if !out.machine().has_glibc() && matches!(name, "puts" | "fputs") {
+        // Success is any number that is not negative.
+        let succeeds = out.exprs().outside(glibc, -1, -1);
+        let origin = HavocOrigin::Unmodelled { what: format!("result of '{name}'").into() };
+        return out.havoc_if(succeeds, glibc, origin);
+    }
     if call.usage <= specified_result(name) {
         return glibc;
     }
-    if !out.machine().is_linux && !matches!(name, "puts" | "fputs") {
+    if !out.machine().has_glibc() {
         return with_any_magnitude(out, name, glibc);
     }
     out.rely_on(Assumption::GlibcResult(name.into()));

@@ -246,6 +246,20 @@ pub(crate) fn scanning(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
     let Call { name, args, .. } = *call;
     let scan = Scan::of(call.ast, name, args)?;
     let format = scan.format.as_ref()?;
+    // Other libraries may lack the conversions of these types.
+    let is_optional = |(stored, _): &(Stored, Unconstrained)| {
+        matches!(
+            stored,
+            Stored::Number(
+                "char" | "uchar" | "longlong" | "ulonglong" | "size_t" | "float" | "double"
+            )
+        )
+    };
+    if !out.machine().has_glibc() && format.conversions.iter().any(is_optional) {
+        return Some(out.unsupported(format!(
+            "call of '{name}' with a conversion that the C library may lack"
+        )));
+    }
     let variables =
         if call.is_indirect { Vec::new() } else { variables_read(call.ast, &scan, args) };
     let skipped = Vec::from_iter(variables.iter().map(|(at, _)| *at).chain([scan.first - 1]));

@@ -180,8 +180,8 @@ pub(crate) fn parsing(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
     }
     let format = literal_format(call.ast, *call.args.get(1)?)?;
     let directives = directives(&format)?;
-    // The libraries of other targets differ in their conversions and in how those fail.
-    if !out.machine().is_linux {
+    // Other libraries differ in their conversions and in how those fail.
+    if !out.machine().has_glibc() {
         return None;
     }
     if !helpers(&format, out.machine()).iter().all(|helper| out.is_linked(helper)) {

@@ -66,7 +66,7 @@ pub use libc::{Choice, VERSIONS, plain_name};
 pub use location::Location;
 pub use loops::{Loop, Loops};
 pub use machine_model::{
-    Architecture, BitFields, Compiler, Dialect, Extent, MARGIN, MachineModel, Packing,
+    Architecture, BitFields, CLibrary, Compiler, Dialect, Extent, MARGIN, MachineModel, Packing,
     ZeroedPadding,
 };
 pub use marks::Mark;

@@ -27,6 +27,15 @@ pub enum Architecture {
     PowerPc,
 }
 
+/// The C library, as far as the models tell libraries apart.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub enum CLibrary {
+    /// The GNU C library, which the models follow exactly.
+    Glibc,
+    /// Any other. The models claim only what musl, newlib, picolibc and avr-libc share.
+    Other,
+}
+
 /// The size and the alignment of a type, in bytes.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub struct Extent {
@@ -67,6 +76,8 @@ pub struct MachineModel {
     pub architecture: Architecture,
     /// Whether programs run under Linux. Otherwise there is no operating system.
     pub is_linux: bool,
+    /// The C library.
+    pub library: CLibrary,
     /// The width of `int`.
     pub int_bits: u32,
     /// The width of `long`.
@@ -123,6 +134,7 @@ impl MachineModel {
     pub const LP64: Self = Self {
         architecture: Architecture::X86,
         is_linux: true,
+        library: CLibrary::Glibc,
         int_bits: 32,
         long_bits: 64,
         pointer_bits: 64,
@@ -169,6 +181,7 @@ impl MachineModel {
     const RISCV64: Self = Self {
         architecture: Architecture::RiscV,
         is_linux: false,
+        library: CLibrary::Other,
         long_double_digits: 113,
         va_list: Extent { size: 8, align: 8 },
         unsigned_char: true,
@@ -183,13 +196,17 @@ impl MachineModel {
     pub const NAMED: [(&'static str, Self); 10] = [
         ("x86_64-linux-gnu", Self::LP64),
         ("i686-linux-gnu", Self { excess_precision: true, ..Self::ILP32 }),
-        ("arm-none-eabi", Self { is_linux: false, short_enums: true, ..Self::ARM }),
+        (
+            "arm-none-eabi",
+            Self { is_linux: false, library: CLibrary::Other, short_enums: true, ..Self::ARM },
+        ),
         ("arm-linux-gnueabihf", Self::ARM),
         (
             "aarch64-linux-gnu",
             Self {
                 architecture: Architecture::AArch64,
                 is_linux: true,
+                library: CLibrary::Glibc,
                 wchar: Self::ARM.wchar,
                 va_list: Extent { size: 32, align: 8 },
                 bit_fields: BitFields::Aapcs,
@@ -198,12 +215,13 @@ impl MachineModel {
         ),
         ("riscv32-unknown-elf", Self::RISCV32),
         ("riscv64-unknown-elf", Self::RISCV64),
-        ("riscv64-linux-gnu", Self { is_linux: true, ..Self::RISCV64 }),
+        ("riscv64-linux-gnu", Self { is_linux: true, library: CLibrary::Glibc, ..Self::RISCV64 }),
         (
             "powerpc-linux-gnu",
             Self {
                 architecture: Architecture::PowerPc,
                 is_linux: true,
+                library: CLibrary::Glibc,
                 long_double_digits: 106,
                 va_list: Extent { size: 12, align: 4 },
                 big_endian: true,
@@ -215,6 +233,7 @@ impl MachineModel {
             Self {
                 architecture: Architecture::Avr,
                 is_linux: false,
+                library: CLibrary::Other,
                 int_bits: 16,
                 pointer_bits: 16,
                 double_bits: 32,
@@ -233,6 +252,11 @@ impl MachineModel {
     /// The target of [`Self::NAMED`] with this triple.
     pub fn named(triple: &str) -> Option<Self> {
         Self::NAMED.iter().find(|(name, _)| *name == triple).map(|(_, machine)| *machine)
+    }
+
+    /// Whether the C library is glibc.
+    pub fn has_glibc(self) -> bool {
+        self.library == CLibrary::Glibc
     }
 
     /// `int`.
@@ -285,6 +309,7 @@ impl MachineModel {
             (self.packing != Packing::Natural, packing),
             (self.excess_precision, "excess precision".into()),
             (self.processor() == "i386" && !self.excess_precision, "SSE arithmetic".into()),
+            (self.is_linux && !self.has_glibc(), "no glibc".into()),
         ];
         let special = special.into_iter().filter(|(holds, _)| *holds).map(|(_, text)| text);
         [self.processor().to_owned(), self.to_string()].into_iter().chain(special).collect()

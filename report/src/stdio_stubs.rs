@@ -26,7 +26,7 @@ void __VERIFIER_assume(int);
 int *__errno_location(void);
 #define __clobber_errno()
 #define __over_approximate(what)
-#define __is_linux() 1
+#define __is_glibc() 1
 static void __touch(const volatile void *buffer, size_t size) {
   for (size_t i = 0; i < size; i++) {
     volatile char byte = ((const volatile char *)buffer)[i];

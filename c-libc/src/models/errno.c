@@ -3,7 +3,7 @@
 
 // The libraries agree only on ERANGE, which is 34.
 void __errno_set(int value) {
-  if (__is_linux() || value == 34) __set_global("errno", value);
+  if (__is_glibc() || value == 34) __set_global("errno", value);
   else __clobber_global("errno");
 }
 

@@ -45,8 +45,10 @@ uint64_t __number_CHAR(const CHAR *text, CHAR **end, int base, uint64_t most, ui
     value = value * base + digit;
     large |= value < digit;
   }
+  // musl sets EINVAL.
+  if (!__is_glibc() && at == first) __clobber_errno();
   // newlib reads no digit of a prefix that stands alone.
-  if (!__is_linux() && at == first + 1 && *first == '0' && (*at | 32) == 'x' && __unmodelled_bool()) at = first;
+  if (!__is_glibc() && at == first + 1 && *first == '0' && (*at | 32) == 'x' && __unmodelled_bool()) at = first;
   if (end) *end = (CHAR *)(at != first ? at : text);
   return __saturated(value, negative, large, most, least);
 }
@@ -124,6 +126,7 @@ double __parse_real(const char *at, size_t width, const char **end, _Bool is_sin
 double __real_number(const char *text, char **end, _Bool is_single) {
   const char *after;
   double value = __parse_real(__skip_blanks_char(text), ~(size_t)0, &after, is_single, 0);
+  if (!__is_glibc() && !after) __clobber_errno();
   if (end) *end = (char *)(after ? after : text);
   return value;
 }

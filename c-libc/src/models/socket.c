@@ -5,7 +5,7 @@
 int socket(int domain, int type, int protocol) {
   if (__status()) return -1;
   int file = __descriptor();
-  if (__is_linux() && (domain == 2 || domain == 10)) *__descriptor_entry(file) = domain == 2 ? 16 : 28;
+  if (__is_glibc() && (domain == 2 || domain == 10)) *__descriptor_entry(file) = domain == 2 ? 16 : 28;
   return file;
 }
 

@@ -178,7 +178,7 @@ unsigned long long wcstoull(const wchar_t *text, wchar_t **end, int base) {
 
 // In the locale "C" only the characters of ASCII can be converted, in either direction.
 int __illegal_sequence(void) {
-  if (!__is_linux()) __unsupported("conversion of a character outside ASCII without glibc");
+  if (!__is_glibc()) __unsupported("conversion of a character outside ASCII without glibc");
   __set_errno(84); // EILSEQ
   return -1;
 }

@@ -60,8 +60,10 @@ impl Lower<'_> {
         assumptions
             .extend(flat.placement.iter().map(|(what, &at)| format!("{what} ({})", place(at))));
         assumptions.extend(flat.assumptions);
-        if !options.machine.is_linux && sources.len() > library {
-            assumptions.push("the C library behaves like glibc where C leaves a choice".into());
+        if !options.machine.has_glibc() && sources.len() > library {
+            assumptions.push(
+                "the C library behaves like one of musl, newlib, picolibc and avr-libc".into(),
+            );
         }
         assumptions.extend(relied_on.iter().map(|(what, &at)| format!("{what} ({})", place(at))));
         if let Some(first) = self.evaluation_order.or(flat.one_order) {

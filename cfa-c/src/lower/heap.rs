@@ -64,7 +64,7 @@ impl<'a> Lower<'a> {
                 let is_empty = self.exprs.not(size);
                 let mut frees = self.exprs.and(is_empty, first);
                 // Other libraries may return a block.
-                if !self.machine.is_linux && self.exprs.as_const(frees) != Some(0) {
+                if !self.machine.has_glibc() && self.exprs.as_const(frees) != Some(0) {
                     let what = "whether 'realloc' frees an object that is resized to 0 bytes";
                     let origin = cfa::HavocOrigin::Unmodelled { what: what.into() };
                     let never = self.exprs.truth_const(false);

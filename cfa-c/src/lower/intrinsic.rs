@@ -9,7 +9,7 @@
 //! | `__set_global("x", v)`, `__clobber_global("x")` | the same for a variable of the library |
 //! | `__rounding_mode()`, `__set_rounding_mode(v)` | the floating-point rounding mode |
 //! | `__has_label("f", "g")` | whether a header selects the variant `g` of a function, as for a strict standard |
-//! | `__is_linux()` | whether the target is Linux, whose library is taken to be glibc |
+//! | `__is_glibc()` | whether the C library of the target is glibc |
 //! | `__over_approximate("what")` | nothing; proofs cover what follows, but no counterexample may pass |
 //! | `__has_checks()` | whether any run-time error is checked |
 //! | `__copy(to, from, n)`, `__fill(to, byte, n)` | the operations of the IR; the ranges must be checked |
@@ -89,8 +89,10 @@ impl<'a> Lower<'a> {
                 let is_selected = labels.map(str::as_bytes).any(|label| label == wanted);
                 return Some(self.constant(is_selected.into(), Type::int(self.machine)));
             }
-            "__is_linux" => {
-                return Some(self.constant(self.machine.is_linux.into(), Type::int(self.machine)));
+            "__is_glibc" => {
+                return Some(
+                    self.constant(self.machine.has_glibc().into(), Type::int(self.machine)),
+                );
             }
             "__over_approximate" => {
                 let origin = HavocOrigin::Unmodelled { what: text?.into() };

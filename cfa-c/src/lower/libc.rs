@@ -71,7 +71,7 @@ impl<'a> Lower<'a> {
         let call = &Call { name: &name, ..*call };
         let params = self.signatures[func.index()].params.clone();
         if call.args.len() < params.len()
-            || (!self.machine.is_linux && names::concerns_signals(&name))
+            || (!self.machine.has_glibc() && names::needs_glibc(&name))
             || (self.libc.exposes_environment && c_libc::uses_environment(&name))
             // A test harness replaces a function that reads inputs in all its calls.
             || (call.usage == Usage::Discarded && names::is_side_effect_free(&name) && !c_libc::reads_inputs(&name))

@@ -10,7 +10,8 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use cfa::{
-    Architecture, BitFields, Dialect, Extent, IntTy, MachineModel, Options, Packing, Source,
+    Architecture, BitFields, CLibrary, Dialect, Extent, IntTy, MachineModel, Options, Packing,
+    Source,
 };
 
 use crate::compiler::{Compiler, Mode};
@@ -76,8 +77,16 @@ const PROPERTIES: [&str; 17] = [
 ];
 /// It is small enough for the size of an array on every target.
 const STANDARD: &str = "STANDARD % 10000 + STANDARD / 200000 * 10000";
+/// A macro that [`LIBRARY`] defines.
+const HAS_GLIBC: &str = "HAS_GLIBC";
+/// It includes no header, since those for the target need not be installed. musl and uClibc are
+/// excluded by headers of their own.
+const LIBRARY: &str = "#if defined __linux__ && __has_include(<gnu-versions.h>) \
+    && !__has_include(<bits/alltypes.h>) && !__has_include(<bits/uClibc_config.h>)\n\
+    #define HAS_GLIBC 1\n#endif\n";
 /// One that is not defined counts as 0.
-const MACROS: [&str; 15] = [
+const MACROS: [&str; 16] = [
+    HAS_GLIBC,
     "__AVR_SFR_OFFSET__",
     "__GNUC__",
     "__clang_major__",
@@ -114,6 +123,7 @@ fn source() -> String {
     let mut text = String::from(
         "#ifdef __STDC_VERSION__\n#define STANDARD __STDC_VERSION__\n#else\n#define STANDARD 0\n#endif\n",
     );
+    text += LIBRARY;
     for (number, question) in questions().enumerate() {
         let array =
             |value| format!("__extension__ char cpa_probe_{number}[1 + ({value})] = {{1}};\n");
@@ -194,6 +204,7 @@ impl Answers {
         let machine = MachineModel {
             architecture,
             is_linux: self.holds("__linux__"),
+            library: if self.holds(HAS_GLIBC) { CLibrary::Glibc } else { CLibrary::Other },
             int_bits: self.bits("int"),
             long_bits: self.bits("long"),
             pointer_bits: self.bits("void *"),
