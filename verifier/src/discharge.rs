@@ -6,7 +6,7 @@
 //! the rest function by function, before the last search of the whole program.
 
 use std::cell::Cell;
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::rc::Rc;
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, Sender, channel};
@@ -316,9 +316,13 @@ impl Run<'_> {
         let proved =
             Vec::from_iter(open.extract_if(.., |check| !check.targets.iter().any(reaches)));
         self.report_proofs(program, &proved, NAME);
-        self.discharged.extend(proved.iter().map(|check| (check.id, check.tests.clone())));
-        let dead = self.discharged.extract_if(.., |(_, tests)| !tests.iter().any(reaches));
-        self.unreachable.extend(dead.map(|(id, _)| id));
+        self.discharged.extend(proved.iter().map(|check| (*check).clone()));
+        // An operation may be executed on a path that bypasses its guard.
+        let taken = program.edge_ids().filter(|&edge| findings.feasible.contains(edge));
+        let executed = HashSet::<_>::from_iter(taken.map(|edge| program.edge(edge).span));
+        let is_dead =
+            |check: &mut Check| !check.tests.iter().any(reaches) && !executed.contains(&check.span);
+        self.unreachable.extend(self.discharged.extract_if(.., is_dead).map(|check| check.id));
         self.infeasible.extend(program.edge_ids().filter(|&it| !findings.feasible.contains(it)));
         let alarm = |check: &&Check| {
             let found = check

@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
-use cfa::{Category, NodeId, Program, Slice};
+use cfa::{Category, Program, Slice};
 use cpa_core::{Check, CheckId, Cx, Outcome, Reason, Stop, Verdict};
 use itertools::Itertools;
 
@@ -58,9 +58,8 @@ pub(crate) struct Run<'a> {
     pub(crate) meter: Arc<Meter>,
     pub(crate) decisions: Decisions<'a>,
     pub(crate) searches: Vec<SearchReport>,
-    /// The checks that abstract interpretation has proved: those that may be reached, with the
-    /// locations of their tests, and the others.
-    pub(crate) discharged: Vec<(CheckId, Vec<NodeId>)>,
+    /// The checks that abstract interpretation has proved: those that may be reached, and the others.
+    pub(crate) discharged: Vec<Check>,
     pub(crate) unreachable: BTreeSet<CheckId>,
     pub(crate) infeasible: BTreeSet<cfa::EdgeId>,
     pub(crate) alarms: BTreeMap<CheckId, Alarm>,

@@ -44,7 +44,14 @@ pub(crate) fn expand(module: &mut Module) -> Vec<(Guard, usize)> {
                 let Edge { src, dst, span: place, .. } = *edge;
                 let [test, failed] = [(); 2].map(|()| module.graph.node(module.func_of(at), false));
                 module.graph.edges[at].dst = test;
-                module.graph.branch(&module.exprs, test, cond, [failed, dst], place);
+                if fault.is_fatal() && module.exprs.as_truth(cond) == Some(true) {
+                    // What follows stays in the graph, so that its checks are listed.
+                    let cond = module.exprs.truth_const(true);
+                    module.graph.edge(test, failed, Op::Assume { cond, truth: true }, place);
+                    module.graph.edge(test, dst, Op::Assume { cond, truth: false }, place);
+                } else {
+                    module.graph.branch(&module.exprs, test, cond, [failed, dst], place);
+                }
                 let guard = Guard { fault, span, operands, node: Some(src), target: None };
                 let dispatched = models.dispatch(module, guard, failed, dst);
                 guards.extend(dispatched.into_iter().map(|guard| (guard, at)));
