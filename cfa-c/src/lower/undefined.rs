@@ -130,12 +130,12 @@ impl<'a> Lower<'a> {
             return self.unmodelled(name, &ret, range);
         }
         let var = self.typed_temporary(&ret);
-        if supported {
-            self.emit(
-                Op::Havoc { var, origin: HavocOrigin::Nondet { function: name.into() } },
-                range,
-            );
-        }
+        let origin = if supported {
+            HavocOrigin::Nondet { function: name.into() }
+        } else {
+            HavocOrigin::Unmodelled { what: format!("result of '{name}'").into() }
+        };
+        self.emit(Op::Havoc { var, origin }, range);
         if ret == Type::Bool {
             return self.truth_of(var, ret);
         }
