@@ -66,6 +66,8 @@ causes! {
          --unwind N. --explain-unknown shows where the time went.";
     INTERRUPTED: "interrupted", "the run was interrupted",
         "let it run longer; with --timelimit it ends by itself.";
+    BLOCKED: "blocked", "another check cuts off every execution",
+        "fix or review the operation at the named place, and verify again.";
     SKIPPED: "skipped", "the run stopped at the violation of another check",
         "fix that violation, or go on after it: omit --stop-on-fail, and use --checks instead of \
          --spec.";
@@ -80,6 +82,7 @@ pub(crate) fn cause(
 ) -> &'static Cause {
     let alarm = alarm.and_then(of_alarm);
     match (kind, reason) {
+        (_, Reason::Blocked(_)) => &BLOCKED,
         (CheckKind::Unsupported(construct), _) => of_construct(construct),
         (CheckKind::Fault(Fault::UnknownPointer), Reason::Unsupported { .. }) => &UNKNOWN_OBJECT,
         (CheckKind::Fault(Fault::UncheckedCall), _) => &UNSUPPORTED,
@@ -93,6 +96,7 @@ pub(crate) fn cause(
 pub(crate) fn of_reason(reason: &Reason) -> &'static Cause {
     match reason {
         Reason::Bounded(_) | Reason::BoundExceeded(_) => &UNWINDING,
+        Reason::Blocked(_) => &BLOCKED,
         Reason::Skipped => &SKIPPED,
         Reason::Unsupported { construct, .. } => of_construct(construct),
         Reason::Unconfirmed(_) | Reason::NotPrecise(_) => &UNCONFIRMED,

@@ -45,6 +45,7 @@ fn advice(reason: &Reason) -> &'static [&'static str] {
         Reason::Bounded(_) | Reason::BoundExceeded(_) => {
             &["a larger bound, or omitting --unwind and --unwindset"]
         }
+        Reason::Blocked(_) => &["settling the check that blocks it"],
         Reason::Stopped(Stop::Cancelled) => &["running it to completion"],
         Reason::Stopped(Stop::GaveUp(_)) => &["another analysis, see --print-presets"],
         Reason::Stopped(Stop::Internal(_)) => &["reporting this bug in cpa-verify"],

@@ -129,6 +129,9 @@ impl Ledger {
                 Verdict::Unknown(why @ Reason::Bounded(_)) => {
                     Status::Bounded(self.doubt(check, why))
                 }
+                Verdict::Unknown(why @ Reason::Blocked(_)) => {
+                    Status::Blocked(self.doubt(check, why))
+                }
                 Verdict::Unknown(why) => Status::Unknown(self.doubt(check, why)),
             },
         });

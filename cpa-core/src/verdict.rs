@@ -31,6 +31,8 @@ pub enum Reason {
     /// The check holds on the executions within the bounds that the user has set. The loop at this
     /// place may exceed its bound before the check.
     Bounded(String),
+    /// No execution gets to the check, because those that lead to it fail the one at this place.
+    Blocked(String),
     /// The run stopped at the violation of another check.
     Skipped,
 }
@@ -60,6 +62,7 @@ impl fmt::Display for Reason {
                 f,
                 "the result is bounded: the loop at {place} exceeds its unwinding bound, and proofs cover only the executions within the bounds"
             ),
+            Reason::Blocked(place) => write!(f, "it is cut off by the check at {place}"),
             Reason::Skipped => f.write_str("the run stopped at the violation of another check"),
             Reason::Imprecise(detail) => write!(f, "the abstraction is too imprecise: {detail}"),
             Reason::Unconfirmed(detail) => {
@@ -182,7 +185,7 @@ impl Outcome {
             Verdict::Unknown(Reason::Stopped(_)) => 3,
             Verdict::Unknown(Reason::BoundExceeded(_)) => 4,
             Verdict::Unknown(Reason::Skipped) => 5,
-            Verdict::Unknown(Reason::Bounded(_)) => 6,
+            Verdict::Unknown(Reason::Bounded(_) | Reason::Blocked(_)) => 6,
             Verdict::Unknown(_) => 2,
             Verdict::True => 7,
         };

@@ -45,13 +45,16 @@ pub enum Status {
     Unreachable,
     /// No execution within the unwinding bounds violates it; the reason names a loop.
     Bounded(Doubt),
+    /// Only the failure of another check cuts it off; the reason names that check.
+    Blocked(Doubt),
     /// It is undecided.
     Unknown(Doubt),
 }
 
 impl Status {
     /// The names of all statuses.
-    pub(crate) const NAMES: [&str; 5] = ["proved", "violated", "unreachable", "bounded", "unknown"];
+    pub(crate) const NAMES: [&str; 6] =
+        ["proved", "violated", "unreachable", "bounded", "blocked", "unknown"];
 
     pub(crate) fn name(&self) -> &'static str {
         Self::NAMES[match self {
@@ -59,7 +62,8 @@ impl Status {
             Status::Violated(_) => 1,
             Status::Unreachable => 2,
             Status::Bounded(_) => 3,
-            Status::Unknown(_) => 4,
+            Status::Blocked(_) => 4,
+            Status::Unknown(_) => 5,
         }]
     }
 }
@@ -88,10 +92,10 @@ impl CheckResult {
         }
     }
 
-    /// Why the check is bounded or unknown, if it is.
+    /// Why the check is bounded, blocked or unknown, if it is.
     pub fn doubt(&self) -> Option<&Doubt> {
         match &self.status {
-            Status::Bounded(doubt) | Status::Unknown(doubt) => Some(doubt),
+            Status::Bounded(doubt) | Status::Blocked(doubt) | Status::Unknown(doubt) => Some(doubt),
             _ => None,
         }
     }
@@ -144,7 +148,9 @@ impl CheckResult {
             Status::Unknown(Doubt { reason, known: Some(known), .. }) => {
                 format!("{what} is not excluded: {known}; {reason}")
             }
-            Status::Unknown(doubt) => format!("{what} is not excluded: {}", doubt.reason),
+            Status::Blocked(doubt) | Status::Unknown(doubt) => {
+                format!("{what} is not excluded: {}", doubt.reason)
+            }
         }
     }
 }

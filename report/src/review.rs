@@ -20,7 +20,7 @@ pub(crate) struct LineCounts {
     pub(crate) proved: usize,
     /// Those with a violated check.
     pub(crate) violated: usize,
-    /// Those with an unknown or bounded check.
+    /// Those with an unknown, bounded or blocked check.
     pub(crate) open: usize,
 }
 

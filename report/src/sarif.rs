@@ -102,7 +102,7 @@ fn result(check: &CheckResult, ordinal: usize) -> Value {
         Status::Proved => ("pass", "none"),
         Status::Violated(_) => ("fail", "error"),
         Status::Unreachable => ("notApplicable", "none"),
-        Status::Bounded(_) | Status::Unknown(_) => ("open", "none"),
+        Status::Bounded(_) | Status::Blocked(_) | Status::Unknown(_) => ("open", "none"),
     };
     let mut result = json!({
         "ruleId": check.rule(),

@@ -106,10 +106,9 @@ impl Summary {
         let Some(width) = rows.keys().map(|(_, name)| name.len().max(6)).max() else {
             return Vec::new();
         };
-        let has_bounded =
-            self.checks.iter().any(|check| matches!(check.status, Status::Bounded(_)));
+        let occurs = |name| self.checks.iter().any(|check| check.status.name() == name);
         let mut columns = Status::NAMES.to_vec();
-        columns.retain(|&name| name != "bounded" || has_bounded);
+        columns.retain(|&name| !matches!(name, "bounded" | "blocked") || occurs(name));
         let row = |name: &str, checks: &[&CheckResult]| {
             let mut cells = columns.iter().map(|&status| {
                 let number = checks.iter().filter(|check| check.status.name() == status).count();

@@ -173,6 +173,7 @@ impl Run<'_> {
             }
             result.map(|()| passes)
         })?;
+        self.feasible.clone_from(&feasible);
         if self.is_finished(&open) {
             if let [report] = &mut self.searches[..] {
                 report.invariants = self.verifier.numerical_invariants(cx, program);

@@ -32,6 +32,7 @@
 //! | [`schedule`], [`features`] | portfolio schedules; the program features that select stages |
 //! | `run`, `search` | [`Verifier`]; groups of checks and their slices |
 //! | `decisions` | the outcome of each check; proofs that hold only up to an unwinding bound |
+//! | `blocked` | dead code that only a failing check cuts off |
 //! | `discharge` | abstract interpretation that proves most checks at once |
 //! | `portfolio` | time slicing of stages, one thread each |
 //! | [`engines`] | builds the engine that a configuration describes |
@@ -39,6 +40,7 @@
 //! | `concretise` | reproduces counterexamples of slices and loop abstractions |
 //! | [`resources`] | per-run accounting of CPU time; memory |
 
+mod blocked;
 mod concretise;
 pub mod config;
 mod decisions;

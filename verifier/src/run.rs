@@ -87,6 +87,7 @@ impl Verifier {
             unreachable: BTreeSet::new(),
             infeasible: BTreeSet::new(),
             alarms: Default::default(),
+            feasible: None,
             unobstructed: None,
         };
         let all = Vec::from_iter(checks);
@@ -96,6 +97,7 @@ impl Verifier {
         } else {
             run.decide(&cx, program, &all)?;
         }
+        run.block(checks);
         let Run {
             decisions: Decisions { outcomes, .. },
             mut searches,

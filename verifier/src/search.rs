@@ -62,6 +62,8 @@ pub(crate) struct Run<'a> {
     pub(crate) discharged: Vec<Check>,
     pub(crate) unreachable: BTreeSet<CheckId>,
     pub(crate) infeasible: BTreeSet<cfa::EdgeId>,
+    /// What abstract interpretation has left of the program.
+    pub(crate) feasible: Option<algo_absint::Feasible>,
     pub(crate) alarms: BTreeMap<CheckId, Alarm>,
     /// Computed once an unsupported construct is known to be reachable.
     pub(crate) unobstructed: Option<Unobstructed>,

@@ -1,0 +1,11 @@
+// expect: FALSE
+// run: --list-open
+// output: blocked [out-of-bounds-read] `a[n]`
+// output: it is cut off by the check at blocked-by-violation.c:8:
+int input(void);
+int a[4];
+int main(void) {
+  for (int i = 0; i <= 4; i++) a[i] = 1;
+  int n = input();
+  return a[n];
+}
