@@ -233,7 +233,7 @@ impl<'c> Pass<'c> {
     ) -> Value {
         let (context, ty) = (self.context, self.context.module.vars[var.index()].ty);
         let may_be_address = match origin {
-            HavocOrigin::Uninitialised if !self.startup.contains(edge) => {
+            HavocOrigin::Uninitialised | HavocOrigin::Padding if !self.startup.contains(edge) => {
                 return state.uninitialised_value(var);
             }
             // Code without a body may write an address byte by byte.

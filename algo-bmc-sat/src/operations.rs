@@ -55,10 +55,13 @@ impl Executor<'_> {
                 }
                 match origin.unmodelled() {
                     None => self.unrolling.choices.push((state.path.word(), edge, input)),
-                    Some(_) if *origin == HavocOrigin::Placement => self
-                        .unrolling
-                        .preferences
-                        .push(self.circuit.apply_constant(smt_sat::Op::Eq, input, 0)),
+                    Some(_) if matches!(origin, HavocOrigin::Placement | HavocOrigin::Padding) => {
+                        self.unrolling.preferences.push(self.circuit.apply_constant(
+                            smt_sat::Op::Eq,
+                            input,
+                            0,
+                        ))
+                    }
                     Some(_) => {}
                 }
                 result = Some(self.circuit.resize(input, width, false));

@@ -13,7 +13,9 @@ use std::sync::LazyLock;
 
 use c_sema::symbols::Symbols;
 use c_sema::types::{FunctionType, Type};
+use c_syntax::annotations::Annotation;
 use c_syntax::ast::{Ast, Decl, Expr, Item, Stmt, Storage};
+use c_syntax::tokens::tokenize;
 use cfa::{IntTy, MachineModel, Source, plain_name};
 use rustc_hash::FxHashSet;
 
@@ -251,11 +253,12 @@ pub fn forget_inline_copies(ast: &mut Ast<'_>, source: &str) {
         let Item::Function { storage, spec, declarator, body, range } = item else { continue };
         let Some((name, name_range)) = declarator.name() else { continue };
         let body = ast.stmts[body.0 as usize].1;
-        // Attributes may lie between the previous item and the range of the definition.
-        let from = source[..name_range.0 as usize].rfind([';', '}']).map_or(0, |at| at + 1);
-        let head = &source[from..name_range.0 as usize];
-        let copy = *storage == Storage::Extern && head.contains("gnu_inline");
-        let forwards = source[body.0 as usize..body.1 as usize].contains("__builtin_va_arg_pack");
+        let annotations = ast.annotations.get(&name_range.0);
+        let copy = *storage == Storage::Extern
+            && annotations.is_some_and(|all| all.contains(&Annotation::GnuInline));
+        let forwards = tokenize(&source[body.0 as usize..body.1 as usize]).iter().any(|token| {
+            matches!(token.text, "__builtin_va_arg_pack" | "__builtin_va_arg_pack_len")
+        });
         if copy
             && (forwards && names::is_function(name)
                 || known.contains_key(name)

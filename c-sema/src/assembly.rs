@@ -25,11 +25,43 @@ pub fn is_memory(constraint: &str) -> bool {
     constraint.chars().all(|c| "=+&moV".contains(c))
 }
 
+/// A template with a blank in place of each comment, and `;` between the statements of a line.
+pub fn without_comments(mut template: &str, architecture: Architecture) -> String {
+    let (comment, separator) = match architecture {
+        Architecture::Arm => ("@", ';'),
+        Architecture::AArch64 => ("//", ';'),
+        Architecture::Avr => (";", '$'),
+        Architecture::X86 | Architecture::RiscV | Architecture::PowerPc => ("#", ';'),
+    };
+    let mut code = String::new();
+    let mut is_quoted = false;
+    while let Some(first) = template.chars().next() {
+        let starts_line = || code.chars().rev().take_while(|c| *c != '\n').all(char::is_whitespace);
+        let (length, replacement) = if is_quoted {
+            let is_escape = template.starts_with("\\\"") || template.starts_with("\\\\");
+            (if is_escape { 2 } else { first.len_utf8() }, first)
+        } else if let Some(rest) = template.strip_prefix("/*") {
+            (rest.find("*/").map_or(template.len(), |end| end + 4), ' ')
+        } else if template.starts_with(comment)
+            || template.starts_with("//")
+            || first == '#' && starts_line()
+        {
+            (template.find('\n').unwrap_or(template.len()), ' ')
+        } else {
+            (first.len_utf8(), if first == separator { ';' } else { first })
+        };
+        is_quoted = first != '\n' && is_quoted != (first == '"');
+        code.push(replacement);
+        template = &template[length..];
+    }
+    code
+}
+
 /// The statements of a template as lists of words, without labels.
 pub struct Template<'t>(Vec<Vec<&'t str>>);
 
 impl<'t> Template<'t> {
-    /// Splits a template into statements.
+    /// Splits a template [`without_comments`] into statements.
     pub fn new(template: &'t str) -> Self {
         let is_separator = |c: char| !c.is_ascii_alphanumeric() && !"_%.".contains(c);
         let mut found = Vec::new();
@@ -50,28 +82,19 @@ impl<'t> Template<'t> {
         self.0.iter().flatten().all(|word| BARRIERS.contains(word))
     }
 
-    /// The accesses of a template to the processor's interrupt mask, given the number of its outputs
+    /// Its accesses to the processor's interrupt mask, given the number of its outputs
     /// and the values of those inputs that are constant.
     ///
     /// # Errors
     ///
     /// The mnemonic of an instruction that may unmask interrupts and is not understood.
     pub fn mask_accesses(
-        template: &'t str,
+        &self,
         architecture: Architecture,
         outputs: usize,
         inputs: &[Option<i128>],
     ) -> Result<Vec<MaskAccess>, &'t str> {
-        let comment = match architecture {
-            Architecture::Arm => '@',
-            Architecture::Avr => ';',
-            _ => '#',
-        };
-        let pieces = template.split("/*").filter_map(|piece| piece.rsplit("*/").next());
-        let lines = pieces.flat_map(str::lines).filter_map(|line| line.split("//").next());
-        let lines = lines.filter_map(|line| line.split(comment).next());
-        let statements = Vec::from_iter(lines.flat_map(|line| Self::new(line).0));
-        interrupt_masks::accesses(&statements, architecture, outputs, inputs)
+        interrupt_masks::accesses(&self.0, architecture, outputs, inputs)
     }
 
     /// Whether it only accesses that mask, waits, or orders memory accesses.

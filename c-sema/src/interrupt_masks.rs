@@ -229,14 +229,15 @@ mod tests {
     use super::MaskAccess::{Read, Write};
     use super::Source::{Immediate, Input};
     use super::*;
-    use crate::assembly::Template;
+    use crate::assembly::{Template, without_comments};
 
     fn parse(
         architecture: Architecture,
         text: &str,
         counts: [usize; 2],
     ) -> Option<Vec<MaskAccess>> {
-        Template::mask_accesses(text, architecture, counts[0], &vec![None; counts[1]]).ok()
+        let code = without_comments(text, architecture);
+        Template::new(&code).mask_accesses(architecture, counts[0], &vec![None; counts[1]]).ok()
     }
 
     #[test]
@@ -277,7 +278,8 @@ mod tests {
 
     #[test]
     fn a_port_may_be_an_operand() {
-        let at = |port| Template::mask_accesses("out %0, %1", Architecture::Avr, 0, &[port, None]);
+        let template = Template::new("out %0, %1");
+        let at = |port| template.mask_accesses(Architecture::Avr, 0, &[port, None]);
         assert_eq!(at(Some(0x3f)), Ok(vec![Write(Update::Assign, Input(1))]));
         assert_eq!(at(Some(5)), Ok(vec![]));
         assert_eq!(at(None), Err("out"));

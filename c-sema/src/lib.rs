@@ -25,6 +25,7 @@
 //! | [`assembly`] | what the template of inline assembly may do |
 //! | [`literals`] | values and types of constants |
 //! | [`symbols`] | linkage and ELF symbol resolution |
+//! | [`undeclared`] | whether an identifier without a binding is an error |
 //! | [`preanalysis`] | address-taken variables, recursion and repeated code |
 //! | [`reachability`] | removal of unreachable definitions |
 
@@ -51,3 +52,4 @@ pub mod records;
 pub mod selection;
 pub mod symbols;
 pub mod types;
+pub mod undeclared;

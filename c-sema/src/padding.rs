@@ -1,29 +1,68 @@
 // SPDX-License-Identifier: Apache-2.0
-//! What the initialiser of an automatic object does to the bytes that belong to no initialised
-//! member (C23 6.7.11): padding, and the rest of a union after its initialised member.
+//! Where a type has padding, and what the initialiser of an automatic object does to the bytes that
+//! belong to no initialised member (C23 6.7.11): padding, and the rest of a union after its member.
 //!
 //! Since gcc 15, and before clang 20, the rest of a union is left as it is. But an object of which
 //! some member or element has no initialiser is cleared as a whole.
 
+use std::ops::Range;
+
 use c_syntax::ast::{Expr, ExprRef};
-use cfa::ZeroedPadding;
+use cfa::{MachineModel, ZeroedPadding};
 use rustc_hash::FxHashMap;
 
 use crate::environment::Evaluator;
 use crate::initialisers::{Step, walk};
-use crate::layout::{Record, leaves, size_align};
+use crate::layout::{Record, size_align};
 use crate::types::Type;
 
-/// Larger types are not searched for padding.
-const MAX_LEAVES: usize = 64;
+/// The bytes of a `long double` in the x87 format that hold its value.
+const EXTENDED_BYTES: u64 = 10;
+
+/// The first `limit` ranges of the bytes of a type that are no part of any value, in ascending order.
+/// A union has none, since its bytes may belong to any member.
+pub fn gaps(ty: &Type, records: &[Record], machine: MachineModel, limit: usize) -> Vec<Range<u64>> {
+    let size_of = |ty: &Type| size_align(ty, records, machine).map_or(0, |(size, _)| size);
+    let shifted = |gap: &Range<u64>, by: u64| gap.start + by..gap.end + by;
+    let mut found = Vec::new();
+    match ty {
+        Type::Float(size, _) if ty.is_multiword() => found.push(EXTENDED_BYTES..*size),
+        Type::Array(element, Some(length)) => {
+            let (inner, size) = (gaps(element, records, machine, limit), size_of(element));
+            if !inner.is_empty() {
+                let of_element = |index| inner.iter().map(move |gap| shifted(gap, index * size));
+                found.extend((0..*length).flat_map(of_element).take(limit));
+            }
+        }
+        Type::Record(index) if !records[*index].union && records[*index].layout.is_some() => {
+            let mut end = 0;
+            for member in records[*index].members.iter().flatten() {
+                let start = member.bit / 8;
+                found.push(end..start);
+                end = match (member.width, &member.ty) {
+                    (Some(width), _) => (member.bit + u64::from(width)).div_ceil(8),
+                    // Its elements may lie in the trailing padding.
+                    (None, Type::Array(_, None | Some(0))) => size_of(ty),
+                    (None, own) => {
+                        let inner = gaps(own, records, machine, limit);
+                        found.extend(inner.iter().map(|gap| shifted(gap, start)));
+                        start + size_of(own)
+                    }
+                }
+                .max(end);
+            }
+            found.push(end..size_of(ty));
+        }
+        _ => {}
+    }
+    found.retain(|gap| !gap.is_empty());
+    found.truncate(limit);
+    found
+}
 
 /// Whether a type may have padding that an initialiser must zero.
 pub fn is_zeroed<'a>(cx: &impl Evaluator<'a>, ty: &Type, init: ExprRef) -> bool {
-    let has_padding = || {
-        let parts = leaves(ty, cx.records(), cx.machine(), MAX_LEAVES);
-        let used = parts.map(|parts| parts.iter().map(|part| u64::from(part.ty.bits / 8)).sum());
-        used != size_align(ty, cx.records(), cx.machine()).map(|(size, _)| size)
-    };
+    let has_padding = || !gaps(ty, cx.records(), cx.machine(), 1).is_empty();
     let is_empty = matches!(cx.ast().expr(init), Expr::Init(items) if items.is_empty());
     (is_empty || cx.options().dialect.zeroed_padding() == ZeroedPadding::All) && has_padding()
 }

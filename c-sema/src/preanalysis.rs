@@ -20,6 +20,8 @@ pub struct Preanalysis<'a> {
     /// The address-taken names, by file and function offset.
     taken: FxHashMap<(usize, u32), FxHashSet<&'a str>>,
     taken_anywhere: FxHashSet<SymbolKey<'a>>,
+    /// The symbols that occur other than as the operand of `&`.
+    named: FxHashSet<SymbolKey<'a>>,
     /// The names that occur other than as the callee of a direct call.
     valued: FxHashSet<&'a str>,
     handlers: Vec<SymbolKey<'a>>,
@@ -56,6 +58,7 @@ impl<'a> Preanalysis<'a> {
             symbols,
             taken: FxHashMap::default(),
             taken_anywhere: FxHashSet::default(),
+            named: FxHashSet::default(),
             valued: FxHashSet::default(),
             handlers: Vec::new(),
             functions: FxHashMap::default(),
@@ -149,10 +152,20 @@ impl<'a> Preanalysis<'a> {
                 }
             }
         }
+        let mut addressed = vec![false; ast.exprs.len()];
+        for (expr, _) in &ast.exprs {
+            if let Expr::Unary(Unary::AddrOf, operand) = expr {
+                addressed[operand.0 as usize] = true;
+            }
+        }
         for (at, (expr, range)) in ast.exprs.iter().enumerate() {
             match expr {
                 Expr::Ident(name) if !called[at] => {
-                    self.valued.extend([*name, symbols.key(file, name).name]);
+                    let key = symbols.key(file, name);
+                    self.valued.extend([*name, key.name]);
+                    if !addressed[at] {
+                        self.named.insert(key);
+                    }
                 }
                 Expr::Unary(Unary::AddrOf, arg) if !places[at] => {
                     let start = function_at(functions, range.0).map(|(range, _)| range.0);
@@ -235,6 +248,11 @@ impl<'a> Preanalysis<'a> {
     /// Whether the address of an object with linkage is taken anywhere.
     pub fn is_symbol_taken(&self, symbol: SymbolKey<'a>) -> bool {
         self.taken_anywhere.contains(&symbol)
+    }
+
+    /// Whether a symbol is used other than by taking its address.
+    pub fn is_symbol_named(&self, symbol: SymbolKey<'a>) -> bool {
+        self.named.contains(&symbol)
     }
 
     /// Whether the address of a function of this name may be taken.

@@ -4,6 +4,7 @@
 use crate::ast::Range;
 use crate::strings::end_of_string;
 use crate::text::{identifier_at, without_comments};
+use crate::tokens::tokenize;
 
 /// An annotation. Those of declarations are attached to their declarators.
 #[expect(missing_docs, reason = "the names are those of the attributes")]
@@ -62,8 +63,6 @@ pub(crate) fn read(source: &str, found: &[(usize, usize)]) -> Vec<(u32, Annotati
         let text =
             crate::attributes::gnu_spelling(without_comments(&source.as_bytes()[start..end]));
         let (words, pieces) = parts(&text, end);
-        let string: String =
-            pieces.iter().map(|&(from, to)| &source[from as usize..to as usize]).collect();
         let last = pieces.last().copied().unwrap_or_default();
         let mut add =
             |link| links.push((u32::try_from(start).expect("checked by the caller"), link));
@@ -72,10 +71,11 @@ pub(crate) fn read(source: &str, found: &[(usize, usize)]) -> Vec<(u32, Annotati
             ["pragma", word, ..] if PRAGMAS.contains(&word) => {
                 add(Annotation::Unsupported(format!("#pragma {word}")))
             }
-            ["pragma", "GCC", "optimize"]
-                if string.contains("short-enums") || string.contains("pack-struct") =>
-            {
-                add(Annotation::Unsupported(format!("the compiler option '{string}'")));
+            ["pragma", "GCC", "optimize", ..] => {
+                let options = pieces.iter().flat_map(|&piece| text_of(source, piece).split(','));
+                for option in options.filter(|option| changes_layout(option)) {
+                    add(Annotation::Unsupported(format!("the compiler option '{option}'")));
+                }
             }
             ["pragma", ..] => {}
             ["_Noreturn"] => add(Annotation::Noreturn),
@@ -89,7 +89,7 @@ pub(crate) fn read(source: &str, found: &[(usize, usize)]) -> Vec<(u32, Annotati
                     let after = word.as_ptr().addr() - text.as_ptr().addr() + word.len();
                     let name = word.trim_matches('_');
                     implicit_call(name, &text[after..], end)
-                        .or_else(|| attribute(name, &string, last))
+                        .or_else(|| attribute(name, source, &operands(&text[after..], end)))
                 })
                 .for_each(add),
         }
@@ -114,14 +114,46 @@ fn implicit_call(name: &str, rest: &str, end: usize) -> Option<Annotation> {
     })
 }
 
-fn attribute(name: &str, string: &str, last: Range) -> Option<Annotation> {
+fn text_of(source: &str, (start, end): Range) -> &str {
+    &source[start as usize..end as usize]
+}
+
+/// Whether an option of `#pragma GCC optimize` changes the layout of types.
+fn changes_layout(option: &str) -> bool {
+    let option = option.trim();
+    let name = option.strip_prefix("-f").unwrap_or(option);
+    let name = name.strip_prefix("no-").unwrap_or(name);
+    matches!(name.split('=').next(), Some("short-enums" | "pack-struct"))
+}
+
+/// The locations of the non-empty strings that an attribute has as its operand. `rest` follows its
+/// name and ends at the offset `end`.
+fn operands(rest: &str, end: usize) -> Vec<Range> {
+    let start = end - rest.len();
+    let mut strings = Vec::new();
+    for token in tokenize(rest).into_iter().skip_while(|token| token.text == "(") {
+        if !token.text.starts_with('"') {
+            break;
+        }
+        let (from, to) = (start + token.start + 1, start + token.start + token.text.len() - 1);
+        strings.extend((from < to).then_some((from as u32, to as u32)));
+    }
+    strings
+}
+
+/// The meaning of an attribute whose operand consists of the strings at `pieces`.
+fn attribute(name: &str, source: &str, pieces: &[Range]) -> Option<Annotation> {
+    let string = &String::from_iter(pieces.iter().map(|&piece| text_of(source, piece)));
     Some(match name {
-        "alias" => Annotation::Alias(last),
+        "alias" => match *pieces {
+            [target] => Annotation::Alias(target),
+            _ => Annotation::Unsupported("this operand of the attribute 'alias'".into()),
+        },
         "weak" | "weak_import" => Annotation::Weak,
         "interrupt" | "interrupt_handler" | "isr" => Annotation::Interrupt,
         "signal" => Annotation::Signal,
         "noinit" => Annotation::NoInit,
-        "section" if is_part(string, ".noinit") => Annotation::NoInit,
+        "section" if string == ".noinit" || string.starts_with(".noinit.") => Annotation::NoInit,
         "common" => Annotation::Common,
         "noreturn" => Annotation::Noreturn,
         "gnu_inline" => Annotation::GnuInline,
@@ -214,5 +246,18 @@ mod tests {
             [Annotation::Noreturn]
         );
         assert_eq!(links("extern _Noreturn void f(int), g(void);"), [Annotation::Noreturn]);
+    }
+
+    #[test]
+    fn each_attribute_has_its_own_strings() {
+        assert_eq!(
+            links("int f() __attribute__((alias(\"h\"), visibility(\"hidden\")));"),
+            [Annotation::Alias((30, 31))]
+        );
+        assert_eq!(
+            links("int x __attribute__((section(\".noinit\"), deprecated(\"old\")));"),
+            [Annotation::NoInit]
+        );
+        assert_eq!(links("int x __attribute__((section(\".\"), deprecated(\"init\")));"), []);
     }
 }

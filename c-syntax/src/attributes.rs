@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Parsing of the GNU layout attributes `packed`, `aligned(n)`, `mode(m)` and `vector_size(n)`.
 
+use crate::text::identifier_at;
+
 /// The layout attributes of a type, member or object.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
 pub struct LayoutAttribute {
@@ -49,6 +51,8 @@ impl LayoutAttribute {
             .trim()
             .strip_prefix('(')?
             .strip_suffix(')')?;
+        let is_mode = |part: &&str| identifier_at(part.trim_start(), 0).trim_matches('_') == "mode";
+        let has_mode = parts(inside).iter().any(is_mode);
         for part in parts(inside) {
             let (name, args) = match part.split_once('(') {
                 Some((name, args)) => (name.trim(), args.trim_end().strip_suffix(')')),
@@ -69,7 +73,7 @@ impl LayoutAttribute {
                     }
                 }
                 ("vector_size", args) => match args.and_then(constant) {
-                    Some(bytes) if bytes.is_power_of_two() && !inside.contains("mode") => {
+                    Some(bytes) if bytes.is_power_of_two() && !has_mode => {
                         found.mode = Some(Mode::Vector(bytes))
                     }
                     _ => found.other = true,

@@ -24,9 +24,13 @@ use crate::annotations::{self, Annotation};
 use crate::attributes::LayoutAttribute;
 use crate::error::ParseError;
 use crate::text::Edits;
+use crate::tokens::tokenize;
 
 pub(crate) use c23::UnderlyingType;
 pub(crate) use labels::LocalLabels;
+
+/// The alignment limit after a pragma that is not understood.
+const UNKNOWN_PACKING: Option<u64> = Some(0);
 
 /// The result of the pre-pass.
 pub(crate) struct Prepass {
@@ -318,10 +322,17 @@ impl Scanner<'_> {
         }
         if name == "pragma" {
             self.attributes.push((start, end));
-            if text.contains("pack") {
-                let text = text.into_owned();
-                let limit = self.pack(&text);
-                self.packs.push((Self::offset(start), limit));
+            let tokens = Vec::from_iter(tokenize(&text).iter().map(|token| token.text));
+            match tokens[..] {
+                [_, "pack", ref operands @ ..] => {
+                    let limit = self.pack(operands);
+                    self.packs.push((Self::offset(start), limit));
+                }
+                // Clang has these as well, and gcc ignores them.
+                [_, "options", "align", ..] | [_, "align", ..] => {
+                    self.packs.push((Self::offset(start), UNKNOWN_PACKING));
+                }
+                _ => {}
             }
         }
         self.blank(start, end);
@@ -329,17 +340,17 @@ impl Scanner<'_> {
         Ok(())
     }
 
-    /// The limit after a `#pragma pack`.
-    fn pack(&mut self, text: &str) -> Option<u64> {
-        let site = Some(0);
+    /// The limit after a `#pragma pack` that goes on with these tokens.
+    fn pack(&mut self, tokens: &[&str]) -> Option<u64> {
         let now = self.packs.last().and_then(|(_, limit)| *limit);
-        let Some((_, inside)) = text.split_once("pack") else { return site };
-        let Some(inside) = inside.trim().strip_prefix('(').and_then(|rest| rest.split(')').next())
-        else {
-            return site;
-        };
+        let ["(", inside @ .., ")"] = tokens else { return UNKNOWN_PACKING };
         let mut limit = now;
-        for word in inside.split(',').map(str::trim) {
+        for operand in inside.split(|token| *token == ",") {
+            let word = match *operand {
+                [] => "",
+                [word] => word,
+                _ => return UNKNOWN_PACKING,
+            };
             limit = match (word, word.parse::<u64>()) {
                 ("" | "0", _) => None,
                 ("push", _) => {
@@ -348,7 +359,7 @@ impl Scanner<'_> {
                 }
                 ("pop", _) => self.pushed.pop().unwrap_or(now),
                 (_, Ok(number @ (1 | 2 | 4 | 8 | 16))) => Some(number),
-                _ => return site,
+                _ => return UNKNOWN_PACKING,
             };
         }
         limit

@@ -16,15 +16,11 @@ pub struct Token<'t> {
 }
 
 impl<'t> Token<'t> {
-    /// The words of a directive after the `#`.
+    /// The words of a directive after the `#`, also those in strings, but not those in comments.
     pub fn directive(self) -> Option<Vec<&'t str>> {
-        Some(
-            self.text
-                .strip_prefix('#')?
-                .split(|c| !is_word(c))
-                .filter(|word| !word.is_empty())
-                .collect(),
-        )
+        let tokens = tokenize(self.text.strip_prefix('#')?);
+        let words = tokens.iter().flat_map(|token| token.text.split(|c| !is_word(c)));
+        Some(words.filter(|word| !word.is_empty()).collect())
     }
 
     /// Whether it is a pragma that must precede a loop and affects only its optimisation.
@@ -40,7 +36,9 @@ impl<'t> Token<'t> {
     }
 
     fn is_line_marker(self) -> bool {
-        matches!(self.directive().as_deref(), Some([name, ..]) if *name == "line" || name.parse::<u64>().is_ok())
+        let Some(rest) = self.text.strip_prefix('#') else { return false };
+        let name = rest.trim_start().split(|c| !is_word(c)).next().unwrap_or_default();
+        name == "line" || name.parse::<u64>().is_ok()
     }
 }
 

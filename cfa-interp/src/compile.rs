@@ -426,7 +426,7 @@ impl<'p> Compiler<'p> {
                     let sign = u64::from(negative) << (self.program.var(*var).ty.bits - 1);
                     let sign = self.registers.constant(sign)?;
                     self.emit(Instr::Copy(target, sign));
-                } else if *origin == HavocOrigin::Placement {
+                } else if matches!(origin, HavocOrigin::Placement | HavocOrigin::Padding) {
                     let zero = self.registers.constant(0)?;
                     self.emit(Instr::Copy(target, zero));
                 } else if let HavocOrigin::LeakedObject(roots) = *origin {

@@ -113,7 +113,9 @@ pub(crate) fn gives_value(origin: &HavocOrigin, storage: Storage, nans: bool) ->
         | HavocOrigin::Output { .. }
         | HavocOrigin::External(_)
         | HavocOrigin::LeakedObject(_) => true,
-        HavocOrigin::Uninitialised | HavocOrigin::Placement => storage == Storage::Inputs,
+        HavocOrigin::Uninitialised | HavocOrigin::Placement | HavocOrigin::Padding => {
+            storage == Storage::Inputs
+        }
         HavocOrigin::Unmodelled { .. } | HavocOrigin::ForeignTarget => false,
         HavocOrigin::NanBits => nans,
     }

@@ -3,18 +3,20 @@
 //!
 //! This interpreter knows no regions, points-to sets or shadow state. It has all stores, and evaluates
 //! memory checks on the objects themselves, so a fault in those passes cannot cause a FALSE. It takes
-//! from the program's run only the inputs and the addresses of allocations.
+//! from the program's run only the inputs and the addresses of allocations. It also follows the
+//! bits of unspecified padding, on which no branch, check or address may depend.
 
 use std::collections::{BTreeMap, VecDeque};
 
 use cfa::builder::Adjacency;
 use cfa::objects::{Check, Origin, Query};
 use cfa::{
-    AllocKind, EdgeId, ExprId, ExprKind, Fault, FuncId, MARGIN, Module, NodeId, ObjectOp, Op,
-    PointerExpr, Program, Scope, Span, VarId,
+    AllocKind, BinOp, EdgeId, ExprId, ExprKind, Fault, FuncId, HavocOrigin, MARGIN, Module, NodeId,
+    ObjectOp, Op, PointerExpr, Program, Scope, Span, VarId,
 };
 use rustc_hash::{FxHashMap, FxHashSet};
 
+use crate::ReplayError;
 use crate::objects::{Kind, Objects, Provenance, Range, Value};
 
 /// After this many steps and copied bytes the run is accepted as the program's own replay found it.
@@ -56,6 +58,8 @@ struct Machine<'p> {
     startup: FxHashSet<usize>,
     /// Where the next over-aligned object is placed.
     aligned_end: u64,
+    /// Whether the run has stored unspecified padding.
+    has_padding: bool,
 }
 
 /// Checks that the module reaches what `target` stands for. `inputs` are the values of the havocs and
@@ -63,7 +67,7 @@ struct Machine<'p> {
 ///
 /// # Errors
 ///
-/// The source of the last step, if the run ends elsewhere.
+/// If the run ends elsewhere, or depends on padding.
 pub(crate) fn confirm(
     program: &Program,
     origin: &Origin,
@@ -71,7 +75,7 @@ pub(crate) fn confirm(
     memory: &BTreeMap<u64, u8>,
     target: NodeId,
     length: u64,
-) -> Result<(), Span> {
+) -> Result<(), ReplayError> {
     let fault = program.guards.iter().find(|guard| guard.target == Some(target)).map(|it| it.fault);
     if length > MAX_STEPS || fault.is_some_and(|fault| !fault.is_conclusive()) {
         return Ok(());
@@ -82,14 +86,20 @@ pub(crate) fn confirm(
     let (module, failing) = (&origin.module, origin.guards.get(&target).copied());
     let (mut machine, leaving) = (Machine::new(origin, inputs, memory), module.graph.leaving());
     let (mut node, mut span) = (module.start, module.funcs[module.main.index()].span);
+    let place = |span: Span| program.location(span).to_string();
+    let differs = |span| ReplayError::Objects { place: place(span) };
     while failing.is_some() || origin.nodes[node.index()] != Some(target) {
         machine.steps += 1;
         let Some(at) = machine.next_edge(&leaving, node) else {
-            node = machine.leave(node).ok_or(span)?;
+            node = machine.leave(node).ok_or_else(|| differs(span))?;
             continue;
         };
         let op = &module.graph.edges[at].op;
         span = module.graph.edges[at].span;
+        if machine.depends_on_padding(op, failing == Some(at)) {
+            let what = HavocOrigin::Padding.unmodelled().unwrap_or_default().into();
+            return Err(ReplayError::Unmodelled { what, place: place(span) });
+        }
         if failing == Some(at) && is_delegated && machine.unused == 0 {
             return Ok(());
         }
@@ -104,11 +114,11 @@ pub(crate) fn confirm(
             Err(Stop::TooLong) => return Ok(()),
             Err(Stop::Violation) if failing == Some(at) => return Ok(()),
             Err(Stop::Violation) if goes_on => module.graph.edges[at].dst,
-            Err(Stop::Violation) => return Err(span),
+            Err(Stop::Violation) => return Err(differs(span)),
         };
         // The module takes more steps only for its checks and for the stores that are dead.
         if machine.steps > MAX_STEPS + 8 * length {
-            return Err(span);
+            return Err(differs(span));
         }
     }
     Ok(())
@@ -157,6 +167,7 @@ impl<'p> Machine<'p> {
             steps: 0,
             startup: module.startup_edges().into_iter().collect(),
             aligned_end: *module.machine.object_range().end() as u64 / 4 * 3,
+            has_padding: false,
         }
     }
 
@@ -168,6 +179,21 @@ impl<'p> Machine<'p> {
             }
             _ => true,
         })
+    }
+
+    /// Whether padding decides if or where an operation takes place. A check matters only if it is to
+    /// fail: otherwise some padding passes it, and any other ends the run at an earlier violation.
+    fn depends_on_padding(&mut self, op: &Op, is_failing: bool) -> bool {
+        if !self.has_padding {
+            return false;
+        }
+        let operands = match (op, op.as_object()) {
+            (Op::Assign { .. } | Op::Call { .. }, _) => return false,
+            (_, Some(ObjectOp::Check(_))) if !is_failing => return false,
+            (&Op::Store { addr, .. }, _) => vec![addr],
+            _ => op.operands(),
+        };
+        operands.into_iter().any(|id| self.eval(id).is_ok_and(|value| value.padding != 0))
     }
 
     fn input(&mut self, at: usize) -> Option<i128> {
@@ -184,10 +210,16 @@ impl<'p> Machine<'p> {
             Op::Skip | Op::Assume { .. } => {}
             Op::Unsupported { .. } => return Err(Stop::Violation),
             Op::Assign { var, value } => self.vars[var.index()] = self.eval(value)?,
+            Op::Havoc { var, origin: HavocOrigin::Padding } => {
+                let padding = module.vars[var.index()].ty.wrap(-1);
+                self.vars[var.index()] = Value { padding, ..Value::default() };
+                self.has_padding = true;
+            }
             // The run does not depend on the values for which it has no input.
             Op::Havoc { var, .. } => {
                 let number = self.input(at).unwrap_or(0);
-                self.vars[var.index()] = Value { number, provenance: Provenance::ByAddress };
+                self.vars[var.index()] =
+                    Value { number, provenance: Provenance::ByAddress, padding: 0 };
             }
             Op::Call { callee, ref args, .. } => return self.enter(at, callee, args),
             Op::Load { var, addr, .. } => {
@@ -301,12 +333,15 @@ impl<'p> Machine<'p> {
     }
 
     fn fill(&mut self, range: Range, bytes: i128, value: Value) -> Result<(), Stop> {
-        if value.number == 0 && bytes == self.objects.all[range.object].size.into() {
+        if value.number == 0
+            && value.padding == 0
+            && bytes == self.objects.all[range.object].size.into()
+        {
             self.objects.clear(range.object);
             return Ok(());
         }
         for index in Self::indices(bytes)? {
-            self.objects.write(range, index, (value.number as u8, value.provenance));
+            self.objects.write(range, index, value.byte(0));
         }
         Ok(())
     }
@@ -435,11 +470,21 @@ impl<'p> Machine<'p> {
                 Value { number: expr.ty.wrap(start.number + i128::from(offset)), ..start }
             }
             ExprKind::Ite(cond, yes, no) => {
-                let chosen = if self.eval(cond)?.number != 0 { yes } else { no };
-                self.eval(chosen)?
+                let cond = self.eval(cond)?;
+                let chosen = self.eval(if cond.number != 0 { yes } else { no })?;
+                if cond.padding == 0 {
+                    chosen
+                } else {
+                    Value { padding: expr.ty.wrap(-1), ..chosen }
+                }
             }
-            ExprKind::And(left, _) if self.eval(left)?.number == 0 => Value::number(0),
-            ExprKind::Or(left, _) if self.eval(left)?.number != 0 => Value::number(1),
+            ExprKind::And(left, _) | ExprKind::Or(left, _)
+                if let left = self.eval(left)?
+                    && (left.number != 0) == matches!(expr.kind, ExprKind::Or(..)) =>
+            {
+                let padding = (left.padding != 0).into();
+                Value { padding, ..Value::number((left.number != 0).into()) }
+            }
             _ => {
                 let mut operands = [Value::default(); 2];
                 for (value, operand) in operands.iter_mut().zip(exprs.operands(id)) {
@@ -447,7 +492,8 @@ impl<'p> Machine<'p> {
                 }
                 let number = cfa::eval::apply(expr, operands.map(|value| value.number));
                 let provenance = provenance(&expr.kind, operands.map(|value| value.provenance));
-                Value { number: number.map_err(|_| Stop::Violation)?, provenance }
+                let padding = padding(expr, operands);
+                Value { number: number.map_err(|_| Stop::Violation)?, provenance, padding }
             }
         };
         self.memo[id.index()] = (self.steps, value);
@@ -465,5 +511,24 @@ fn provenance(kind: &ExprKind, operands: [Provenance; 2]) -> Provenance {
         }
         _ if operands == [Provenance::None; 2] => Provenance::None,
         _ => Provenance::ByAddress,
+    }
+}
+
+/// The bits of the result of an operator that depend on padding.
+fn padding(expr: &cfa::Expr, [left, right]: [Value; 2]) -> i128 {
+    let all = expr.ty.wrap(-1);
+    match expr.kind {
+        _ if left.padding == 0 && right.padding == 0 => 0,
+        ExprKind::Cast(_) => expr.ty.wrap(left.padding),
+        ExprKind::Binary(BinOp::BitOr | BinOp::BitXor, ..) => left.padding | right.padding,
+        ExprKind::Binary(BinOp::BitAnd, ..) => {
+            (left.padding | right.padding)
+                & (left.number | left.padding)
+                & (right.number | right.padding)
+        }
+        ExprKind::Binary(BinOp::Shl | BinOp::Shr, ..) if right.padding == 0 => {
+            cfa::eval::apply(expr, [left.padding, right.number]).unwrap_or(all)
+        }
+        _ => all,
     }
 }

@@ -24,11 +24,19 @@ pub(crate) enum Provenance {
 pub(crate) struct Value {
     pub(crate) number: i128,
     pub(crate) provenance: Provenance,
+    /// The mask of the bits that are computed from unspecified padding.
+    pub(crate) padding: i128,
 }
 
 impl Value {
     pub(crate) fn number(number: i128) -> Self {
-        Self { number, provenance: Provenance::None }
+        Self { number, ..Self::default() }
+    }
+
+    /// The byte with an index, counted from the least significant one.
+    pub(crate) fn byte(self, index: u32) -> Byte {
+        let [number, padding] = [self.number, self.padding].map(|bits| (bits >> (8 * index)) as u8);
+        Byte { number, padding, provenance: self.provenance }
     }
 }
 
@@ -54,7 +62,13 @@ pub(crate) struct Object {
     chunks: FxHashMap<u64, Box<[Option<Byte>; CHUNK as usize]>>,
 }
 
-type Byte = (u8, Provenance);
+/// A byte of a [`Value`].
+#[derive(Clone, Copy, Default)]
+pub(crate) struct Byte {
+    number: u8,
+    padding: u8,
+    provenance: Provenance,
+}
 
 /// A range within a live object.
 #[derive(Clone, Copy)]
@@ -100,7 +114,7 @@ impl<'c> Objects<'c> {
     /// A pointer to the start of an object.
     pub(crate) fn pointer(&self, object: usize) -> Value {
         let provenance = Provenance::Object(object as u32);
-        Value { number: self.all[object].address.into(), provenance }
+        Value { number: self.all[object].address.into(), provenance, padding: 0 }
     }
 
     /// The object of a pointer, live or not, and the offset in it.
@@ -132,10 +146,10 @@ impl<'c> Objects<'c> {
         let (object, at) = (&self.all[range.object], range.offset + index);
         match object.chunks.get(&(at / CHUNK)).and_then(|chunk| chunk[(at % CHUNK) as usize]) {
             Some(byte) => byte,
-            None if object.is_zeroed => (0, Provenance::None),
+            None if object.is_zeroed => Byte::default(),
             None => match self.initial.get(&(object.listed_at + at)) {
-                Some(&byte) => (byte, Provenance::ByAddress),
-                None => (0, Provenance::None),
+                Some(&number) => Byte { number, padding: 0, provenance: Provenance::ByAddress },
+                None => Byte::default(),
             },
         }
     }
@@ -153,25 +167,21 @@ impl<'c> Objects<'c> {
     }
 
     pub(crate) fn load(&self, range: Range, ty: IntTy) -> Value {
-        let (first, mut provenance) = self.read(range, 0);
-        let mut number = i128::from(first);
-        for index in 1..ty.bits / 8 {
-            let (byte, own) = self.read(range, index.into());
-            number |= i128::from(byte) << (8 * index);
-            if own != provenance {
-                provenance = Provenance::ByAddress;
+        let mut value = Value { provenance: self.read(range, 0).provenance, ..Value::default() };
+        for index in 0..ty.bits / 8 {
+            let byte = self.read(range, index.into());
+            value.number |= i128::from(byte.number) << (8 * index);
+            value.padding |= i128::from(byte.padding) << (8 * index);
+            if byte.provenance != value.provenance {
+                value.provenance = Provenance::ByAddress;
             }
         }
-        Value { number: ty.wrap(number), provenance }
+        Value { number: ty.wrap(value.number), padding: ty.wrap(value.padding), ..value }
     }
 
     pub(crate) fn store(&mut self, range: Range, ty: IntTy, value: Value) {
         for index in 0..ty.bits / 8 {
-            self.write(
-                range,
-                index.into(),
-                ((value.number >> (8 * index)) as u8, value.provenance),
-            );
+            self.write(range, index.into(), value.byte(index));
         }
     }
 }

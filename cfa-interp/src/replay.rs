@@ -193,11 +193,13 @@ fn replay_with(
             return Err(match (step, taken) {
                 (Step::Leave(_), Step::Leave(_)) => ReplayError::Calls { index, step },
                 _ if step.source(program) != at => ReplayError::Disconnected { index, step, at },
-                _ if changes_placement(program, cex, index) => ReplayError::Unmodelled {
-                    what: "bits of an address".into(),
-                    place: place(program, step.edge()),
-                },
-                _ => ReplayError::Assumption { index, step, place: place(program, step.edge()) },
+                _ => {
+                    let place = place(program, step.edge());
+                    match deviation(program, cex, index) {
+                        Some(what) => ReplayError::Unmodelled { what: what.into(), place },
+                        None => ReplayError::Assumption { index, step, place },
+                    }
+                }
             });
         }
     }
@@ -213,9 +215,6 @@ fn replay_with(
             Some(index) => Err(ReplayError::StrayInput { index }),
             None => program.origin.as_ref().map_or(Ok(()), |origin| {
                 object_replay::confirm(program, origin, &given.taken, &cex.memory, target, all)
-                    .map_err(|span| ReplayError::Objects {
-                        place: program.location(span).to_string(),
-                    })
             }),
         },
         Some(End::Target(_)) => ends("is at its end"),
@@ -261,11 +260,14 @@ fn replay_with(
     }
 }
 
-/// Whether the steps before `end` assume another placement than the reference placement.
-fn changes_placement(program: &Program, cex: &Counterexample, end: usize) -> bool {
-    cex.inputs.iter().filter(|&&(index, value)| index < end && value != 0).any(|&(index, _)| {
-        let op = &program.edge(cex.steps[index].edge()).op;
-        matches!(op, Op::Havoc { origin: HavocOrigin::Placement, .. })
+/// A value that the replay takes to be 0, and to which the steps before `end` give another one.
+fn deviation<'p>(program: &'p Program, cex: &Counterexample, end: usize) -> Option<&'p str> {
+    let mut chosen = cex.inputs.iter().filter(|&&(index, value)| index < end && value != 0);
+    chosen.find_map(|&(index, _)| match &program.edge(cex.steps[index].edge()).op {
+        Op::Havoc { origin: origin @ (HavocOrigin::Placement | HavocOrigin::Padding), .. } => {
+            origin.unmodelled()
+        }
+        _ => None,
     })
 }
 
@@ -332,7 +334,10 @@ fn unmodelled(program: &Program, var: VarId) -> Option<String> {
 fn last_unmodelled(program: &Program, passed: &[Step]) -> Option<String> {
     passed.iter().rev().find_map(|step| match &program.edge(step.edge()).op {
         Op::Havoc { origin, .. }
-            if !matches!(origin, HavocOrigin::Placement | HavocOrigin::LeakedObject(_)) =>
+            if !matches!(
+                origin,
+                HavocOrigin::Placement | HavocOrigin::Padding | HavocOrigin::LeakedObject(_)
+            ) =>
         {
             origin.unmodelled().map(str::to_owned)
         }

@@ -25,6 +25,7 @@
 //! | `placement` | over-approximates what depends on the addresses of objects |
 //! | `regions` | assigns regions and removes dead stores |
 //! | `orders` | encodes unspecified evaluation orders |
+//! | `literals` | lets pointers into literals that may overlap compare equal |
 //! | `nans` | makes the observed bits of NaNs nondeterministic |
 //! | `checks` | adds shadow state, and expands checks into branches. Abstract interpretation starts from the module before it |
 //! | `addresses` | places objects, and turns pointers into integers |
@@ -38,6 +39,7 @@ mod copies;
 mod firmware;
 mod havoc;
 mod lifetimes;
+mod literals;
 mod long_jumps;
 mod nans;
 mod orders;
@@ -60,6 +62,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 pub use cfa_analysis::memory::Assumption;
 pub use firmware::Interrupts;
 pub use lifetimes::{Local, Scopes};
+pub use literals::{Literal, OVERLAP_OF_LITERALS};
 pub use long_jumps::{JumpCall, LongJumps};
 pub use orders::{Operand, Sequencing, UNSPECIFIED_ORDER, Unsequenced, is_shared};
 pub use regions::ArgumentVector;
@@ -86,6 +89,8 @@ pub struct Annotations {
     pub arguments: Option<ArgumentVector>,
     /// The edge that terminates `argv`, if its strings are to be objects.
     pub argument_strings: Option<usize>,
+    /// The objects that may share their storage.
+    pub literals: BTreeMap<ObjectId, Literal>,
     /// The calls of `setjmp` and `longjmp`.
     pub long_jumps: LongJumps,
     /// The scalar objects whose addresses the environment can certainly obtain.
@@ -228,7 +233,7 @@ fn flatten(
         block_ops.iter().for_each(|(at, edge)| origin.graph.edges[*at] = edge.clone());
     }
 
-    placement::over_approximate(&mut module, &partition.placement, &reachable);
+    placement::over_approximate(&mut module, &mut partition.placement, &reachable);
     let mut dead_stores = regions::assign(&mut module, &partition);
     regions::guard_unknown_accesses(&mut module, &partition.unknown, &annotations.public);
     let sequencing = &annotations.sequencing;
@@ -240,6 +245,7 @@ fn flatten(
     if let Some(vector) = annotations.arguments {
         regions::assume_arguments_exist(&mut module, vector);
     }
+    literals::over_approximate(&mut module, &annotations.literals, &partition);
     nans::havoc_observed_nans(&mut module, &partition.regions);
     let mut uninstrumented = module.clone();
     for (at, original) in block_ops {
@@ -318,6 +324,7 @@ impl Annotations {
         let leaks = [Fault::MemoryLeak, Fault::UnfreedMemory];
         Environment {
             escaping: arguments.map(escape).collect(),
+            literals: self.literals.keys().copied().collect(),
             isolated: self.isolated,
             externals_in_memory: self.externals_in_memory,
             scanned: leaks.iter().any(|fault| options.faults.contains(fault)),

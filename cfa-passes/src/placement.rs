@@ -9,13 +9,20 @@ use cfa_analysis::memory::{Dependence, Dependences, Observation};
 use crate::havoc::{Rewrite, rewrite_with_havocs};
 
 /// Rewrites the expressions on `edges`.
-pub(crate) fn over_approximate(module: &mut Module, dependences: &Dependences, edges: &[usize]) {
+pub(crate) fn over_approximate(
+    module: &mut Module,
+    dependences: &mut Dependences,
+    edges: &[usize],
+) {
     if dependences.exprs.is_empty() {
         return;
     }
     rewrite_with_havocs(module, edges, |rewrite, op| {
         for expr in op.operands_mut() {
             *expr = rewrite.abstracted(dependences, *expr);
+        }
+        for (&(original, _), &image) in &rewrite.rewritten {
+            dependences.extend_to(original, image);
         }
     });
 }

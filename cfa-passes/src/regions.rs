@@ -21,6 +21,9 @@ pub(crate) fn assign(module: &mut Module, partition: &Partition) -> Vec<(usize, 
     for (object, &region) in module.objects.iter_mut().zip(&partition.of_objects) {
         object.region = region;
     }
+    for &at in &partition.unobserved_padding {
+        module.graph.edges[at].op = Op::Skip;
+    }
     let mut dead = Vec::new();
     for (&at, regions) in &partition.of_edges {
         let op = &mut module.graph.edges[at].op;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! What a program shares its memory with: devices, interrupt handlers and signal handlers.
 
+use std::cmp::Reverse;
 use std::ops::RangeInclusive;
 use std::sync::Arc;
 
@@ -30,11 +31,18 @@ pub struct Handler {
     pub priority: u8,
     /// Its number in the NVIC of a Cortex-M, if it runs only while it is enabled there.
     pub irq: Option<u16>,
-    /// Whether it ignores the processor's mask, as NMI, HardFault and FIQ do.
+    /// Whether nothing masks it and it interrupts all that can be masked, as an NMI does.
     pub is_unmaskable: bool,
 }
 
-/// The names of two functions between whose calls no handler runs.
+impl Handler {
+    /// It interrupts the handlers whose urgency is less.
+    pub fn urgency(&self) -> impl Ord + use<> {
+        (self.is_unmaskable, Reverse(self.priority))
+    }
+}
+
+/// The names of two functions between whose calls no maskable handler runs.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct MaskFunctions {
     /// The function that masks interrupts.

@@ -119,6 +119,9 @@ pub enum HavocOrigin {
     /// placement of the automaton. A proof covers every value. A counterexample is replayed with 0,
     /// that is, in the reference placement.
     Placement,
+    /// The padding that the assignment or initialisation of a structure leaves unspecified. A proof
+    /// covers every value. A counterexample may copy it, but must not depend on it.
+    Padding,
     /// The address of a live heap object that is unreachable from the roots, or 0 if there is none.
     /// It is no input: an analysis either computes it or over-approximates it by any value.
     LeakedObject(Roots),
@@ -149,6 +152,7 @@ impl HavocOrigin {
             HavocOrigin::Unmodelled { what } => Some(what),
             HavocOrigin::NanBits => Some("bits of a NaN result"),
             HavocOrigin::Placement => Some("bits of an address"),
+            HavocOrigin::Padding => Some("padding of a structure"),
             HavocOrigin::LeakedObject(_) => Some("leaked object"),
         }
     }

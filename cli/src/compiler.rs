@@ -60,6 +60,12 @@ pub(crate) fn is_installed(name: &str) -> bool {
     std::env::split_paths(&path).any(|directory| directory.join(name).is_file())
 }
 
+/// Whether a compiler is named like clang, as `clang-19` is, in whatever directory.
+pub(crate) fn is_clang(executable: &str) -> bool {
+    let name = executable.rsplit('/').next().unwrap_or(executable);
+    name.split(['-', '.']).any(|part| part.trim_end_matches(char::is_numeric).ends_with("clang"))
+}
+
 impl Compiler {
     pub(crate) fn executable(&self) -> Result<&str, String> {
         let default = || DEFAULTS.into_iter().find(|name| is_installed(name));

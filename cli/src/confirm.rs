@@ -15,7 +15,7 @@ use cpa_core::Counterexample;
 use report::harness::{EXHAUSTED, Harness, LABEL_REACHED, REACHED, ZERO_LOCALS};
 use report::sanitizers;
 
-use crate::compiler::{first_error, is_installed};
+use crate::compiler::{first_error, is_clang, is_installed};
 use crate::input::{Input, Unit};
 
 /// The wall-time limit of the compiler and of the compiled program.
@@ -206,7 +206,7 @@ fn compile(
     }
     let mut compiler = units[0].compiler.executable()?;
     if let Some(flag) = harness.fault.and_then(sanitizers::clang_only)
-        && !compiler.contains("clang")
+        && !is_clang(compiler)
     {
         if !is_installed("clang") {
             return Err(format!(

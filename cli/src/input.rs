@@ -17,6 +17,7 @@ use std::sync::Arc;
 
 use c_syntax::check_pragmas::CheckPragmas;
 use c_syntax::substitution::Substitutions;
+use c_syntax::tokens::{Token, tokenize};
 use cfa::location::LineTable;
 use cfa::{
     Allocation, Category, Fault, NodeId, Options, Program, Property, Source, UndefinedFunctions,
@@ -129,7 +130,7 @@ impl Input {
         if is_reducible && purpose == Purpose::Verification {
             c_syntax::unused_declarations::remove(&mut sources, &named_functions(args, &options));
         }
-        if sources.iter().any(|source| source.text.contains("__progmem__")) {
+        if sources.iter().any(|source| uses_program_memory(&source.text)) {
             let text = "objects in program memory are read only by the functions for that";
             remarks.assumptions.insert(text.into());
         }
@@ -267,6 +268,14 @@ impl Input {
         };
         VerdictLine::False { property: Some(name.into()) }
     }
+}
+
+/// Whether a text has AVR's attribute `progmem`.
+fn uses_program_memory(text: &str) -> bool {
+    let is_attribute = |pair: &[Token<'_>]| {
+        matches!(pair[0].text, "(" | "," | ":") && matches!(pair[1].text, "progmem" | "__progmem__")
+    };
+    text.contains("progmem") && tokenize(text).windows(2).any(is_attribute)
 }
 
 /// The functions that options name, and those that the models of the C library call.

@@ -74,6 +74,7 @@ fn input(program: &Program, edge: EdgeId, step: Option<usize>, value: i128) -> O
         | HavocOrigin::ForeignTarget
         | HavocOrigin::NanBits
         | HavocOrigin::Placement
+        | HavocOrigin::Padding
         | HavocOrigin::LeakedObject(_) => {
             return None;
         }

@@ -40,7 +40,11 @@ int memcmp(const void *left, const void *right, size_t count) {
   const unsigned char *a = left;
   const unsigned char *b = right;
   for (size_t i = 0; i < count; i++) {
-    if (a[i] != b[i]) return a[i] - b[i];
+    if (a[i] != b[i]) {
+      // The bytes of different addresses have any difference, but not 0.
+      int difference = a[i] - b[i];
+      return difference ? difference : 1;
+    }
   }
   return 0;
 }

@@ -19,13 +19,19 @@ impl<'a> Builder<'a, '_> {
             return Ok(Expr::Other("inline assembly with unknown characters"));
         };
         let character = |unit| u8::try_from(unit).map_or('?', char::from);
+        let clobbers = part("gnu_asm_clobber_list").map(children).unwrap_or_default();
         Ok(Expr::Assembly(Box::new(Assembly {
             template: units.into_iter().map(character).collect(),
             outputs: self.assembly_operands(node.child_by_field("output_operands"))?,
             inputs: self.assembly_operands(node.child_by_field("input_operands"))?,
-            clobbers_memory: part("gnu_asm_clobber_list")
-                .is_some_and(|list| self.source_of(list).contains("memory")),
+            clobbers_memory: clobbers.into_iter().any(|clobber| self.is_memory(clobber)),
         })))
+    }
+
+    /// Whether a clobber is `"memory"`, however it is spelled.
+    fn is_memory(&self, clobber: Node<'_>) -> bool {
+        strings::string(self.source_of(clobber), cfa::IntTy::INT)
+            .is_some_and(|(units, _)| units.into_iter().eq("memory".bytes().map(i128::from)))
     }
 
     fn assembly_operands(

@@ -5,6 +5,15 @@ use crate::error::ParseError;
 
 use super::{BracketContext, Scanner, Token, is_word, switches};
 
+/// The length of the comment with which a text starts.
+fn comment_length(text: &[u8]) -> Option<usize> {
+    match text {
+        [b'/', b'*', rest @ ..] => Some(rest.windows(2).position(|pair| pair == b"*/")? + 4),
+        [b'/', b'/', ..] => Some(text.iter().take_while(|byte| **byte != b'\n').count()),
+        _ => None,
+    }
+}
+
 impl Scanner<'_> {
     /// The offset of the next token. gcc puts line markers around the expansions of system macros.
     pub(super) fn next_token(&self, mut at: usize) -> usize {
@@ -12,7 +21,10 @@ impl Scanner<'_> {
             at += match &self.src[at..] {
                 [b'\n', b'#', rest @ ..] => 2 + rest.iter().take_while(|c| **c != b'\n').count(),
                 [byte, ..] if byte.is_ascii_whitespace() => 1,
-                _ => return at,
+                rest => match comment_length(rest) {
+                    Some(length) => length,
+                    None => return at,
+                },
             };
         }
     }
@@ -40,6 +52,10 @@ impl Scanner<'_> {
                 Some(b'\'') if self.src[at - 1].is_ascii_digit() && self.src[at - 2] != b'u' => {}
                 Some(quote @ (b'"' | b'\'')) => {
                     at = self.end_of_literal(at, *quote)?;
+                    continue;
+                }
+                Some(b'/') => {
+                    at += comment_length(&self.src[at..]).unwrap_or(1);
                     continue;
                 }
                 Some(_) => {}

@@ -7,14 +7,16 @@
 
 mod bases;
 mod classes;
+mod padding;
 mod placement;
 mod points_to;
 mod provenance;
+mod punning;
 mod reach;
 mod regions;
 mod taint;
 
-use cfa::{ExprId, Module};
+use cfa::{ExprId, Module, ObjectId};
 
 pub use placement::{Assumption, Dependence, Dependences, Observation};
 pub use provenance::{AbstractObject, Offset, Pointer, Provenance, Source, Tag};
@@ -27,6 +29,8 @@ pub use taint::{Carrier, taint};
 pub struct Environment {
     /// The pointers that are given to code outside the program.
     pub escaping: Vec<Escape>,
+    /// The objects that may share their storage with each other.
+    pub literals: Vec<ObjectId>,
     /// Whether pointers from the environment can point only to objects whose address is in memory.
     pub isolated: bool,
     /// Whether all variables that such a pointer may point to are objects.

@@ -5,20 +5,21 @@
 //! Copying an address, adding an offset, comparing or subtracting within one object and reading the
 //! bits below the alignment are independent of the placement. Every other operation on an address
 //! is a [`Dependence`], which the lowering over-approximates. Where the flow-insensitive points-to
-//! analysis cannot separate addresses from other data, an [`Assumption`] is reported instead.
+//! analysis cannot separate addresses from other data, that is left to run time (`punning`).
 
 use std::cell::LazyCell;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use cfa::ir::{AllocKind, BinOp, CmpOp, Edge, ExprKind, IntTy, Op, Scope, Span};
 use cfa::objects::Check;
-use cfa::{ExprId, Fault, MARGIN, ObjectOp, PointerExpr};
+use cfa::{ExprId, Fault, FuncId, MARGIN, ObjectOp, PointerExpr, VarId};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::Input;
 use super::bases::{Bases, repeated};
 use super::points_to::PointsTo;
+use super::punning;
 
 const ORDER: Observation = Observation::Unmodelled("order of addresses of different objects");
 const DISTANCE: Observation = Observation::Unmodelled("distance of different objects");
@@ -66,8 +67,8 @@ pub struct Dependence {
 /// What verdicts assume about the placement.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Assumption {
-    /// The bits of an address do not matter where it is mixed with integers.
-    Representation,
+    /// No object lies at an address that is given as a number.
+    NoSentinel,
     /// Addresses are not reused.
     NoReuse,
     /// Objects are not adjacent.
@@ -77,10 +78,7 @@ pub enum Assumption {
 impl fmt::Display for Assumption {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
-            Assumption::Representation => {
-                "the numeric value of an address does not matter where pointers are accessed \
-                 bytewise or mixed with integers"
-            }
+            Assumption::NoSentinel => "a pointer that is made from a number equals no address of an object",
             Assumption::NoReuse => {
                 "no address reuse: a new object never gets the address of a freed or \
                  out-of-scope one, and realloc always moves; a local variable may keep its address from call to call"
@@ -97,8 +95,32 @@ impl fmt::Display for Assumption {
 pub struct Dependences {
     /// The dependence that the outermost operator of an expression introduces.
     pub exprs: FxHashMap<ExprId, Dependence>,
+    /// The variables that the outermost operator of an expression uses as integers, and that may hold
+    /// bytes of an address.
+    pub punned: FxHashMap<ExprId, Vec<VarId>>,
+    /// The variables that may be loaded with an address of which a part is overwritten.
+    pub torn: FxHashSet<VarId>,
+    /// The tests for equality of two pointers that may point into different literals.
+    pub literal_comparisons: BTreeSet<ExprId>,
     /// Each assumption with the first source location that needs it.
     pub assumptions: BTreeMap<Assumption, Span>,
+}
+
+impl Dependences {
+    /// Whether some are found only at run time.
+    pub fn needs_shadows(&self) -> bool {
+        !self.punned.is_empty() || !self.torn.is_empty()
+    }
+
+    /// Lets what is left to later passes apply to an expression that replaces another.
+    pub fn extend_to(&mut self, original: ExprId, image: ExprId) {
+        if let Some(vars) = self.punned.get(&original) {
+            self.punned.insert(image, vars.clone());
+        }
+        if self.literal_comparisons.contains(&original) {
+            self.literal_comparisons.insert(image);
+        }
+    }
 }
 
 /// Analyses the reachable edges.
@@ -107,11 +129,14 @@ pub(super) fn dependences(
     found: &mut PointsTo<'_>,
     bases: &Bases,
 ) -> Dependences {
+    let exact_comparison = punning::exact_comparison(input, found);
     let mut finder = DependenceFinder {
         input,
         members: members(input, found),
         found,
         by_copy: None,
+        exact_comparison,
+        punned_operands: Vec::new(),
         bases,
         span: Span { file: 0, start: 0, end: 0 },
         checks_alignment: false,
@@ -136,6 +161,7 @@ struct Members {
     on_heap: bool,
     on_stack: bool,
     freed: bool,
+    has_literal: bool,
 }
 
 fn members(input: &Input<'_>, found: &mut PointsTo<'_>) -> FxHashMap<usize, Members> {
@@ -155,6 +181,9 @@ fn members(input: &Input<'_>, found: &mut PointsTo<'_>) -> FxHashMap<usize, Memb
                 .body
                 .is_some_and(|body| reentered.contains(&body.entry));
         }
+    }
+    for literal in &input.environment.literals {
+        members.entry(found.classes.find(literal.index())).or_default().has_literal = true;
     }
     for (at, edge) in edges {
         if let (Op::Alloc { kind, size, .. }, Some(class)) = (&edge.op, found.allocated_by(*at)) {
@@ -180,6 +209,10 @@ struct DependenceFinder<'s, 'i, 'p> {
     members: FxHashMap<usize, Members>,
     /// The result of [`PointsTo::by_copy`], once it is needed.
     by_copy: Option<Option<PointsTo<'s>>>,
+    /// The result of [`punning::exact_comparison`].
+    exact_comparison: Option<FuncId>,
+    /// The operands of the current operator that may be numbers or bytes of addresses.
+    punned_operands: Vec<ExprId>,
     bases: &'s Bases,
     /// The location of the current edge.
     span: Span,
@@ -196,24 +229,48 @@ impl DependenceFinder<'_, '_, '_> {
             edge.op.as_object(),
             Some(ObjectOp::Check(Check::Guard { fault: Fault::MisalignedAccess, .. }))
         );
+        let func = self.input.module.graph.func(edge.src);
         match edge.op {
-            Op::Load { var, addr, .. } => self.access(addr, self.input.module.vars[var.index()].ty),
-            Op::Store { addr, value, .. } => self.access(addr, self.input.module.exprs.ty(value)),
+            Op::Load { var, addr, .. } => self.load(var, addr),
+            Op::Assume { .. } if self.exact_comparison == Some(func) => return,
+            Op::Assume { cond, .. } => {
+                let dependence = self.fragment(cond);
+                self.record(cond, dependence);
+            }
             _ => {}
-        }
-        if let Op::Assume { cond, .. } = edge.op
-            && let Some(dependence) = self.fragment(cond)
-        {
-            self.result.exprs.insert(cond, dependence);
         }
         let mut todo = edge.op.operands();
         while let Some(id) = todo.pop() {
             if self.seen.insert(id) {
-                if let Some(dependence) = self.dependence(id) {
-                    self.result.exprs.insert(id, dependence);
-                }
+                let dependence = self.dependence(id);
+                self.record(id, dependence);
                 todo.extend(self.input.module.exprs.operands(id));
             }
+        }
+    }
+
+    /// Records what the analysis of the outermost operator of an expression has found.
+    fn record(&mut self, id: ExprId, dependence: Option<Dependence>) {
+        if let Some(dependence) = dependence {
+            self.result.exprs.insert(id, dependence);
+        }
+        for operand in std::mem::take(&mut self.punned_operands) {
+            for var in
+                self.ask_precisely(|input, found| punning::punned_variables(input, found, operand))
+            {
+                let known = self.result.punned.entry(id).or_default();
+                if !known.contains(&var) {
+                    known.push(var);
+                }
+            }
+        }
+    }
+
+    /// Asks the analysis that keeps the most fields apart.
+    fn ask_precisely<T>(&mut self, question: impl FnOnce(&Input<'_>, &mut PointsTo<'_>) -> T) -> T {
+        match self.by_copy.get_or_insert_with(|| PointsTo::by_copy(self.input)) {
+            Some(precise) if precise.converged => question(self.input, precise),
+            _ => question(self.input, self.found),
         }
     }
 
@@ -221,13 +278,12 @@ impl DependenceFinder<'_, '_, '_> {
         self.result.assumptions.entry(assumption).or_insert(self.span);
     }
 
-    /// An access to a part of a stored address may tear it.
-    fn access(&mut self, addr: ExprId, ty: IntTy) {
-        if let Some((class, start)) = self.found.access(addr, ty.bits / 8) {
-            let field = self.found.classes.field(class, start);
-            if field.content.class.is_some() && field.loaded && !field.uniform {
-                self.assume(Assumption::Representation);
-            }
+    fn load(&mut self, var: VarId, addr: ExprId) {
+        if self.input.module.vars[var.index()].ty.bits == self.input.pointer_bits
+            && punning::may_be_torn(self.input, self.found, addr)
+            && self.ask_precisely(|input, found| punning::may_be_torn(input, found, addr))
+        {
+            self.result.torn.insert(var);
         }
     }
 
@@ -264,12 +320,15 @@ impl DependenceFinder<'_, '_, '_> {
         let value = self.found.value(address);
         // Library models handle pointers correctly, but cannot tell an address from an integer.
         if self.in_library() && !value.exposed {
+            if !self.found.is_pointer(address) {
+                self.punned_operands.push(address);
+            }
             return None;
         }
         // Without a conversion in the source, an address gets here only by type punning.
         let is_punned = value.number && (!value.exposed || self.is_narrow(address));
         if is_punned && !self.is_copied_address(address) {
-            self.assume(Assumption::Representation);
+            self.punned_operands.push(address);
             return None;
         }
         let mixed = value.number && !is_punned;
@@ -323,6 +382,13 @@ impl DependenceFinder<'_, '_, '_> {
         if relative && exposed && class.is_some_and(|class| self.members[&class].moves) {
             self.assume(Assumption::NoReuse);
         }
+        if relative
+            && !self.in_library()
+            && [left, right].iter().all(|&id| self.found.is_pointer(id))
+        {
+            let (address, part, observation) = (left, id, how);
+            return Some(Dependence { address, part, observation, mixed: false, relative });
+        }
         Some(Dependence { relative, ..self.observe_either(id, left, right, how)? })
     }
 
@@ -357,8 +423,8 @@ impl DependenceFinder<'_, '_, '_> {
                 if !self.is_address(base) || !self.is_address(index) {
                     None
                 } else if self.found.value(index).number {
-                    // The index is a number that shares storage with addresses.
-                    self.assume(Assumption::Representation);
+                    // The index may be a number that shares storage with addresses.
+                    self.punned_operands.push(index);
                     None
                 } else {
                     self.observe(index, index, BITS)
@@ -439,6 +505,12 @@ impl DependenceFinder<'_, '_, '_> {
         if a == b && self.members.get(&a).is_some_and(|class| !class.several) {
             return self.observe_either(id, left, right, FRAME);
         }
+        if [a, b]
+            .iter()
+            .all(|class| self.members.get(class).is_some_and(|members| members.has_literal))
+        {
+            self.result.literal_comparisons.insert(id);
+        }
         let (left, right) = (self.found.value(left), self.found.value(right));
         for ((one, value), (other, other_value)) in
             [((a, left), (b, right)), ((b, right), (a, left))]
@@ -479,8 +551,13 @@ impl DependenceFinder<'_, '_, '_> {
             return None;
         }
         // A number of pointer type is a sentinel, which the program expects no object to have.
-        if self.input.module.pointers.contains(&number) || !self.found.value(address).exposed {
-            self.assume(Assumption::Representation);
+        let is_exposed = self.found.value(address).exposed;
+        if !is_exposed && !self.found.is_pointer(address) {
+            self.punned_operands.push(address);
+            return None;
+        }
+        if self.input.module.pointers.contains(&number) || !is_exposed {
+            self.assume(Assumption::NoSentinel);
             return None;
         }
         self.observe(address, id, Observation::Bits(1))
@@ -596,7 +673,7 @@ impl DependenceFinder<'_, '_, '_> {
         match op {
             // One summand may be a number that shares storage with addresses.
             BinOp::Add if self.found.value(right).number || self.found.value(left).number => {
-                self.assume(Assumption::Representation);
+                self.punned_operands.extend([left, right]);
                 None
             }
             BinOp::Add | BinOp::BitXor => {
@@ -608,13 +685,9 @@ impl DependenceFinder<'_, '_, '_> {
     }
 
     /// Whether an address is one member of a wider union that is held in a single variable. Shifts
-    /// and masks select the members; that they select whole addresses is an assumption.
+    /// and masks select the members.
     fn is_packed(&mut self, address: ExprId) -> bool {
-        let packed = self.input.module.exprs.ty(address).bits > self.input.pointer_bits
-            && !self.found.value(address).exposed;
-        if packed {
-            self.assume(Assumption::Representation);
-        }
-        packed
+        self.input.module.exprs.ty(address).bits > self.input.pointer_bits
+            && !self.found.value(address).exposed
     }
 }

@@ -33,7 +33,7 @@ enum Phase {
 
 pub(super) struct PointsTo<'p> {
     input: &'p Input<'p>,
-    /// The library functions that copy bytes, if each of their calls is analysed on its own.
+    /// The library functions that copy or set bytes, if each of their calls is analysed on its own.
     copiers: Vec<FuncId>,
     pub(super) classes: Classes,
     values: Vec<Value>,
@@ -52,14 +52,14 @@ impl<'p> PointsTo<'p> {
         Self::with_copiers(input, Vec::new())
     }
 
-    /// An analysis in which each call of `memcpy` or `memmove` copies field by field. It tells the
-    /// bytes of addresses from the integers that are copied with them, but yields no regions, since
-    /// the accesses of those functions are left out. `None` if the program has neither function.
+    /// An analysis in which each call of `memcpy` or `memmove` copies field by field, and `memset`
+    /// merges no fields. It tells the bytes of addresses from the integers beside them, but yields no
+    /// regions, since the accesses of those functions are left out. `None` if the program has none.
     pub(super) fn by_copy(input: &'p Input<'p>) -> Option<Self> {
         let module = input.module;
         let is_copier = |func: &FuncId| {
-            let func = &module.funcs[func.index()];
-            func.span.file as usize >= module.library && matches!(&*func.name, "memcpy" | "memmove")
+            module.is_model(*func)
+                && matches!(&*module.funcs[func.index()].name, "memcpy" | "memmove" | "memset")
         };
         let copiers = Vec::from_iter((0..module.funcs.len()).map(FuncId::new).filter(is_copier));
         (!copiers.is_empty()).then(|| Self::with_copiers(input, copiers))
@@ -225,7 +225,7 @@ impl<'p> PointsTo<'p> {
                 let value = self.value(value);
                 self.assign(var, value);
             }
-            Op::Havoc { var, origin: HavocOrigin::Uninitialised }
+            Op::Havoc { var, origin: HavocOrigin::Uninitialised | HavocOrigin::Padding }
                 if !self.input.startup.contains(&at) =>
             {
                 self.assign(var, indeterminate());
@@ -234,8 +234,12 @@ impl<'p> PointsTo<'p> {
             Op::Call { callee, ref args, result }
                 if self.copiers.contains(&callee) && args.len() == 3 =>
             {
-                let (to, from) = (self.target(args[0]), self.target(args[1]));
-                self.classes.copy(to, from, module.exprs.as_const(args[2]));
+                let to = self.target(args[0]);
+                if module.exprs.ty(args[1]) == module.machine.size_type() {
+                    let from = self.target(args[1]);
+                    self.classes.copy(to, from, module.exprs.as_const(args[2]));
+                }
+                self.divide_words(to, args[2]);
                 result.into_iter().for_each(|result| self.assign(result, to));
             }
             Op::Call { callee, ref args, result } => {
@@ -270,6 +274,21 @@ impl<'p> PointsTo<'p> {
                 }
                 _ => {}
             },
+        }
+    }
+
+    /// Makes a byte access of each end of a written range that may lie within an address.
+    fn divide_words(&mut self, start: Value, size: ExprId) {
+        let Some(((class, first), size)) = start.class.zip(start.at).zip(self.value(size).at)
+        else {
+            return;
+        };
+        let words = Congruence::new((self.input.pointer_bits / 8).into(), 0);
+        if !first.leq(words) {
+            self.classes.ensure_field(class, first, 1);
+        }
+        if !(first + size).leq(words) {
+            self.classes.ensure_field(class, bounded(first + size + Congruence::constant(-1)), 1);
         }
     }
 

@@ -227,7 +227,9 @@ impl Provenance {
         let value = match *op {
             Op::Assign { value, .. } => self.value(module, value),
             Op::Alloc { .. } => Pointer::to(self.sites[&at], Offset::Constant(0)),
-            Op::Havoc { origin: HavocOrigin::Uninitialised, .. } if !is_startup => {
+            Op::Havoc { origin: HavocOrigin::Uninitialised | HavocOrigin::Padding, .. }
+                if !is_startup =>
+            {
                 Pointer::default().or(Tag::Invalid)
             }
             Op::Havoc { .. } | Op::Object(_) => Pointer::default().or(Tag::Unknown).or(Tag::Null),

@@ -11,6 +11,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::bases::Bases;
 use super::classes::{Class, Field};
+use super::padding;
 use super::placement::{self, Dependences};
 use super::points_to::PointsTo;
 use super::reach::{self, Reach};
@@ -36,6 +37,8 @@ pub struct Partition {
     pub of_objects: Vec<RegionId>,
     /// The expressions that depend on the placement of objects.
     pub placement: Dependences,
+    /// The edges that choose and store padding which is never read.
+    pub unobserved_padding: Vec<usize>,
     /// The edges that access objects allocated by the same activation.
     pub fresh: FxHashSet<usize>,
     /// The edges with a [`Check::SameObject`] whose pointers have the same base.
@@ -77,6 +80,7 @@ pub fn partition(module: &Module, environment: &Environment) -> Option<Partition
         regions: vec![shared],
         of_objects: vec![RegionId::SHARED; module.objects.len()],
         placement: placement::dependences(input, found, &bases),
+        unobserved_padding: padding::unobserved(input, found),
         fresh: bases.fresh(input, found),
         unknown,
         ..Partition::default()
@@ -92,6 +96,9 @@ pub fn partition(module: &Module, environment: &Environment) -> Option<Partition
         result.use_one_region(input, found);
     } else {
         result.divide(input, found);
+    }
+    for at in &result.unobserved_padding {
+        result.of_edges.remove(at);
     }
     Some(result)
 }

@@ -66,6 +66,7 @@ impl Lower<'_> {
                 self.exprs.offset(base, bytes, sign)
             }
         };
+        self.confine_to_symbol(addr, range);
         self.bounded(addr, range)
     }
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Inline assembly, over-approximated by what its constraints and clobbers allow.
 
-use c_sema::assembly::{Template, is_memory};
+use c_sema::assembly::{Template, is_memory, without_comments};
 use cfa::{HavocOrigin, Roots, UndefinedFunctions};
 
 use crate::ast::{Assembly, Range};
@@ -15,8 +15,9 @@ use super::{Lower, Val};
 
 impl<'a> Lower<'a> {
     pub(super) fn assembly(&mut self, assembly: &Assembly<'a>, range: Range) -> Val {
-        let template = Template::new(&assembly.template);
         let architecture = self.machine.architecture;
+        let code = without_comments(&assembly.template, architecture);
+        let template = Template::new(&code);
         let is_barrier =
             template.is_barrier() || self.preemptible && template.only_masks(architecture);
         let (outputs, inputs) = self.assembly_operands(assembly, is_barrier, range);
@@ -31,12 +32,7 @@ impl<'a> Lower<'a> {
                 Val::Int(value, _) => self.exprs.as_const(value),
                 _ => None,
             }));
-            let accesses = Template::mask_accesses(
-                &assembly.template,
-                architecture,
-                outputs.len(),
-                &constants,
-            );
+            let accesses = template.mask_accesses(architecture, outputs.len(), &constants);
             statuses = self.access_mask(accesses, &inputs, range);
         }
         let may_call = self.options.undefined_functions == UndefinedFunctions::Competition;

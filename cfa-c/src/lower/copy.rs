@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Copies of aggregates, by parts or as one operation.
 
-use cfa::ObjectOp;
+use c_sema::padding;
 use cfa::objects::CopyShape;
+use cfa::{HavocOrigin, IntTy, ObjectOp, Op, RegionId, Scope};
 
 use crate::ast::Range;
 use crate::layout::{leaves, size_align};
@@ -10,7 +11,11 @@ use crate::types::Type;
 
 use super::Lower;
 
+use super::assumptions::Assumption;
 use super::lvalue::{PARTS, Place};
+
+/// The most ranges of padding in one object that get unspecified values.
+const MAX_GAPS: usize = 1024;
 
 impl Lower<'_> {
     /// The number of bytes in which an object of a type is copied at a time.
@@ -19,8 +24,41 @@ impl Lower<'_> {
         extent.map_or(1, |(_, alignment)| alignment.clamp(1, 8) as u32)
     }
 
-    /// Copies an object: all parts are read before the first one is written.
+    /// Copies the value of an object, which leaves the padding of the copy unspecified.
     pub(super) fn copy(&mut self, to: &Place, from: &Place, ty: &Type, range: Range) {
+        self.copy_parts(to, from, ty, range);
+        self.havoc_padding(to, ty, range);
+    }
+
+    /// Stores any bytes in the padding of an object (C17 6.2.6.1p6) that has just been written. A pass
+    /// removes the stores that no load can observe.
+    pub(super) fn havoc_padding(&mut self, place: &Place, ty: &Type, range: Range) {
+        let Place::Memory(address) = *place else { return };
+        if self.before_start || self.at_file_scope() {
+            return;
+        }
+        let gaps = padding::gaps(ty, &self.records, self.machine, MAX_GAPS);
+        if gaps.len() == MAX_GAPS {
+            self.rely_on(Assumption::DistantPadding, range);
+        }
+        for mut gap in gaps {
+            while !gap.is_empty() {
+                let fits = |bytes: &u64| gap.start % bytes == 0 && gap.start + bytes <= gap.end;
+                let bytes = [8, 4, 2].into_iter().find(fits).unwrap_or(1);
+                let ty = IntTy { bits: 8 * bytes as u32, signed: false };
+                let name = format!("{}::(padding)", self.cx.name);
+                let var = self.new_var(&name, ty, Scope::Local(self.cx.func), true);
+                let (addr, value) =
+                    (self.exprs.displace(address, gap.start.into()), self.exprs.var(var, ty));
+                self.emit_unchecked(Op::Havoc { var, origin: HavocOrigin::Padding }, range);
+                self.emit_unchecked(Op::Store { addr, value, region: RegionId::SHARED }, range);
+                gap.start += bytes;
+            }
+        }
+    }
+
+    /// Copies an object: all parts are read before the first one is written.
+    fn copy_parts(&mut self, to: &Place, from: &Place, ty: &Type, range: Range) {
         if let Some(parts) = leaves(ty, &self.records, self.machine, PARTS) {
             let end = parts.iter().map(|part| part.offset + u64::from(part.ty.bits / 8)).max();
             // Trailing padding is not copied, but must be accessible.

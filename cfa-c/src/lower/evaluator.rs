@@ -118,9 +118,7 @@ impl<'a> Evaluator<'a> for Lower<'a> {
                 let base = lower.spec_type(&param.spec);
                 let ty = lower.declarator_type(base, &param.declarator).decayed();
                 // For later array sizes, a parameter is an object whose value is not constant.
-                if let Some((name, _)) =
-                    param.declarator.name().filter(|(name, _)| lower.lookup(name).is_some())
-                {
+                if let Some((name, _)) = param.declarator.name() {
                     let place = Place::Memory(lower.exprs.constant(lower.machine.size_type(), 0));
                     lower
                         .scopes

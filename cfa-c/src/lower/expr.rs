@@ -307,7 +307,10 @@ impl<'a> Lower<'a> {
                     let lvalue = self.lvalue(at);
                     self.rvalue(lvalue, range)
                 }
-                _ => self.unsupported_value(format!("the undeclared identifier '{name}'"), range),
+                _ => {
+                    self.undeclared(name, range);
+                    self.arbitrary(&Type::int(self.machine))
+                }
             },
         }
     }
@@ -422,7 +425,7 @@ impl<'a> Lower<'a> {
                     );
                 }
                 let expr = match from {
-                    Type::Pointer(_) if *to != Type::Bool => self.exprs.expose(expr),
+                    Type::Pointer(_) if *to != Type::Bool => self.exposed(expr, range),
                     _ => expr,
                 };
                 let expr = match from {

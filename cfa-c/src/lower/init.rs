@@ -57,6 +57,20 @@ impl<'a> Lower<'a> {
         is_static: bool,
         range: Range,
     ) {
+        self.initialise_members(place, ty, init, is_static, range);
+        if !is_static && !padding::is_zeroed(self, ty, init) {
+            self.havoc_padding(place, ty, range);
+        }
+    }
+
+    fn initialise_members(
+        &mut self,
+        place: &Place,
+        ty: &Type,
+        init: ExprRef,
+        is_static: bool,
+        range: Range,
+    ) {
         if self.leaves_union(ty, init) {
             self.fill(place, ty, init, Background::Indeterminate);
             return;

@@ -14,6 +14,7 @@ use crate::layout::size_align;
 use crate::symbols::SymbolKey;
 use crate::types::{FunctionType, Type};
 
+use super::assumptions::Assumption;
 use super::lvalue::{Place, Slot};
 use super::{Binding, Init, Lower, Rank, Signature};
 
@@ -160,6 +161,10 @@ impl<'a> Lower<'a> {
         if let Some(place) = self.unallocated(name) {
             return self.bind(name, Binding::Place(place, ty), Some(range.1));
         }
+        let is_undefined = self.is_undefined_object(key);
+        if is_undefined && let Some(place) = self.linker_symbol(key, &ty) {
+            return self.bind(name, Binding::Place(place, ty), Some(range.1));
+        }
         let more = flexible_room(self, &ty, init);
         let defines = init.is_some() || storage != Storage::Extern;
         let extent = size_align(&ty, &self.records, self.machine).zip(more);
@@ -205,6 +210,16 @@ impl<'a> Lower<'a> {
                 binding
             }
         };
+        if is_undefined {
+            if self.preanalysis.is_symbol_named(key) || self.preanalysis.is_symbol_taken(key) {
+                self.rely_on(Assumption::UndefinedObjects, range);
+            }
+            if let Binding::Place(Place::Memory(address), _) = binding
+                && let Some((object, _)) = self.exprs.as_address(address)
+            {
+                self.memory.undefined.insert(object);
+            }
+        }
         self.bind(name, binding.clone(), Some(range.1));
         self.static_init(name, &binding, !prevails, init.filter(|_| prevails), range);
         if prevails {

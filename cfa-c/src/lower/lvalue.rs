@@ -168,6 +168,9 @@ impl<'a> Lower<'a> {
                 let literal = self.compound_literal(ty, *init, range);
                 let is_constant =
                     self.spec_qualification(&name.spec).derive(&name.declarator).top().constant;
+                if is_constant && let Place::Memory(address) = literal.place {
+                    self.note_literal(address, None);
+                }
                 let is_static = self.at_file_scope() && self.file < self.library;
                 if self.options.nondet_static
                     && is_static
@@ -227,7 +230,11 @@ impl<'a> Lower<'a> {
                 let text = self.cx.name.bytes().map(i128::from).collect();
                 self.string_object(text, self.plain_char)
             }
-            Some(Binding::Typedef(_) | Binding::Const(..)) | None => {
+            None => {
+                self.undeclared(name, range);
+                Lvalue::unmodelled("no variable", Type::int(self.machine))
+            }
+            Some(Binding::Typedef(_) | Binding::Const(..)) => {
                 self.unsupported(format!("'{name}' in place of a variable"), range);
                 Lvalue::unmodelled("no variable", Type::int(self.machine))
             }

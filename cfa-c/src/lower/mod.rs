@@ -38,6 +38,7 @@ mod intrinsic;
 mod labels;
 pub(crate) mod libc;
 mod linkage;
+mod linker_symbols;
 mod loop_sites;
 mod lvalue;
 mod multiword;
@@ -67,6 +68,7 @@ use c_libc::Links;
 use c_sema::declared::Declared;
 use c_sema::environment::{Position, Tables};
 use c_sema::preanalysis::Preanalysis;
+use c_syntax::tokens::tokenize;
 use cfa::MachineModel;
 use cfa::builder::RawGraph;
 use cfa::exprs::Exprs;
@@ -480,7 +482,8 @@ impl<'a> Lower<'a> {
                         continue;
                     }
                     let head = name_range.1 as usize..self.ast().stmt_range(*body).0 as usize;
-                    if ty.unspecified || self.sources[self.file].text[head].contains(';') {
+                    let head = tokenize(&self.sources[self.file].text[head]);
+                    if ty.unspecified || head.iter().any(|token| token.text == ";") {
                         self.declared.old_style.insert(func);
                     }
                     self.define_function(func, &ty, params, (range.0, range.1));

@@ -13,6 +13,7 @@ use std::sync::Arc;
 use cfa::ids::{ExprId, FuncId, ObjectId, RegionId, VarId};
 use cfa::ir::{AllocKind, HavocOrigin, IntTy, Object, Op, Scope as VarScope};
 use cfa::{ObjectOp, Role};
+use cfa_passes::Literal;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::ast::{ExprRef, Range};
@@ -49,10 +50,13 @@ pub(super) struct Memory {
     pub(super) alignments: FxHashMap<usize, u64>,
     pub(super) standard_streams: Vec<ObjectId>,
     pub(super) stream_allocator: Option<FuncId>,
+    /// The objects that the program only declares.
+    pub(super) undefined: FxHashSet<ObjectId>,
     /// Where the objects would end if they were placed densely.
     end: Option<u64>,
     functions: FxHashMap<FuncId, ExprId>,
-    strings: FxHashMap<(Vec<i128>, u32), ExprId>,
+    /// The addresses of string literals, by text, width of a character and translation unit.
+    strings: FxHashMap<(Vec<i128>, u32, usize), ExprId>,
     /// The literals with their addresses, in the order of their first use.
     pub(super) texts: Vec<(ExprId, Vec<i128>, IntTy)>,
 }
@@ -125,11 +129,11 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// The object of a string literal; equal literals are merged.
+    /// The object of a string literal. Equal literals of one unit are merged, as by gcc and clang.
     pub(super) fn string_object(&mut self, mut text: Vec<i128>, character: IntTy) -> Lvalue {
         text.push(0);
         let ty = Type::Array(Type::Int(character).into(), Some(text.len() as u64));
-        let key = (text, character.bits);
+        let key = (text, character.bits, self.file);
         if let Some(&addr) = self.memory.strings.get(&key) {
             return Lvalue::new(Place::Memory(addr), ty);
         }
@@ -153,10 +157,25 @@ impl<'a> Lower<'a> {
                     Role::StringLiteral,
                 );
                 self.memory.texts.push((addr, text.clone(), character));
+                let bytes = text.iter().flat_map(|unit| {
+                    let mut bytes = unit.to_le_bytes()[..width as usize].to_vec();
+                    if self.machine.big_endian {
+                        bytes.reverse();
+                    }
+                    bytes
+                });
+                self.note_literal(addr, Some(bytes.collect()));
                 self.memory.strings.insert(key, addr);
                 Lvalue::new(Place::Memory(addr), ty)
             }
             None => Lvalue::new(Place::Unmodelled("object exceeding the address space".into()), ty),
+        }
+    }
+
+    /// Records that an object may share its storage with others (C17 6.4.5p7, 6.5.2.5p7).
+    pub(super) fn note_literal(&mut self, address: ExprId, bytes: Option<Vec<u8>>) {
+        if let Some((object, _)) = self.exprs.as_address(address) {
+            self.annotations.literals.insert(object, Literal { bytes });
         }
     }
 

@@ -52,8 +52,8 @@ impl<'a> Lower<'a> {
             // An integer is converted to the type of the pointer, as gcc does.
             let left = self.integer(left, range).0;
             let right = self.integer(right, range).0;
-            if self.may_be_adjacent(left, right) {
-                let what = "order of addresses of different objects".into();
+            if let Some(what) = self.unspecified_relation(left, right) {
+                let what = what.into();
                 let truth = self.havoc(HavocOrigin::Unmodelled { what }, &Type::Bool, range);
                 return self.convert(truth, &Type::int(self.machine), range);
             }
@@ -134,18 +134,24 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// Whether one constant pointer is one past the end of an object and the other is the start of
-    /// another, so that they may compare equal (C17 6.5.9p6).
-    fn may_be_adjacent(&self, left: ExprId, right: ExprId) -> bool {
-        let (Some((one, a)), Some((other, b))) =
-            (self.exprs.as_address(left), self.exprs.as_address(right))
-        else {
-            return false;
-        };
+    /// Why constant pointers to different objects may compare equal: one is past the end of its object
+    /// and the other at the start of its own (C17 6.5.9p6), or they point into literals that overlap.
+    fn unspecified_relation(&self, left: ExprId, right: ExprId) -> Option<&'static str> {
+        let ((one, a), (other, b)) = (self.exprs.as_address(left)?, self.exprs.as_address(right)?);
+        if one == other {
+            return None;
+        }
+        let literals = &self.annotations.literals;
+        if let (Some(one), Some(other)) = (literals.get(&one), literals.get(&other))
+            && one.may_overlap(other, i128::from(a) - i128::from(b))
+        {
+            return Some(cfa_passes::OVERLAP_OF_LITERALS);
+        }
         let is_end = |object: cfa::ObjectId, offset: i64| {
             offset != 0 && offset.cast_unsigned() == self.memory.objects[object.index()].size
         };
-        one != other && (is_end(one, a) && b == 0 || is_end(other, b) && a == 0)
+        let may_be_adjacent = is_end(one, a) && b == 0 || is_end(other, b) && a == 0;
+        may_be_adjacent.then_some("order of addresses of different objects")
     }
 
     /// `left && right` or `left || right` as a value.

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Lexical scopes, and the name table that the program keeps for later lookups.
 
+use c_sema::environment::Environment;
+use c_sema::undeclared::may_be_declared;
 use cfa::names::Declaration;
 
 use crate::ast::{Param, Range};
@@ -57,6 +59,21 @@ impl<'a> Lower<'a> {
         let scope = params.first().and_then(|first| self.prototypes.remove(&(self.file, first.at)));
         let scope = scope.unwrap_or_default();
         self.scopes.push(Scope { range, ..scope });
+    }
+
+    /// Rejects the use of an identifier that no scope binds. If it may be valid, it is unsupported.
+    pub(super) fn undeclared(&mut self, name: &str, range: Range) {
+        let construct = format!("the undeclared identifier '{name}'");
+        let may_be_predefined = matches!(name, "NULL" | "true" | "false" | "nullptr")
+            || c_libc::names::belongs_to_implementation(name);
+        if self.tables.invalid.is_none()
+            && self.file < self.library
+            && !may_be_predefined
+            && !may_be_declared(self.ast(), &self.sources[self.file].text, name, range.0)
+        {
+            self.reject(range.0, &construct, "declare it, or include the header that does");
+        }
+        self.unsupported(construct, range);
     }
 
     pub(super) fn lookup(&self, name: &str) -> Option<&Binding> {

@@ -24,7 +24,7 @@ impl Instrumenter<'_> {
         let mut seeds = Vec::new();
         for &at in self.edges.iter().filter(|at| !self.startup.contains(at)) {
             match self.op(at) {
-                Op::Havoc { var, origin: HavocOrigin::Uninitialised } => {
+                Op::Havoc { var, origin: HavocOrigin::Uninitialised | HavocOrigin::Padding } => {
                     seeds.push(Carrier::Var(var))
                 }
                 Op::Alloc { kind: cfa::AllocKind::Static, .. } => {}

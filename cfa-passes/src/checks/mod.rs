@@ -4,7 +4,9 @@
 //! The shadow state of pointers is added on demand (`shadow`). Each [`Check`] and each access becomes
 //! conditions on that state (`memory`, `pointers`, `definedness`, `leaks`), which `expansion` turns
 //! into branches. A new check is a variant of [`Check`] and a function here; no engine knows it.
+//! Shadow state also tells the bytes of addresses from the integers beside them (`address_bits`).
 
+mod address_bits;
 mod definedness;
 pub(crate) mod expansion;
 mod leaks;
@@ -67,6 +69,8 @@ struct Instrumenter<'m> {
     poisoned: FixedBitSet,
     /// What may hold uninitialised bits.
     indeterminate: FxHashSet<Carrier>,
+    /// What may hold bits of an address.
+    addresses: FxHashSet<Carrier>,
     insertions: BTreeMap<usize, Insertions>,
     /// What is inserted at a node, before all its leaving edges.
     at_nodes: BTreeMap<NodeId, Vec<Op>>,
@@ -103,7 +107,10 @@ pub(crate) fn instrument(
     tracks_lifetimes: bool,
 ) -> Result<Instrumentation, Vec<ObjectId>> {
     let checks_accesses = faults.contains(&Fault::UnknownPointer) && !partition.of_edges.is_empty();
-    if !checks_accesses && !module.graph.edges.iter().any(|edge| needs_shadows(&edge.op)) {
+    if !checks_accesses
+        && !partition.placement.needs_shadows()
+        && !module.graph.edges.iter().any(|edge| needs_shadows(&edge.op))
+    {
         return Ok(Instrumentation::default());
     }
     let (edges, startup) = (module.reachable_edges(), module.startup_edges().into_iter().collect());
@@ -122,6 +129,7 @@ pub(crate) fn instrument(
         may_die: FixedBitSet::new(),
         poisoned: FixedBitSet::new(),
         indeterminate: FxHashSet::default(),
+        addresses: FxHashSet::default(),
         insertions: BTreeMap::new(),
         at_nodes: BTreeMap::new(),
         prologue: Vec::new(),
@@ -130,6 +138,7 @@ pub(crate) fn instrument(
     pass.find_freed_objects();
     let escaping = if tracks_lifetimes { pass.find_escaping_locals()? } else { Vec::new() };
     // Guards come first: they read the shadow state before an operation updates it.
+    pass.havoc_address_bits();
     pass.guard_accesses();
     pass.guard_reads();
     pass.guard_leaks();

@@ -31,6 +31,8 @@ pub(super) enum Field {
     Tag,
     /// The mask of uninitialised bits.
     Poison,
+    /// The mask of the bits that belong to an address.
+    AddressBits,
 }
 
 /// The metadata created so far.
@@ -90,7 +92,7 @@ impl Shadows {
 impl Instrumenter<'_> {
     fn field_type(&self, field: Field, of: IntTy) -> IntTy {
         match field {
-            Field::Base | Field::Poison => of,
+            Field::Base | Field::Poison | Field::AddressBits => of,
             Field::Size => self.module.machine.size_type(),
             Field::Tag => TAG,
         }
@@ -103,7 +105,7 @@ impl Instrumenter<'_> {
             Field::Base => self.module.address(object.declared?),
             Field::Size => self.module.word(object.size?),
             Field::Tag => self.tag_constant(object.tag),
-            Field::Poison => return None,
+            Field::Poison | Field::AddressBits => return None,
         };
         Some(self.module.exprs.cast(value, ty))
     }
@@ -114,8 +116,10 @@ impl Instrumenter<'_> {
 
     /// The metadata of an expression. Base and size are arbitrary if there is no object.
     pub(super) fn metadata(&mut self, id: ExprId, field: Field) -> ExprId {
-        if field == Field::Poison {
-            return self.poison(id);
+        match field {
+            Field::Poison => return self.poison(id),
+            Field::AddressBits => return self.address_bits(id),
+            Field::Base | Field::Size | Field::Tag => {}
         }
         let ty = self.field_type(field, self.module.exprs.ty(id));
         match self.provenance.source(self.module, id) {
@@ -272,7 +276,7 @@ impl Instrumenter<'_> {
                 match carrier {
                     Carrier::Var(var) => self.define(at, var, field),
                     _ if field == Field::Poison => self.store_poison(at),
-                    _ => self.store_base(at),
+                    _ => self.store_field(at, field),
                 }
             }
             if let Carrier::Var(var) = carrier {
@@ -306,10 +310,10 @@ impl Instrumenter<'_> {
         }
     }
 
-    fn store_base(&mut self, at: usize) {
+    fn store_field(&mut self, at: usize, field: Field) {
         if let Op::Store { addr, value, region } = self.op(at) {
-            let value = self.metadata(value, Field::Base);
-            let region = self.shadow_of_region(region, Field::Base);
+            let value = self.metadata(value, field);
+            let region = self.shadow_of_region(region, field);
             self.before(at, Op::Store { addr, value, region });
         }
     }
@@ -333,6 +337,11 @@ impl Instrumenter<'_> {
             (Op::Load { addr, region, .. }, Field::Poison) => {
                 self.load_poison(at, addr, region, ty)
             }
+            (Op::Load { addr, region, .. }, Field::AddressBits) => {
+                let region = self.shadow_of_region(region, field);
+                return self.before(at, Op::Load { var: shadow, addr, region });
+            }
+            (Op::Alloc { .. }, Field::AddressBits) => self.module.exprs.constant(ty, -1),
             (Op::Load { addr, region, .. }, Field::Base) => {
                 let content = self.provenance.regions[region.index()].clone();
                 let Some(base) = self.derived(&content, current, field) else {
@@ -348,12 +357,14 @@ impl Instrumenter<'_> {
             (Op::Alloc { .. }, Field::Tag) => {
                 self.tag_constant(self.provenance.objects[self.provenance.sites[&at]].tag)
             }
-            (Op::Havoc { origin: HavocOrigin::Uninitialised, .. }, Field::Poison) if is_local => {
-                self.module.exprs.constant(ty, -1)
-            }
-            (Op::Havoc { origin: HavocOrigin::Uninitialised, .. }, Field::Tag) if is_local => {
-                self.tag_constant(Tag::Invalid)
-            }
+            (
+                Op::Havoc { origin: HavocOrigin::Uninitialised | HavocOrigin::Padding, .. },
+                Field::Poison,
+            ) if is_local => self.module.exprs.constant(ty, -1),
+            (
+                Op::Havoc { origin: HavocOrigin::Uninitialised | HavocOrigin::Padding, .. },
+                Field::Tag,
+            ) if is_local => self.tag_constant(Tag::Invalid),
             (Op::Havoc { origin, .. }, Field::Tag) => {
                 let [unknown, null] = [Tag::Unknown, Tag::Null].map(|tag| self.tag_constant(tag));
                 if origin.unmodelled().is_some() {

@@ -4,7 +4,6 @@
 //! A function that runs in several contexts is copied for each. So an interrupted function is never
 //! entered again, its local objects stay apart, and the dispatchers add no recursion.
 
-use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 
 use cfa::firmware::External;
@@ -55,7 +54,7 @@ struct Root {
     cause: External,
     /// Its own mask.
     mask: Option<VarId>,
-    /// Whether it ignores the mask of the processor.
+    /// Whether only atomic operations hold it back.
     is_unmaskable: bool,
     /// The source that stands for its call.
     span: Span,
@@ -110,7 +109,7 @@ fn levels(
 ) -> Vec<Vec<Root>> {
     let mut by_priority: BTreeMap<_, Vec<Root>> = BTreeMap::new();
     for &(func, ref handler) in &annotations.interrupts.handlers {
-        by_priority.entry(Reverse(handler.priority)).or_default().push(Root {
+        by_priority.entry(handler.urgency()).or_default().push(Root {
             func,
             cause: External::Interrupt(handler.name.as_str().into()),
             mask: handler.irq.map(|irq| masks.of_irq[&irq]),
@@ -146,7 +145,11 @@ fn dispatcher(module: &mut Module, roots: &[Root], masks: &Masks) -> Dispatcher 
     let head = code.fresh();
     code.flow_to(head);
     let are_maskable = roots.iter().all(|root| !root.is_unmaskable);
-    let unmasked = masks.are_clear(code.module, are_maskable);
+    let unmasked = if are_maskable {
+        masks.are_clear(code.module)
+    } else {
+        masks.is_between_operations(code.module)
+    };
     code.branch(unmasked, body.exit);
     let (mut next, mut has_enabled) = (code.current, module.exprs.truth_const(false));
     for root in roots {
@@ -158,7 +161,7 @@ fn dispatcher(module: &mut Module, roots: &[Root], masks: &Masks) -> Dispatcher 
             is_enabled = code.module.exprs.not(mask);
         }
         if !are_maskable && !root.is_unmaskable {
-            let is_unmasked = masks.are_clear(code.module, true);
+            let is_unmasked = masks.are_clear(code.module);
             is_enabled = code.module.exprs.and(is_enabled, is_unmasked);
         }
         has_enabled = code.module.exprs.or(has_enabled, is_enabled);

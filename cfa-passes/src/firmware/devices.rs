@@ -59,7 +59,11 @@ fn numbers(module: &Module) -> FxHashSet<Carrier> {
         })
     };
     let inputs = edges.iter().filter_map(|&at| match module.graph.edges[at].op {
-        Op::Havoc { var, ref origin } if *origin != HavocOrigin::Uninitialised => Some(var),
+        Op::Havoc { var, ref origin }
+            if !matches!(origin, HavocOrigin::Uninitialised | HavocOrigin::Padding) =>
+        {
+            Some(var)
+        }
         _ => None,
     });
     let seeds = exprs.ids().filter(is_address).map(Carrier::Expr).chain(inputs.map(Carrier::Var));

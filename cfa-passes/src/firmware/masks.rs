@@ -13,9 +13,10 @@ use crate::builder::Builder;
 
 const FLAG: IntTy = IntTy { bits: 8, signed: false };
 
-/// The functions that delimit atomic code in SV-COMP's tasks, and in the library models.
-const ATOMIC: [[&str; 2]; 2] =
-    [["__VERIFIER_atomic_begin", "__VERIFIER_atomic_end"], ["__begin_atomic", "__end_atomic"]];
+/// The functions that delimit a critical section in SV-COMP's tasks.
+const COMPETITION_SECTION: [&str; 2] = ["__VERIFIER_atomic_begin", "__VERIFIER_atomic_end"];
+/// The functions that delimit an atomic operation in the library models.
+const LIBRARY_OPERATION: [&str; 2] = ["__begin_atomic", "__end_atomic"];
 
 /// The number of the global interrupt enable bit in AVR's status register.
 const SREG_I: u32 = 7;
@@ -48,8 +49,12 @@ pub(super) struct RegisterBit {
 pub(super) struct Masks {
     /// That of the processor: PRIMASK, or the inverse of the bit I of SREG or MIE of `mstatus`.
     pub(super) processor: Option<VarId>,
-    /// Those for all handlers, among them that of the processor.
+    /// The number of unfinished atomic operations, which not even an NMI can divide.
+    operations: Option<VarId>,
+    /// Those for all maskable handlers, among them the two above.
     global: Vec<VarId>,
+    /// Whether some handler is not maskable.
+    has_unmaskable: bool,
     /// Those of the NVIC, by handler.
     pub(super) of_irq: BTreeMap<u16, VarId>,
     pub(super) register_bits: Vec<RegisterBit>,
@@ -84,7 +89,16 @@ impl Masks {
         }
         let mut updates = BTreeMap::new();
         let mut global = Vec::from_iter(processor);
-        global.extend(count_sections(module, interrupts, sites, firmware, &mut updates));
+        let mut brackets = Brackets::of_calls(sites, [LIBRARY_OPERATION]);
+        for &[begin, end] in &interrupts.atomic {
+            brackets.begins.push(begin);
+            brackets.ends.push(end);
+        }
+        let operations = brackets.count(module, "(atomic operations)", &mut updates);
+        global.extend(operations);
+        let named = firmware.critical_sections.iter().map(|pair| [&*pair.mask, &*pair.unmask]);
+        let sections = Brackets::of_calls(sites, named.chain([COMPETITION_SECTION]));
+        global.extend(sections.count(module, "(critical sections)", &mut updates));
         for MaskFunctions { mask, unmask } in &firmware.mask_functions {
             let var = module.ghost(&format!("(masked by {mask})"), FLAG, Scope::Global);
             for (name, value) in [(mask, 1), (unmask, 0)] {
@@ -96,22 +110,22 @@ impl Masks {
             global.push(var);
         }
         Builder::at_nodes(module, updates);
-        Self { processor, global, of_irq, register_bits }
+        let has_unmaskable = interrupts.handlers.iter().any(|(_, handler)| handler.is_unmaskable);
+        Self { processor, operations, global, has_unmaskable, of_irq, register_bits }
     }
 
     pub(super) fn all(&self) -> impl Iterator<Item = VarId> {
         self.global.iter().chain(self.of_irq.values()).copied()
     }
 
-    /// Whether no mask for all handlers is set; that of the processor counts only `with_processor`.
-    pub(super) fn are_clear(&self, module: &mut Module, with_processor: bool) -> ExprId {
-        let mut result = module.exprs.truth_const(true);
-        for &var in self.global.iter().filter(|&&it| with_processor || Some(it) != self.processor) {
-            let value = module.read(var);
-            let is_clear = module.exprs.not(value);
-            result = module.exprs.and(result, is_clear);
-        }
-        result
+    /// Whether no mask for all maskable handlers is set.
+    pub(super) fn are_clear(&self, module: &mut Module) -> ExprId {
+        are_zero(module, &self.global)
+    }
+
+    /// Whether no atomic operation is unfinished.
+    pub(super) fn is_between_operations(&self, module: &mut Module) -> ExprId {
+        are_zero(module, self.operations.as_slice())
     }
 
     /// Whether an operation leaves all handlers masked.
@@ -119,7 +133,8 @@ impl Masks {
         let Op::Assign { var, value } = *op else { return false };
         let is_increment =
             matches!(module.exprs.get(value).kind, cfa::ExprKind::Binary(BinOp::Add, ..));
-        self.global.contains(&var) && (is_increment || module.exprs.as_truth(value) == Some(true))
+        let for_all = if self.has_unmaskable { self.operations.as_slice() } else { &self.global };
+        for_all.contains(&var) && (is_increment || module.exprs.as_truth(value) == Some(true))
     }
 
     /// The processor's mask, if it sets that when it takes an interrupt and clears it afterwards.
@@ -159,6 +174,16 @@ impl Masks {
     }
 }
 
+fn are_zero(module: &mut Module, vars: &[VarId]) -> ExprId {
+    let mut result = module.exprs.truth_const(true);
+    for &var in vars {
+        let value = module.read(var);
+        let is_zero = module.exprs.not(value);
+        result = module.exprs.and(result, is_zero);
+    }
+    result
+}
+
 fn sreg_address(module: &Module) -> u64 {
     if module.machine.has_low_ports { 0x3f } else { 0x5f }
 }
@@ -178,33 +203,44 @@ fn calls_of<'s>(sites: &'s Sites, function: &'s str) -> impl Iterator<Item = Nod
     sites.calls.iter().filter(move |(name, ..)| **name == *function).map(|&(_, node, _)| node)
 }
 
-/// Counts the open critical sections and atomic operations in a variable, if there are any.
-fn count_sections(
-    module: &mut Module,
-    interrupts: &Interrupts,
-    sites: &Sites,
-    firmware: &Firmware,
-    updates: &mut BTreeMap<NodeId, Vec<Op>>,
-) -> Option<VarId> {
-    let named = firmware.critical_sections.iter().map(|pair| [&*pair.mask, &*pair.unmask]);
-    let (mut begins, mut ends): (Vec<_>, Vec<_>) =
-        interrupts.atomic.iter().map(|&[begin, end]| (begin, end)).unzip();
-    for [begin, end] in named.chain(ATOMIC) {
-        begins.extend(calls_of(sites, begin));
-        ends.extend(calls_of(sites, end));
-    }
-    if begins.is_empty() {
-        return None;
-    }
-    let ty = IntTy { bits: 32, signed: false };
-    let var = module.ghost("(critical sections)", ty, Scope::Global);
-    let (depth, one) = (module.read(var), module.exprs.constant(ty, 1));
-    let [more, fewer] = [BinOp::Add, BinOp::Sub].map(|op| module.exprs.binary(op, depth, one));
-    let fewer = module.exprs.ite(depth, fewer, depth);
-    for (nodes, value) in [(begins, more), (ends, fewer)] {
-        for node in nodes {
-            updates.entry(node).or_default().push(Op::Assign { var, value });
+/// The nodes at which sections of code that nest begin and end.
+#[derive(Default)]
+struct Brackets {
+    begins: Vec<NodeId>,
+    ends: Vec<NodeId>,
+}
+
+impl Brackets {
+    /// The calls of pairs of functions.
+    fn of_calls<'n>(sites: &Sites, pairs: impl IntoIterator<Item = [&'n str; 2]>) -> Self {
+        let mut brackets = Self::default();
+        for [begin, end] in pairs {
+            brackets.begins.extend(calls_of(sites, begin));
+            brackets.ends.extend(calls_of(sites, end));
         }
+        brackets
     }
-    Some(var)
+
+    /// Counts the open sections in a new variable, if there are any.
+    fn count(
+        self,
+        module: &mut Module,
+        name: &str,
+        updates: &mut BTreeMap<NodeId, Vec<Op>>,
+    ) -> Option<VarId> {
+        if self.begins.is_empty() {
+            return None;
+        }
+        let ty = IntTy { bits: 32, signed: false };
+        let var = module.ghost(name, ty, Scope::Global);
+        let (depth, one) = (module.read(var), module.exprs.constant(ty, 1));
+        let [more, fewer] = [BinOp::Add, BinOp::Sub].map(|op| module.exprs.binary(op, depth, one));
+        let fewer = module.exprs.ite(depth, fewer, depth);
+        for (nodes, value) in [(self.begins, more), (self.ends, fewer)] {
+            for node in nodes {
+                updates.entry(node).or_default().push(Op::Assign { var, value });
+            }
+        }
+        Some(var)
+    }
 }

@@ -20,7 +20,9 @@ mod masks;
 mod preemption;
 mod survey;
 
-use cfa::firmware::{Firmware, Handler};
+use std::collections::BTreeSet;
+
+use cfa::firmware::{Firmware, Handler, MaskFunctions};
 use cfa::{Architecture, Construct, FuncId, Module, NodeId, Op, Options, VarId};
 use itertools::Itertools;
 
@@ -72,8 +74,8 @@ pub(crate) fn add_handlers(
         refuse(module, "'longjmp' in an interrupt or signal handler");
         return None;
     }
-    let priorities = handlers.iter().map(|(_, handler)| handler.priority).unique().count();
-    if !addresses::have_room(module, priorities + usize::from(signals.is_some())) {
+    let priorities = BTreeSet::from_iter(handlers.iter().map(|(_, handler)| handler.urgency()));
+    if !addresses::have_room(module, priorities.len() + usize::from(signals.is_some())) {
         refuse(module, "handlers whose local objects exceed the address space");
         return None;
     }
@@ -100,7 +102,7 @@ pub(crate) fn interleave(
     if let Some(Preemption { masks, contexts }) = preemption {
         preemption::insert(module, annotations, masks, contexts, options)?;
         let initially = masks.initialise(module, &contexts[0]);
-        assumptions.extend(about_handlers(module, &annotations.interrupts));
+        assumptions.extend(about_handlers(module, &annotations.interrupts, &options.firmware));
         assumptions.extend(initially);
     }
     Ok(assumptions)
@@ -123,7 +125,7 @@ fn about_devices(firmware: &Firmware) -> Option<String> {
     })
 }
 
-fn about_handlers(module: &Module, interrupts: &Interrupts) -> Vec<String> {
+fn about_handlers(module: &Module, interrupts: &Interrupts, firmware: &Firmware) -> Vec<String> {
     let mut assumptions = vec![format!(
         "accesses to what handlers share happen as written, from left to right, and are atomic up \
          to {} bits, even if misaligned",
@@ -142,8 +144,11 @@ fn about_handlers(module: &Module, interrupts: &Interrupts) -> Vec<String> {
         return assumptions;
     }
     let names = handlers.iter().map(|handler| format!("'{}'", handler.name)).unique().join(", ");
-    let nesting = if handlers.iter().map(|handler| handler.priority).all_equal() {
+    let nesting = if handlers.iter().map(|handler| handler.urgency()).all_equal() {
         "no handler is interrupted"
+    } else if handlers.iter().any(|handler| handler.is_unmaskable) {
+        "one with nmi interrupts all without, and otherwise a handler is interrupted only by those \
+         with a lower priority number"
     } else {
         "a handler is interrupted only by those with a lower priority number"
     };
@@ -151,6 +156,11 @@ fn about_handlers(module: &Module, interrupts: &Interrupts) -> Vec<String> {
         "the only interrupt handlers are {names}; each may run whenever interrupts are not \
          masked, whatever its device is set to, and {nesting}"
     ));
+    for MaskFunctions { mask, unmask } in
+        firmware.critical_sections.iter().chain(&firmware.mask_functions)
+    {
+        assumptions.push(format!("'{mask}' masks each handler without nmi until '{unmask}'"));
+    }
     if module.machine.architecture == Architecture::Arm {
         let unnumbered = handlers.iter().any(|handler| handler.irq.is_none());
         let ignored = if unnumbered { ", nor does the NVIC one without irq=N" } else { "" };

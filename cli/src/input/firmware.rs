@@ -22,11 +22,11 @@ pub(crate) struct FirmwareArgs {
     volatile_inputs: bool,
     /// An interrupt handler, which may run at any time unless interrupts are masked; may be repeated.
     /// With `irq` it must also be enabled in the NVIC. It interrupts the handlers that have a greater
-    /// `priority`, which is 0 by default. With `nmi` it ignores the processor's mask.
+    /// `priority`, which is 0 by default. With `nmi` nothing masks it, and it interrupts all without.
     #[arg(long, value_name = "NAME[,irq=N][,priority=N][,nmi]", value_parser = handler)]
     #[arg(help_heading = "Firmware")]
     interrupt: Vec<Handler>,
-    /// Two functions that begin and end a critical section, in which no handler runs. Sections nest.
+    /// Two functions that begin and end a critical section, in which only an NMI runs. Sections nest.
     #[arg(long, value_name = "ENTER,EXIT", value_parser = functions, help_heading = "Firmware")]
     critical_section: Vec<MaskFunctions>,
     /// Two functions that mask and unmask interrupts. One call of the second undoes all of the first.
@@ -52,6 +52,11 @@ impl FirmwareArgs {
             let processor = machine.processor();
             if irq.is_some() && machine.architecture != Architecture::Arm {
                 return Err(format!("--interrupt {name}: {processor} has no NVIC; omit irq"));
+            }
+            if *is_unmaskable && irq.is_some() {
+                return Err(format!(
+                    "--interrupt {name}: the NVIC cannot disable an NMI; omit irq"
+                ));
             }
             let masks_all = matches!(machine.architecture, Architecture::Avr | Architecture::RiscV);
             if *is_unmaskable && masks_all {

@@ -5,7 +5,7 @@ use cfa::{Dialect, IntTy, MachineModel, Packing};
 
 use super::{Remarks, Unit, probe};
 use crate::args::InputArgs;
-use crate::compiler::{Compiler, is_installed};
+use crate::compiler::{Compiler, is_clang, is_installed};
 
 /// What `--32` and `--64` mean to a compiler for x86.
 const ILP32: [&str; 3] = ["-m32", "-msse2", "-mfpmath=sse"];
@@ -92,9 +92,7 @@ fn select_triple(units: &mut [Unit], triple: &str, is_needed: bool) -> Result<()
     let cross = format!("{triple}-gcc");
     for Unit { compiler, .. } in units {
         match &compiler.executable {
-            Some(name) if name.contains("clang") => {
-                compiler.target.push(format!("--target={triple}"))
-            }
+            Some(name) if is_clang(name) => compiler.target.push(format!("--target={triple}")),
             Some(name) => {
                 return Err(format!("{name} decides its target itself; leave out --target"));
             }

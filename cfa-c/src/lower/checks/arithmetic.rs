@@ -30,6 +30,11 @@ impl Lower<'_> {
         if left.is_multiword() || right.is_multiword() {
             return c_arith::arithmetic(&mut self.emitter(range), op, left, right);
         }
+        if let (&Val::Int(left, Type::Pointer(_)), &Val::Int(right, Type::Pointer(_))) =
+            (&left, &right)
+        {
+            self.relate_symbols([left, right], range);
+        }
         if !self.checks.faults.is_empty() && self.file < self.library {
             match (&left, &right) {
                 (

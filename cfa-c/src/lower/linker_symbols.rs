@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Objects that the program declares and does not define.
+//!
+//! Such a symbol may be a variable of a file that was not given. It may also come from the linker: a
+//! number, or a place in or between other objects, whose declared type means nothing. A symbol that
+//! looks like the latter is not modelled. Any other is assumed to be an object of its own, except in
+//! the operations that tell the difference.
+
+use cfa::{ExprId, HavocOrigin, ObjectId, UndefinedFunctions};
+
+use crate::ast::Range;
+use crate::symbols::SymbolKey;
+use crate::types::Type;
+
+use super::Lower;
+use super::lvalue::Place;
+
+/// The symbols that ELF linkers provide, without their leading underscores.
+const PROVIDED: [&str; 6] =
+    ["etext", "edata", "end", "bss_start", "executable_start", "ehdr_start"];
+
+/// What ELF linkers put before the name of a section for its two ends.
+const SECTION_BOUNDS: [&str; 2] = ["__start_", "__stop_"];
+
+impl<'a> Lower<'a> {
+    /// Whether neither the program nor the C library defines an object. In the competition's tasks,
+    /// each declaration stands for a variable.
+    pub(super) fn is_undefined_object(&self, key: SymbolKey<'a>) -> bool {
+        self.file < self.library
+            && self.options.undefined_functions != UndefinedFunctions::Competition
+            && self.symbols.get(key).is_some_and(|symbol| symbol.definition.is_none())
+            && !c_libc::names::GLOBALS.iter().any(|(name, _)| *name == key.name)
+    }
+
+    /// The place of an undefined object whose name, type or use is that of a linker's symbol.
+    pub(super) fn linker_symbol(&self, key: SymbolKey<'a>, ty: &Type) -> Option<Place> {
+        let name = key.name;
+        let is_provided = PROVIDED.contains(&name.trim_start_matches('_'))
+            || SECTION_BOUNDS.iter().any(|prefix| name.starts_with(prefix));
+        // Linker scripts use the names that C reserves (C17 7.1.3).
+        let is_reserved = name.starts_with('_');
+        let is_address = match ty {
+            Type::Record(_) | Type::Array(_, None) => false,
+            Type::Array(_, Some(length)) => is_reserved || *length <= 1,
+            _ => {
+                self.preanalysis.is_symbol_taken(key)
+                    && (is_reserved || !self.preanalysis.is_symbol_named(key))
+            }
+        };
+        (is_provided || is_address).then(|| Place::Unmodelled(description(name).into()))
+    }
+
+    /// The undefined object that a constant pointer points to.
+    fn undefined_object(&self, pointer: ExprId) -> Option<ObjectId> {
+        let (object, _) = self.exprs.as_address(pointer)?;
+        self.memory.undefined.contains(&object).then_some(object)
+    }
+
+    /// A pointer as an integer. The address of an undefined object may be any number.
+    pub(super) fn exposed(&mut self, pointer: ExprId, range: Range) -> ExprId {
+        let Some(object) = self.undefined_object(pointer) else {
+            return self.exprs.expose(pointer);
+        };
+        let what = format!("address of {}", description(&self.memory.objects[object.index()].name));
+        let origin = HavocOrigin::Unmodelled { what: what.into() };
+        self.any_integer(origin, self.machine.size_type(), range)
+    }
+
+    /// Makes it unsupported to compare or subtract the addresses of an undefined object and another.
+    pub(super) fn relate_symbols(&mut self, pointers: [ExprId; 2], range: Range) {
+        let [Some((one, _)), Some((other, _))] = pointers.map(|at| self.exprs.as_address(at))
+        else {
+            return;
+        };
+        let undefined = pointers.into_iter().find_map(|pointer| self.undefined_object(pointer));
+        if let Some(object) = undefined
+            && one != other
+        {
+            let symbol = description(&self.memory.objects[object.index()].name);
+            self.unsupported(format!("the position of {symbol}"), range);
+        }
+    }
+
+    /// Makes it unsupported to move a pointer out of an undefined object by a constant.
+    pub(super) fn confine_to_symbol(&mut self, pointer: ExprId, range: Range) {
+        if let Some(object) = self.undefined_object(pointer)
+            && let Some((_, offset)) = self.exprs.as_address(pointer)
+            && let object = &self.memory.objects[object.index()]
+            && !u64::try_from(offset).is_ok_and(|offset| offset <= object.size)
+        {
+            self.unsupported(format!("the memory around {}", description(&object.name)), range);
+        }
+    }
+}
+
+fn description(name: &str) -> String {
+    format!("'{name}', which no file defines and the linker may place anywhere")
+}

@@ -1,0 +1,155 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Over-approximates the bytes of addresses in storage that also holds integers.
+//!
+//! Copies propagate a mask of the bits that belong to an address. Before an operator uses a variable
+//! as an integer, those bits take the values of any placement. So do the bits that remain of an
+//! address when it is loaded after a part of it was overwritten.
+
+use cfa::{BinOp, CmpOp, ExprId, ExprKind, HavocOrigin, ObjectOp, Op, PointerExpr, Scope, VarId};
+use cfa_analysis::memory::{Carrier, taint};
+use rustc_hash::FxHashSet;
+
+use super::Instrumenter;
+use super::shadow::Field;
+
+impl Instrumenter<'_> {
+    pub(super) fn havoc_address_bits(&mut self) {
+        if !self.partition.placement.needs_shadows() {
+            return;
+        }
+        self.addresses = self.carriers_of_addresses();
+        let mut visited = FxHashSet::default();
+        for at in self.edges.clone() {
+            let (op, node) = (self.op(at), self.module.graph.edges[at].src);
+            // Both edges of a branch have the same condition.
+            if visited.insert(node) {
+                for var in self.punned_in(&op) {
+                    let mask = self.shadow(var, Field::AddressBits);
+                    let ops = self.in_any_placement(at, var, mask);
+                    self.at_nodes.entry(node).or_default().extend(ops);
+                }
+            }
+            if let Op::Load { var, .. } = op
+                && self.partition.placement.torn.contains(&var)
+                && !self.valid.contains(&at)
+            {
+                let mask = self.shadow(var, Field::AddressBits);
+                let exprs = &mut self.module.exprs;
+                let whole = exprs.constant(exprs.ty(mask), -1);
+                let is_partial = exprs.cmp(CmpOp::Ne, mask, whole);
+                let is_torn = exprs.and(mask, is_partial);
+                for op in self.in_any_placement(at, var, is_torn) {
+                    self.after(at, op);
+                }
+            }
+        }
+    }
+
+    /// Everything into which bits of an address may flow.
+    fn carriers_of_addresses(&self) -> FxHashSet<Carrier> {
+        let exprs = &self.module.exprs;
+        let declared = exprs.ids().filter(|&id| exprs.as_address(id).is_some());
+        let mut seeds = Vec::from_iter(declared.map(Carrier::Expr));
+        for &at in &self.edges {
+            if let Op::Alloc { var, .. } = self.module.graph.edges[at].op {
+                seeds.push(Carrier::Var(var));
+            }
+        }
+        taint(self.module, &self.edges, seeds, |id, operand| match exprs.get(id).kind {
+            ExprKind::Cast(_) | ExprKind::Binary(..) => true,
+            ExprKind::Ite(_, yes, no) => operand == yes || operand == no,
+            ExprKind::Pointer(PointerExpr::Expose(base) | PointerExpr::Offset { base, .. }) => {
+                operand == base
+            }
+            _ => false,
+        })
+    }
+
+    /// The variables that an operation uses as integers, and that may hold bytes of an address.
+    fn punned_in(&self, op: &Op) -> Vec<VarId> {
+        let (exprs, punned) = (&self.module.exprs, &self.partition.placement.punned);
+        let mut todo = op.operands();
+        if matches!(op, Op::Assign { .. } | Op::Store { .. } | Op::Call { .. }) {
+            todo.retain(|&operand| !self.is_copy(operand));
+        }
+        let (mut vars, mut seen) = (Vec::new(), FxHashSet::default());
+        while let Some(id) = todo.pop() {
+            if seen.insert(id) {
+                vars.extend(punned.get(&id).into_iter().flatten());
+                todo.extend(exprs.operands(id));
+            }
+        }
+        vars.sort_unstable();
+        vars.dedup();
+        vars.retain(|&var| self.addresses.contains(&Carrier::Var(var)));
+        vars
+    }
+
+    /// Whether an expression is a variable, or converts one to types that are too narrow for an address.
+    fn is_copy(&self, id: ExprId) -> bool {
+        let expr = self.module.exprs.get(id);
+        match expr.kind {
+            ExprKind::Var(_) => true,
+            ExprKind::Cast(operand) => {
+                expr.ty.bits < self.module.machine.pointer_bits && self.is_copy(operand)
+            }
+            _ => false,
+        }
+    }
+
+    /// The operations that give the address bits of a variable any values if `cond` is not 0.
+    fn in_any_placement(&mut self, at: usize, var: VarId, cond: ExprId) -> [Op; 2] {
+        let (old, mask) = (self.module.read(var), self.shadow(var, Field::AddressBits));
+        let scope = Scope::Local(self.module.func_of(at));
+        let choice = self.module.ghost("layout", self.module.exprs.ty(old), scope);
+        let difference = self.module.read(choice);
+        let difference = self.module.exprs.binary(BinOp::BitAnd, difference, mask);
+        let value = self.module.exprs.binary(BinOp::BitXor, old, difference);
+        [Op::Havoc { var: choice, origin: HavocOrigin::Placement }, Op::Assign { var, value }]
+            .map(|op| ObjectOp::When(cond, op).into())
+    }
+
+    /// The mask of the bits of an expression that belong to an address. The result of any other operator
+    /// has none, since its operands are over-approximated.
+    pub(super) fn address_bits(&mut self, id: ExprId) -> ExprId {
+        let cfa::Expr { kind, ty } = self.module.exprs.get(id).clone();
+        let [none, all] = [0, -1].map(|mask| self.module.exprs.constant(ty, mask));
+        match kind {
+            _ if !self.addresses.contains(&Carrier::Expr(id)) => none,
+            ExprKind::Var(var) => self.shadow(var, Field::AddressBits),
+            ExprKind::Pointer(PointerExpr::Address(..)) => all,
+            ExprKind::Pointer(PointerExpr::Expose(base) | PointerExpr::Offset { base, .. }) => {
+                self.address_bits(base)
+            }
+            ExprKind::Cast(operand) => {
+                let mask = self.address_bits(operand);
+                self.module.exprs.cast(mask, ty)
+            }
+            ExprKind::Ite(cond, yes, no) => {
+                let [yes, no] = [yes, no].map(|branch| self.address_bits(branch));
+                self.module.exprs.ite(cond, yes, no)
+            }
+            ExprKind::Binary(op @ (BinOp::Shl | BinOp::Shr), operand, count) => {
+                let mask = self.address_bits(operand);
+                self.module.exprs.binary(op, mask, count)
+            }
+            ExprKind::Binary(op, left, right) => {
+                let [one, other] = [left, right].map(|operand| self.address_bits(operand));
+                let exprs = &mut self.module.exprs;
+                let either = exprs.binary(BinOp::BitOr, one, other);
+                let constant = [left, right].into_iter().find(|&id| exprs.as_const(id).is_some());
+                match (op, constant) {
+                    (BinOp::BitAnd, Some(kept)) => exprs.binary(op, either, kept),
+                    (BinOp::BitAnd | BinOp::BitOr | BinOp::BitXor, _) => either,
+                    (BinOp::Add, _) => exprs.ite(either, all, none),
+                    (BinOp::Sub, _) => {
+                        let moved = exprs.ite(one, all, none);
+                        exprs.ite(other, none, moved)
+                    }
+                    _ => none,
+                }
+            }
+            _ => none,
+        }
+    }
+}

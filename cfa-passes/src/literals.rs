@@ -1,0 +1,159 @@
+// SPDX-License-Identifier: Apache-2.0
+//! String literals and constant compound literals may share their storage (C17 6.4.5p7, 6.5.2.5p7).
+//!
+//! They are never written, so only a comparison can tell. Each has an object of its own, and pointers
+//! into two of them that may overlap are equal or not by an unmodelled choice.
+
+use std::collections::BTreeMap;
+
+use cfa::{CmpOp, ExprId, ExprKind, HavocOrigin, Module, ObjectId, ObjectOp, Op};
+use cfa_analysis::memory::{Offset, Partition, Pointer, Provenance};
+use rustc_hash::FxHashMap;
+
+use crate::havoc::{Rewrite, rewrite_with_havocs};
+
+/// What a counterexample that compares such pointers depends on.
+pub const OVERLAP_OF_LITERALS: &str = "whether literals share their storage";
+
+/// With more literals than this, a pointer is tested against one range that includes them all.
+const MAX_RANGES: usize = 8;
+
+/// An object that may share its storage with others.
+pub struct Literal {
+    /// Its contents, if they are known.
+    pub bytes: Option<Vec<u8>>,
+}
+
+impl Literal {
+    /// Whether `other` may start so many bytes after it, and have a byte in common with it.
+    pub fn may_overlap(&self, other: &Self, distance: i128) -> bool {
+        let (Some(own), Some(others)) = (&self.bytes, &other.bytes) else { return true };
+        let (first, second) = if distance < 0 { (others, own) } else { (own, others) };
+        let Ok(start) = usize::try_from(distance.abs()) else { return false };
+        start < first.len() && first[start..].iter().zip(second).all(|(a, b)| a == b)
+    }
+
+    /// Whether it may overlap `other` at any distance. Linkers merge a string into the end of another.
+    fn may_overlap_anywhere(&self, other: &Self) -> bool {
+        let (Some(own), Some(others)) = (&self.bytes, &other.bytes) else { return true };
+        let mut distances = 1 - others.len() as i128..own.len() as i128;
+        distances.any(|distance| self.may_overlap(other, distance))
+    }
+}
+
+/// Lets the comparisons of pointers into literals that may overlap have either result.
+pub(crate) fn over_approximate(
+    module: &mut Module,
+    literals: &BTreeMap<ObjectId, Literal>,
+    partition: &Partition,
+) {
+    let comparisons = &partition.placement.literal_comparisons;
+    if comparisons.is_empty() {
+        return;
+    }
+    let (edges, startup) = (module.reachable_edges(), module.startup_edges().into_iter().collect());
+    let provenance = Provenance::new(module, partition.regions.len(), &edges, &startup);
+    let mut overlaps = Overlaps::default();
+    for &id in comparisons {
+        let ExprKind::Cmp(CmpOp::Eq | CmpOp::Ne, left, right) = module.exprs.get(id).kind else {
+            continue;
+        };
+        let pointers = [left, right].map(|pointer| provenance.value(module, pointer));
+        let objects = overlapping(module, literals, &provenance, &pointers);
+        if !objects[0].is_empty() {
+            overlaps.insert(id, objects);
+        }
+    }
+    if overlaps.is_empty() {
+        return;
+    }
+    rewrite_with_havocs(module, &edges, |rewrite, op| {
+        for expr in op.operands_mut() {
+            *expr = rewrite.with_overlaps(&overlaps, *expr);
+        }
+    });
+}
+
+/// For each comparison, the literals of each operand that may overlap one of the other operand.
+type Overlaps = FxHashMap<ExprId, [Vec<ObjectId>; 2]>;
+
+fn overlapping(
+    module: &Module,
+    literals: &BTreeMap<ObjectId, Literal>,
+    provenance: &Provenance,
+    [left, right]: &[Pointer; 2],
+) -> [Vec<ObjectId>; 2] {
+    let targets = |pointer: &Pointer| {
+        let declared = pointer.objects().filter_map(|object| provenance.objects[object].declared);
+        Vec::from_iter(declared.filter(|object| literals.contains_key(object)))
+    };
+    let signed = cfa::IntTy { signed: true, ..module.machine.size_type() };
+    let may_coincide = |one: &ObjectId, other: &ObjectId| match (left.offset, right.offset) {
+        _ if one == other => false,
+        (Offset::Constant(a), Offset::Constant(b)) => {
+            literals[one].may_overlap(&literals[other], signed.wrap(a - b))
+        }
+        _ => literals[one].may_overlap_anywhere(&literals[other]),
+    };
+    let (mut ones, mut others) = (targets(left), targets(right));
+    ones.retain(|one| others.iter().any(|other| may_coincide(one, other)));
+    others.retain(|other| ones.iter().any(|one| may_coincide(one, other)));
+    [ones, others]
+}
+
+impl Rewrite<'_> {
+    fn with_overlaps(&mut self, overlaps: &Overlaps, id: ExprId) -> ExprId {
+        if let Some(known) = self.rewritten.get(&(id, true)) {
+            return *known;
+        }
+        let old = Vec::from_iter(self.module.exprs.operands(id));
+        let new = Vec::from_iter(old.iter().map(|&operand| self.with_overlaps(overlaps, operand)));
+        let mut expr = if new == old { id } else { self.module.exprs.with_operands(id, &new) };
+        if let Some(objects) = overlaps.get(&id) {
+            let coincide = self.coincidence([new[0], new[1]], objects);
+            let exprs = &mut self.module.exprs;
+            expr = if matches!(exprs.get(id).kind, ExprKind::Cmp(CmpOp::Eq, ..)) {
+                exprs.or(expr, coincide)
+            } else {
+                let are_apart = exprs.not(coincide);
+                exprs.and(expr, are_apart)
+            };
+        }
+        self.rewritten.insert((id, true), expr);
+        expr
+    }
+
+    /// Any value if the pointers lie in different ones of their `objects`, and otherwise 0.
+    fn coincidence(&mut self, pointers: [ExprId; 2], objects: &[Vec<ObjectId>; 2]) -> ExprId {
+        let word = self.module.machine.size_type();
+        let pointers = pointers.map(|pointer| self.module.exprs.cast(pointer, word));
+        let [left, right] = [0, 1].map(|side| self.lies_in(pointers[side], &objects[side]));
+        let value = self.module.exprs.and(left, right);
+        let ty = self.module.exprs.ty(value);
+        let var = self.temporary("overlap", ty);
+        let (zero, read) = (self.module.exprs.constant(ty, 0), self.module.read(var));
+        let origin = HavocOrigin::Unmodelled { what: OVERLAP_OF_LITERALS.into() };
+        self.prelude.extend([
+            Op::Assign { var, value: zero },
+            ObjectOp::UnlessSameObject(pointers, Op::Assign { var, value }).into(),
+            ObjectOp::When(read, Op::Havoc { var, origin }).into(),
+        ]);
+        read
+    }
+
+    /// Whether a pointer may lie in or at the end of one of some objects, which are in ascending order.
+    fn lies_in(&mut self, pointer: ExprId, objects: &[ObjectId]) -> ExprId {
+        let group_size = if objects.len() > MAX_RANGES { objects.len() } else { 1 };
+        let mut result = self.module.exprs.truth_const(false);
+        for group in objects.chunks(group_size) {
+            let [first, last] =
+                [group[0], group[group.len() - 1]].map(|id| &self.module.objects[id.index()]);
+            let (low, high) = (first.addr, last.addr + last.size);
+            let exprs = &mut self.module.exprs;
+            let is_outside = exprs.outside(pointer, low.into(), high.into());
+            let is_inside = exprs.not(is_outside);
+            result = exprs.or(result, is_inside);
+        }
+        result
+    }
+}
