@@ -31,8 +31,8 @@ impl<'c> State<'c> {
     /// The states after a check.
     pub(crate) fn check(mut self, check: Check, alarms: &mut impl Alarms, next: &mut Vec<Self>) {
         let result = match check {
-            Check::Guard { fault, cond, operands, .. } => {
-                return self.guard(fault, cond, operands, alarms, next);
+            Check::Guard { fault, cond, operands, is_fatal, .. } => {
+                return self.guard(fault, cond, operands, is_fatal, alarms, next);
             }
             Check::Access { pointer, bytes, write } => {
                 let (pointer, bytes) = (self.evaluate(pointer), self.exact_value(bytes));
@@ -81,6 +81,7 @@ impl<'c> State<'c> {
         fault: Fault,
         cond: ExprId,
         operands: Operands,
+        is_fatal: bool,
         alarms: &mut impl Alarms,
         next: &mut Vec<Self>,
     ) {
@@ -94,7 +95,7 @@ impl<'c> State<'c> {
                 let limits = Interval::of_type(exprs.ty(left));
                 if !self.constraints.is_within(&result, limits) {
                     alarms.raise(fault, Cause::Range, self.known_operands(operands));
-                    if self.constraints.assume_within(&result, limits).is_err() {
+                    if is_fatal && self.constraints.assume_within(&result, limits).is_err() {
                         return;
                     }
                 }
@@ -107,8 +108,7 @@ impl<'c> State<'c> {
             let (index, length) = (self.exact_value(index), self.exact_value(length));
             index.minus(&length).iter().for_each(|it| self.context.note_comparison(&it.shifted(1)));
         }
-        let (before, mut branches) =
-            ((!fault.is_fatal()).then(|| self.clone()), Branches::default());
+        let (before, mut branches) = ((!is_fatal).then(|| self.clone()), Branches::default());
         self.branch(cond, &mut branches);
         let [passing, failing] = branches;
         if let Some(mut state) = failing.into_iter().next() {

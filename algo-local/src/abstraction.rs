@@ -387,10 +387,10 @@ impl Builder<'_> {
                 let bytes = self.number(bytes, self.word);
                 self.access(instance, pointer, bytes, goal);
             }
-            (_, Some(&ObjectOp::Check(Check::Guard { fault, cond, .. }))) => {
+            (_, Some(&ObjectOp::Check(Check::Guard { is_fatal, cond, .. }))) => {
                 let fails = self.condition(instance, cond);
                 self.goal(goal(Claim::Condition), fails);
-                if fault.is_fatal() {
+                if is_fatal {
                     self.leave_if(fails, self.end);
                 }
             }

@@ -105,7 +105,7 @@ pub(crate) fn confirm(
         }
         // Only the program's run decides whether a pointer outside of its object ends an execution.
         let goes_on = match op.as_object() {
-            Some(ObjectOp::Check(Check::Guard { fault, .. })) => !fault.is_fatal(),
+            Some(ObjectOp::Check(Check::Guard { is_fatal, .. })) => !is_fatal,
             Some(ObjectOp::Check(Check::InBounds(_) | Check::NoWrap(_))) => true,
             _ => false,
         };

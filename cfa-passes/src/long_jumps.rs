@@ -349,6 +349,7 @@ impl Exits {
                     span,
                     cond,
                     operands: Operands::None,
+                    is_fatal: true,
                 };
                 code.emit(guard.into());
             }

@@ -176,7 +176,7 @@ impl Fault {
     pub const WRAPPING: [Self; 3] =
         [Self::SignedOverflow, Self::ShiftNegative, Self::ShiftOverflow];
 
-    /// Whether the execution ends at the fault.
+    /// Whether an execution ends at the fault, unless its guard says otherwise.
     pub fn is_fatal(self) -> bool {
         Category::DEFAULT.contains(&self.category())
             && !matches!(self, Self::UnknownPointer | Self::UncheckedCall)
@@ -205,6 +205,8 @@ pub struct Guard {
     pub target: Option<NodeId>,
     /// The values that explain a fault, to be evaluated at the target.
     pub operands: Operands,
+    /// Whether an execution ends at the fault. Otherwise it goes on with the machine's result.
+    pub is_fatal: bool,
 }
 
 /// The operands of a guarded operation.

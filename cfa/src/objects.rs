@@ -110,6 +110,8 @@ pub enum Check {
         cond: ExprId,
         /// The values that explain the fault.
         operands: Operands,
+        /// Whether an execution ends at the fault. Otherwise it goes on with the machine's result.
+        is_fatal: bool,
     },
     /// A range lies within a live object. Loads and stores imply this check.
     Access {
@@ -412,7 +414,7 @@ pub struct Origin {
 }
 
 /// The module from which the passes have produced a program, for proofs about it.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Uninstrumented {
     /// The module with all evaluation orders and with the values that C leaves unspecified, but
     /// without shadow state. Its copies and fills are single operations.
@@ -421,6 +423,8 @@ pub struct Uninstrumented {
     pub nodes: Vec<Option<NodeId>>,
     /// The guards of the program, each with the edge of the module that it checks.
     pub guards: Vec<(Guard, usize)>,
+    /// The index in the module of each edge of the program that reads an input or allocates.
+    pub input_edges: FxHashMap<EdgeId, usize>,
 }
 
 /// The case of an expression or operation of the object-level IR in a [`Program`](crate::Program).

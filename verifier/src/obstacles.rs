@@ -32,15 +32,15 @@ impl Unobstructed {
     fn of(cx: &Cx, program: &Program) -> Self {
         let mut program = program.clone();
         if let Some(original) = program.uninstrumented.take() {
-            let mut module = original.module.clone();
+            let mut ir = Uninstrumented::clone(&original);
+            let module = &mut ir.module;
             let never = Op::Assume { cond: module.exprs.truth_const(false), truth: true };
             for edge in &mut module.graph.edges {
                 if let Op::Unsupported { .. } = edge.op {
                     edge.op = never.clone();
                 }
             }
-            let (nodes, guards) = (original.nodes.clone(), original.guards.clone());
-            program.uninstrumented = Some(Arc::new(Uninstrumented { module, nodes, guards }));
+            program.uninstrumented = Some(Arc::new(ir));
         }
         let (program, mut feasible) = (Arc::new(program), None);
         let cx = cx.share(cx.remaining().map_or(MAX_TIME, |left| left.mul_f64(PART).min(MAX_TIME)));

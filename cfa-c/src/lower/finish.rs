@@ -90,6 +90,7 @@ impl Lower<'_> {
         let uninstrumented = Uninstrumented {
             nodes: finished.map[..flat.uninstrumented.graph.len()].to_vec(),
             guards: guards.collect(),
+            input_edges: input_edges(&flat.uninstrumented, &finished),
             module: flat.uninstrumented,
         };
         let mut program = Program {
@@ -160,6 +161,19 @@ impl Lower<'_> {
         }
         all
     }
+}
+
+/// The havocs and allocations of a module, by the edges that the passes have made of them.
+fn input_edges(module: &Module, finished: &Finished) -> rustc_hash::FxHashMap<cfa::EdgeId, usize> {
+    let mut edges = rustc_hash::FxHashMap::default();
+    for (at, edge) in module.graph.edges.iter().enumerate() {
+        if matches!(edge.op, cfa::Op::Havoc { .. } | cfa::Op::Alloc { .. })
+            && let Some(id) = finished.edge_map[at]
+        {
+            edges.insert(id, at);
+        }
+    }
+    edges
 }
 
 /// Relates a module to the finished graph that the passes have made of it.

@@ -40,11 +40,11 @@ pub(crate) fn expand(module: &mut Module) -> Vec<(Guard, usize)> {
             ObjectOp::When(cond, op) => {
                 Builder::after(module, at, |code| code.when(cond, |code| code.emit(op)));
             }
-            ObjectOp::Check(Check::Guard { fault, span, cond, operands }) => {
+            ObjectOp::Check(Check::Guard { fault, span, cond, operands, is_fatal }) => {
                 let Edge { src, dst, span: place, .. } = *edge;
                 let [test, failed] = [(); 2].map(|()| module.graph.node(module.func_of(at), false));
                 module.graph.edges[at].dst = test;
-                if fault.is_fatal() && module.exprs.as_truth(cond) == Some(true) {
+                if is_fatal && module.exprs.as_truth(cond) == Some(true) {
                     // What follows stays in the graph, so that its checks are listed.
                     let cond = module.exprs.truth_const(true);
                     module.graph.edge(test, failed, Op::Assume { cond, truth: true }, place);
@@ -52,7 +52,8 @@ pub(crate) fn expand(module: &mut Module) -> Vec<(Guard, usize)> {
                 } else {
                     module.graph.branch(&module.exprs, test, cond, [failed, dst], place);
                 }
-                let guard = Guard { fault, span, operands, node: Some(src), target: None };
+                let guard =
+                    Guard { fault, span, operands, node: Some(src), target: None, is_fatal };
                 let dispatched = models.dispatch(module, guard, failed, dst);
                 guards.extend(dispatched.into_iter().map(|guard| (guard, at)));
             }
@@ -99,7 +100,7 @@ impl Models {
             };
             module.graph.branch(&module.exprs, failed, cond, [target, otherwise], guard.span);
             failed = otherwise;
-            if !guard.fault.is_fatal() {
+            if !guard.is_fatal {
                 module.graph.edge(target, next, Op::Skip, guard.span);
             }
             let call = call.map(|at| &module.graph.edges[at]);

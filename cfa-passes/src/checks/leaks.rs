@@ -250,7 +250,8 @@ impl Instrumenter<'_> {
             (self.module.exprs.and(is_possible, leaked), Operands::Value(leaked));
         [
             Op::Havoc { var, origin: HavocOrigin::LeakedObject(roots) },
-            Check::Guard { fault, span: self.span(at), cond, operands }.into(),
+            Check::Guard { fault, span: self.span(at), cond, operands, is_fatal: fault.is_fatal() }
+                .into(),
         ]
     }
 

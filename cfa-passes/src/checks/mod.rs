@@ -207,7 +207,10 @@ impl Instrumenter<'_> {
     /// Inserts a guard before an edge.
     fn guard(&mut self, at: usize, span: Span, fault: Fault, cond: ExprId, operands: Operands) {
         if self.has(fault) {
-            self.before(at, Check::Guard { fault, span, cond, operands }.into());
+            self.before(
+                at,
+                Check::Guard { fault, span, cond, operands, is_fatal: fault.is_fatal() }.into(),
+            );
         }
     }
 

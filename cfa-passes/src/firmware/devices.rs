@@ -116,7 +116,10 @@ fn redirect_access(module: &mut Module, at: usize, bits: &[RegisterBit], is_chec
                     let (cond, base) = (code.module.exprs.not(is_device), code.module.word(0));
                     let operands = Operands::Access { address, base, bytes };
                     let fault = Fault::InvalidPointer;
-                    code.emit(Check::Guard { fault, span, cond, operands }.into());
+                    code.emit(
+                        Check::Guard { fault, span, cond, operands, is_fatal: fault.is_fatal() }
+                            .into(),
+                    );
                 }
                 access_device(code, &op, bits);
             });
