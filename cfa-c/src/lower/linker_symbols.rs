@@ -40,7 +40,7 @@ impl<'a> Lower<'a> {
         // Linker scripts use the names that C reserves (C17 7.1.3).
         let is_reserved = name.starts_with('_');
         let is_address = match ty {
-            Type::Record(_) | Type::Array(_, None) => false,
+            Type::Record(_) | Type::Array(_, None) | Type::Bool | Type::Float(..) => false,
             Type::Array(_, Some(length)) => is_reserved || *length <= 1,
             _ => {
                 self.preanalysis.is_symbol_taken(key)

@@ -184,7 +184,7 @@ fn unsupported_constructs() {
          int main(void) { int x = 1; float w = v * 2; w = x; w += 1; int b[2] = { 1, 2 }; p = &x; p = a + 1; s = s; char *t = \"a\";
            if (x == 1) x = v; if (x == 2) x = a[1]; if (x == 3) a[x++] = f(2); if (x == 4) *p = 1; if (x == 5) s.i++;
            if (x == 6) x = s.i; if (x == 7) x = p != 0; if (x == 8) x = (*fp)(1); if (x == 9) p = malloc(4); if (v > 1) x = 1;
-           if (x == 10) x = fp(1); if (x == 11) x = undeclared; if (x == 12) x = sizeof(a) / sizeof(a[0]) + sizeof *p;
+           if (x == 10) x = fp(1); if (x == 11) x = __builtin_unknown; if (x == 12) x = sizeof(a) / sizeof(a[0]) + sizeof *p;
            a[1]; *p; v; \"x\"; return x; }",
         expect![[r#"
             entry n2
@@ -261,7 +261,7 @@ fn unsupported_constructs() {
               n56 -> n57: main::__tmp19 = *(int *)536870944
               n57 -> n58: [main::__tmp19 == 11]
               n57 -> n60: [main::__tmp19 != 11]
-              n58 -> n59: unsupported: the undeclared identifier 'undeclared'
+              n58 -> n59: unsupported: the undeclared identifier '__builtin_unknown'
               n59 -> n60: *(int *)536870944 = main::__tmp20
               n60 -> n61: main::__tmp21 = *(int *)536870944
               n61 -> n62: [main::__tmp21 == 12]

@@ -1,5 +1,4 @@
 // expect: TRUE
-// output: Assumed: the numeric value of an address
 #include <assert.h>
 #include <stdint.h>
 #include <stdlib.h>

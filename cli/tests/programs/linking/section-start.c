@@ -1,0 +1,10 @@
+// expect: UNKNOWN
+// output: the linker may place anywhere
+#include <assert.h>
+int level __attribute__((section("settings"), used)) = 1;
+extern int __start_settings;
+int main(void) {
+  int *volatile first = &__start_settings;
+  *first = 2;
+  assert(level == 1);
+}
