@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 //! What a loop writes, by its syntax.
 //!
-//! The local variables are complete, since nothing checks the writes to them. All else is a guess for
-//! a loop without `assigns`, and is checked like a clause.
+//! The local variables are targets of each loop, and a write to one that is missed is unsupported. All
+//! else is a guess for a loop without `assigns`, and is checked like a clause.
 
 use std::collections::BTreeSet;
 
 use c_syntax::ast::{
-    Ast, Binary, Declarator, Expr, ExprRef, Item, Range, Stmt, Storage, TypeSpec, Unary,
+    Ast, Binary, Declarator, Expr, ExprRef, Item, Range, Stmt, StmtRef, Storage, TypeSpec, Unary,
 };
 
 use crate::frames::Extent;
@@ -47,6 +47,15 @@ impl<'u, 't> Region<'u, 't> {
         format!("({})", tokens::text(self.unit.tokens_of(self.ast().expr_range(at))))
     }
 
+    /// The statements that a statement puts in its block: a label opens no scope.
+    fn without_labels(&self, at: StmtRef) -> Vec<StmtRef> {
+        match self.ast().stmt(at) {
+            Stmt::Labeled(_, inner) => self.without_labels(*inner),
+            Stmt::Case(_, inner) => inner.iter().flat_map(|&at| self.without_labels(at)).collect(),
+            _ => vec![at],
+        }
+    }
+
     fn origin(&self, name: &str, used: Range) -> Origin {
         let is_named =
             |it: &Declarator<'_>| it.name().is_some_and(|it| it.0 == name && it.1.0 <= used.0);
@@ -65,7 +74,8 @@ impl<'u, 't> Region<'u, 't> {
                     _ => &[],
                 }
             });
-        let declared = scopes.chain(blocks).filter_map(|&at| match self.ast().stmt(at) {
+        let stmts = scopes.chain(blocks).flat_map(|&at| self.without_labels(at));
+        let declared = stmts.filter_map(|at| match self.ast().stmt(at) {
             Stmt::Decl(decl) if decl.items.iter().any(|it| is_named(&it.0)) => {
                 let range = self.ast().stmt_range(at);
                 Some((
@@ -122,9 +132,21 @@ impl<'u, 't> Region<'u, 't> {
         }
     }
 
+    /// The lvalues of which one contains this lvalue, whatever a generic selection chooses.
+    fn alternatives(&self, lvalue: ExprRef) -> Vec<ExprRef> {
+        match self.ast().expr(lvalue) {
+            Expr::Generic(_, all) => {
+                all.iter().flat_map(|(_, value)| self.alternatives(*value)).collect()
+            }
+            Expr::Member { object, arrow: false, .. } => self.alternatives(*object),
+            _ => vec![lvalue],
+        }
+    }
+
     /// The variables that are assigned as a whole or in part, without pointers.
     pub(crate) fn locals(&self) -> Vec<Extent> {
-        let variables = self.assigned().filter_map(|lvalue| self.variable(lvalue));
+        let lvalues = self.assigned().flat_map(|lvalue| self.alternatives(lvalue));
+        let variables = lvalues.filter_map(|lvalue| self.variable(lvalue));
         variables.filter(|it| it.1 == Origin::Local).map(|it| Extent::Local(it.0.into())).collect()
     }
 

@@ -161,8 +161,13 @@ fn code<'t>(
     };
     let is_entered = pure_condition(unit, found).unwrap_or_else(|| "1".into());
     let entered = format!("__cpa_entered{number}");
+    let mut locals = targets.iter().filter_map(|target| match &target.extent {
+        Extent::Local(name) => Some(name),
+        _ => None,
+    });
     Ok(Code {
         setup: [
+            format!("__cpa_loop_begin({});", locals.join(", ")),
             format!("_Bool {entered} = 0; {statics}"),
             conditions.declarations(),
             conditions.saves(),
@@ -286,5 +291,5 @@ fn close(unit: &mut Unit<'_>, found: &Loop, code: &Code) {
     if unit.tokens[found.keyword].text == "do" {
         unit.insert(found.body.1 as usize, "}");
     }
-    unit.insert(found.range.1 as usize, &format!("{} }}", code.exit));
+    unit.insert(found.range.1 as usize, &format!("{} __cpa_loop_end(); }}", code.exit));
 }

@@ -15,6 +15,7 @@
 //! | `address(x)`, `size(x)`, `object(x)`, `is_array(x)` | `&x` or null; `sizeof x`; the object of a pointer or 0 |
 //! | `allocate(n)` | a new heap object |
 //! | `frame_push(id)`, `frame_pop(id)` | begins an empty frame; restores the one before |
+//! | `loop_begin(x, ..)`, `loop_end()` | enclose the text of a loop, which may write only these older locals |
 //! | `frame_infer(n)` | adds to a counter; while that is not 0, a write outside the frame is unsupported |
 //! | `frame_may_write(k, p, n)`, `frame_may_free(k, p)` | sets a slot of the frame |
 //! | `assume(c)`, `require(c)` | an assumption; one that is a precondition. Both are in `restrictions` |
@@ -47,6 +48,15 @@ const MAX_PARTS: usize = 32;
 
 /// The variables in which each `frame_push` has saved the frame before.
 pub(super) type SavedFrames = FxHashMap<(FuncId, i128), Vec<VarId>>;
+
+/// A loop with a contract whose text is being lowered.
+pub(super) struct OpenLoop {
+    func: FuncId,
+    /// The variables from this one on are declared in the loop.
+    first_own: VarId,
+    /// The older variables that get any values at its head.
+    targets: Vec<VarId>,
+}
 
 impl<'a> Lower<'a> {
     /// Lowers a call of an intrinsic for contracts; `None` for other functions.
@@ -111,6 +121,19 @@ impl<'a> Lower<'a> {
             ("frame_push" | "frame_pop", &[id]) => {
                 let id = self.constant_value(id)?;
                 self.switch_frame(id, name == "frame_push", range);
+            }
+            ("loop_begin", locals) => {
+                let mut targets = Vec::new();
+                for &local in locals {
+                    if let Place::Vars(slots, _) = self.lvalue(local).place {
+                        targets.extend(slots.iter().map(|slot| slot.var));
+                    }
+                }
+                let first_own = VarId::new(self.vars.len());
+                self.open_loops.push(OpenLoop { func: self.cx.func, first_own, targets });
+            }
+            ("loop_end", []) => {
+                self.open_loops.pop();
             }
             ("frame_infer", &[change]) => {
                 let (var, change) = (self.frame(range)[2], self.word(change, range));
@@ -326,6 +349,9 @@ impl<'a> Lower<'a> {
         if self.options.frame_slots.is_none() || !self.is_evaluated() {
             return;
         }
+        if op.written().is_some_and(|var| self.is_kept_by_loop(var)) {
+            self.refuse_in_loop("write to a local variable that is no target", range);
+        }
         let word = self.machine.size_type();
         let (pointer, size) = match (op, op.as_object()) {
             (&Op::Store { addr, value, .. }, _) => {
@@ -371,6 +397,17 @@ impl<'a> Lower<'a> {
             let is_forbidden = self.is_outside_frame(pointer, size, range);
             self.forbid(is_forbidden, range);
         }
+    }
+
+    /// Whether a local variable keeps its value at the head of an enclosing loop with a contract.
+    fn is_kept_by_loop(&self, var: VarId) -> bool {
+        let data = &self.vars[var.index()];
+        !data.temporary
+            && self.open_loops.iter().any(|open| {
+                data.scope == Scope::Local(open.func)
+                    && var.index() < open.first_own.index()
+                    && !open.targets.contains(&var)
+            })
     }
 
     /// A write outside the frame is an error, unless the frame is only a guess.

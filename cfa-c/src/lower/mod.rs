@@ -240,6 +240,7 @@ struct Lower<'a> {
     /// The state of each uninterpreted function, by name and signature.
     applications: FxHashMap<(String, Vec<cfa::IntTy>), Vec<VarId>>,
     saved_frames: contracts::SavedFrames,
+    open_loops: Vec<contracts::OpenLoop>,
     libc: libc::Libc,
     options: &'a Options,
     /// The representation of plain `char`.
@@ -372,6 +373,7 @@ fn lowering<'a>(
         checks: checks::Checks::new(&options.faults, asts),
         applications: FxHashMap::default(),
         saved_frames: FxHashMap::default(),
+        open_loops: Vec::new(),
         libc: libc::Libc::new(asts, options),
         options,
         plain_char: options.machine.plain_char(),
