@@ -20,7 +20,7 @@
 //! |---|---|
 //! | `unit`, `types` | the file scope; types as the program spells them |
 //! | `roles`, `names` | which pointers are arrays, strings or single objects, and their lengths |
-//! | `preconditions` | the leading assertions |
+//! | `preconditions`, `purity` | the leading assertions; the functions that they may call |
 //! | `builder`, `place`, `code` | the statements that build the inputs, and their assumptions |
 //! | `call` | the harness function |
 
@@ -30,6 +30,7 @@ mod code;
 mod names;
 mod place;
 mod preconditions;
+mod purity;
 mod roles;
 mod types;
 mod unit;
@@ -112,7 +113,7 @@ pub fn generate(
         [first, ..] => first,
     };
     let source = &sources[*index];
-    let unit = Unit::new(ast, &source.text, options);
+    let unit = Unit::new(ast, &source.text, sources, options);
     let Some(callee) = Callee::new(&unit, &ast.items[*item]) else { return Ok(None) };
     let harness = match name {
         FUZZ_TARGET => callee.fuzz_harness(*index, bounds, defines(sources, FUZZ_INITIALISER)),

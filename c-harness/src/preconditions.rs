@@ -10,7 +10,7 @@ use std::collections::BTreeSet;
 use c_syntax::ast::{Binary, Expr, ExprRef, Stmt, StmtRef, TypeSpec, Unary};
 use cfa::assertions::AssertionFunction;
 
-use crate::types::{Kind, Type};
+use crate::purity;
 use crate::unit::{Renaming, Unit};
 
 /// An expression with the truth value that it must have.
@@ -174,7 +174,7 @@ impl Scan<'_, '_> {
         }
     }
 
-    /// Whether an expression has no side effects, as far as declarations tell.
+    /// Whether an expression has no side effects.
     fn is_pure(&self, at: ExprRef) -> bool {
         let mut worklist = vec![at];
         while let Some(at) = worklist.pop() {
@@ -197,18 +197,12 @@ impl Scan<'_, '_> {
         true
     }
 
-    /// Whether a function inspects objects: it takes pointers, and all of them point to `const`.
+    /// Whether a function only inspects objects, by its declaration and by its body.
     fn is_query(&self, callee: ExprRef) -> bool {
         let Expr::Ident(name) = *self.unit.ast.expr(callee) else { return false };
-        let declared = self.unit.functions.get(name).filter(|_| !self.params.contains(&name));
-        let Some(Type { kind: Kind::Function(function), .. }) = declared else {
-            return name == "__builtin_expect";
-        };
-        let params = Vec::from_iter(function.params.iter().map(Type::adjusted));
-        let mut targets = params.iter().filter_map(Type::target).peekable();
-        targets.peek().is_some()
-            && targets.all(|target| target.qualifiers.constant)
-            && !function.is_variadic
-            && !matches!(function.result.kind, Kind::Void)
+        name == "__builtin_expect"
+            || (!self.params.contains(&name)
+                && purity::is_declared_as_query(self.unit, name)
+                && purity::is_pure(self.unit, name))
     }
 }

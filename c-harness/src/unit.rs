@@ -7,7 +7,7 @@ use c_sema::types as sema;
 use c_syntax::annotations::Annotation;
 use c_syntax::ast::{Ast, Declarator, ExprRef, Item, Range, Storage, TypeSpec};
 use c_syntax::tokens::{Token, tokenize};
-use cfa::{FloatTy, IntTy, Options};
+use cfa::{FloatTy, IntTy, Options, Source};
 
 use crate::types::{Function, Integer, Kind, Record, Type};
 
@@ -25,6 +25,8 @@ pub(crate) struct Member<'a> {
 
 pub(crate) struct Unit<'a> {
     pub(crate) ast: &'a Ast<'a>,
+    /// All units of the program.
+    pub(crate) sources: &'a [Source],
     pub(crate) options: &'a Options,
     pub(crate) tokens: Vec<Token<'a>>,
     /// The specifiers that define structures, unions and enumerations.
@@ -37,11 +39,17 @@ pub(crate) struct Unit<'a> {
 }
 
 impl<'a> Unit<'a> {
-    pub(crate) fn new(ast: &'a Ast<'a>, text: &'a str, options: &'a Options) -> Self {
+    pub(crate) fn new(
+        ast: &'a Ast<'a>,
+        text: &'a str,
+        sources: &'a [Source],
+        options: &'a Options,
+    ) -> Self {
         let mut tokens = tokenize(text);
         tokens.retain(|token| token.directive().is_none());
         let mut unit = Self {
             ast,
+            sources,
             options,
             tokens,
             tags: BTreeMap::new(),
