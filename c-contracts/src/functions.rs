@@ -14,6 +14,7 @@ use crate::clauses::{Group, Kind, RESULT};
 use crate::conditions::{Conditions, Mode, POSTCONDITION, PRECONDITION};
 use crate::frames::{self, Frame};
 use crate::predicates::may_use_is_fresh;
+use crate::reach::Reach;
 use crate::tokens::{self, Tokens};
 use crate::unit::{FunctionName, Unit};
 use crate::{Selection, Use};
@@ -144,8 +145,8 @@ impl<'t> Contract<'_, 't> {
         Ok(format!("{marker}{storage} {header} {{ {result} {body}{marker}return {returned}; }}"))
     }
 
-    /// The statements that stand for a call.
-    fn replacement(&self) -> Result<String, ParseError> {
+    /// The statements that stand for a call of `function`.
+    fn replacement(&self, units: &[Unit<'_>], function: &str) -> Result<String, ParseError> {
         let (mut conditions, targets) = (
             Conditions::of_function(self.unit, 0, self.group),
             frames::targets(self.unit, self.group)?,
@@ -162,6 +163,7 @@ impl<'t> Contract<'_, 't> {
             conditions.declarations(),
             requires,
             conditions.saves(),
+            departures(&Reach::of(units, &[function], None), function),
             frame.evaluate(),
             frame.havoc("__cpa_havoc"),
             result,
@@ -216,6 +218,14 @@ impl<'t> Contract<'_, 't> {
     }
 }
 
+/// The statements for the ways in which a replaced call may not return.
+fn departures(reach: &Reach<'_, '_>, function: &str) -> String {
+    if reach.has_indirect_call || reach.undefined.contains(function) {
+        return "__cpa_may_call_any();".into();
+    }
+    reach.undefined.iter().map(|name| format!("__cpa_may_call(\"{name}\");")).join(" ")
+}
+
 /// The text that is generated for one function in one unit.
 struct Generated {
     text: String,
@@ -225,6 +235,7 @@ struct Generated {
 }
 
 fn generate(
+    units: &[Unit<'_>],
     contract: &Contract<'_, '_>,
     used: &Use,
     is_enforced: bool,
@@ -234,7 +245,7 @@ fn generate(
     if !is_enforced {
         let body = format!(
             "__cpa_assume_contract(\"{function}\", \"{name}\"); {}",
-            contract.replacement()?
+            contract.replacement(units, function)?
         );
         let text = contract.function(&stand_in(function), is_static, &body)?;
         return Ok(Generated { text, frame_slots: None, call: None });
@@ -247,7 +258,7 @@ fn generate(
                 "__cpa_unsupported(\"static local beside a recursive call with a contract\");"
                     .into()
             } else {
-                contract.replacement()?
+                contract.replacement(units, function)?
             }
         } else {
             format!("__cpa_unsupported(\"indirect recursion of '{function}' in another file\");")
@@ -470,7 +481,7 @@ pub(crate) fn apply(
             if !is_static && std::mem::replace(&mut has_external, true) {
                 continue;
             }
-            let generated = generate(contract, &used, is_enforced, is_static)
+            let generated = generate(units, contract, &used, is_enforced, is_static)
                 .map_err(|error| unit.locate(error))?;
             let claim = cfa::Contract {
                 function: function.as_str().into(),

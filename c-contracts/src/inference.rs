@@ -39,7 +39,7 @@ impl<'u, 't> Region<'u, 't> {
         &self.unit.ast
     }
 
-    fn exprs(&self) -> impl Iterator<Item = &'u Expr<'t>> {
+    pub(crate) fn exprs(&self) -> impl Iterator<Item = &'u Expr<'t>> {
         self.ast().exprs.iter().filter(|it| contains(self.range, it.1)).map(|it| &it.0)
     }
 
@@ -103,6 +103,11 @@ impl<'u, 't> Region<'u, 't> {
     /// Whether a name denotes a local variable at the start of the loop.
     pub(crate) fn is_local(&self, name: &str) -> bool {
         self.origin(name, (self.range.0, self.range.0)) == Origin::Local
+    }
+
+    /// Whether a use of a name denotes nothing that is declared in a function.
+    pub(crate) fn is_at_file_scope(&self, name: &str, used: Range) -> bool {
+        self.origin(name, used) == Origin::Global
     }
 
     /// Whether a variable with static storage is declared in the loop.

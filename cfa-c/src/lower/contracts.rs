@@ -18,10 +18,12 @@
 //! | `loop_begin(x, ..)`, `loop_end()` | enclose the text of a loop, which may write only these older locals |
 //! | `frame_infer(n)` | adds to a counter; while that is not 0, a write outside the frame is unsupported |
 //! | `frame_may_write(k, p, n)`, `frame_may_free(k, p)` | sets a slot of the frame |
+//! | `may_call("f")`, `may_call_any()` | unsupported if that call could continue in an exit handler or at a `setjmp` |
 //! | `assume(c)`, `require(c)` | an assumption; one that is a precondition. Both are in `restrictions` |
 //! | `assume_contract("f", "c")`, `unsupported("what")`, `stop()` | an assumption; an unsupported edge; no successor |
 
 use c_emit::{Assumption, Emitter};
+use c_libc::names::{LONGJMP, NORETURN, SETJMP};
 use c_sema::environment::Environment;
 use cfa::objects::{CopyShape, Query};
 use cfa::{
@@ -45,6 +47,20 @@ const FIRST_LOOP: i128 = 2;
 
 /// Objects with more scalar parts are havocked and saved by a copy.
 const MAX_PARTS: usize = 32;
+
+/// The functions of the C library that may run exit handlers.
+const EXITS: [&str; 10] = [
+    "exit",
+    "quick_exit",
+    "pthread_exit",
+    "thrd_exit",
+    "err",
+    "errx",
+    "verr",
+    "verrx",
+    "error",
+    "error_at_line",
+];
 
 /// The variables in which each `frame_push` has saved the frame before.
 pub(super) type SavedFrames = FxHashMap<(FuncId, i128), Vec<VarId>>;
@@ -150,6 +166,25 @@ impl<'a> Lower<'a> {
             ("assume_contract", &[function, contract]) => {
                 self.rely_on(Assumption::Contract([text(function)?, text(contract)?]), range);
             }
+            ("may_call", &[callee]) => {
+                let callee = text(callee)?;
+                let plain = cfa::plain_name(&callee);
+                let (exits, jumps) = (EXITS.contains(&plain), LONGJMP.contains(&plain));
+                let is_unknown = !exits
+                    && !jumps
+                    && self.links.is_noreturn(&callee)
+                    && !NORETURN.contains(callee.as_str());
+                if exits || is_unknown {
+                    self.refuse_replaced_exit(range);
+                }
+                if jumps || is_unknown {
+                    self.refuse_replaced_jump(range);
+                }
+            }
+            ("may_call_any", []) => {
+                self.refuse_replaced_exit(range);
+                self.refuse_replaced_jump(range);
+            }
             ("assume_separation", []) => self.rely_on(Assumption::Separation, range),
             ("havoc_implicit", []) => {
                 self.clobber_errno(range);
@@ -166,6 +201,24 @@ impl<'a> Lower<'a> {
             _ => return None,
         }
         Some(Val::Void)
+    }
+
+    /// No contract describes the state in which a call runs the exit handlers.
+    fn refuse_replaced_exit(&mut self, range: Range) {
+        if self.has_exit_handlers() || self.library_function("__run_quick_exit_handlers").is_some()
+        {
+            self.unsupported("replaced call that may run exit handlers", range);
+        }
+    }
+
+    /// No contract describes the state in which a call jumps to a `setjmp`.
+    fn refuse_replaced_jump(&mut self, range: Range) {
+        let has_target = self.asts.iter().any(|ast| {
+            ast.calls_by_name().any(|(name, _)| SETJMP.contains(&cfa::plain_name(name)))
+        });
+        if has_target {
+            self.unsupported("replaced call that may leave by 'longjmp'", range);
+        }
     }
 
     /// The value of a pointer or of a size.
