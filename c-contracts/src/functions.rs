@@ -14,7 +14,7 @@ use crate::clauses::{Group, Kind, RESULT};
 use crate::conditions::{Conditions, Mode, POSTCONDITION, PRECONDITION};
 use crate::frames::{self, Frame};
 use crate::predicates::may_use_is_fresh;
-use crate::reach::Reach;
+use crate::reach::{self, Reach};
 use crate::tokens::{self, Tokens};
 use crate::unit::{FunctionName, Unit};
 use crate::{Selection, Use};
@@ -160,6 +160,7 @@ impl<'t> Contract<'_, 't> {
             self.group.of(Kind::Requires).any(|it| may_use_is_fresh(self.unit, &it.tokens));
         Ok([
             if separates { "__cpa_assume_separation();".into() } else { String::new() },
+            reach::refusal_of_writes(units, self.group.clauses.iter()),
             conditions.declarations(),
             requires,
             conditions.saves(),
@@ -173,7 +174,7 @@ impl<'t> Contract<'_, 't> {
     }
 
     /// The statements that check a call of `function`. A recursive call is replaced by the contract.
-    fn enforcement(&self, function: &str) -> Result<String, ParseError> {
+    fn enforcement(&self, units: &[Unit<'_>], function: &str) -> Result<String, ParseError> {
         let (mut conditions, targets) = (
             Conditions::of_function(self.unit, 1, self.group),
             frames::targets(self.unit, self.group)?,
@@ -184,7 +185,9 @@ impl<'t> Contract<'_, 't> {
         let result = if self.has_result() { format!("{RESULT} = ") } else { String::new() };
         let marker = self.unit.marker(self.declaration.offset);
         let call = format!("{marker}{result}{function}({});", self.arguments()?);
+        let earlier = self.group.clauses.iter().filter(|clause| clause.kind != Kind::Ensures);
         Ok([
+            reach::refusal_of_writes(units, earlier),
             conditions.declarations(),
             requires,
             conditions.saves(),
@@ -194,6 +197,7 @@ impl<'t> Contract<'_, 't> {
             call,
             frame.close(),
             conditions.after_call(&ensures),
+            reach::refusal_of_writes(units, self.group.of(Kind::Ensures)),
         ]
         .join(" "))
     }
@@ -263,7 +267,7 @@ fn generate(
         } else {
             format!("__cpa_unsupported(\"indirect recursion of '{function}' in another file\");")
         },
-        contract.enforcement(function)?
+        contract.enforcement(units, function)?
     );
     Ok(Generated {
         text: contract.function(&stand_in(function), is_static, &body)?,

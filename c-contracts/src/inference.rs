@@ -148,6 +148,21 @@ impl<'u, 't> Region<'u, 't> {
         }
     }
 
+    /// Whether a function's body may assign anything but its automatic variables, by name.
+    pub(crate) fn assigns_outside(&self) -> bool {
+        self.exprs().any(|expr| matches!(expr, Expr::Assembly(_)))
+            || self.assigned().any(|lvalue| self.declares_static() || !self.is_own(lvalue))
+    }
+
+    /// Whether an lvalue is a part of a parameter or of a local variable.
+    fn is_own(&self, lvalue: ExprRef) -> bool {
+        match *self.ast().expr(lvalue) {
+            Expr::Ident(name) => !self.is_at_file_scope(name, self.ast().expr_range(lvalue)),
+            Expr::Member { object, arrow: false, .. } => self.is_own(object),
+            _ => false,
+        }
+    }
+
     /// The variables that are assigned as a whole or in part, without pointers.
     pub(crate) fn locals(&self) -> Vec<Extent> {
         let lvalues = self.assigned().flat_map(|lvalue| self.alternatives(lvalue));

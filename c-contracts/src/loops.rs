@@ -10,6 +10,7 @@ use crate::clauses::{ASSIGNMENTS, Group, Kind};
 use crate::conditions::{Conditions, Mode};
 use crate::frames::{self, Extent, Frame, Target};
 use crate::inference::Region;
+use crate::reach;
 use crate::tokens;
 use crate::unit::Unit;
 
@@ -169,6 +170,7 @@ fn code<'t>(
         setup: [
             format!("__cpa_loop_begin({});", locals.join(", ")),
             format!("_Bool {entered} = 0; {statics}"),
+            reach::refusal_of_writes(std::slice::from_ref(unit), group.clauses.iter()),
             conditions.declarations(),
             conditions.saves(),
             variant.declarations,

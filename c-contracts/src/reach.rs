@@ -3,9 +3,11 @@
 
 use std::collections::BTreeSet;
 
-use c_syntax::ast::{Expr, Item, Storage};
+use c_syntax::ast::{Declarator, Expr, Item, Param, Storage, TypeSpec};
 
+use crate::clauses::Clause;
 use crate::inference::Region;
+use crate::tokens;
 use crate::unit::Unit;
 
 /// The body of a function.
@@ -98,4 +100,44 @@ fn variables<'t>(unit: &Unit<'t>) -> Vec<(&'t str, Storage)> {
 
 fn declares_variable(unit: &Unit<'_>, name: &str) -> bool {
     variables(unit).iter().any(|variable| variable.0 == name)
+}
+
+/// The functions that a clause calls by name.
+pub(crate) fn callees<'t>(clause: &Clause<'t>) -> Vec<&'t str> {
+    let pairs = clause.operand().windows(2);
+    let calls = pairs.filter(|pair| tokens::is_identifier(&pair[0]) && pair[1].text == "(");
+    calls.map(|pair| pair[0].text).collect()
+}
+
+/// An unsupported statement if one of the clauses calls a function that may write; otherwise nothing.
+pub(crate) fn refusal_of_writes<'c, 't: 'c>(
+    units: &[Unit<'_>],
+    clauses: impl Iterator<Item = &'c Clause<'t>>,
+) -> String {
+    let roots = Vec::from_iter(clauses.flat_map(callees));
+    let reach = Reach::of(units, &roots, None);
+    let may_write = reach.has_indirect_call
+        || reach.bodies.iter().any(|body| body.region.assigns_outside())
+        || reach.undefined.iter().any(|name| takes_writable_pointer(units, name));
+    if may_write {
+        "__cpa_unsupported(\"clause that calls a function which may have side effects\");".into()
+    } else {
+        String::new()
+    }
+}
+
+/// Whether a function other than an intrinsic is declared with a pointer to writable memory.
+fn takes_writable_pointer(units: &[Unit<'_>], name: &str) -> bool {
+    let is_writable = |param: &Param<'_>| {
+        let is_constant = matches!(&param.spec, TypeSpec::Qualified(_, it) if it.constant);
+        !is_constant && matches!(param.declarator, Declarator::Pointer(..) | Declarator::Array(..))
+    };
+    !name.starts_with("__CPROVER_")
+        && units.iter().any(|unit| {
+            unit.functions.iter().filter(|function| function.name == name).any(|function| {
+                let Item::Decl(decl) = &unit.ast.items[function.item] else { return false };
+                let params = decl.items[function.declarator].0.params().unwrap_or_default();
+                params.iter().any(is_writable)
+            })
+        })
 }
