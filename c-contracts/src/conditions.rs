@@ -131,6 +131,23 @@ impl<'u, 't> Conditions<'u, 't> {
         format!("__cpa_frame_push({0}); {checks} __cpa_frame_pop({0});", self.number)
     }
 
+    /// The statements that refuse the fresh pointers so far if the function `is_global` holds of an object.
+    pub(crate) fn refusal_of_globals(&self, is_global: &str) -> String {
+        let refusal =
+            "__cpa_unsupported(\"fresh argument that is a global which the callee uses\");";
+        if self.has_fresh_set {
+            return format!(
+                "__cpa_word __cpa_at = 0; __cpa_next: if (__cpa_at < __cpa_set.count) {{ \
+                 if ({is_global}(__cpa_set.object[__cpa_at])) {refusal} __cpa_at++; goto __cpa_next; }}"
+            );
+        }
+        let check = |at: usize| {
+            let pointer = format!("__cpa_fresh{}_{at}", self.number);
+            format!("if ({pointer} && {is_global}(__CPROVER_POINTER_OBJECT({pointer}))) {refusal}")
+        };
+        (0..self.fresh).map(check).join(" ")
+    }
+
     /// The statements that save the operands of `old` and `loop_entry`.
     pub(crate) fn saves(&self) -> String {
         let save = |(at, (value, offset)): (usize, &(String, usize))| {

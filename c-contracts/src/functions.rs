@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Function contracts. Each use of a function is redirected to a generated one with the same type.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::path::Path;
 
@@ -145,6 +145,36 @@ impl<'t> Contract<'_, 't> {
         Ok(format!("{marker}{storage} {header} {{ {result} {body}{marker}return {returned}; }}"))
     }
 
+    /// Whether a precondition may use `is_fresh`.
+    fn requires_fresh(&self) -> bool {
+        self.group.of(Kind::Requires).any(|it| may_use_is_fresh(self.unit, &it.tokens))
+    }
+
+    /// The globals from which the fresh arguments of `function` must be separate.
+    fn separate_globals(&self, units: &[Unit<'_>], function: &str) -> BTreeSet<String> {
+        if !self.requires_fresh() {
+            return BTreeSet::new();
+        }
+        let params = Vec::from_iter(self.params().filter_map(|it| Some(it.declarator.name()?.0)));
+        reach::used_globals(units, self.unit, function, &self.group.clauses, &params)
+    }
+
+    /// The definition of [`global_test`], if it is needed. No parameter hides a global in it.
+    fn define_global_test(&self, units: &[Unit<'_>], function: &str) -> String {
+        let globals = self.separate_globals(units, function);
+        if globals.is_empty() {
+            return String::new();
+        }
+        let mut tests =
+            globals.iter().map(|name| format!("__cpa_id == __CPROVER_POINTER_OBJECT(&{name})"));
+        format!(
+            "{}static _Bool {}(__CPROVER_size_t __cpa_id) {{ return {}; }}",
+            self.unit.marker(self.declaration.offset),
+            global_test(function),
+            tests.join(" || ")
+        )
+    }
+
     /// The statements that stand for a call of `function`.
     fn replacement(&self, units: &[Unit<'_>], function: &str) -> Result<String, ParseError> {
         let (mut conditions, targets) = (
@@ -153,16 +183,20 @@ impl<'t> Contract<'_, 't> {
         );
         let frame = Frame { unit: self.unit, number: 0, targets: &targets };
         let requires = conditions.statements(self.group.of(Kind::Requires), PRECONDITION);
+        let overlaps = if self.separate_globals(units, function).is_empty() {
+            String::new()
+        } else {
+            conditions.refusal_of_globals(&global_test(function))
+        };
         let ensures = conditions.statements(self.group.of(Kind::Ensures), Mode::Assume);
         let result =
             if self.has_result() { format!("__cpa_havoc({RESULT});") } else { String::new() };
-        let separates =
-            self.group.of(Kind::Requires).any(|it| may_use_is_fresh(self.unit, &it.tokens));
         Ok([
-            if separates { "__cpa_assume_separation();".into() } else { String::new() },
+            if self.requires_fresh() { "__cpa_assume_separation();".into() } else { String::new() },
             reach::refusal_of_writes(units, self.group.clauses.iter()),
             conditions.declarations(),
             requires,
+            overlaps,
             conditions.saves(),
             departures(&Reach::of(units, &[function], None), function),
             frame.evaluate(),
@@ -220,6 +254,11 @@ impl<'t> Contract<'_, 't> {
             self.arguments()?
         ))
     }
+}
+
+/// The name of the function that tells whether an object is a global which `function` uses.
+fn global_test(function: &str) -> String {
+    format!("__cpa_is_global_of_{function}")
 }
 
 /// The statements for the ways in which a replaced call may not return.
@@ -487,6 +526,7 @@ pub(crate) fn apply(
             }
             let generated = generate(units, contract, &used, is_enforced, is_static)
                 .map_err(|error| unit.locate(error))?;
+            let test = contract.define_global_test(units, function);
             let claim = cfa::Contract {
                 function: function.as_str().into(),
                 owner: name.as_str().into(),
@@ -501,6 +541,7 @@ pub(crate) fn apply(
             calls.extend(generated.call.filter(|_| !has_any).map(|call| (at, call)));
             has_any = true;
             let unit = &mut units[at];
+            unit.appendix += &test;
             unit.appendix += &generated.text;
             unit.frame_slots = unit.frame_slots.max(generated.frame_slots);
             if is_static {

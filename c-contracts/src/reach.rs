@@ -141,3 +141,46 @@ fn takes_writable_pointer(units: &[Unit<'_>], name: &str) -> bool {
             })
         })
 }
+
+/// The global variables of the program that a unit can name, and that a function or its contract uses.
+/// `hidden` are the parameters of the contract.
+pub(crate) fn used_globals(
+    units: &[Unit<'_>],
+    unit: &Unit<'_>,
+    function: &str,
+    clauses: &[Clause<'_>],
+    hidden: &[&str],
+) -> BTreeSet<String> {
+    let mut defined = BTreeSet::<String>::new();
+    for other in units {
+        let own = variables(other).into_iter().filter(|variable| variable.1 != Storage::Extern);
+        defined.extend(own.map(|variable| variable.0.to_owned()));
+    }
+    let names = variables(unit).into_iter().map(|variable| variable.0.to_owned());
+    let visible = BTreeSet::from_iter(names.filter(|name| defined.contains(name)));
+    let (mut used, mut roots) = (BTreeSet::<String>::new(), vec![function]);
+    for clause in clauses {
+        roots.extend(callees(clause));
+        for pair in clause.tokens.windows(2) {
+            let name = pair[1].text;
+            let is_member = [".", "->"].contains(&pair[0].text);
+            if !is_member && !hidden.contains(&name) && visible.contains(name) {
+                used.insert(name.to_owned());
+            }
+        }
+    }
+    for Body { region } in Reach::of(units, &roots, None).bodies {
+        let (start, end) = region.range;
+        for (expr, range) in &region.unit.ast.exprs {
+            if let Expr::Ident(name) = *expr
+                && (start..end).contains(&range.0)
+                && visible.contains(name)
+                && !used.contains(name)
+                && region.is_at_file_scope(name, *range)
+            {
+                used.insert(name.to_owned());
+            }
+        }
+    }
+    used
+}
