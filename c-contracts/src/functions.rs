@@ -14,7 +14,7 @@ use crate::clauses::{Group, Kind, RESULT};
 use crate::conditions::{Conditions, Mode, POSTCONDITION, PRECONDITION};
 use crate::frames::{self, Frame};
 use crate::predicates::may_use_is_fresh;
-use crate::reach::{self, Reach};
+use crate::reach::{self, Reach, Sequel};
 use crate::tokens::{self, Tokens};
 use crate::unit::{FunctionName, Unit};
 use crate::{Selection, Use};
@@ -236,6 +236,20 @@ impl<'t> Contract<'_, 't> {
         .join(" "))
     }
 
+    /// The statement that refuses what follows an enforced call whose arguments `is_fresh` has replaced.
+    fn refusal_of_sequel(&self, units: &[Unit<'_>], entry: &str, function: &str) -> String {
+        if !self.requires_fresh() {
+            return String::new();
+        }
+        let refusal = "__cpa_unsupported(\"code after an enforced call whose arguments is_fresh has replaced\");";
+        let marker = self.unit.marker(self.declaration.offset);
+        match reach::sequel(units, entry, function) {
+            Sequel::NoCaller => String::new(),
+            Sequel::Return => format!("{marker}if (__cpa_has_exit_handlers()) {refusal}"),
+            Sequel::Code => format!("{marker}{refusal}"),
+        }
+    }
+
     /// A block that calls a function with any arguments; pointers are invalid.
     fn arbitrary_call(&self, function: &str) -> Result<String, ParseError> {
         let declare = |param: &Param<'t>| {
@@ -279,6 +293,7 @@ struct Generated {
 
 fn generate(
     units: &[Unit<'_>],
+    entry: &str,
     contract: &Contract<'_, '_>,
     used: &Use,
     is_enforced: bool,
@@ -307,6 +322,7 @@ fn generate(
             format!("__cpa_unsupported(\"indirect recursion of '{function}' in another file\");")
         },
         contract.enforcement(units, function)?
+            + &contract.refusal_of_sequel(units, entry, function)
     );
     Ok(Generated {
         text: contract.function(&stand_in(function), is_static, &body)?,
@@ -524,8 +540,9 @@ pub(crate) fn apply(
             if !is_static && std::mem::replace(&mut has_external, true) {
                 continue;
             }
-            let generated = generate(units, contract, &used, is_enforced, is_static)
-                .map_err(|error| unit.locate(error))?;
+            let generated =
+                generate(units, &options.entry, contract, &used, is_enforced, is_static)
+                    .map_err(|error| unit.locate(error))?;
             let test = contract.define_global_test(units, function);
             let claim = cfa::Contract {
                 function: function.as_str().into(),

@@ -3,7 +3,9 @@
 
 use std::collections::BTreeSet;
 
-use c_syntax::ast::{Declarator, Expr, Item, Param, Storage, TypeSpec};
+use c_syntax::ast::{
+    Ast, Declarator, Expr, ExprRef, Item, Param, Stmt, StmtRef, Storage, TypeSpec,
+};
 
 use crate::clauses::Clause;
 use crate::inference::Region;
@@ -12,6 +14,8 @@ use crate::unit::Unit;
 
 /// The body of a function.
 pub(crate) struct Body<'u, 't> {
+    name: &'t str,
+    stmt: StmtRef,
     pub(crate) region: Region<'u, 't>,
 }
 
@@ -77,7 +81,11 @@ fn bodies<'u, 't>(units: &'u [Unit<'t>], name: &str) -> Vec<Body<'u, 't>> {
         for function in unit.functions.iter().filter(|function| function.name == name) {
             if let Item::Function { body, .. } = &unit.ast.items[function.item] {
                 let range = unit.ast.stmt_range(*body);
-                found.push(Body { region: Region { unit, range } });
+                found.push(Body {
+                    name: function.name,
+                    stmt: *body,
+                    region: Region { unit, range },
+                });
             }
         }
     }
@@ -169,7 +177,7 @@ pub(crate) fn used_globals(
             }
         }
     }
-    for Body { region } in Reach::of(units, &roots, None).bodies {
+    for Body { region, .. } in Reach::of(units, &roots, None).bodies {
         let (start, end) = region.range;
         for (expr, range) in &region.unit.ast.exprs {
             if let Expr::Ident(name) = *expr
@@ -183,4 +191,77 @@ pub(crate) fn used_globals(
         }
     }
     used
+}
+
+/// What follows the calls of a function in the executions that start at an entry function.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Sequel {
+    /// No code of the program calls it.
+    NoCaller,
+    /// All callers return at once.
+    Return,
+    /// Other code may follow.
+    Code,
+}
+
+pub(crate) fn sequel(units: &[Unit<'_>], entry: &str, function: &str) -> Sequel {
+    let reach = Reach::of(units, &[entry], Some(function));
+    if reach.has_indirect_call {
+        return Sequel::Code;
+    }
+    let mut result = Sequel::NoCaller;
+    let (mut open, mut seen) = (vec![function], BTreeSet::new());
+    while let Some(callee) = open.pop() {
+        for body in &reach.bodies {
+            let ast = &body.region.unit.ast;
+            let is_use = |expr: &Expr<'_>| matches!(expr, Expr::Ident(name) if *name == callee);
+            let uses = body.region.exprs().filter(|expr| is_use(expr)).count();
+            if uses == 0 {
+                continue;
+            }
+            let last = last_callees(ast, body.stmt);
+            if last.into_iter().filter(|&at| is_use(ast.expr(at))).count() < uses {
+                return Sequel::Code;
+            }
+            result = Sequel::Return;
+            if seen.insert(body.name) {
+                open.push(body.name);
+            }
+        }
+    }
+    result
+}
+
+/// The callees of the calls with which a statement ends, apart from storing or returning a value.
+fn last_callees(ast: &Ast<'_>, at: StmtRef) -> Vec<ExprRef> {
+    let is_trivial = |at: StmtRef| match *ast.stmt(at) {
+        Stmt::Empty | Stmt::Return(None) => true,
+        Stmt::Return(Some(value)) => matches!(ast.expr(value), Expr::Number(_) | Expr::Ident(_)),
+        _ => false,
+    };
+    let value = match ast.stmt(at) {
+        Stmt::Block(inner) => {
+            let last = inner.iter().copied().rfind(|&at| !is_trivial(at));
+            return last.map_or_else(Vec::new, |last| last_callees(ast, last));
+        }
+        Stmt::If(arms, otherwise) => {
+            let branches = arms.iter().map(|arm| arm.1).chain(*otherwise);
+            return branches.flat_map(|branch| last_callees(ast, branch)).collect();
+        }
+        Stmt::Expr(value) | Stmt::Return(Some(value)) => Some(*value),
+        Stmt::Decl(decl) => decl.items.last().and_then(|item| item.1),
+        _ => None,
+    };
+    Vec::from_iter(value.and_then(|value| last_callee(ast, value)))
+}
+
+fn last_callee(ast: &Ast<'_>, at: ExprRef) -> Option<ExprRef> {
+    match *ast.expr(at) {
+        Expr::Call(callee, _) => Some(callee),
+        Expr::Cast(_, value) => last_callee(ast, value),
+        Expr::Assign(None, target, value) if matches!(ast.expr(target), Expr::Ident(_)) => {
+            last_callee(ast, value)
+        }
+        _ => None,
+    }
 }

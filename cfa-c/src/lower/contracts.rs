@@ -19,6 +19,7 @@
 //! | `frame_infer(n)` | adds to a counter; while that is not 0, a write outside the frame is unsupported |
 //! | `frame_may_write(k, p, n)`, `frame_may_free(k, p)` | sets a slot of the frame |
 //! | `may_call("f")`, `may_call_any()` | unsupported if that call could continue in an exit handler or at a `setjmp` |
+//! | `has_exit_handlers()` | whether code may run after `main` has returned |
 //! | `assume(c)`, `require(c)` | an assumption; one that is a precondition. Both are in `restrictions` |
 //! | `assume_contract("f", "c")`, `unsupported("what")`, `stop()` | an assumption; an unsupported edge; no successor |
 
@@ -180,6 +181,10 @@ impl<'a> Lower<'a> {
                 if jumps || is_unknown {
                     self.refuse_replaced_jump(range);
                 }
+            }
+            ("has_exit_handlers", []) => {
+                let has_any = self.has_exit_handlers();
+                return Some(self.constant(has_any.into(), Type::int(self.machine)));
             }
             ("may_call_any", []) => {
                 self.refuse_replaced_exit(range);
