@@ -144,9 +144,12 @@ fn supervise(session: &Arc<Session>) -> Result<i32, Failure> {
     let mut summary = match watch(session, signal) {
         Ok(Reply::Result(summary)) => summary,
         Ok(Reply::Text(text)) => return print(text.trim_end()).map(|()| 0),
-        Err(Failure::Verifier(Error::Panic)) => {
-            let message = panic_message.get().map_or("", String::as_str);
-            eprintln!("Error: internal error: {message}. Please report this bug in cpa-verify.");
+        Err(Failure::Verifier(error @ (Error::Panic | Error::Contradiction(_)))) => {
+            let message = match (&error, panic_message.get()) {
+                (Error::Panic, Some(message)) => format!("{error}: {message}"),
+                _ => error.to_string(),
+            };
+            eprintln!("Error: {message}. Please report this bug in cpa-verify.");
             return print_summary(args, &Summary::unknown(VERSION, "", "internal error"))
                 .map(|()| 3);
         }

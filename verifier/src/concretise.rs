@@ -52,6 +52,11 @@ impl Concretisation<'_> {
         self.execute(cx, Some, Some, true)
     }
 
+    /// From a program with the same edges, if a short execution suffices.
+    pub(crate) fn if_short(&self, cx: &Cx) -> Result<Option<Counterexample>, Stop> {
+        self.execute(cx, Some, Some, false)
+    }
+
     /// Feeds each input of the counterexample to an edge of the original with the same source.
     fn execute<S: Ord>(
         &self,

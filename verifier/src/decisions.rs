@@ -8,6 +8,7 @@
 //! it, or that lies in a function which such code may call.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use cfa::{Fault, NodeId, Op, Program, Property};
 use cfa_analysis::CallGraph;
@@ -17,11 +18,13 @@ use itertools::Itertools;
 use crate::Observer;
 
 pub(crate) struct Decisions<'a> {
-    pub(crate) program: &'a Program,
+    pub(crate) program: &'a Arc<Program>,
     observer: &'a dyn Observer,
     pub(crate) outcomes: BTreeMap<CheckId, Outcome>,
     /// The checks whose targets were reached or proved unreachable.
     settled: BTreeSet<CheckId>,
+    /// The targets that were proved unreachable.
+    pub(crate) proved_targets: BTreeSet<NodeId>,
     /// The interfering constructs and then the unwinding bounds that are not proved unreachable.
     obstacles: Vec<Check>,
     /// The locations that depend on one of them, each with its index.
@@ -33,7 +36,11 @@ pub(crate) struct Decisions<'a> {
 }
 
 impl<'a> Decisions<'a> {
-    pub(crate) fn new(program: &'a Program, checks: &[Check], observer: &'a dyn Observer) -> Self {
+    pub(crate) fn new(
+        program: &'a Arc<Program>,
+        checks: &[Check],
+        observer: &'a dyn Observer,
+    ) -> Self {
         let obstacles = obstacles(program);
         let skipped = |check: &Check| (check.id, Outcome::unknown(Reason::Skipped));
         Self {
@@ -41,6 +48,7 @@ impl<'a> Decisions<'a> {
             observer,
             outcomes: checks.iter().map(skipped).collect(),
             settled: BTreeSet::new(),
+            proved_targets: BTreeSet::new(),
             dependent: dependent(program, &obstacles),
             obstacles,
             withheld: Vec::new(),
@@ -82,6 +90,7 @@ impl<'a> Decisions<'a> {
     /// Records that the targets of `checks` are unreachable.
     pub(crate) fn proved(&mut self, checks: &[&Check], proof: &Outcome) {
         self.settled.extend(checks.iter().map(|check| check.id));
+        self.proved_targets.extend(checks.iter().flat_map(|check| &check.targets));
         let open = self.obstacles.len();
         self.obstacles.retain(|it| checks.iter().all(|check| check.targets != it.targets));
         if self.obstacles.len() < open {

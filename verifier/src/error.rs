@@ -45,6 +45,9 @@ pub enum Error {
     /// Every stage that ended did so by a panic.
     #[error("internal error")]
     Panic,
+    /// A replayed execution reaches the named place, which was proved unreachable.
+    #[error("internal error: an execution contradicts the proof of the check at {0}")]
+    Contradiction(String),
 }
 
 impl Error {

@@ -293,6 +293,14 @@ impl<'a, 'd> Portfolio<'a, 'd> {
     }
 
     fn receive(&mut self, index: usize, event: Event) {
+        // The target may have been proved while its violation was on the way.
+        if let Some(run) = event.violation()
+            && let target = run.end(&self.problem.original)
+            && self.problem.facts.is_unreachable(target)
+        {
+            self.errors.push(self.problem.contradiction(target));
+            self.ending = Some(Ending::Finished);
+        }
         match event {
             Event::Violation(_) if self.ending == Some(Ending::Finished) => {}
             Event::Violation(outcome) => {
@@ -415,7 +423,10 @@ impl<'a, 'd> Portfolio<'a, 'd> {
             Ok(result) => result,
             Err(error) => {
                 runner.report.notes.push(format!("stage {name} failed: {error}"));
-                if !is_finished {
+                if let Error::Contradiction(_) = error {
+                    self.ending = Some(Ending::Finished);
+                    self.errors.push(error);
+                } else if !is_finished {
                     self.errors.push(error);
                 }
                 return self.log(format!("Stage {name} failed"));

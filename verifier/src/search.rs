@@ -179,7 +179,8 @@ impl Run<'_> {
         checks: &mut Vec<&Check>,
     ) -> Result<(Outcome, Ending), Error> {
         let analysed = slice.map_or(program, |slice| &slice.program);
-        let problem = Problem::new(cx, program, analysed, checks, self.verifier.until);
+        let problem =
+            Problem::new(cx, &self.decisions, program, analysed, checks, self.verifier.until);
         let stages = self.schedule.applicable(&features(analysed));
         self.verifier.observer.begins(Activity::Search);
         let mut portfolio =

@@ -8,15 +8,20 @@ use std::time::Duration;
 use cfa::{NodeId, Program};
 use cpa_core::{Check, Counterexample, Cx, Facts};
 
-use crate::Until;
 use crate::concretise::Concretisation;
+use crate::decisions::Decisions;
 use crate::run::targets;
 use crate::search::is_limitation;
+use crate::{Error, Until};
 
 /// Default timeout for reproducing a slice's counterexample on the original program.
 const CONCRETISATION_TIMEOUT: Duration = Duration::from_secs(60);
 
 pub(crate) struct Problem {
+    /// The program with all its guards, also the proved ones.
+    complete: Arc<Program>,
+    /// Its targets that were proved unreachable before this search.
+    proved: BTreeSet<NodeId>,
     /// The program before slicing.
     pub(super) original: Arc<Program>,
     /// The program to analyse: the original, or a slice with the same locations and edges.
@@ -30,12 +35,15 @@ pub(crate) struct Problem {
 impl Problem {
     pub(crate) fn new(
         cx: &Cx,
+        decisions: &Decisions<'_>,
         original: &Arc<Program>,
         program: &Arc<Program>,
         checks: &[&Check],
         until: Until,
     ) -> Self {
         Self {
+            complete: Arc::clone(decisions.program),
+            proved: decisions.proved_targets.clone(),
             original: Arc::clone(original),
             program: Arc::clone(program),
             checks: checks.iter().copied().cloned().collect(),
@@ -58,9 +66,38 @@ impl Problem {
         }
         let mut targets = self.facts.open();
         targets.insert(run.end(analysed));
-        let time = self.concretisation_time.min(cx.remaining().unwrap_or(Duration::MAX) / 4);
         let found = Concretisation { from: analysed, run, to: &self.original, targets: &targets };
-        found.of_slice(&cx.share(time)).ok().flatten()
+        found.of_slice(&cx.share(self.time_to_concretise(cx))).ok().flatten()
+    }
+
+    /// Executes the complete program on the inputs of a counterexample of `analysed`. It is an error
+    /// if that reaches a target which is proved unreachable.
+    pub(super) fn test_proofs(
+        &self,
+        cx: &Cx,
+        analysed: &Program,
+        run: &Counterexample,
+    ) -> Result<(), Error> {
+        let searched = self.checks.iter().flat_map(|check| &check.targets).copied();
+        let mut targets = self.proved.clone();
+        targets.extend(searched.filter(|&target| self.facts.is_unreachable(target)));
+        if targets.is_empty() {
+            return Ok(());
+        }
+        let rerun = Concretisation { from: analysed, run, to: &self.complete, targets: &targets };
+        match rerun.if_short(&cx.share(self.time_to_concretise(cx))) {
+            Ok(Some(found)) => Err(self.contradiction(found.end(&self.complete))),
+            Ok(None) | Err(_) => Ok(()),
+        }
+    }
+
+    /// The error for an execution that reaches a proved target.
+    pub(super) fn contradiction(&self, target: NodeId) -> Error {
+        Error::Contradiction(self.complete.place(target).to_string())
+    }
+
+    fn time_to_concretise(&self, cx: &Cx) -> Duration {
+        self.concretisation_time.min(cx.remaining().unwrap_or(Duration::MAX) / 4)
     }
 
     /// The open targets that are still of interest once `target` is reached, and the others.
@@ -73,5 +110,36 @@ impl Problem {
         }
         let wanted = targets(&rest);
         self.facts.open().into_iter().partition(|target| wanted.contains(target))
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use cfa::{Property, Source};
+    use cpa_core::Outcome;
+
+    use super::*;
+
+    /// Calls the only check of a program proved, and tests that with the run that has no inputs.
+    fn test_claimed_proof(text: &str) -> Result<(), Error> {
+        let source = Source { name: "a.c".into(), text: text.into() };
+        let program = Arc::new(cfa_c::load(&[source], &Default::default()).unwrap());
+        let checks = Check::all(&program, &Property::default_errors());
+        let mut decisions = Decisions::new(&program, &checks, &());
+        decisions.proved(&[&checks[0]], &Outcome::proof());
+        let cx = Cx::unlimited();
+        let problem = Problem::new(&cx, &decisions, &program, &program, &[], Until::AllDecided);
+        problem.test_proofs(&cx, &program, &Counterexample::default())
+    }
+
+    #[test]
+    fn a_run_that_contradicts_a_proof_is_an_error() {
+        let program = |last: u32| {
+            format!(
+                "int main(void) {{ int i = 0; while (i < 9) i++; if (i == {last}) ERROR: return 1; }}"
+            )
+        };
+        assert!(matches!(test_claimed_proof(&program(9)), Err(Error::Contradiction(_))));
+        assert!(test_claimed_proof(&program(8)).is_ok());
     }
 }

@@ -12,8 +12,8 @@ use std::time::{Duration, Instant};
 
 use cfa::Program;
 use cpa_core::{
-    Budget, CancelToken, Convergence, Cx, Engine, Invariants, Outcome, Progress, Reason, Stop,
-    Verdict,
+    Budget, CancelToken, Convergence, Counterexample, Cx, Engine, Invariants, Outcome, Progress,
+    Reason, Stop, Verdict,
 };
 use invgen::SpareCore;
 use smt::solver::ThreadClock;
@@ -39,6 +39,21 @@ pub(super) enum Event {
     /// The last event: the report, and the invariants of a proof. A violation in it is confirmed
     /// and leaves no target of interest.
     Ended(Result<(StageReport, Invariants), Error>),
+}
+
+impl Event {
+    /// The confirmed counterexample that it reports, if any.
+    pub(super) fn violation(&self) -> Option<&Counterexample> {
+        let outcome = match self {
+            Event::Violation(outcome) => outcome,
+            Event::Ended(Ok((report, _))) => report.outcome.as_ref()?,
+            Event::Spurious | Event::Ended(Err(_)) => return None,
+        };
+        match outcome.verdict() {
+            Verdict::False(run) => Some(run),
+            Verdict::True | Verdict::Unknown(_) => None,
+        }
+    }
 }
 
 /// What a stage shares with the scheduler while it runs. Neither takes a lock for it.
@@ -163,6 +178,7 @@ impl Worker {
         });
         let outcome = loop {
             let outcome = engine.run(cx);
+            self.test_proofs(cx, &outcome)?;
             if let ControlFlow::Break(outcome) = self.publish(cx, outcome) {
                 break outcome;
             }
@@ -184,6 +200,15 @@ impl Worker {
             cpu_time: thread_time(),
         };
         Ok((report, invariants))
+    }
+
+    /// Fails if the inputs of a violation contradict a proof.
+    fn test_proofs(&self, cx: &Cx, outcome: &Outcome) -> Result<(), Error> {
+        let Verdict::False(run) = outcome.verdict() else { return Ok(()) };
+        self.signals.is_confirming.store(true, Relaxed);
+        let result = self.problem.test_proofs(cx, self.program(), run);
+        self.signals.is_confirming.store(false, Relaxed);
+        result
     }
 
     /// Confirms and reports a violation, and drops its targets. Breaks with the outcome of the stage
