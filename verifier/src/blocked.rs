@@ -11,20 +11,72 @@ use itertools::Itertools;
 use crate::search::Run;
 
 impl Run<'_> {
-    /// Withdraws the proofs of the dead checks that a violated or undecided check cuts off.
-    pub(crate) fn block(&mut self, checks: &[Check]) {
-        let (program, Some(feasible)) = (self.decisions.program, &self.feasible) else { return };
-        let outcomes = &self.decisions.outcomes;
-        let (proved, open): (Vec<_>, Vec<_>) =
-            checks.iter().partition(|check| *outcomes[&check.id].verdict() == Verdict::True);
-        let blockers = cut_off(program, feasible, &open);
-        for check in proved.into_iter().filter(|check| self.unreachable.contains(&check.id)) {
-            if let Some(blocker) = check.tests.iter().find_map(|test| blockers.get(test)) {
+    /// Withdraws the proofs that an open check blocks, and restores those that it no longer does.
+    /// It follows each pass of abstract interpretation, since a run may be abandoned at any time.
+    pub(crate) fn block(&mut self) {
+        let (program, checks) = (self.decisions.program, self.decisions.checks);
+        let (proved, open): (Vec<&Check>, Vec<&Check>) = checks.iter().partition(|check| {
+            *self.decisions.outcomes[&check.id].verdict() == Verdict::True
+                || self.decisions.blocked.contains_key(&check.id)
+        });
+        let dead = match &self.feasible {
+            Some(feasible) => cut_off(program, feasible, &open),
+            None => BTreeMap::new(),
+        };
+        for check in proved {
+            let mut blocker = None;
+            if self.unreachable.contains(&check.id) {
+                blocker = check.tests.iter().find_map(|test| dead.get(test).copied());
+            }
+            if let Some(blocker) = blocker {
+                let proof = &self.decisions.outcomes[&check.id];
+                self.decisions.blocked.entry(check.id).or_insert_with(|| proof.clone());
                 let place = program.location(blocker.span).to_string();
                 self.decisions.report(&[check], &Outcome::unknown(Reason::Blocked(place)));
+            } else if let Some(proof) = self.decisions.blocked.remove(&check.id) {
+                self.decisions.report(&[check], &proof);
             }
         }
     }
+}
+
+/// The locations at which executions would go on if they passed one of the `open` checks that may
+/// end them, each with that check.
+fn continuations<'c>(
+    program: &Program,
+    feasible: &Feasible,
+    open: &[&'c Check],
+) -> Vec<(NodeId, &'c Check)> {
+    let (mut found, mut by_target) = (Vec::new(), BTreeMap::new());
+    for &check in open {
+        for &target in check.targets.iter().filter(|&&target| feasible.reaches(program, target)) {
+            by_target.insert(target, check);
+            if let CheckKind::Call(_) = check.kind {
+                let next = past_assertion(program, feasible, check);
+                found.extend(next.into_iter().map(|node| (node, check)));
+            }
+        }
+    }
+    let Some(ir) = &program.uninstrumented else { return found };
+    for (guard, edge) in ir.guards.iter().filter(|(guard, _)| guard.is_fatal) {
+        let Some(&check) = guard.target.and_then(|target| by_target.get(&target)) else { continue };
+        let checked = ir.module.graph.edges.get(*edge);
+        let next = checked.and_then(|edge| ir.nodes[edge.dst.index()]);
+        let exits = guard.node.into_iter().flat_map(|test| dead_exits(program, feasible, test));
+        found.extend(next.into_iter().chain(exits).map(|node| (node, check)));
+    }
+    found
+}
+
+/// The locations that follow an assertion if it holds, and the dead exits of the loop around it.
+fn past_assertion(program: &Program, feasible: &Feasible, check: &Check) -> BTreeSet<NodeId> {
+    let mut found = BTreeSet::new();
+    for &test in check.tests.iter().filter(|&&test| feasible.reaches(program, test)) {
+        let next = program.node(test).leaving.iter().map(|&edge| program.edge(edge).dst);
+        found.extend(next.filter(|node| !check.tests.contains(node)));
+        found.extend(dead_exits(program, feasible, test));
+    }
+    found
 }
 
 /// The dead locations that follow one of the `open` checks, each with that check.
@@ -33,25 +85,7 @@ fn cut_off<'c>(
     feasible: &Feasible,
     open: &[&'c Check],
 ) -> BTreeMap<NodeId, &'c Check> {
-    let mut found = BTreeMap::new();
-    let Some(ir) = &program.uninstrumented else { return found };
-    let is_fatal =
-        |check: &Check| matches!(check.kind, CheckKind::Fault(fault) if fault.is_fatal());
-    let mut by_target = BTreeMap::new();
-    for &check in open.iter().filter(|check| is_fatal(check)) {
-        by_target.extend(check.targets.iter().map(|&target| (target, check)));
-    }
-    let mut waiting = Vec::new();
-    for (guard, edge) in &ir.guards {
-        let Some(target) = guard.target.filter(|&it| feasible.reaches(program, it)) else {
-            continue;
-        };
-        let Some(&check) = by_target.get(&target) else { continue };
-        let checked = ir.module.graph.edges.get(*edge);
-        let next = checked.and_then(|edge| ir.nodes[edge.dst.index()]);
-        let exits = guard.node.into_iter().flat_map(|test| dead_exits(program, feasible, test));
-        waiting.extend(next.into_iter().chain(exits).map(|node| (node, check)));
-    }
+    let (mut found, mut waiting) = (BTreeMap::new(), continuations(program, feasible, open));
     let returns = program.edges.iter().filter_map(|edge| match edge.op {
         Op::Call { callee, .. } if feasible.reaches(program, edge.src) => {
             Some((program.func(callee).body?.exit, edge.dst))

@@ -19,6 +19,7 @@ use crate::Observer;
 
 pub(crate) struct Decisions<'a> {
     pub(crate) program: &'a Arc<Program>,
+    pub(crate) checks: &'a [Check],
     observer: &'a dyn Observer,
     pub(crate) outcomes: BTreeMap<CheckId, Outcome>,
     /// The checks whose targets were reached or proved unreachable.
@@ -31,6 +32,8 @@ pub(crate) struct Decisions<'a> {
     dependent: BTreeMap<NodeId, usize>,
     /// The proofs that were not reported because of them.
     withheld: Vec<(Check, Outcome)>,
+    /// The proofs that are withdrawn while an open check blocks them.
+    pub(crate) blocked: BTreeMap<CheckId, Outcome>,
     /// The first unsupported construct that an execution has reached.
     pub(crate) obstacle: Option<Reason>,
 }
@@ -38,13 +41,14 @@ pub(crate) struct Decisions<'a> {
 impl<'a> Decisions<'a> {
     pub(crate) fn new(
         program: &'a Arc<Program>,
-        checks: &[Check],
+        checks: &'a [Check],
         observer: &'a dyn Observer,
     ) -> Self {
         let obstacles = obstacles(program);
         let skipped = |check: &Check| (check.id, Outcome::unknown(Reason::Skipped));
         Self {
             program,
+            checks,
             observer,
             outcomes: checks.iter().map(skipped).collect(),
             settled: BTreeSet::new(),
@@ -52,6 +56,7 @@ impl<'a> Decisions<'a> {
             dependent: dependent(program, &obstacles),
             obstacles,
             withheld: Vec::new(),
+            blocked: BTreeMap::new(),
             obstacle: None,
         }
     }

@@ -173,7 +173,6 @@ impl Run<'_> {
             }
             result.map(|()| passes)
         })?;
-        self.feasible.clone_from(&feasible);
         if self.is_finished(&open) {
             if let [report] = &mut self.searches[..] {
                 report.invariants = self.verifier.numerical_invariants(cx, program);
@@ -306,6 +305,8 @@ impl Run<'_> {
         passes.completed += 1;
         passes.is_over |= passes.completed == PASSES;
         self.settle(program, &mut passes.open, &findings);
+        self.feasible = Some(findings.feasible.clone());
+        self.block();
         passes.feasible = Some(findings.feasible);
         passes.hints = Some(findings.hints).filter(|_| passes.completed >= MAIN_PASSES);
         true

@@ -97,7 +97,7 @@ impl Verifier {
         } else {
             run.decide(&cx, program, &all)?;
         }
-        run.block(checks);
+        run.block();
         let Run {
             decisions: Decisions { outcomes, .. },
             mut searches,
