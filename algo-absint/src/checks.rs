@@ -292,6 +292,10 @@ impl<'c> State<'c> {
         if !is_inside && pointee.has_objects() {
             alarms.raise(bounds_fault, cause(Cause::Range), self.position(&pointer, bytes));
         }
+        if pointee.flags.contains(Flags::NUMBER) && alarms.is_guarded(Fault::UnknownPointer) {
+            // It may be the address of memory outside the program, so execution goes on.
+            return Ok(pointer);
+        }
         let mut removed = Flags::NO_OBJECT | Flags::DEAD;
         removed.set(Flags::CONSTANT, write);
         let least_end =

@@ -221,10 +221,24 @@ impl State<'_> {
         }
     }
 
+    /// Whether a number that is added to an address may be its distance from another object. The
+    /// computation of such a distance exposes the object, and has no bounds.
+    fn may_change_object(&self, address: &Value, number: Form) -> bool {
+        let far = 1 << (address.ty.bits - 2);
+        let targets = self.referent(address).pointee.targets;
+        !targets.is_all
+            && targets.intersects(&self.exposed)
+            && !self
+                .constraints
+                .is_within(&self.signed(number, address.ty), Interval::new(-far, far))
+    }
+
     fn binary(&mut self, op: BinOp, left: Value, right: Value) -> Value {
         let ty = left.ty;
         match (op, left.base, right.base) {
             (_, Base::None, Base::None) => {}
+            (_, _, Base::None) if self.may_change_object(&left, right.form) => {}
+            (_, Base::None, _) if self.may_change_object(&right, left.form) => {}
             (BinOp::Add, _, Base::None) => {
                 return self.displaced(left, Some(self.signed(right.form, ty)));
             }

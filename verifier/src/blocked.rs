@@ -1,13 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Code that is dead only because every execution that leads to it fails a check on the way.
+//! Proofs that an open check blocks: of code that is dead only because every execution that leads to
+//! it fails that check, and by searches that have not seen the effect of an access on the way.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use algo_absint::Feasible;
-use cfa::{NodeId, Op, Program};
+use cfa::{Fault, NodeId, Op, Operands, Program};
 use cpa_core::{Check, CheckKind, Outcome, Reason, Verdict};
 use itertools::Itertools;
 
+use crate::AlarmCause;
+use crate::decisions::following;
 use crate::search::Run;
 
 impl Run<'_> {
@@ -23,11 +26,20 @@ impl Run<'_> {
             Some(feasible) => cut_off(program, feasible, &open),
             None => BTreeMap::new(),
         };
+        let accesses = self.unknown_accesses(&open);
+        let after_access = following(program, &accesses);
+        // Abstract interpretation and local proofs have no stages, and allow for such accesses.
+        let unstaged = self.searches.iter().filter(|search| search.stages.is_empty());
+        let proofs = unstaged.filter(|search| search.found_by.is_some());
+        let unaffected: BTreeSet<NodeId> =
+            proofs.flat_map(|search| &search.targets).copied().collect();
         for check in proved {
-            let mut blocker = None;
-            if self.unreachable.contains(&check.id) {
-                blocker = check.tests.iter().find_map(|test| dead.get(test).copied());
-            }
+            let blocker = if self.unreachable.contains(&check.id) {
+                check.tests.iter().find_map(|test| dead.get(test).copied())
+            } else {
+                let mut searched = check.targets.iter().filter(|node| !unaffected.contains(*node));
+                searched.find_map(|node| after_access.get(node)).map(|&index| &accesses[index])
+            };
             if let Some(blocker) = blocker {
                 let proof = &self.decisions.outcomes[&check.id];
                 self.decisions.blocked.entry(check.id).or_insert_with(|| proof.clone());
@@ -37,6 +49,34 @@ impl Run<'_> {
                 self.decisions.report(&[check], &proof);
             }
         }
+    }
+
+    /// The `open` checks of accesses whose object may be unknown. A search ignores what they do to
+    /// other objects.
+    fn unknown_accesses(&self, open: &[&Check]) -> Vec<Check> {
+        let guards = self.decisions.program.guards.iter();
+        let of_accesses = guards.filter(|guard| matches!(guard.operands, Operands::Access { .. }));
+        let targets: BTreeSet<NodeId> = of_accesses.filter_map(|guard| guard.target).collect();
+        let is_unknown = |check: &Check| {
+            let cause = self.alarms.get(&check.id).map(|alarm| alarm.cause);
+            match (&check.kind, self.decisions.outcomes[&check.id].verdict()) {
+                (CheckKind::Fault(Fault::UnknownPointer), _) => {
+                    self.decisions.is_settled(check) || !matches!(cause, Some(AlarmCause::Null))
+                }
+                // The address depends on where objects are placed.
+                (
+                    CheckKind::Fault(Fault::OutOfBoundsWrite),
+                    Verdict::Unknown(Reason::Unconfirmed(_)),
+                ) => matches!(cause, Some(AlarmCause::UnknownObject)),
+                _ => false,
+            }
+        };
+        let is_access = |check: &Check| check.targets.iter().any(|node| targets.contains(node));
+        open.iter()
+            .copied()
+            .filter(|check| is_access(check) && is_unknown(check))
+            .cloned()
+            .collect()
     }
 }
 

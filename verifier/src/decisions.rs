@@ -165,10 +165,17 @@ fn callable_from_outside(program: &Program) -> impl Iterator<Item = NodeId> {
 /// The locations that depend on one of the `obstacles`, each with the index of the first: those with
 /// an interprocedural path from its test, and those that a thread or handler may execute.
 fn dependent(program: &Program, obstacles: &[Check]) -> BTreeMap<NodeId, usize> {
-    let mut found = BTreeMap::new();
+    let mut found = following(program, obstacles);
     if obstacles.first().is_some_and(|first| !is_bound(first)) {
         found.extend(callable_from_outside(program).map(|node| (node, 0)));
     }
+    found
+}
+
+/// The locations with an interprocedural path from a test of one of the `obstacles`, each with the
+/// index of the first.
+pub(crate) fn following(program: &Program, obstacles: &[Check]) -> BTreeMap<NodeId, usize> {
+    let mut found = BTreeMap::new();
     if obstacles.is_empty() {
         return found;
     }
