@@ -132,6 +132,11 @@ impl Ledger {
                 Verdict::Unknown(why @ Reason::Blocked(_)) => {
                     Status::Blocked(self.doubt(check, why))
                 }
+                Verdict::Unknown(why @ Reason::Unsupported { construct, .. })
+                    if construct.may_interfere() && check.kind.limitation().is_none() =>
+                {
+                    Status::Blocked(self.doubt(check, why))
+                }
                 Verdict::Unknown(why) => Status::Unknown(self.doubt(check, why)),
             },
         });

@@ -45,7 +45,7 @@ pub enum Status {
     Unreachable,
     /// No execution within the unwinding bounds violates it; the reason names a loop.
     Bounded(Doubt),
-    /// Only the failure of another check cuts it off; the reason names that check.
+    /// Another check or a thread keeps it from being decided; the reason names the place.
     Blocked(Doubt),
     /// It is undecided.
     Unknown(Doubt),

@@ -2,8 +2,8 @@
 // run: 
 // run: --undefined-functions skip
 // output: 'pthread_create'
-// output: unknown [out-of-bounds-write] `table[index]`
-// output: unknown [out-of-bounds-read] `table[position]`
+// output: blocked [out-of-bounds-write] `table[index]`
+// output: blocked [out-of-bounds-read] `table[position]`
 int table[4];
 unsigned position;
 static void set(unsigned index) { table[index] = 1; }
