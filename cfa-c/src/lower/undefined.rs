@@ -4,6 +4,7 @@
 use c_libc::names::{self, is_side_effect_free};
 use c_libc::{format_of, may_be_written, may_use_percent_n};
 use c_sema::qualification::Qualifications;
+use cfa::ids::{ExprId, FuncId};
 use cfa::ir::{HavocOrigin, Op};
 use cfa::{Construct, UndefinedFunctions};
 use itertools::Itertools;
@@ -95,6 +96,7 @@ impl<'a> Lower<'a> {
                 construct = Construct::Interfering(construct.into());
             }
             self.unsupported(construct, range);
+            self.call_back(values, range);
         } else if in_library {
             self.unmodelled_effects(name, side_effect_free, range);
         } else if !side_effect_free {
@@ -110,6 +112,7 @@ impl<'a> Lower<'a> {
                     args.iter().zip(values).map(|(arg, value)| self.with_array_type(*arg, value));
                 let values = Vec::from_iter(values);
                 self.side_effects(OpaqueCode::Function(name.into()), &values, &read_only, range);
+                self.call_back(&values, range);
             }
         }
         if ret == Type::Void {
@@ -140,6 +143,42 @@ impl<'a> Lower<'a> {
             return self.truth_of(var, ret);
         }
         self.read(var, &ret)
+    }
+
+    /// May call each function of the program that is among `values`, with any arguments, so that its
+    /// checks are listed. It follows the unsupported call to which they are passed.
+    fn call_back(&mut self, values: &[Val], range: Range) {
+        for value in values {
+            let Val::Int(pointer, Type::Pointer(target)) = value else { continue };
+            let Type::Function(ty) = &**target else { continue };
+            for at in 0..self.funcs.len() {
+                let func = &self.funcs[at];
+                let is_users = func.body.is_some() && (func.span.file as usize) < self.library;
+                let fits = ty.unspecified || ty.params.len() == self.signatures[at].params.len();
+                if is_users && fits && self.preanalysis.is_function_taken(&func.name) {
+                    self.call_back_if_equal(*pointer, FuncId::new(at), range);
+                }
+            }
+        }
+    }
+
+    /// May call `func` with any arguments, if `pointer` is its address.
+    fn call_back_if_equal(&mut self, pointer: ExprId, func: FuncId, range: Range) {
+        let address = self.function_address(func);
+        let is_equal = self.exprs.cmp(cfa::CmpOp::Eq, pointer, address);
+        if self.exprs.as_const(is_equal) == Some(0) {
+            return;
+        }
+        let origin = HavocOrigin::Unmodelled { what: "call by a function without a body".into() };
+        let choice = self.any_integer(origin.clone(), cfa::IntTy::INT, range);
+        let is_chosen = self.exprs.equals(choice, 0);
+        let cond = self.exprs.and(is_equal, is_chosen);
+        let params = self.signatures[func.index()].params.clone();
+        self.when(cond, range, |lower| {
+            let values = params.iter().map(|ty| lower.any_value(origin.clone(), ty, range));
+            let values = Vec::from_iter(values);
+            lower.call_values(func, values, range);
+        });
     }
 
     /// Whether an argument is a pointer cast to a non-pointer type.
