@@ -5,7 +5,7 @@
 
 use std::rc::Rc;
 
-use cfa::{FuncId, Op, Scope, Span, VarId};
+use cfa::{FuncId, Op, Span, VarId};
 use cpa_core::Stop;
 use indexmap::IndexMap;
 use rustc_hash::{FxBuildHasher, FxHashMap};
@@ -238,6 +238,7 @@ impl<'c> Pass<'c> {
         }
         if writes.frees {
             state.end_lifetimes(&Targets::ALL, Flags::FREED);
+            self.context.hints.borrow_mut().closes_standard_stream |= self.functions.closes_streams;
         }
         let value = self.context.module.funcs[func.index()].ret.map(|ret| state.foreign_value(ret));
         Return { state, value }
@@ -348,13 +349,14 @@ impl<'c> Pass<'c> {
             (self.summaries.first_assumed.take(), self.summaries.active.len());
         let result = self.recursion(func, candidate, pinned);
         self.summaries.active.truncate(depth);
-        let (own_log, own_comparisons): (Log<'c>, Comparisons) =
+        let (mut own_log, own_comparisons): (Log<'c>, Comparisons) =
             (std::mem::replace(&mut self.log, log), context.comparisons.replace(comparisons));
         context.footprint.replace(footprint);
         context.pinned.set(pinned);
         let assumes = self.summaries.first_assumed.filter(|&first| first < depth);
         self.summaries.first_assumed = outer_assumed.into_iter().chain(assumes).min();
         let mut summary = result?;
+        own_log.states.iter_mut().for_each(|(_, state)| summary.restrict(state));
         candidate.learn(&own_comparisons);
         self.summaries.count += 1;
         (summary.number, summary.log, summary.assumes) =
@@ -394,8 +396,6 @@ impl<'c> Pass<'c> {
                 self.summaries.active.pop().expect("it was pushed");
             let before = footprint.clone();
             footprint.add(&context.footprint.take());
-            let is_over = |object: &u32| self.is_dead_local(*object);
-            footprint.objects.retain(|object, _| !is_over(object));
             if !is_reentered {
                 return Ok(Summary::new(entry, first_local, exits, footprint));
             }
@@ -432,14 +432,5 @@ impl<'c> Pass<'c> {
                 return Ok(Summary::new(entry, first_local, exits, footprint));
             }
         }
-    }
-
-    /// Whether an object is a local of the function that is being summarised, or of one of its callees.
-    fn is_dead_local(&self, object: u32) -> bool {
-        let module = self.context.module;
-        let Some(Scope::Local(owner)) = self.context.declared(object).map(|it| it.scope) else {
-            return false;
-        };
-        self.calls.iter().all(|&call| module.func_of(call) != owner)
     }
 }

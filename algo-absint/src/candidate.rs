@@ -45,9 +45,7 @@ impl<'c> Candidate<'c> {
     pub(crate) fn new(mut seed: State<'c>, first_own: Symbol, delay: u32) -> Self {
         // These facts are not generalised, so they must not mention own symbols.
         Rc::make_mut(&mut seed.views).retain(|view| first_own > 0 && view.is_older(first_own));
-        Rc::make_mut(&mut seed.operations).retain(|it| {
-            it.operands.iter().chain([&it.result]).all(|form| form.is_older(first_own))
-        });
+        Rc::make_mut(&mut seed.operations).retain(|operation| operation.is_older(first_own));
         Self {
             state: seed.clone(),
             first_own,

@@ -18,7 +18,7 @@ use crate::value::{Base, Flags, Value};
 /// The most symbols in a value, and their greatest coefficient.
 pub(crate) const MAX_TERMS: usize = 3;
 const MAX_COEFFICIENT: i32 = 1 << 24;
-/// The most operations that a state remembers.
+/// The most operations that a state remembers from one iteration of a loop.
 const MAX_OPERATIONS: usize = 12;
 /// The values of larger expressions are memoised, and their conditions do not split states.
 pub(crate) const LARGE_EXPRESSION: u32 = 200;
@@ -35,6 +35,11 @@ pub(crate) fn quadrants(range: Interval, ty: IntTy) -> Option<RangeInclusive<i12
 fn shifted_into(form: &Form, range: Interval, ty: IntTy) -> Option<Form> {
     let (first, last) = quadrants(range, ty)?.into_inner();
     (first == last).then(|| form.shifted(-(first << ty.bits)))
+}
+
+/// The power of two modulo which a form is constant, also after its reduction into a type.
+pub(crate) fn preserved_stride(form: &Form, ty: IntTy) -> i128 {
+    1 << form.content().trailing_zeros().min(8).min(ty.bits - 1)
 }
 
 type Memo = FxHashMap<ExprId, Value>;
@@ -311,8 +316,7 @@ impl State<'_> {
 
     /// A symbol for the value of a form in a type, which the variables with that form adopt.
     fn reduced(&mut self, form: Form, range: Interval, ty: IntTy) -> Form {
-        // The multiples of a power of two remain such.
-        let stride = 1 << form.content().trailing_zeros().min(8).min(ty.bits - 1);
+        let stride = preserved_stride(&form, ty);
         let residue = form.constant.rem_euclid(stride);
         let Interval { low, high } = range.wrap(ty) - Interval::constant(residue);
         let indices = Interval::new(num_integer::div_ceil(low, stride), high.div_euclid(stride));
@@ -352,9 +356,12 @@ impl State<'_> {
         }
         let result = self.unknown(range);
         if result.as_constant().is_none() {
-            let operations = Rc::make_mut(&mut self.operations);
-            if operations.len() == MAX_OPERATIONS {
-                operations.remove(0);
+            // Those of an enclosing loop's invariant stay, so that the iteration preserves it.
+            let (pinned, operations) =
+                (self.context.pinned.get(), Rc::make_mut(&mut self.operations));
+            let kept = operations.iter().take_while(|operation| operation.is_older(pinned)).count();
+            if operations.len() - kept >= MAX_OPERATIONS {
+                operations.remove(kept);
             }
             operations.push(Operation { op, ty, operands, result });
         }

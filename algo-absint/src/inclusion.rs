@@ -93,6 +93,8 @@ impl Matching<'_, '_> {
             view.is_older(self.first_own) && self.specific.views.iter().any(|it| it.is_same(view))
         };
         require(general.views.iter().all(has_view))?;
+        let operations = &self.specific.operations;
+        require(general.operations.iter().all(|operation| operations.contains(operation)))?;
         for (base, ours) in general.referents.iter().take_while(|entry| entry.0 < self.first_own) {
             require(self.specific.referents.get(*base)?.pointee.leq(&ours.pointee))?;
         }

@@ -228,6 +228,10 @@ impl<'c> Pass<'c> {
                 .iter()
                 .for_each(|&object| _ = state.memory.remove(object));
         }
+        // No caller can see these objects: a function that declares any is not recursive.
+        for object in &self.functions.locals[func.index()] {
+            self.context.footprint.borrow_mut().objects.swap_remove(object);
+        }
         Ok(exits)
     }
 
@@ -314,8 +318,11 @@ impl<'c> Pass<'c> {
         if self.watched.nodes.contains(&block.node) {
             self.log.states.extend(states.iter().map(|state| (block.node, state.clone())));
         }
-        let logs_bounds = self.watched.functions.contains(&module.graph.func(block.node));
-        if logs_bounds && (position == 0 || block.loop_end.is_some()) {
+        let func = module.graph.func(block.node);
+        let logs_bounds = self.watched.functions.contains(&func);
+        // The entry function's first block follows those that initialise the program.
+        let is_entry = module.funcs[func.index()].body.is_some_and(|body| body.entry == block.node);
+        if logs_bounds && (is_entry || block.loop_end.is_some()) {
             for state in &states {
                 self.log.add_bounds(Point::At(block.node), &state.bounds(None));
             }

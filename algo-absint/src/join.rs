@@ -87,7 +87,7 @@ pub(crate) struct Joined<'c> {
 }
 
 impl<'c> State<'c> {
-    /// An upper bound of two states whose common symbols have one meaning.
+    /// An upper bound of two states.
     pub(crate) fn join(mut self, mut other: Self) -> Self {
         self.generalise(&mut other, Symbol::MAX, None).state
     }
@@ -207,9 +207,11 @@ impl<'c> Join<'_, 'c> {
         let scopes = (0..self.sides[0].scopes.len()).map(|depth| self.scope(depth)).collect();
         let (memory, views) = (self.memory(), self.views());
         let [a, b] = &self.sides;
-        let is_shared = |form: &Form| form.symbols().all(|symbol| self.is_shared(symbol));
-        let operations =
-            a.operations.iter().filter(|it| it.operands.iter().chain([&it.result]).all(is_shared));
+        // A candidate gives its own symbols new values, so a symbol that both sides have need not
+        // be the result of the same operation on both.
+        let operations = a.operations.iter().filter(|operation| {
+            operation.is_older(self.first_own) && b.operations.contains(operation)
+        });
         State {
             scopes,
             memory,
@@ -592,7 +594,12 @@ impl<'c> Join<'_, 'c> {
         }
         let shared =
             a.zip(b).filter(|entry| entry.0 < self.first_own).filter_map(|(base, [a, b])| {
-                Some((base, Referent { pointee: a?.pointee.join(&b?.pointee), ..*a? }))
+                let (a, b) = (a?, b?);
+                let least_size = a.least_size.zip(b.least_size).map(|(a, b)| a.min(b));
+                Some((
+                    base,
+                    Referent { pointee: a.pointee.join(&b.pointee), size: a.size, least_size },
+                ))
             });
         state.referents = Map(Rc::new(shared.chain(self.referents.iter().cloned()).collect()));
     }

@@ -110,11 +110,18 @@ impl View {
 /// A nonlinear operation whose result has been given a symbol.
 #[derive(Clone, Copy, PartialEq, Debug)]
 pub(crate) struct Operation {
-    /// `None` for the reduction of the first operand into the type.
+    /// `None` for the reduction of the first operand into the type, divided by its preserved stride.
     pub(crate) op: Option<BinOp>,
     pub(crate) ty: IntTy,
     pub(crate) operands: [Form; 2],
     pub(crate) result: Form,
+}
+
+impl Operation {
+    /// Whether all symbols were created before `first`.
+    pub(crate) fn is_older(&self, first: Symbol) -> bool {
+        self.operands.iter().chain([&self.result]).all(|form| form.is_older(first))
+    }
 }
 
 /// What has happened since the entry of the function that is being summarised, and concerns the
@@ -201,7 +208,11 @@ impl<'c> State<'c> {
         0
     }
 
+    /// Gives a variable a value. One that the program never reads is in no state.
     pub(crate) fn assign(&mut self, var: VarId, value: Value) {
+        if !self.context.tables.is_read[var.index()] {
+            return;
+        }
         let (scope, ty) = (self.scope_of(var, true), self.context.module.vars[var.index()].ty);
         self.scopes[scope].insert(var, Value { ty, ..value });
     }

@@ -12,7 +12,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use crate::calls::Return;
 use crate::constraints::Infeasible;
 use crate::contents::{Cell, Contents, Places, Segment};
-use crate::context::Footprint;
+use crate::context::{Footprint, Use};
 use crate::eval::MAX_TERMS;
 use crate::findings::Log;
 use crate::form::{Form, Symbol};
@@ -105,9 +105,6 @@ impl<'c> Summary<'c> {
                 memory.push((*object, Rc::clone(contents)));
                 continue;
             }
-            let ranges = used.iter().flat_map(|used| &used.accessed.0);
-            let is_read =
-                used.is_some_and(|used| used.accessed.0.iter().any(|range| !range.is_empty()));
             let reduced = Contents {
                 cells: contents
                     .cells
@@ -121,15 +118,8 @@ impl<'c> Summary<'c> {
                     .filter(|it| defines_bound(&it.end))
                     .cloned()
                     .collect(),
-                zeros: ranges
-                    .flat_map(|range| {
-                        contents.zeros.iter().filter_map(|it| it.within(range.clone()))
-                    })
-                    .collect(),
                 terminator: contents.terminator.filter(defines_bound),
-                ends_with_zero: contents.ends_with_zero,
-                referenced: if is_read { contents.referenced.clone() } else { Targets::ALL },
-                is_many: contents.is_many,
+                ..accessed_part(contents, used)
             };
             if used.is_some() || !reduced.cells.is_empty() || reduced.bounds().next().is_some() {
                 memory.push((*object, reduced.into()));
@@ -139,6 +129,24 @@ impl<'c> Summary<'c> {
         let bases: FxHashSet<Base> = entry.values().map(|value| value.base).collect();
         entry.referents.retain(|base, _| bases.contains(&Base::Symbol(base)));
         entry.constraints.project(|symbol| needed.contains(&symbol));
+    }
+
+    /// Removes from a state within the function what it has inherited from outside the footprint.
+    /// That holds for the first call, but need not for the others that use the summary.
+    pub(crate) fn restrict(&self, state: &mut State<'c>) {
+        state.scopes[0].retain(|var, _| self.footprint.globals.contains_key(&var));
+        for &(object, _) in self.entry.memory.iter() {
+            let Some(used) = self.footprint.objects.get(&object) else {
+                state.memory.remove(object);
+                continue;
+            };
+            if !used.accessed.is_whole()
+                && let Some(contents) = state.memory.get_mut(object)
+            {
+                *contents = Rc::new(accessed_part(contents, Some(used)));
+            }
+        }
+        state.is_open = true;
     }
 
     /// The states after a call, given the values with which the entry state includes the caller's.
@@ -170,6 +178,30 @@ impl<'c> Summary<'c> {
             Some(Return { state: expansion.state, value })
         };
         self.exits.iter().filter_map(expand).collect()
+    }
+}
+
+/// The facts about the bytes of an object that a function accesses one by one.
+fn accessed_part(contents: &Contents, used: Option<&Use>) -> Contents {
+    let ranges = used.map_or(&[][..], |used| &used.accessed.0);
+    let is_accessed = |cell: &&Cell| {
+        used.is_some_and(|used| {
+            used.accessed.overlaps(cell.offset..cell.offset + cell.value.bytes())
+        })
+    };
+    let mut zeros = Vec::new();
+    for range in ranges {
+        zeros.extend(contents.zeros.iter().filter_map(|zeros| zeros.within(range.clone())));
+    }
+    let is_read = ranges.iter().any(|range| !range.is_empty());
+    Contents {
+        cells: contents.cells.iter().filter(is_accessed).copied().collect(),
+        segments: Vec::new(),
+        zeros,
+        terminator: None,
+        ends_with_zero: contents.ends_with_zero,
+        referenced: if is_read { contents.referenced.clone() } else { Targets::ALL },
+        is_many: contents.is_many,
     }
 }
 
@@ -275,12 +307,11 @@ impl Expansion<'_, '_> {
             state.clobber();
         }
         state.expose(&self.exit.exposed);
-        for &recent in effects.aged.objects() {
-            let older = Targets::from_iter([recent + 1]);
-            state.update_pointees(&Targets::from_iter([recent]), |pointee| {
-                pointee.targets = pointee.targets.union(&older)
-            });
-        }
+        let context = state.context;
+        state.update_pointees(&effects.aged, |pointee| {
+            let aged = pointee.targets.intersection(&effects.aged);
+            pointee.targets = pointee.targets.union(&context.whole_sites(&aged));
+        });
         state.effects.aged = state.effects.aged.union(&effects.aged);
         state.end_lifetimes(&effects.freed, Flags::FREED);
         state.end_lifetimes(&effects.out_of_scope, Flags::OUT_OF_SCOPE);

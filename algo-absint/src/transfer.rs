@@ -97,24 +97,28 @@ impl<'c> Pass<'c> {
     ) -> Result<Value, Infeasible> {
         let pointer = state.evaluate(addr);
         if self.startup.contains(edge) {
-            self.writes_constant |= write
-                && state
-                    .only_object(&pointer)
-                    .is_some_and(|it| state.context.constant(it).is_some());
-            return Ok(self.defined(state, pointer));
+            if write {
+                self.note_write(edge, state, &pointer);
+            }
+            return Ok(pointer);
         }
         state.check_access(pointer, Form::constant(bytes.into()), write, &mut self.recorder(edge))
     }
 
-    /// Notes that the program defines the global object of a pointer, which it initialises.
-    fn defined(&self, state: &mut State<'c>, pointer: Value) -> Value {
+    /// Notes that the program defines the global object of a pointer, if an initialiser writes it.
+    fn note_write(&mut self, edge: usize, state: &mut State<'c>, pointer: &Value) {
+        if !self.startup.contains(edge) {
+            return;
+        }
+        let targets = state.referent(pointer).pointee.targets;
+        self.writes_constant |=
+            targets.objects().iter().any(|&object| self.context.constant(object).is_some());
         if let Base::Declared(object) = pointer.base
             && state.memory.get(object).is_none()
             && !state.is_open
         {
             state.declare(object);
         }
-        pointer
     }
 
     /// The operations that have at most one successor.
@@ -135,10 +139,8 @@ impl<'c> Pass<'c> {
                 state.assign(var, value);
             }
             Op::Zero { addr, size, .. } => {
-                let (mut pointer, size) = (state.evaluate(addr), state.exact_value(size));
-                if self.startup.contains(edge) {
-                    pointer = self.defined(state, pointer);
-                }
+                let (pointer, size) = (state.evaluate(addr), state.exact_value(size));
+                self.note_write(edge, state, &pointer);
                 state.fill(pointer, Value::constant(0, IntTy { bits: 8, signed: false }), size);
             }
             Op::Alloc { var, size, kind, .. } => {
@@ -272,16 +274,15 @@ impl<'c> Pass<'c> {
         match *op {
             ObjectOp::Check(check) => return state.check(check, &mut self.recorder(edge), next),
             ObjectOp::Copy { to, from, size, .. } => {
-                let (mut to, from, size) =
+                let (to, from, size) =
                     (state.evaluate(to), state.evaluate(from), state.exact_value(size));
-                if self.startup.contains(edge) {
-                    to = self.defined(&mut state, to);
-                }
+                self.note_write(edge, &mut state, &to);
                 state.copy(to, from, size);
             }
             ObjectOp::Fill { to, value, size } => {
                 let (to, value, size) =
                     (state.evaluate(to), state.evaluate(value), state.exact_value(size));
+                self.note_write(edge, &mut state, &to);
                 state.fill(to, value, size);
             }
             ObjectOp::Query { var, pointer, query } => {
