@@ -2,12 +2,14 @@
 //! Passes of increasing precision, each of which only adds to the results of the earlier ones.
 
 use std::collections::BTreeMap;
+use std::path::Path;
 use std::sync::Arc;
 
 use cfa::objects::Uninstrumented;
-use cfa::{Fault, FuncId, NodeId, Program};
+use cfa::{Fault, FuncId, NodeId, Program, Span};
 use cpa_core::{Cx, Invariants, Stop};
 use fixedbitset::FixedBitSet;
+use itertools::Itertools;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::blocks::{Body, Functions};
@@ -15,6 +17,8 @@ use crate::bounds::{Bounds, Point};
 use crate::context::{Context, Hints, Tables};
 use crate::findings::{Alarm, Feasible, Findings, Log};
 use crate::iterator::{Pass, Watched};
+use crate::self_check::{Claims, SelfCheck};
+use crate::state::State;
 
 /// The effort of a pass.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -118,11 +122,28 @@ pub const PRECISIONS: [Precision; 9] = [
     },
 ];
 
-/// What a pass has found at the places that are watched.
+/// The answer to a [`Request`].
+#[derive(Default)]
 struct Exports {
     invariants: Invariants,
     bounds: FxHashMap<Point, Bounds>,
+    /// The states at the described nodes, each as its facts.
+    described: Vec<Vec<String>>,
 }
+
+/// What is wanted of a pass besides its proofs.
+#[derive(Clone, Default)]
+struct Request {
+    /// Whether invariants are exported for the loop heads.
+    invariants: bool,
+    /// The functions whose bounds are exported.
+    functions: FxHashSet<FuncId>,
+    /// Some nodes whose states are described, and their place in the source.
+    described: Option<(FxHashSet<NodeId>, Span)>,
+}
+
+/// More states at a place are described by their join.
+const MAX_CASES: usize = 4;
 
 /// The abstract interpretation of one program. At first nothing is proved.
 pub struct Analyser {
@@ -136,6 +157,7 @@ pub struct Analyser {
     hints: Hints,
     findings: Findings,
     steps: u64,
+    self_check: Option<Arc<SelfCheck>>,
 }
 
 impl Analyser {
@@ -152,8 +174,17 @@ impl Analyser {
             hints: Hints::default(),
             findings: Findings::new(&ir),
             steps: 0,
+            self_check: None,
             ir,
         })
+    }
+
+    /// Has each pass tested before its results are used, if the self-check is one of this program.
+    /// A pass that fails ends with [`Stop::Internal`].
+    #[must_use]
+    pub fn checked_by(mut self, self_check: Option<&Arc<SelfCheck>>) -> Self {
+        self.self_check = self_check.filter(|check| check.is_for(&self.ir)).cloned();
+        self
     }
 
     /// What executions can do, by all passes so far.
@@ -176,7 +207,17 @@ impl Analyser {
     /// # Errors
     /// If the budget of `cx` or the steps are exhausted. The results of earlier passes remain.
     pub fn refine(&mut self, cx: &Cx, precision: Precision) -> Result<(), Stop> {
-        self.pass(cx, precision, &Watched::default()).map(drop)
+        let mut request = Request::default();
+        // Exports are tested even if nobody asks for them.
+        if let Some(check) = &self.self_check
+            && precision == WHOLE
+        {
+            request.invariants = true;
+            request
+                .functions
+                .extend(check.points.iter().map(|&node| self.ir.module.graph.func(node)));
+        }
+        self.pass(cx, precision, &request).map(drop)
     }
 
     /// Runs a pass, and returns the bounds of variables that it finds at loop heads.
@@ -184,12 +225,53 @@ impl Analyser {
     /// # Errors
     /// As for [`Analyser::refine`].
     pub fn loop_invariants(&mut self, cx: &Cx) -> Result<Invariants, Stop> {
-        let is_head = |node: &usize| {
-            self.ir.nodes[*node].is_some_and(|image| self.program.loops.is_head(image))
-        };
-        let heads = (0..self.ir.nodes.len()).filter(is_head).map(NodeId::new).collect();
-        let watched = Watched { nodes: heads, ..Watched::default() };
-        Ok(self.pass(cx, Precision { nests_loops: true, ..WHOLE }, &watched)?.invariants)
+        let request = Request { invariants: true, ..Request::default() };
+        Ok(self.pass(cx, Precision { nests_loops: true, ..WHOLE }, &request)?.invariants)
+    }
+
+    /// The states in which executions start a line of the user's source, or at the head of a loop
+    /// on that line. Each is a list of facts in terms of the source; there is none in dead code.
+    /// `file` is the end of a path. `None` if the line has no code that may run.
+    ///
+    /// # Errors
+    /// If the budget of `cx` does not suffice for any pass over the whole program.
+    pub fn states_at(
+        &mut self,
+        cx: &Cx,
+        file: &Path,
+        line: u32,
+    ) -> Result<Option<Vec<Vec<String>>>, Stop> {
+        let Some(described) = self.nodes_at(file, line) else { return Ok(None) };
+        let request = Request { described: Some(described), ..Request::default() };
+        let mut states = self.pass(cx, COARSE, &request)?.described;
+        for precision in [WHOLE, MODES] {
+            let Ok(exports) = self.pass(cx, precision, &request) else { break };
+            states = exports.described;
+        }
+        Ok(Some(states))
+    }
+
+    /// The node for a line in each function that has it, and the place of one of them.
+    fn nodes_at(&self, file: &Path, line: u32) -> Option<(FxHashSet<NodeId>, Span)> {
+        let module = &self.ir.module;
+        let mut edges = module.reachable_edges();
+        edges.retain(|&at| {
+            let span = module.graph.edges[at].span;
+            let location = self.program.location(span);
+            self.program.is_users(span)
+                && !self.startup.contains(at)
+                && location.line == line
+                && Path::new(&location.file).ends_with(file)
+        });
+        edges.sort_by_key(|&at| !self.is_loop_head(module.graph.edges[at].src));
+        let first = edges.iter().unique_by(|&&at| module.func_of(at));
+        let nodes = first.map(|&at| module.graph.edges[at].src).collect();
+        Some((nodes, module.graph.edges[*edges.first()?].span))
+    }
+
+    fn is_loop_head(&self, node: NodeId) -> bool {
+        let image = self.ir.nodes[node.index()];
+        self.functions.is_join(node) && image.is_some_and(|image| self.program.loops.is_head(image))
     }
 
     /// What the passes so far have found out about the program's data structures.
@@ -209,10 +291,83 @@ impl Analyser {
         functions: FxHashSet<FuncId>,
     ) -> Result<FxHashMap<Point, Bounds>, Stop> {
         self.hints = hints;
-        Ok(self.pass(cx, WHOLE, &Watched { functions, ..Watched::default() })?.bounds)
+        Ok(self.pass(cx, WHOLE, &Request { functions, ..Request::default() })?.bounds)
     }
 
-    fn pass(&mut self, cx: &Cx, precision: Precision, watched: &Watched) -> Result<Exports, Stop> {
+    /// What a pass must record for a request and for the self-check.
+    fn watched(&self, request: &Request) -> Watched {
+        let mut nodes = FxHashSet::default();
+        if request.invariants {
+            nodes.extend(
+                (0..self.ir.nodes.len()).map(NodeId::new).filter(|&node| self.is_loop_head(node)),
+            );
+        }
+        nodes.extend(request.described.iter().flat_map(|(nodes, _)| nodes));
+        nodes.extend(self.self_check.iter().flat_map(|check| &check.points));
+        Watched {
+            nodes,
+            functions: request.functions.clone(),
+            induction: self.self_check.is_some(),
+        }
+    }
+
+    /// The results so far with those of a completed pass, and its exports.
+    fn conclude(
+        &self,
+        cx: &Cx,
+        mut log: Log<'_>,
+        hints: &Hints,
+        request: &Request,
+    ) -> Result<(Findings, Exports), Stop> {
+        log.flatten();
+        let (module, unanalysed) = (&self.ir.module, Findings::unanalysed(&self.functions, &log));
+        let mut exports = Exports { bounds: std::mem::take(&mut log.bounds), ..Exports::default() };
+        exports.bounds.retain(|point, _| {
+            !unanalysed.contains(&match *point {
+                Point::At(node) => module.graph.func(node),
+                Point::After(edge) => module.func_of(edge),
+            })
+        });
+        for &(node, ref state) in &log.states {
+            let func = module.graph.func(node);
+            if let Some(head) = self.ir.nodes[node.index()]
+                && request.invariants
+                && self.is_loop_head(node)
+                && !unanalysed.contains(&func)
+            {
+                let facts = state.facts(func, &mut exports.invariants.exprs);
+                exports.invariants.add_case(head, facts);
+            }
+        }
+        if let Some((nodes, place)) = &request.described {
+            let mut states = Vec::new();
+            for (_, state) in log.states.iter().filter(|(node, _)| nodes.contains(node)) {
+                let scopes = vec![state.scopes[0].clone(), state.frame().clone()];
+                states.push(State { scopes, ..state.clone() });
+            }
+            let states = State::at_most(states, MAX_CASES);
+            exports
+                .described
+                .extend(states.iter().map(|state| state.describe(&self.program, *place)).unique());
+            if nodes.iter().any(|&node| unanalysed.contains(&module.graph.func(node))) {
+                exports.described = vec![Vec::new()];
+            }
+        }
+        let mut findings = self.findings.clone();
+        findings.add(&self.program, &self.ir, &self.functions, hints, &log);
+        if let Some(check) = &self.self_check {
+            let Exports { invariants, bounds, .. } = &exports;
+            let (program, unanalysed) = (&*self.program, &unanalysed);
+            check.test(
+                cx,
+                &Claims { program, log: &log, unanalysed, findings: &findings, invariants, bounds },
+            )?;
+        }
+        Ok((findings, exports))
+    }
+
+    fn pass(&mut self, cx: &Cx, precision: Precision, request: &Request) -> Result<Exports, Stop> {
+        let watched = &self.watched(request);
         let mut hints = self.hints.clone();
         hints.closes_standard_stream |= precision.is_modular && self.functions.closes_streams;
         let assumes_open_streams = !hints.closes_standard_stream;
@@ -251,44 +406,21 @@ impl Analyser {
         } else {
             pass.program(&self.start)
         };
-        let mut findings = None;
-        let (mut log, mut invariants) = (std::mem::take(&mut pass.log), Invariants::new());
-        let mut bounds = FxHashMap::default();
-        let closes_stream = assumes_open_streams && context.hints.borrow().closes_standard_stream;
-        if (result.is_ok() || precision.is_modular) && !closes_stream && !pass.writes_constant {
-            log.flatten();
-            let unanalysed = Findings::unanalysed(&self.functions, &log);
-            for (node, state) in &log.states {
-                let (func, image) = (self.ir.module.graph.func(*node), self.ir.nodes[node.index()]);
-                if let Some(head) = image.filter(|_| !unanalysed.contains(&func)) {
-                    let facts = state.facts(func, &mut invariants.exprs);
-                    invariants.add_case(head, facts);
-                }
-            }
-            bounds = std::mem::take(&mut log.bounds);
-            bounds.retain(|point, _| {
-                !unanalysed.contains(&match *point {
-                    Point::At(node) => self.ir.module.graph.func(node),
-                    Point::After(edge) => self.ir.module.func_of(edge),
-                })
-            });
-            let mut all = self.findings.clone();
-            all.add(&self.program, &self.ir, &self.functions, &context.hints.borrow(), &log);
-            findings = Some(all);
-        }
-        drop((pass, log));
+        let (log, found) = (std::mem::take(&mut pass.log), context.hints.borrow().clone());
+        let closes_stream = assumes_open_streams && found.closes_standard_stream;
+        let is_valid =
+            (result.is_ok() || precision.is_modular) && !closes_stream && !pass.writes_constant;
+        drop(pass);
+        let conclusion = is_valid.then(|| self.conclude(cx, log, &found, request));
         self.steps += context.steps.get();
         if !precision.is_modular {
-            self.hints = context.hints.take();
+            self.hints = found;
         }
-        if let Some(findings) = findings {
-            self.findings = findings;
+        let mut exports = Exports { described: vec![Vec::new()], ..Exports::default() };
+        if let Some(conclusion) = conclusion {
+            (self.findings, exports) = conclusion?;
         }
         result?;
-        if closes_stream {
-            self.pass(cx, precision, watched)
-        } else {
-            Ok(Exports { invariants, bounds })
-        }
+        if closes_stream { self.pass(cx, precision, request) } else { Ok(exports) }
     }
 }

@@ -117,6 +117,11 @@ impl Functions {
         }
     }
 
+    /// Whether several edges that can be reached enter a node.
+    pub(crate) fn is_join(&self, node: NodeId) -> bool {
+        self.entering[node.index()] > 1
+    }
+
     /// Whether a path of the module leads to a node.
     pub(crate) fn has_node(&self, module: &Module, node: NodeId) -> bool {
         let body = module.funcs[module.graph.func(node).index()].body;

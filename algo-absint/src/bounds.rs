@@ -27,7 +27,7 @@ pub enum Point {
 }
 
 /// An integer that a state determines.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Quantity {
     /// The value of an integer variable.
     Value(VarId),

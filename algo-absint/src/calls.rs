@@ -5,7 +5,7 @@
 
 use std::rc::Rc;
 
-use cfa::{FuncId, Op, Span, VarId};
+use cfa::{FuncId, NodeId, Op, Span, VarId};
 use cpa_core::Stop;
 use indexmap::IndexMap;
 use rustc_hash::{FxBuildHasher, FxHashMap};
@@ -16,6 +16,7 @@ use crate::context::{Comparisons, Footprint};
 use crate::findings::Log;
 use crate::iterator::{Key, Level, Pass};
 use crate::join::Substitution;
+use crate::self_check::is_included;
 use crate::state::{Effects, Map, State};
 use crate::summary::Summary;
 use crate::value::{Base, Flags, Targets, Value};
@@ -220,6 +221,10 @@ impl<'c> Pass<'c> {
         Ok(summary.apply(&state, &values))
     }
 
+    fn entry_of(&self, func: FuncId) -> NodeId {
+        self.functions.body(self.context.module, func).blocks[0].node
+    }
+
     /// The effect of a call that is not followed.
     fn skip(&mut self, func: FuncId, mut state: State<'c>) -> Return<'c> {
         self.log.skipped.insert(func);
@@ -331,6 +336,14 @@ impl<'c> Pass<'c> {
             of_function.footprint.add(&summary.footprint);
             of_function.entries.insert(context.clone(), entry);
             if is_covered {
+                if self.watched.induction {
+                    let holds = is_included(state, &summary.entry, 0, Some(&summary.footprint));
+                    self.log.induction.require(
+                        holds,
+                        self.entry_of(func),
+                        "the function's summary does not cover a call",
+                    );
+                }
                 return Ok(Some((summary, values)));
             }
         }
@@ -396,6 +409,15 @@ impl<'c> Pass<'c> {
                 self.summaries.active.pop().expect("it was pushed");
             let before = footprint.clone();
             footprint.add(&context.footprint.take());
+            if self.watched.induction {
+                let holds = exits.iter().all(|exit| exit.respects_frame(&entry, &footprint));
+                self.log.induction.require(
+                    holds,
+                    self.entry_of(func),
+                    "the function's summary omits a write",
+                );
+                self.log.induction.tested += 1;
+            }
             if !is_reentered {
                 return Ok(Summary::new(entry, first_local, exits, footprint));
             }

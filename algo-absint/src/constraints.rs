@@ -204,6 +204,17 @@ impl Constraints {
         high <= 0 || low <= 0 && self.upper(form, 0) <= 0
     }
 
+    /// Whether no constraint is evidently false. That is exact if each symbol has one value.
+    pub(crate) fn may_hold(&self) -> bool {
+        let is_possible = |range: &Range| {
+            range.interval.as_constant().is_none_or(|value| {
+                (value != 0 || !range.excludes_zero) && Bits::constant(value).leq(range.bits)
+            })
+        };
+        self.ranges.iter().all(is_possible)
+            && self.relations.iter().all(|relation| self.interval(&relation.form).low <= 0)
+    }
+
     /// Whether `left <= right` follows.
     pub(crate) fn is_at_most(&self, left: &Form, right: &Form) -> bool {
         left.minus(right).is_some_and(|difference| self.entails(&difference))

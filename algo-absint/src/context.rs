@@ -302,6 +302,11 @@ impl<'m> Context<'m> {
             && chain.iter().all(|it| it.edge != edge || it.calls.first() != calls.first())
     }
 
+    /// The edge that allocates an object, unless it is declared.
+    pub(crate) fn allocation_edge(&self, object: Object) -> Option<usize> {
+        Some(self.hints.borrow().sites.get_index(self.site_index(object)?)?.0.edge)
+    }
+
     fn site_index(&self, object: Object) -> Option<usize> {
         (object as usize).checked_sub(self.module.objects.len()).map(|index| index / 2)
     }

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use cfa::{NodeId, Op, Program};
 use cpa_core::{Assurance, Cx, Engine, Facts, Outcome, Reason, Statistics, Stop, Verdict};
 
-use crate::{Analyser, PRECISIONS};
+use crate::{Analyser, PRECISIONS, SelfCheck};
 
 /// Proves targets unreachable by abstract interpretation. It never reports a violation.
 pub struct AbstractInterpreter {
@@ -20,16 +20,31 @@ pub struct AbstractInterpreter {
     unsupported: BTreeSet<NodeId>,
     /// The index of the next precision.
     next: usize,
+    self_check: Option<Arc<SelfCheck>>,
 }
 
 impl AbstractInterpreter {
     /// A prover that starts at an index into [`PRECISIONS`].
-    pub fn new(program: Arc<Program>, targets: BTreeSet<NodeId>, first: usize) -> Self {
+    /// Its passes are tested as [`Analyser::checked_by`] says.
+    pub fn new(
+        program: Arc<Program>,
+        targets: BTreeSet<NodeId>,
+        first: usize,
+        self_check: Option<Arc<SelfCheck>>,
+    ) -> Self {
         let unsupported =
             program.edges.iter().filter(|edge| matches!(edge.op, Op::Unsupported { .. }));
         let unsupported = unsupported.map(|edge| edge.src).collect();
         let facts = Facts::new(targets.iter().copied());
-        Self { program, analyser: None, facts, alarms: targets, unsupported, next: first }
+        Self {
+            program,
+            analyser: None,
+            facts,
+            alarms: targets,
+            unsupported,
+            next: first,
+            self_check,
+        }
     }
 
     fn prove(&mut self, cx: &Cx) -> Result<Verdict, Stop> {
@@ -47,7 +62,9 @@ impl AbstractInterpreter {
                 let place = self.program.place(first);
                 return Err(Stop::GaveUp(format!("linear invariants do not exclude {place}")));
             };
-            self.analyser = self.analyser.take().or_else(|| Analyser::new(&self.program));
+            self.analyser = self.analyser.take().or_else(|| {
+                Some(Analyser::new(&self.program)?.checked_by(self.self_check.as_ref()))
+            });
             let Some(analyser) = &mut self.analyser else {
                 return Err(Stop::GaveUp("the program has been transformed".into()));
             };

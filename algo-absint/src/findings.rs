@@ -15,6 +15,7 @@ use crate::bounds::{Bounds, Point};
 use crate::checks::Alarms;
 use crate::context::Hints;
 use crate::modular::Arguments;
+use crate::self_check::Induction;
 use crate::state::State;
 use crate::value::Object;
 
@@ -96,17 +97,7 @@ impl Known {
                 range.high.min(module.machine.size_type().max())
             ),
         };
-        let name = |object: Object| match (object as usize).checked_sub(module.objects.len()) {
-            None => format!(
-                "object `{}`",
-                module.objects[object as usize].name.rsplit("::").next().unwrap_or_default()
-            ),
-            Some(index) => {
-                let (site, _) = hints.sites.get_index(index / 2).expect("the site exists");
-                let edge = site.calls.last().unwrap_or(&site.edge);
-                format!("object allocated at {}", program.location(module.graph.edges[*edge].span))
-            }
-        };
+        let name = |object: Object| object_name(program, module, hints, object);
         match self {
             Self::Nothing => String::new(),
             Self::Value(value) => format!("operand {}", is(value)),
@@ -126,6 +117,22 @@ impl Known {
             }
         }
     }
+}
+
+/// An abstract object by its name in the source, or by the place of its allocation.
+pub(crate) fn object_name(
+    program: &Program,
+    module: &Module,
+    hints: &Hints,
+    object: Object,
+) -> String {
+    let Some(index) = (object as usize).checked_sub(module.objects.len()) else {
+        let name = &module.objects[object as usize].name;
+        return format!("object `{}`", name.rsplit("::").next().unwrap_or_default());
+    };
+    let (site, _) = hints.sites.get_index(index / 2).expect("the site exists");
+    let edge = site.calls.last().unwrap_or(&site.edge);
+    format!("object allocated at {}", program.location(module.graph.edges[*edge].span))
 }
 
 /// The guards for one fault at an edge. Those in a library model are apart for each call of it.
@@ -152,6 +159,8 @@ pub(crate) struct Log<'c> {
     pub(crate) states: Vec<(NodeId, State<'c>)>,
     /// What holds at the points of the functions whose bounds are exported.
     pub(crate) bounds: FxHashMap<Point, Bounds>,
+    /// The results of a self-check, as far as they are known without runs.
+    pub(crate) induction: Induction,
     /// The logs of the summaries that were used, by their numbers.
     pub(crate) summaries: FxHashMap<usize, Rc<Log<'c>>>,
 }
@@ -188,6 +197,7 @@ impl<'c> Log<'c> {
             .alarms
             .iter()
             .for_each(|(&obligation, &(cause, known))| self.raise(obligation, cause, known));
+        self.induction.add(&other.induction);
         self.skipped.extend(&other.skipped);
         self.incomplete.extend(&other.incomplete);
         other.calls.iter().for_each(|(&func, arguments)| self.add_call(func, arguments.clone()));

@@ -16,6 +16,7 @@ use crate::candidate::Candidate;
 use crate::findings::Log;
 use crate::form::Symbol;
 use crate::iterator::{Frontier, Key, Level, MAX_MODES, Pass, add_all};
+use crate::self_check::is_included;
 use crate::state::State;
 
 /// A state at a loop head.
@@ -30,6 +31,8 @@ struct Arrival<'c> {
 #[derive(Default)]
 struct Iteration<'c> {
     arrivals: Vec<Arrival<'c>>,
+    /// The state from which the arrivals follow, if invariants are tested.
+    origin: Option<State<'c>>,
     exits: Frontier<'c>,
     log: Log<'c>,
 }
@@ -78,6 +81,9 @@ impl<'c> Pass<'c> {
         };
         fixpoint.ascend()?;
         fixpoint.descend()?;
+        if fixpoint.pass.watched.induction {
+            fixpoint.test_induction();
+        }
         for Partition { mut candidate, last, .. } in fixpoint.partitions.into_values() {
             if self.context.pinned.get() > 0 {
                 candidate
@@ -202,11 +208,44 @@ impl<'c> Fixpoint<'_, 'c> {
             };
             if index + 1 == self.partitions.len() || !iteration.arrivals.iter_mut().all(is_included)
             {
-                iteration.arrivals = std::mem::take(&mut self.partitions[index].last.arrivals);
+                let Iteration { arrivals, origin, .. } =
+                    std::mem::take(&mut self.partitions[index].last);
+                iteration = Iteration { arrivals, origin, ..iteration };
             }
             self.partitions[index].last = iteration;
         }
         Ok(())
+    }
+
+    /// Tests that the candidates include the entries, and all that follows from states that
+    /// include them. It relies on nothing that the search has noted about inclusions.
+    fn test_induction(&mut self) {
+        let (first_own, induction) = (self.first_own, &mut self.pass.log.induction);
+        for (&(head, _), Partition { candidate, last, .. }) in &self.partitions {
+            let is_iterated = last
+                .origin
+                .as_ref()
+                .is_some_and(|origin| is_included(&candidate.state, origin, first_own, None));
+            induction.require(
+                is_iterated,
+                self.body.blocks[head].node,
+                "no iteration has covered the loop invariant",
+            );
+            induction.tested += 1;
+        }
+        let arrivals = self.partitions.values().flat_map(|partition| &partition.last.arrivals);
+        for arrival in arrivals.chain(&self.entries) {
+            let partition = arrival.partition.and_then(|index| self.partitions.get_index(index));
+            let is_covered = partition.is_some_and(|(&(head, _), partition)| {
+                head == arrival.head
+                    && is_included(&arrival.state, &partition.candidate.state, first_own, None)
+            });
+            induction.require(
+                is_covered,
+                self.body.blocks[arrival.head].node,
+                "the loop invariant is not inductive",
+            );
+        }
     }
 
     /// An iteration from a candidate, with a log of its own. The candidate learns its comparisons.
@@ -215,6 +254,7 @@ impl<'c> Fixpoint<'_, 'c> {
         let (&(head, _), Partition { candidate, .. }) =
             self.partitions.get_index(index).expect("it exists");
         let state = candidate.state.clone();
+        let origin = self.pass.watched.induction.then(|| state.clone());
         let (outer_log, mut outer_comparisons) =
             (std::mem::take(&mut self.pass.log), context.comparisons.take());
         let outer_pinned = context.pinned.replace(context.next_symbol.get());
@@ -225,7 +265,7 @@ impl<'c> Fixpoint<'_, 'c> {
         outer_comparisons.extend(comparisons.iter().filter(|form| form.is_older(outer_pinned)));
         context.comparisons.replace(outer_comparisons);
         self.partitions[index].candidate.learn(&comparisons);
-        Ok(Iteration { log, ..result? })
+        Ok(Iteration { log, origin, ..result? })
     }
 
     fn propagate(&mut self, head: Position, state: State<'c>) -> Result<Iteration<'c>, Stop> {
@@ -253,6 +293,6 @@ impl<'c> Fixpoint<'_, 'c> {
                 partition: None,
             }));
         }
-        Ok(Iteration { arrivals, exits, log: Log::default() })
+        Ok(Iteration { arrivals, exits, ..Iteration::default() })
     }
 }

@@ -55,6 +55,8 @@ pub(crate) struct Watched {
     pub(crate) nodes: FxHashSet<NodeId>,
     /// The functions whose bounds are logged.
     pub(crate) functions: FxHashSet<FuncId>,
+    /// Whether final invariants and summaries are tested.
+    pub(crate) induction: bool,
 }
 
 /// One analysis of a program at one precision.
@@ -306,6 +308,12 @@ impl<'c> Pass<'c> {
         Ok(())
     }
 
+    fn watch(&mut self, node: NodeId, states: &[State<'c>]) {
+        if self.watched.nodes.contains(&node) {
+            self.log.states.extend(states.iter().map(|state| (node, state.clone())));
+        }
+    }
+
     /// The states after the straight-line part of a block.
     pub(crate) fn straight_line(
         &mut self,
@@ -315,9 +323,7 @@ impl<'c> Pass<'c> {
     ) -> Result<Vec<State<'c>>, Stop> {
         let (block, module) = (&body.blocks[position], self.context.module);
         self.poll()?;
-        if self.watched.nodes.contains(&block.node) {
-            self.log.states.extend(states.iter().map(|state| (block.node, state.clone())));
-        }
+        self.watch(block.node, &states);
         let func = module.graph.func(block.node);
         let logs_bounds = self.watched.functions.contains(&func);
         // The entry function's first block follows those that initialise the program.
@@ -355,6 +361,10 @@ impl<'c> Pass<'c> {
                 }
             }
             taken += 1;
+            // The end of the last edge is the start of another block, unless this one branches there.
+            if taken < block.edges.len() || block.successors.len() != 1 {
+                self.watch(module.graph.edges[edge].dst, &states);
+            }
         }
         self.log.reach(block.node, taken);
         Ok(states)

@@ -33,6 +33,7 @@
 //! | `blocks`, `iterator`, `fixpoint` | control flow; trace partitioning; loops and state machines |
 //! | `calls`, `summary`, `modular` | inlining and recursion; function summaries; the first pass |
 //! | `analyser`, `findings`, `invariants`, `bounds` | the passes; their results; states as conditions, for witnesses and for solvers |
+//! | `describe`, `self_check` | states in terms of the source; [`SelfCheck`], which tests each pass |
 //! | `engine` | [`AbstractInterpreter`], the analysis as a stage of a portfolio |
 
 mod analyser;
@@ -46,6 +47,7 @@ mod checks;
 mod constraints;
 mod contents;
 mod context;
+mod describe;
 mod engine;
 mod eval;
 mod findings;
@@ -59,6 +61,7 @@ mod join;
 mod memory;
 mod modular;
 mod objects;
+mod self_check;
 mod state;
 mod summary;
 mod templates;
@@ -70,3 +73,4 @@ pub use bounds::{Bounds, Point, Quantity, Term};
 pub use context::Hints;
 pub use engine::AbstractInterpreter;
 pub use findings::{Alarm, Cause, Feasible};
+pub use self_check::{SelfCheck, Tested};

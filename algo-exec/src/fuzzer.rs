@@ -21,7 +21,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use cfa::{NodeId, Program};
-use cfa_interp::{End, Interpreter, Storage};
+use cfa_interp::{End, Interpreter, RunInputs, Storage};
 use cpa_core::{Convergence, Cx, Engine, Facts, Outcome, Progress, Statistics, Stop, Verdict};
 
 use self::allocations::Allocations;
@@ -74,6 +74,32 @@ pub struct FuzzerCounters {
     pub kept: u64,
     /// Conditions that were given to the solver.
     pub queries: u64,
+}
+
+/// The inputs of up to `count` runs that cover much of a program: those of a campaign of at most
+/// `options.max_runs` runs that have taken new branches, the latest first, and then others. There
+/// are fewer if the budget of `cx` is exhausted, but at least one.
+pub fn sample_runs(
+    cx: &Cx,
+    program: Arc<Program>,
+    options: FuzzerOptions,
+    count: usize,
+) -> Vec<RunInputs> {
+    let problem = Problem { program, facts: Facts::new([]), max_bytes: options.max_bytes };
+    let (mut novel, mut others) = (Vec::new(), vec![RunInputs::default()]);
+    if let Ok(mut campaign) = Campaign::new(&problem, options) {
+        for _ in 0..options.max_runs {
+            match campaign.sample(cx, &problem) {
+                Ok((inputs, true)) => novel.push(inputs),
+                Ok((inputs, false)) if others.len() < count && !inputs.values.is_empty() => {
+                    others.push(inputs)
+                }
+                Ok(_) => {}
+                Err(_) => break,
+            }
+        }
+    }
+    novel.into_iter().rev().chain(others).take(count).collect()
 }
 
 /// The runs that differ only in the allocations that fail.

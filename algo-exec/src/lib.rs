@@ -27,4 +27,4 @@ mod progress;
 mod verdicts;
 
 pub use explicit_state::{ModelChecker, ModelCheckerCounters, ModelCheckerOptions};
-pub use fuzzer::{Fuzzer, FuzzerCounters, FuzzerOptions};
+pub use fuzzer::{Fuzzer, FuzzerCounters, FuzzerOptions, sample_runs};

@@ -25,6 +25,7 @@
 //!     program: &program,
 //!     feasible: &feasible,
 //!     hints: Some(analyser.hints()),
+//!     self_check: None,
 //!     engine: &|local, targets| Box::new(algo_bmc_sat::SatBmc::new(local, targets)),
 //! };
 //! assert!(!open.is_empty() && prover.prove(&cx, &open) == open);

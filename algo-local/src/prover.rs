@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use algo_absint::{Analyser, Bounds, Feasible, Hints, Point};
+use algo_absint::{Analyser, Bounds, Feasible, Hints, Point, SelfCheck};
 use cfa::{FuncId, GoalId, Mark, NodeId, Program};
 use cpa_core::{Cx, Engine, Facts, Verdict};
 use itertools::Itertools;
@@ -31,6 +31,8 @@ pub struct Prover<'p> {
     pub feasible: &'p Feasible,
     /// The hints of that analysis. With them it is run once more, for its invariants.
     pub hints: Option<&'p Hints>,
+    /// What tests those invariants, if anything does.
+    pub self_check: Option<&'p Arc<SelfCheck>>,
     /// The source of the engines.
     pub engine: EngineFactory<'p>,
 }
@@ -100,7 +102,10 @@ impl Prover<'_> {
         let callers = open.keys().filter_map(|func| code.callers[func.index()].as_ref()).flatten();
         let functions = open.keys().chain(callers).copied().collect();
         let found = self.hints.filter(|_| !open.is_empty()).and_then(|hints| {
-            Analyser::new(self.program)?.bounds(&share(cx, 2), hints.clone(), functions).ok()
+            Analyser::new(self.program)?
+                .checked_by(self.self_check)
+                .bounds(&share(cx, 2), hints.clone(), functions)
+                .ok()
         });
         found.unwrap_or_default()
     }

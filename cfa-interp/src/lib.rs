@@ -20,7 +20,8 @@
 //! - Compilation: `code` (bytecode), `compile`, `exprs`, `definite_assignment`, `variables`.
 //! - Execution: `interpreter`, `memory`, `shadow`, `leaks`, `acceleration` of affine loops and its `backoff`.
 //! - Feedback for fuzzing: `coverage`, and the symbolic `trace` of a run.
-//! - Validation: `replay`, and `object_replay` with its `objects`, which check the passes.
+//! - Validation: `replay`, and `object_replay` with its `objects`, which check the passes;
+//!   an [`Execution`] of that interpreter checks abstract interpretation.
 
 mod acceleration;
 mod backoff;
@@ -51,6 +52,7 @@ pub use compile::Code;
 pub use coverage::Coverage;
 pub use interpreter::Interpreter;
 pub use memory::AccessError;
+pub use object_replay::{Advance, Concrete, Creator, Execution, Instance, Pointing, RunInputs};
 pub use playback::counterexample;
 pub use replay::{ReplayError, replay};
 pub use trace::{Decision, Term, TermId, TermKind, Trace};

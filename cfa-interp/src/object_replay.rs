@@ -6,6 +6,8 @@
 //! from the program's run only the inputs and the addresses of allocations. It also follows the
 //! bits of unspecified padding, on which no branch, check or address may depend.
 
+mod execution;
+
 use std::collections::{BTreeMap, VecDeque};
 
 use cfa::builder::Adjacency;
@@ -16,6 +18,7 @@ use cfa::{
 };
 use rustc_hash::{FxHashMap, FxHashSet};
 
+pub use self::execution::{Advance, Concrete, Creator, Execution, Instance, Pointing, RunInputs};
 use crate::ReplayError;
 use crate::objects::{Kind, Objects, Provenance, Range, Value};
 
@@ -84,7 +87,8 @@ pub(crate) fn confirm(
     let is_delegated =
         matches!(fault, Some(Fault::MemoryLeak | Fault::UnfreedMemory | Fault::UninitializedRead));
     let (module, failing) = (&origin.module, origin.guards.get(&target).copied());
-    let (mut machine, leaving) = (Machine::new(origin, inputs, memory), module.graph.leaving());
+    let (mut machine, leaving) =
+        (Machine::new(module, &origin.edges, inputs, memory), module.graph.leaving());
     let (mut node, mut span) = (module.start, module.funcs[module.main.index()].span);
     let place = |span: Span| program.location(span).to_string();
     let differs = |span| ReplayError::Objects { place: place(span) };
@@ -129,11 +133,16 @@ fn require(holds: bool) -> Result<(), Stop> {
 }
 
 impl<'p> Machine<'p> {
-    fn new(origin: &'p Origin, given: &[(EdgeId, i128)], memory: &'p BTreeMap<u64, u8>) -> Self {
-        let module = &origin.module;
+    /// `edges` gives the index in the module of each edge of the program that has `given` inputs.
+    fn new(
+        module: &'p Module,
+        edges: &FxHashMap<EdgeId, usize>,
+        given: &[(EdgeId, i128)],
+        memory: &'p BTreeMap<u64, u8>,
+    ) -> Self {
         let (mut inputs, mut unused) = (FxHashMap::<_, VecDeque<_>>::default(), 0);
         for (edge, value) in given {
-            if let Some(&at) = origin.edges.get(edge) {
+            if let Some(&at) = edges.get(edge) {
                 inputs.entry(at).or_default().push_back(*value);
                 unused += 1;
             }
@@ -219,7 +228,7 @@ impl<'p> Machine<'p> {
             Op::Havoc { var, .. } => {
                 let number = self.input(at).unwrap_or(0);
                 self.vars[var.index()] =
-                    Value { number, provenance: Provenance::ByAddress, padding: 0 };
+                    Value { number, provenance: self.objects.input_provenance, padding: 0 };
             }
             Op::Call { callee, ref args, .. } => return self.enter(at, callee, args),
             Op::Load { var, addr, .. } => {

@@ -83,11 +83,18 @@ pub(crate) struct Objects<'c> {
     by_address: BTreeMap<u64, usize>,
     /// The contents of uninitialised memory.
     initial: &'c BTreeMap<u64, u8>,
+    /// The provenance of those, and of all other inputs.
+    pub(crate) input_provenance: Provenance,
 }
 
 impl<'c> Objects<'c> {
     pub(crate) fn new(initial: &'c BTreeMap<u64, u8>) -> Self {
-        Self { all: Vec::new(), by_address: BTreeMap::new(), initial }
+        Self {
+            all: Vec::new(),
+            by_address: BTreeMap::new(),
+            initial,
+            input_provenance: Provenance::ByAddress,
+        }
     }
 
     /// Starts a lifetime, and returns the index of the object.
@@ -148,7 +155,7 @@ impl<'c> Objects<'c> {
             Some(byte) => byte,
             None if object.is_zeroed => Byte::default(),
             None => match self.initial.get(&(object.listed_at + at)) {
-                Some(&number) => Byte { number, padding: 0, provenance: Provenance::ByAddress },
+                Some(&number) => Byte { number, padding: 0, provenance: self.input_provenance },
                 None => Byte::default(),
             },
         }
@@ -158,6 +165,12 @@ impl<'c> Objects<'c> {
         let (chunks, at) = (&mut self.all[range.object].chunks, range.offset + index);
         let chunk = chunks.entry(at / CHUNK).or_insert_with(|| Box::new([None; CHUNK as usize]));
         chunk[(at % CHUNK) as usize] = Some(byte);
+    }
+
+    /// Makes a whole object uninitialised.
+    pub(crate) fn forget(&mut self, object: usize) {
+        self.all[object].chunks.clear();
+        self.all[object].is_zeroed = false;
     }
 
     /// Sets a whole object to 0.

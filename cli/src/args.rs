@@ -151,6 +151,10 @@ pub(crate) struct Args {
     /// Print the CFA or its blocks and exit, or print analysis results before the verdict.
     #[arg(long, value_name = "WHAT", conflicts_with_all = ["json", "sarif"], help_heading = "Diagnosis")]
     pub(crate) dump: Option<Dump>,
+    /// Print what abstract interpretation knows at the start of a line, and exit.
+    #[arg(long, value_name = "[FILE:]LINE", value_parser = source_line, help_heading = "Diagnosis")]
+    #[arg(conflicts_with_all = ["json", "sarif", "dump", "validate_witness", "self_check"])]
+    pub(crate) state_at: Option<SourceLine>,
     /// Write all artefacts into a directory: witness, counterexample, harness, report, graphs,
     /// predicates, invariants, statistics, log, options and result.
     #[arg(long, value_name = "DIR", conflicts_with = "validate_witness", help_heading = "Output")]
@@ -185,7 +189,8 @@ pub(crate) struct Args {
     /// Validate a correctness or violation witness instead of verifying.
     #[arg(long, value_name = "FILE.yml", conflicts_with_all = ["witness", "self_check"], help_heading = "Evidence")]
     pub(crate) validate_witness: Option<PathBuf>,
-    /// Validate the witness of the verdict; report UNKNOWN unless it is accepted.
+    /// Test the proofs: the invariants of abstract interpretation must be inductive and contain
+    /// the runs of the fuzzer, and the witness of the verdict must pass validation.
     #[arg(long, help_heading = "Evidence")]
     pub(crate) self_check: bool,
     /// If checks stay open, explain why each stage stopped and where the time went.
@@ -237,6 +242,25 @@ pub(crate) fn expand_preset(argument: String) -> String {
 
 fn replacement(text: &str) -> Result<(Selector, Selector), &'static str> {
     text.split_once('=').map(|(old, new)| (old.into(), new.into())).ok_or("expected OLD=NEW")
+}
+
+/// The argument of `--state-at`.
+#[derive(Clone, Debug)]
+pub(crate) struct SourceLine {
+    /// The end of a path; by default the first program.
+    pub(crate) file: Option<PathBuf>,
+    pub(crate) line: u32,
+}
+
+fn source_line(text: &str) -> Result<SourceLine, &'static str> {
+    let (file, line) = match text.rsplit_once(':') {
+        Some((file, line)) => (Some(file.into()), line),
+        None => (None, text),
+    };
+    Ok(SourceLine {
+        file,
+        line: line.parse().map_err(|_| "expected [FILE:]LINE, such as main.c:12")?,
+    })
 }
 
 /// An item of `--unwindset`.

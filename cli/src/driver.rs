@@ -144,14 +144,11 @@ fn supervise(session: &Arc<Session>) -> Result<i32, Failure> {
     let mut summary = match watch(session, signal) {
         Ok(Reply::Result(summary)) => summary,
         Ok(Reply::Text(text)) => return print(text.trim_end()).map(|()| 0),
-        Err(Failure::Verifier(error @ (Error::Panic | Error::Contradiction(_)))) => {
-            let message = match (&error, panic_message.get()) {
-                (Error::Panic, Some(message)) => format!("{error}: {message}"),
-                _ => error.to_string(),
-            };
-            eprintln!("Error: {message}. Please report this bug in cpa-verify.");
-            return print_summary(args, &Summary::unknown(VERSION, "", "internal error"))
-                .map(|()| 3);
+        Err(Failure::Verifier(Error::Panic)) => {
+            return report_bug(args, panic_message.get().map_or("", String::as_str));
+        }
+        Err(Failure::Verifier(error @ (Error::Contradiction(_) | Error::SelfCheck(_)))) => {
+            return report_bug(args, &error.to_string());
         }
         Err(failure) => return Err(failure),
     };
@@ -172,6 +169,12 @@ fn supervise(session: &Arc<Session>) -> Result<i32, Failure> {
         VerdictLine::Unknown if args.exit_code_verdict => 20,
         _ => 0,
     })
+}
+
+/// Prints an internal error in place of all results. Returns the exit code.
+fn report_bug(args: &Args, message: &str) -> Result<i32, Failure> {
+    eprintln!("Error: internal error: {message}. Please report this bug in cpa-verify.");
+    print_summary(args, &Summary::unknown(VERSION, "", "internal error")).map(|()| 3)
 }
 
 /// Runs a session, cancels it at a limit or a signal, and takes over if it does not return.

@@ -11,9 +11,11 @@ use cpa_core::{CancelToken, Check, Metric, Outcome, Reason, Statistics, Stop};
 use report::summary::Summary;
 use report::verdict::VerdictLine;
 use verifier::resources::memory_used;
-use verifier::{Activity, Config, Preemption, SearchReport, Until, Verification, Verifier};
+use verifier::{
+    Activity, Config, Preemption, SearchReport, SelfCheck, Tested, Until, Verification, Verifier,
+};
 
-use crate::args::{Args, Dump, DumpFormat};
+use crate::args::{Args, Dump, DumpFormat, SourceLine};
 use crate::entry::{Caller, Entry};
 use crate::input::{self, Input, Purpose};
 use crate::ledger::{Ledger, is_cancelled};
@@ -44,6 +46,8 @@ pub(crate) struct Session {
     pub(crate) monitor: Arc<Monitor>,
     /// Known once the sources are parsed.
     caller: OnceLock<Caller>,
+    /// With `--self-check`, known once the program is loaded.
+    self_check: OnceLock<Arc<SelfCheck>>,
 }
 
 impl Session {
@@ -84,6 +88,7 @@ impl Session {
             limit_reached,
             monitor,
             caller: OnceLock::new(),
+            self_check: OnceLock::new(),
         })
     }
 
@@ -117,6 +122,7 @@ impl Session {
             }
             (Some(Dump::Cfa), _) => Err("a summarised CFA is printed as text only".to_owned())?,
             (Some(Dump::Blocks), _) => Blocks::find(program, config.partitioning()).dump(program),
+            _ if let Some(place) = &args.state_at => self.states_at(program, place)?,
             _ if args.explain_schedule => {
                 self.verifier().explain(program, &Check::all(program, &input.property))?.join("\n")
             }
@@ -136,6 +142,46 @@ impl Session {
             shutdown_grace: Some(Duration::ZERO),
             preemption: Preemption::Signal,
             observer: self.monitor.clone(),
+            self_check: self.self_check.get().cloned(),
+        }
+    }
+
+    /// The text for `--state-at`.
+    fn states_at(&self, program: &Arc<Program>, place: &SourceLine) -> Result<String, Failure> {
+        let first =
+            self.args.programs.first().and_then(|path| path.file_name()).unwrap_or_default();
+        let file = place.file.as_deref().unwrap_or(Path::new(first));
+        let name = format!("{}:{}", file.display(), place.line);
+        let states = self
+            .verifier()
+            .states_at(program, file, place.line, &self.cancel)
+            .map_err(|stop| format!("nothing is known at {name}, since {stop}; raise the limit"))?;
+        let states = states.ok_or_else(|| {
+            format!(
+                "{name} has no code that the entry function may run; name the line of a statement"
+            )
+        })?;
+        let mut lines = Vec::new();
+        for (number, facts) in (1..).zip(&states) {
+            lines.push(match states.len() {
+                1 => format!("At {name}:"),
+                count => format!("At {name}, case {number} of {count}:"),
+            });
+            lines.extend(facts.iter().map(|fact| format!("  {fact}")));
+        }
+        lines.push(if states.is_empty() {
+            format!("No execution reaches {name} without failing a check.")
+        } else {
+            "A variable that is not listed may have any value, or is not read again.".into()
+        });
+        Ok(lines.join("\n"))
+    }
+
+    /// Fails if the self-check has refuted a pass of abstract interpretation.
+    fn require_self_check(&self) -> Result<(), Failure> {
+        match self.self_check.get().and_then(|check| check.failure()) {
+            Some(why) => Err(verifier::Error::SelfCheck(why.into()).into()),
+            None => Ok(()),
         }
     }
 
@@ -219,6 +265,11 @@ impl Session {
         let checks = ledger.checks.clone();
         self.begin_phase(Phase::Verifier(Activity::AbstractInterpretation), "analysing");
         *self.monitor.ledger() = Some(ledger);
+        if args.self_check
+            && let Some(check) = self.verifier().prepare_self_check(program, &self.cancel)
+        {
+            self.self_check.get_or_init(|| check);
+        }
         let mut verifier = self.verifier();
         let exports = args.witness.is_some() || args.report.is_some() || args.json;
         verifier.invariants = exports || args.self_check || args.dump == Some(Dump::Invariants);
@@ -243,6 +294,7 @@ impl Session {
     ) -> Result<Reply, Failure> {
         let Self { args, config, input, limits, .. } = self;
         let (program, property) = (&ledger.program, &input.property);
+        self.require_self_check()?;
         if self.cancel.is_cancelled()
             || limits.reached(Deadline::Analysis(self.output_time())).is_some()
         {
@@ -272,6 +324,12 @@ impl Session {
         if summary.verdict == VerdictLine::True && args.input.spec.is_none() {
             self.begin_phase(Phase::Validation, "checking for vacuity");
             vacuity::check(self, program, &mut summary)?;
+        }
+        if let Some(check) = self.self_check.get() {
+            let Tested { passes, invariants, runs, states } = check.tested();
+            summary.notes.push(format!(
+                "the self-check accepted {passes} passes of abstract interpretation: {invariants} invariants and summaries, and {states} states of {runs} runs"
+            ));
         }
         if args.self_check {
             self.begin_phase(Phase::Validation, "validating the witness");

@@ -13,7 +13,7 @@ use std::sync::mpsc::{Receiver, Sender, channel};
 use std::thread;
 use std::time::Duration;
 
-use algo_absint::{Analyser, Feasible, Hints, PRECISIONS};
+use algo_absint::{Analyser, Feasible, Hints, PRECISIONS, SelfCheck};
 use algo_local::Prover;
 use cfa::{NodeId, Program};
 use cpa_core::{Budget, CancelToken, Check, CheckKind, Cx, Engine, Outcome, Reason, Stop, Verdict};
@@ -92,7 +92,12 @@ impl Budget for Shared {
 }
 
 /// The work of the thread.
-fn run_passes(program: &Arc<Program>, budget: Suspending, cancel: CancelToken) {
+fn run_passes(
+    program: &Arc<Program>,
+    self_check: Option<&Arc<SelfCheck>>,
+    budget: Suspending,
+    cancel: CancelToken,
+) {
     let budget = Rc::new(budget);
     let cx = Cx::new(Box::new(Shared(budget.clone())), cancel);
     let mut analyser = None;
@@ -100,7 +105,7 @@ fn run_passes(program: &Arc<Program>, budget: Suspending, cancel: CancelToken) {
         if budget.wait().is_err() {
             return;
         }
-        analyser = analyser.or_else(|| Analyser::new(program));
+        analyser = analyser.or_else(|| Some(Analyser::new(program)?.checked_by(self_check)));
         let Some(analyser) = &mut analyser else { return };
         let result = analyser.refine(&cx, precision);
         if result.is_ok() || precision.is_modular {
@@ -154,6 +159,7 @@ impl Run<'_> {
             open: checks.to_vec(),
         };
         let (meter, cancel): (Arc<Meter>, _) = (Arc::clone(&self.meter), cx.cancel_token().clone());
+        let self_check = self.verifier.self_check.clone();
         let work = move || {
             let budget = Suspending {
                 run: meter.attach(),
@@ -161,7 +167,7 @@ impl Run<'_> {
                 grants: granted,
                 answers: answered,
             };
-            run_passes(program, budget, cancel);
+            run_passes(program, self_check.as_ref(), budget, cancel);
         };
         let Passes { feasible, open, .. } = thread::scope(|scope| {
             let builder = thread::Builder::new().name(NAME.into()).stack_size(stack_size(1));
@@ -245,7 +251,8 @@ impl Run<'_> {
                 _ => Box::new(algo_bmc_sat::SatBmc::new(task.program, task.targets)),
             }
         };
-        let prover = Prover { program, feasible, hints: passes.hints.as_ref(), engine: &engine };
+        let (hints, self_check) = (passes.hints.as_ref(), self.verifier.self_check.as_ref());
+        let prover = Prover { program, feasible, hints, self_check, engine: &engine };
         let open = &open - &prover.prove(cx, &open);
         let is_proved = |check: &mut &Check| !check.targets.iter().any(|it| open.contains(it));
         let proved = Vec::from_iter(passes.open.extract_if(.., is_proved));

@@ -51,6 +51,7 @@ pub fn build(task: &Task) -> Result<Box<dyn Engine>, Error> {
             program,
             targets,
             config.absint_precision as usize,
+            task.self_check.clone(),
         )),
         Technique::BmcSat => Box::new(algo_bmc_sat::SatBmc::new(program, targets)),
         Technique::Summaries => Box::new(Summaries::new(program, targets)),

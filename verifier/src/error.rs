@@ -46,8 +46,11 @@ pub enum Error {
     #[error("internal error")]
     Panic,
     /// A replayed execution reaches the named place, which was proved unreachable.
-    #[error("internal error: an execution contradicts the proof of the check at {0}")]
+    #[error("an execution contradicts the proof of the check at {0}")]
     Contradiction(String),
+    /// The self-check has refuted a pass of abstract interpretation, at a place and for a reason.
+    #[error("the self-check has failed at {0}")]
+    SelfCheck(String),
 }
 
 impl Error {

@@ -34,6 +34,7 @@
 //! | `decisions` | the outcome of each check; proofs that hold only up to an unwinding bound |
 //! | `blocked` | dead code that only a failing check cuts off |
 //! | `discharge` | abstract interpretation that proves most checks at once |
+//! | `inspection` | its self-check, and its states at a line |
 //! | `portfolio` | time slicing of stages, one thread each |
 //! | [`engines`] | builds the engine that a configuration describes |
 //! | [`domains`] | the registry of abstract domains for the CPA algorithm, CEGAR and BAM |
@@ -49,6 +50,7 @@ pub mod domains;
 pub mod engines;
 mod error;
 pub mod features;
+mod inspection;
 mod observer;
 mod obstacles;
 mod portfolio;
@@ -60,7 +62,7 @@ mod search;
 mod task;
 mod vacuity;
 
-pub use algo_absint::{Alarm, Cause as AlarmCause};
+pub use algo_absint::{Alarm, Cause as AlarmCause, SelfCheck, Tested};
 pub use config::Config;
 pub use error::Error;
 pub use observer::{Activity, Observer, QueryLog};

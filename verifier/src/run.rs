@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use algo_absint::SelfCheck;
 use cfa::{NodeId, Program, Slice};
 use cpa_core::{CancelToken, Check, Cx, Invariants, Outcome, Verdict};
 
@@ -47,6 +48,8 @@ pub struct Verifier {
     pub preemption: Preemption,
     /// Watches each run.
     pub observer: Arc<dyn Observer>,
+    /// Tests each pass of abstract interpretation over its program; see [`Verifier::prepare_self_check`].
+    pub self_check: Option<Arc<SelfCheck>>,
 }
 
 impl Verifier {
@@ -59,6 +62,7 @@ impl Verifier {
             shutdown_grace: None,
             preemption: Preemption::Cooperative,
             observer: Arc::new(()),
+            self_check: None,
         }
     }
 
@@ -146,7 +150,8 @@ impl Verifier {
             return Invariants::new();
         }
         let cx = cx.share(INVARIANT_TIMEOUT);
-        let analyser = algo_absint::Analyser::new(program);
+        let analyser = algo_absint::Analyser::new(program)
+            .map(|analyser| analyser.checked_by(self.self_check.as_ref()));
         analyser.and_then(|mut analyser| analyser.loop_invariants(&cx).ok()).unwrap_or_default()
     }
 

@@ -29,13 +29,14 @@ pub struct Task {
     pub(crate) notes: Rc<RefCell<Vec<String>>>,
     /// A core for the invariant generator of k-induction.
     pub(crate) spare_core: Option<SpareCore>,
+    pub(crate) self_check: Option<Arc<algo_absint::SelfCheck>>,
 }
 
 impl Task {
     /// A task without an observer.
     pub fn new(program: Arc<Program>, targets: BTreeSet<NodeId>, config: Config) -> Self {
         let (observer, notes) = (Arc::new(()), Rc::default());
-        Self { program, targets, config, observer, notes, spare_core: None }
+        Self { program, targets, config, observer, notes, spare_core: None, self_check: None }
     }
 
     /// The same problem for the nested analysis that `option` names.

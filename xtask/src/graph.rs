@@ -60,7 +60,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("cpa-interval", &["numeric", "cfa", "cfa-analysis", "cpa-core", "cfa-interp"]),
     ("cpa-octagon", &["numeric", "cfa", "cfa-analysis", "cpa-core"]),
     ("cpa-shape", &["numeric", "cfa", "cpa-core"]),
-    ("algo-absint", &["numeric", "cfa", "cfa-analysis", "cpa-core"]),
+    ("algo-absint", &["numeric", "cfa", "cfa-analysis", "cpa-core", "cfa-interp"]),
     ("algo-local", &["numeric", "cfa", "cfa-analysis", "cpa-core", "algo-absint"]),
     ("algo-cegar", &["cfa", "cpa-core", "cfa-interp"]),
     ("algo-bam", &["cfa", "cfa-analysis", "cpa-core", "cfa-interp"]),

@@ -7,7 +7,7 @@ use std::ops::RangeInclusive;
 use std::rc::Rc;
 
 use cfa::{EdgeId, NodeId};
-use cfa_interp::{End, Interpreter, Storage};
+use cfa_interp::{End, Interpreter, RunInputs, Storage};
 use cpa_core::{Convergence, Cx, Stop, Verdict};
 use indexmap::IndexMap;
 use rand::prelude::*;
@@ -155,18 +155,33 @@ impl Campaign {
 
     /// Does or completes one run. Returns a verdict if fuzzing should end.
     pub(super) fn step(&mut self, cx: &Cx, problem: &Problem) -> Result<Option<Verdict>, Stop> {
-        if self.running.is_none() {
-            self.expand_frontier(cx)?;
-            self.running = Some(self.next_run());
-            self.counters.runs += 1;
-            self.machine.reset();
-        }
+        self.start_run(cx)?;
         let verdict = self.finish_run(cx, problem)?;
         if verdict.is_none() {
             let run = self.running.take().expect("a run has been started");
             self.learn(&run);
         }
         Ok(verdict)
+    }
+
+    /// Does one run, however it ends. Returns its inputs, and whether it has taken a branch that no
+    /// run has taken before, or as often as none has.
+    pub(super) fn sample(&mut self, cx: &Cx, problem: &Problem) -> Result<(RunInputs, bool), Stop> {
+        self.start_run(cx)?;
+        self.finish_run(cx, problem)?;
+        let run = self.running.take().expect("a run has been started");
+        self.learn(&run);
+        Ok((run.inputs.read(), self.counted_at == self.work))
+    }
+
+    fn start_run(&mut self, cx: &Cx) -> Result<(), Stop> {
+        if self.running.is_none() {
+            self.expand_frontier(cx)?;
+            self.running = Some(self.next_run());
+            self.counters.runs += 1;
+            self.machine.reset();
+        }
+        Ok(())
     }
 
     fn fork(&mut self) -> Pcg64Mcg {

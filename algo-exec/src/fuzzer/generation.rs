@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use cfa::ir::{AllocKind, FloatTy, Op};
 use cfa::{EdgeId, IntTy, MAX_ARGC, Program};
-use cfa_interp::{InputRequest, Inputs};
+use cfa_interp::{InputRequest, Inputs, RunInputs};
 use rand::prelude::*;
 use rand_pcg::Pcg64Mcg;
 use rustc_hash::FxHashMap;
@@ -209,6 +209,16 @@ impl InputGenerator {
             self.change_one_in = [2, 4, 16, length.max(2)][self.random.random_range(0..4usize)];
         }
         self
+    }
+
+    /// What the run has read, with the addresses of its allocations.
+    pub(super) fn read(&self) -> RunInputs {
+        let placed = self.allocations.iter().filter(|object| object.address != u64::MAX);
+        let addresses = placed.map(|object| (object.edge, object.address.into()));
+        RunInputs {
+            values: self.values.iter().copied().chain(addresses).collect(),
+            memory: self.bytes.iter().copied().collect(),
+        }
     }
 
     /// Whether the run read any input.

@@ -36,6 +36,7 @@ fn check(body: &str) {
         program: &program,
         feasible: &feasible,
         hints: Some(analyser.hints()),
+        self_check: None,
         engine: &|local, targets| Box::new(SatBmc::new(local, targets)),
     };
     let open = &alarms - &prover.prove(&cx, &alarms);

@@ -166,6 +166,7 @@ impl Worker {
         let program = self.program();
         let mut task = Task::new(program.clone(), Default::default(), config.clone());
         task.observer = verifier.observer.clone();
+        task.self_check = verifier.self_check.clone();
         task.spare_core = self.spare_core();
         let engine = engine.insert(self.build(&mut task)?);
         let (signals, observer) = (self.signals.clone(), verifier.observer.clone());

@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Tests of what a pass has found, before its proofs are accepted.
+//!
+//! | Module | Test |
+//! |---|---|
+//! | `induction` | loop invariants are inductive; summaries cover their calls and respect their frames |
+//! | `runs` | concrete runs stay within the states, bounds and alarms of the pass |
+//! | `membership` | whether one concrete state lies within one abstract state |
+//!
+//! These tests can refute an analysis, but do not prove it right.
+
+mod induction;
+#[cfg(test)]
+mod laws;
+mod membership;
+mod runs;
+
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, OnceLock};
+
+use cfa::builder::Adjacency;
+use cfa::objects::Uninstrumented;
+use cfa::{NodeId, Op, Program};
+use cfa_interp::{Advance, Execution, RunInputs};
+use cpa_core::Cx;
+use rustc_hash::FxHashSet;
+
+pub(crate) use self::induction::{Induction, is_included};
+pub(crate) use self::runs::Claims;
+
+/// The most steps of one run, and of all runs together.
+const STEPS_PER_RUN: u64 = 100_000;
+const MAX_STEPS: u64 = 1_500_000;
+
+/// The concrete runs against which the passes over one program are tested, and the results so far.
+/// It may be shared between threads, and never blocks one.
+pub struct SelfCheck {
+    ir: Arc<Uninstrumented>,
+    leaving: Adjacency,
+    runs: Vec<RunInputs>,
+    /// The locations that those runs pass, and at which their states are compared.
+    pub(crate) points: FxHashSet<NodeId>,
+    passes: AtomicU64,
+    invariants: AtomicU64,
+    states: AtomicU64,
+    failure: OnceLock<String>,
+}
+
+/// What a [`SelfCheck`] has tested, in the passes that it has accepted.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Tested {
+    /// The passes.
+    pub passes: u64,
+    /// Their loop invariants and function summaries.
+    pub invariants: u64,
+    /// The concrete runs against which each pass is tested.
+    pub runs: usize,
+    /// The comparisons of a concrete state with the abstract ones at its location.
+    pub states: u64,
+}
+
+impl SelfCheck {
+    /// A self-check with as many of the `runs` as its limit on steps and the budget of `cx` permit.
+    /// `None` if the program is a transformed one.
+    pub fn new(cx: &Cx, program: &Program, mut runs: Vec<RunInputs>) -> Option<Self> {
+        let ir = Arc::clone(program.uninstrumented.as_ref()?);
+        let (leaving, mut points) = (ir.module.graph.leaving(), FxHashSet::default());
+        let (mut steps, mut count) = (0, 0);
+        for inputs in &runs {
+            if steps > MAX_STEPS || count > 0 && cx.check().is_err() {
+                break;
+            }
+            let mut execution = Execution::new(&ir, &leaving, inputs);
+            // Setting it up takes time in proportion to the program.
+            steps += ir.module.graph.len() as u64 / 4;
+            for _ in 0..STEPS_PER_RUN {
+                points.insert(execution.node());
+                steps += 1;
+                if matches!(execution.step(), Advance::Failed(_) | Advance::Ended) {
+                    break;
+                }
+            }
+            count += 1;
+        }
+        runs.truncate(count);
+        // The state before an edge without an operation is also that after it.
+        points.retain(|node| match *leaving.of(node.index()) {
+            [at] => ir.module.graph.edges[at as usize].op != Op::Skip,
+            _ => true,
+        });
+        let (passes, invariants, states, failure) = Default::default();
+        Some(Self { ir, leaving, runs, points, passes, invariants, states, failure })
+    }
+
+    /// Whether its runs are those of this module.
+    pub(crate) fn is_for(&self, ir: &Arc<Uninstrumented>) -> bool {
+        Arc::ptr_eq(&self.ir, ir)
+    }
+
+    /// The first defect of the analysis that was found, with its place in the source.
+    pub fn failure(&self) -> Option<&str> {
+        self.failure.get().map(String::as_str)
+    }
+
+    /// What has been tested so far.
+    pub fn tested(&self) -> Tested {
+        let [passes, invariants, states] =
+            [&self.passes, &self.invariants, &self.states].map(|sum| sum.load(Ordering::Relaxed));
+        Tested { passes, invariants, runs: self.runs.len(), states }
+    }
+}

@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The conditions under which invariants and summaries hold, tested again when they are final.
+//!
+//! The search for them takes for granted that a widening includes its operands, that what a candidate
+//! has included stays included, and that a footprint has all writes. These tests do not.
+
+use cfa::NodeId;
+use numeric::Interval;
+
+use crate::constraints::Constraints;
+use crate::context::Footprint;
+use crate::form::{Form, Symbol};
+use crate::state::State;
+
+/// The solutions of a state's constraints that are tried if its inclusion is not evident.
+const SAMPLES: u64 = 12;
+
+/// The results of these tests in a part of a pass.
+#[derive(Clone, Default)]
+pub(crate) struct Induction {
+    /// The number of invariants and summaries.
+    pub(crate) tested: u64,
+    /// The first loop head or function entry at which a test has failed, and why.
+    pub(crate) failure: Option<(NodeId, &'static str)>,
+}
+
+impl Induction {
+    /// Records that a condition must hold at a location; `otherwise` describes its failure.
+    pub(crate) fn require(&mut self, holds: bool, node: NodeId, otherwise: &'static str) {
+        if !holds {
+            self.failure.get_or_insert((node, otherwise));
+        }
+    }
+
+    pub(crate) fn add(&mut self, other: &Self) {
+        self.tested += other.tested;
+        self.failure = self.failure.or(other.failure);
+    }
+}
+
+/// Whether `general` includes `specific`, as for [`State::includes`]. Entailment between constraints
+/// is incomplete, so where it fails, solutions of those of `specific` are tried one by one.
+pub(crate) fn is_included<'c>(
+    specific: &State<'c>,
+    general: &State<'c>,
+    first_own: Symbol,
+    footprint: Option<&Footprint>,
+) -> bool {
+    let includes =
+        |mut state: State<'c>| general.includes(&mut state, first_own, footprint).is_some();
+    if includes(specific.clone()) {
+        return true;
+    }
+    let mut solutions = (0..SAMPLES).filter_map(|seed| solution(&specific.constraints, seed));
+    solutions.all(|constraints| includes(State { constraints, ..specific.clone() }))
+}
+
+/// The constraints with one value for each symbol: its least or its greatest, as the seed says.
+/// `None` if those choices do not lead to a solution.
+fn solution(constraints: &Constraints, seed: u64) -> Option<Constraints> {
+    let mut solved = constraints.clone();
+    for range in constraints.ranges.iter() {
+        let form = Form::symbol(range.symbol);
+        let bounds = solved.bounds(&form);
+        let is_least = match seed {
+            0 | 1 => seed == 0,
+            _ => fxhash((seed, range.symbol)).count_ones().is_multiple_of(2),
+        };
+        let [near, far] = if is_least {
+            [bounds.lower(), bounds.upper()]
+        } else {
+            [bounds.upper(), bounds.lower()]
+        };
+        solved.assume_within(&form, Interval::constant(near.or(far).unwrap_or(1))).ok()?;
+    }
+    solved.may_hold().then_some(solved)
+}
+
+fn fxhash(value: impl std::hash::Hash) -> u64 {
+    std::hash::BuildHasher::hash_one(&rustc_hash::FxBuildHasher, value)
+}
+
+impl State<'_> {
+    /// Whether this state at the exit of a function has the values that the `entry` has outside of
+    /// what the footprint writes. Callers keep theirs there.
+    pub(crate) fn respects_frame(&self, entry: &Self, footprint: &Footprint) -> bool {
+        if self.effects.clobbers {
+            return true;
+        }
+        for (var, value) in entry.scopes[0].iter() {
+            if footprint.globals.get(var) != Some(&true) && self.scopes[0].get(*var) != Some(value)
+            {
+                return false;
+            }
+        }
+        for (object, before) in entry.memory.iter() {
+            let written = footprint.objects.get(object).map(|used| &used.written);
+            for cell in &before.cells {
+                let bytes = cell.value.bytes();
+                let after =
+                    self.memory.get(*object).and_then(|after| after.cell(cell.offset, bytes));
+                if after != Some(&cell.value)
+                    && !written
+                        .is_some_and(|written| written.overlaps(cell.offset..cell.offset + bytes))
+                {
+                    return false;
+                }
+            }
+        }
+        true
+    }
+}

@@ -1,0 +1,220 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Tests what a pass claims against concrete runs.
+
+use std::collections::BTreeSet;
+use std::sync::atomic::Ordering;
+
+use cfa::objects::Check;
+use cfa::{FuncId, NodeId, ObjectOp, Op, Program, Span};
+use cfa_interp::{Advance, Execution, Pointing};
+use cpa_core::{Cx, Invariants, Stop};
+use itertools::Itertools;
+use rustc_hash::FxHashMap;
+
+use super::membership::Mismatch;
+use super::{STEPS_PER_RUN, SelfCheck};
+use crate::bounds::{Bounds, Point, Quantity};
+use crate::findings::{Findings, Log};
+use crate::state::State;
+
+/// The visits of all locations together that are compared before they are only sampled.
+const DENSE_VISITS: usize = 10_000;
+
+/// What a pass claims about all executions.
+pub(crate) struct Claims<'a, 'c> {
+    pub(crate) program: &'a Program,
+    /// Its flattened log.
+    pub(crate) log: &'a Log<'c>,
+    /// The functions about which that says nothing.
+    pub(crate) unanalysed: &'a BTreeSet<FuncId>,
+    /// The results of this pass and the earlier ones.
+    pub(crate) findings: &'a Findings,
+    /// What it exports.
+    pub(crate) invariants: &'a Invariants,
+    pub(crate) bounds: &'a FxHashMap<Point, Bounds>,
+}
+
+/// The comparison of the runs with one pass.
+struct Comparison<'a, 'c> {
+    check: &'a SelfCheck,
+    claims: &'a Claims<'a, 'c>,
+    /// The states at each location. The one that has matched last comes first.
+    states: FxHashMap<NodeId, Vec<&'a State<'c>>>,
+    /// How often each location has been visited, and up to which count each visit is compared.
+    visits: Vec<usize>,
+    dense: usize,
+    compared: u64,
+}
+
+impl SelfCheck {
+    /// Tests a pass.
+    ///
+    /// # Errors
+    /// [`Stop::Internal`] if a test fails, which is also recorded; or if the budget is exhausted.
+    pub(crate) fn test(&self, cx: &Cx, claims: &Claims<'_, '_>) -> Result<(), Stop> {
+        let fail = |node: NodeId, why: &str| {
+            let place = claims.program.location(self.span(node));
+            Stop::Internal(self.failure.get_or_init(|| format!("{place}: {why}")).clone())
+        };
+        if let Some((node, why)) = claims.log.induction.failure {
+            return Err(fail(node, why));
+        }
+        let mut states = FxHashMap::<_, Vec<_>>::default();
+        for (node, state) in &claims.log.states {
+            states.entry(*node).or_default().push(state);
+        }
+        let mut comparison = Comparison {
+            check: self,
+            claims,
+            states,
+            visits: vec![0; self.ir.module.graph.len()],
+            dense: (DENSE_VISITS / self.points.len().max(1)).max(1),
+            compared: 0,
+        };
+        for inputs in &self.runs {
+            cx.check()?;
+            let mut execution = Execution::new(&self.ir, &self.leaving, inputs);
+            comparison.follow(&mut execution).map_err(|why| fail(execution.node(), &why))?;
+        }
+        self.passes.fetch_add(1, Ordering::Relaxed);
+        self.invariants.fetch_add(claims.log.induction.tested, Ordering::Relaxed);
+        self.states.fetch_add(comparison.compared, Ordering::Relaxed);
+        Ok(())
+    }
+
+    /// The source of what follows a location.
+    fn span(&self, node: NodeId) -> Span {
+        let module = &self.ir.module;
+        match self.leaving.of(node.index()).first() {
+            Some(&at) => module.graph.edges[at as usize].span,
+            None => module.funcs[module.graph.func(node).index()].span,
+        }
+    }
+}
+
+impl Comparison<'_, '_> {
+    fn follow(&mut self, execution: &mut Execution<'_>) -> Result<(), Mismatch> {
+        let mut completed = None;
+        for _ in 0..STEPS_PER_RUN {
+            if !self.claims.findings.reached.contains(execution.node().index()) {
+                return Err("a run reaches code that is taken to be dead".into());
+            }
+            if self.is_due(execution.node()) {
+                self.compare_states(execution)?;
+                self.compare_exports(execution, completed)?;
+            }
+            completed = match execution.step() {
+                Advance::Completed(edge) => Some(edge),
+                Advance::Entered => None,
+                Advance::Failed(edge) => return self.require_alarm(edge),
+                Advance::Ended => break,
+            };
+        }
+        Ok(())
+    }
+
+    /// Counts a visit. The first ones are all compared, and later ones at growing distances.
+    fn is_due(&mut self, node: NodeId) -> bool {
+        let visits = &mut self.visits[node.index()];
+        *visits += 1;
+        let period = (*visits / self.dense).next_power_of_two();
+        // An odd period does not stay in step with the iterations of a loop.
+        visits.is_multiple_of(period | 1)
+    }
+
+    fn compare_states(&mut self, execution: &Execution<'_>) -> Result<(), Mismatch> {
+        let node = execution.node();
+        if !self.check.points.contains(&node)
+            || self.claims.unanalysed.contains(&self.check.ir.module.graph.func(node))
+        {
+            return Ok(());
+        }
+        self.compared += 1;
+        let states = self.states.entry(node).or_default();
+        let mut mismatches = Vec::new();
+        for at in 0..states.len() {
+            match states[at].admits(execution) {
+                Ok(()) => {
+                    states[..=at].rotate_right(1);
+                    return Ok(());
+                }
+                Err(mismatch) => mismatches.push(mismatch),
+            }
+        }
+        let reasons = mismatches.iter().unique().take(4).join("; ");
+        Err(format!("a run lies in none of the {} abstract states: {reasons}", states.len()))
+    }
+
+    fn compare_exports(
+        &self,
+        execution: &Execution<'_>,
+        completed: Option<usize>,
+    ) -> Result<(), Mismatch> {
+        let (Claims { invariants, bounds, .. }, node) = (self.claims, execution.node());
+        for point in completed.map(Point::After).into_iter().chain([Point::At(node)]) {
+            if bounds.get(&point).is_some_and(|bounds| !hold(bounds, execution)) {
+                return Err("a run violates the bounds that local proofs assume".into());
+            }
+        }
+        // Other nodes with the same image have no operation between them and the head.
+        let cases = self.check.ir.nodes[node.index()].map_or(&[][..], |head| invariants.at(head));
+        let holds = |&fact: &cfa::ExprId| {
+            cfa::eval::eval(&invariants.exprs, fact, &mut |var| execution.variable(var).number)
+                != Ok(0)
+        };
+        if cases.is_empty() || cases.iter().any(|case| case.iter().all(holds)) {
+            Ok(())
+        } else {
+            Err("a run violates the loop invariant that witnesses state".into())
+        }
+    }
+
+    /// Tests that not all guards of an edge are proved, at which a run fails.
+    fn require_alarm(&self, edge: usize) -> Result<(), Mismatch> {
+        let op = &self.check.ir.module.graph.edges[edge].op;
+        let is_decisive = match op.as_object() {
+            Some(ObjectOp::Check(check)) => {
+                matches!(check, Check::Guard { .. } | Check::Access { .. } | Check::Freeable(_))
+            }
+            _ => matches!(op, Op::Load { .. } | Op::Store { .. } | Op::Free { .. }),
+        };
+        let obligations = self.claims.findings.obligations.iter();
+        let alarms = Vec::from_iter(obligations.filter(|(obligation, _)| obligation.edge == edge));
+        if is_decisive && !alarms.is_empty() && alarms.iter().all(|(_, alarm)| alarm.is_none()) {
+            return Err("a run fails a check that is proved".into());
+        }
+        Ok(())
+    }
+}
+
+/// Whether the current state of an execution is within some bounds.
+fn hold(bounds: &Bounds, execution: &Execution<'_>) -> bool {
+    let mut values = FxHashMap::default();
+    for (&quantity, range) in &bounds.ranges {
+        let (Quantity::Value(var) | Quantity::Offset(var) | Quantity::Room(var)) = quantity;
+        let concrete = execution.variable(var);
+        let value = match (quantity, concrete.pointing) {
+            (Quantity::Value(_), _) => concrete.number,
+            (_, Pointing::ByAddress) => continue,
+            (_, Pointing::Nowhere) => return false,
+            (Quantity::Offset(_), Pointing::Into(_, offset)) => offset,
+            (Quantity::Room(_), Pointing::Into(instance, offset)) => {
+                execution.size(instance) - offset
+            }
+        };
+        if !range.contains(value) {
+            return false;
+        }
+        values.insert(quantity, value);
+    }
+    let is_near = |(terms, &most): (&[crate::Term; 2], &i128)| {
+        let [left, right] = terms.map(|(factor, quantity)| Some(factor * values.get(&quantity)?));
+        left.zip(right).is_none_or(|(left, right)| left - right <= most)
+    };
+    let are_aliases =
+        |pair: &[cfa::VarId; 2]| match pair.map(|var| execution.variable(var).pointing) {
+            [Pointing::Into(one, _), Pointing::Into(other, _)] => one == other,
+            _ => true,
+        };
+    bounds.differences.iter().all(is_near) && bounds.aliases.iter().all(are_aliases)
+}

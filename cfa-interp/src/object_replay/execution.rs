@@ -1,0 +1,195 @@
+// SPDX-License-Identifier: Apache-2.0
+//! An execution of the object-level IR, step by step, whose state can be inspected.
+
+use std::collections::BTreeMap;
+
+use cfa::builder::Adjacency;
+use cfa::objects::Uninstrumented;
+use cfa::{EdgeId, IntTy, NodeId, ObjectId, ObjectOp, Op, VarId};
+
+use super::{Machine, Stop};
+use crate::objects::{Provenance, Range, Value};
+
+/// The distance in bytes between objects for which the inputs have no address.
+const GAP: u64 = 64;
+
+/// The inputs of a run of a program. Those that are missing are 0.
+#[derive(Clone, Default, Debug)]
+pub struct RunInputs {
+    /// The values of havocs and the addresses of allocations, in the order of the run for each edge.
+    pub values: Vec<(EdgeId, i128)>,
+    /// The contents of uninitialised memory, by address.
+    pub memory: BTreeMap<u64, u8>,
+}
+
+/// One lifetime of an object.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub struct Instance(usize);
+
+/// What has created an [`Instance`].
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Creator {
+    /// The declaration of an object.
+    Declaration(ObjectId),
+    /// The allocation on the edge with this index.
+    Allocation(usize),
+}
+
+/// What a value points to.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Pointing {
+    /// Nothing: it is a number.
+    Nowhere,
+    /// An object, live or not, at an offset in bytes.
+    Into(Instance, i128),
+    /// It is computed from an address by integer arithmetic.
+    ByAddress,
+}
+
+/// The value of a variable, or of some bytes.
+#[derive(Clone, Copy, Debug)]
+pub struct Concrete {
+    /// The number, or the address.
+    pub number: i128,
+    /// Its provenance.
+    pub pointing: Pointing,
+}
+
+/// What [`Execution::step`] has done. Edges are given by their indices in the module.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Advance {
+    /// It has completed an edge; that of a call by returning.
+    Completed(usize),
+    /// It has entered a function.
+    Entered,
+    /// The edge fails a check or is undefined, which ends the execution.
+    Failed(usize),
+    /// The execution has ended, or cannot be followed further.
+    Ended,
+}
+
+/// An execution of the module that abstract interpretation analyses. No input is an address.
+pub struct Execution<'p> {
+    machine: Machine<'p>,
+    leaving: &'p Adjacency,
+    node: NodeId,
+    /// By instance.
+    creators: Vec<Creator>,
+}
+
+impl<'p> Execution<'p> {
+    /// An execution at the start of a module, whose graph has the edges `leaving`.
+    pub fn new(ir: &'p Uninstrumented, leaving: &'p Adjacency, inputs: &'p RunInputs) -> Self {
+        let module = &ir.module;
+        let mut machine = Machine::new(module, &ir.input_edges, &inputs.values, &inputs.memory);
+        machine.objects.input_provenance = Provenance::None;
+        let declared = (0..module.objects.len()).map(ObjectId::new);
+        let creators = declared.map(Creator::Declaration).collect();
+        Self { machine, leaving, node: module.start, creators }
+    }
+
+    /// The current location.
+    pub fn node(&self) -> NodeId {
+        self.node
+    }
+
+    /// Takes the next edge, or returns from a function.
+    pub fn step(&mut self) -> Advance {
+        self.machine.steps += 1;
+        let Some(at) = self.machine.next_edge(self.leaving, self.node) else {
+            let call = self.machine.frames.last().map(|frame| frame.call);
+            let Some((call, next)) = call.zip(self.machine.leave(self.node)) else {
+                return Advance::Ended;
+            };
+            self.node = next;
+            return Advance::Completed(call);
+        };
+        let op = &self.machine.module.graph.edges[at].op;
+        self.node = match self.execute(at) {
+            Ok(next) => next,
+            Err(Stop::Violation) => return Advance::Failed(at),
+            Err(Stop::TooLong) => return Advance::Ended,
+        };
+        if matches!(op, Op::Call { .. }) { Advance::Entered } else { Advance::Completed(at) }
+    }
+
+    fn execute(&mut self, at: usize) -> Result<NodeId, Stop> {
+        let machine = &mut self.machine;
+        let (module, edge) = (machine.module, &machine.module.graph.edges[at]);
+        let creator = match (&edge.op, edge.op.as_object()) {
+            // These stand for other placements than the one of this execution.
+            (_, Some(ObjectOp::UnlessSameObject(..))) => return Ok(edge.dst),
+            (_, Some(ObjectOp::When(..))) => return Err(Stop::TooLong),
+            (&Op::Alloc { size, .. }, _) => {
+                let size = machine.eval(size)?.number;
+                if machine.inputs.get(&at).is_none_or(|addresses| addresses.is_empty()) {
+                    let address = (machine.aligned_end + GAP).next_multiple_of(GAP);
+                    if i128::from(address) + size > *module.machine.object_range().end() {
+                        return Err(Stop::TooLong);
+                    }
+                    machine.aligned_end = address + size as u64;
+                    machine.inputs.entry(at).or_default().push_back(address.into());
+                    machine.unused += 1;
+                }
+                Some(Creator::Allocation(at))
+            }
+            (_, Some(&ObjectOp::StorageLive(id))) => {
+                // The declaration makes the contents indeterminate, also of a live object.
+                machine.objects.forget(machine.instances[id.index()]);
+                Some(Creator::Declaration(id))
+            }
+            _ => None,
+        };
+        let next = machine.execute(at)?;
+        if let Some(creator) = creator {
+            self.creators.resize(machine.objects.all.len(), creator);
+        }
+        Ok(next)
+    }
+
+    fn concrete(&self, value: Value) -> Concrete {
+        let pointing = match (value.provenance, self.machine.objects.locate(value)) {
+            (Provenance::Object(_), Some((object, offset))) => {
+                Pointing::Into(Instance(object), offset)
+            }
+            (Provenance::ByAddress, _) => Pointing::ByAddress,
+            _ => Pointing::Nowhere,
+        };
+        Concrete { number: value.number, pointing }
+    }
+
+    /// The value of a variable; of a local one in the latest activation of its function.
+    pub fn variable(&self, var: VarId) -> Concrete {
+        self.concrete(self.machine.vars[var.index()])
+    }
+
+    /// The latest instance of a declared object.
+    pub fn declared(&self, object: ObjectId) -> Instance {
+        Instance(self.machine.instances[object.index()])
+    }
+
+    /// What has created an object.
+    pub fn creator(&self, instance: Instance) -> Creator {
+        self.creators[instance.0]
+    }
+
+    /// The size of an object in bytes.
+    pub fn size(&self, instance: Instance) -> i128 {
+        self.machine.objects.all[instance.0].size.into()
+    }
+
+    /// Whether the lifetime of an object has started and not ended.
+    pub fn is_live(&self, instance: Instance) -> bool {
+        self.machine.objects.all[instance.0].is_live
+    }
+
+    /// The value of so many bytes at an offset, as an unsigned number; `None` outside of the object.
+    pub fn load(&self, instance: Instance, offset: i128, bytes: i64) -> Option<Concrete> {
+        if offset < 0 || offset + i128::from(bytes) > self.size(instance) {
+            return None;
+        }
+        let range = Range { object: instance.0, offset: offset as u64 };
+        let ty = IntTy { bits: 8 * bytes as u32, signed: false };
+        Some(self.concrete(self.machine.objects.load(range, ty)))
+    }
+}
