@@ -371,36 +371,20 @@ impl Analyser {
         let mut hints = self.hints.clone();
         hints.closes_standard_stream |= precision.is_modular && self.functions.closes_streams;
         let assumes_open_streams = !hints.closes_standard_stream;
-        let selectors = hints
-            .selectors
-            .iter()
-            .copied()
-            .filter(
-                |it| if it.is_condition { precision.has_conditions } else { precision.has_modes },
-            )
-            .collect();
         let checks_accesses = self.program.options.faults.contains(&Fault::OutOfBoundsRead);
         let context = Context {
             is_coarse: precision.is_coarse,
             ..Context::new(&self.ir.module, &self.tables, hints, checks_accesses)
         };
-        let mut pass = Pass {
+        let mut pass = Pass::new(
             cx,
-            context: &context,
-            functions: &self.functions,
-            findings: &self.findings,
+            &context,
+            &self.functions,
+            &self.findings,
             precision,
-            startup: &self.startup,
-            writes_constant: false,
-            selectors,
+            &self.startup,
             watched,
-            log: Log::default(),
-            calls: Vec::new(),
-            owners: Vec::new(),
-            summaries: Default::default(),
-            next_poll: 0,
-            last_step: precision.max_steps,
-        };
+        );
         let result = if precision.is_modular {
             pass.each_function(&self.start)
         } else {

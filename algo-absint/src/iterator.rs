@@ -85,6 +85,39 @@ pub(crate) struct Pass<'c> {
 }
 
 impl<'c> Pass<'c> {
+    /// A pass that starts from the `findings` of earlier ones, and from the hints of its context.
+    pub(crate) fn new(
+        cx: &'c Cx,
+        context: &'c Context<'c>,
+        functions: &'c Functions,
+        findings: &'c Findings,
+        precision: Precision,
+        startup: &'c FixedBitSet,
+        watched: &'c Watched,
+    ) -> Self {
+        let is_used = |selector: &Selector| {
+            if selector.is_condition { precision.has_conditions } else { precision.has_modes }
+        };
+        let selectors = context.hints.borrow().selectors.iter().copied().filter(is_used).collect();
+        Self {
+            cx,
+            context,
+            functions,
+            findings,
+            precision,
+            startup,
+            writes_constant: false,
+            selectors,
+            watched,
+            log: Log::default(),
+            calls: Vec::new(),
+            owners: Vec::new(),
+            summaries: Summaries::default(),
+            next_poll: 0,
+            last_step: precision.max_steps,
+        }
+    }
+
     /// The call from the user's code that has led into the current library model, if that is one.
     pub(crate) fn user_call(&self) -> Option<Span> {
         let module = self.context.module;

@@ -8,6 +8,7 @@ mod docs;
 mod execute;
 mod fuzz;
 mod fuzz_checks;
+mod fuzz_invariants;
 mod fuzz_loops;
 mod generate;
 mod graph;
@@ -44,6 +45,9 @@ const USAGE: &str = "usage: cargo xtask tidy           check the rules of docs/A
                                   compare the checks for undefined behaviour with ASan and
                                   UBSan on N random programs, half of them with a defect;
                                   --keep saves the failed, unknown and unconfirmed ones
+       cargo xtask fuzz-invariants N [--first SEED] [--bin-dir DIR] [--timelimit TIME]
+                                  run --self-check on N random programs, up to the first
+                                  on which abstract interpretation is wrong
        cargo xtask fuzz-pointers VERIFIER N [FIRST]
                                   compare verdicts with ASan and UBSan on N random programs
                                   with pointer idioms, in ILP32 and LP64
@@ -80,6 +84,9 @@ fn main() -> ExitCode {
         ["fuzz-link", verifier, count, first] => fuzz_link(verifier, count, first),
         ["fuzz-loops", count, ref options @ ..] => fuzz_loops::run(&root(), count, options),
         ["fuzz-checks", count, ref options @ ..] => fuzz_checks::run(&root(), count, options),
+        ["fuzz-invariants", count, ref options @ ..] => {
+            fuzz_invariants::run(&root(), count, options)
+        }
         ["fuzz-pointers", verifier, count] => fuzz_pointers(verifier, count, "0"),
         ["fuzz-pointers", verifier, count, first] => fuzz_pointers(verifier, count, first),
         ["tidy"] => tidy(&root()),

@@ -57,7 +57,7 @@ pub(super) fn program(seed: u64) -> Program {
 }
 
 /// Expands the rules of a grammar, whose notation `grammar.txt` describes.
-pub(super) struct Generator {
+pub(crate) struct Generator {
     rng: Pcg64,
     rules: BTreeMap<&'static str, Vec<&'static str>>,
     /// The expansions of capitalised names in the current scenario.
@@ -65,7 +65,7 @@ pub(super) struct Generator {
 }
 
 impl Generator {
-    pub(super) fn new(grammar: &'static str, seed: u64) -> Self {
+    pub(crate) fn new(grammar: &'static str, seed: u64) -> Self {
         let rules = grammar.split("\n== ").skip(1).map(|rule| {
             let (name, body) = rule.split_once('\n').expect("a rule has a body");
             (name, body.trim_end().split("\n--\n").flat_map(|part| part.split(" ¦ ")).collect())
@@ -78,7 +78,7 @@ impl Generator {
     }
 
     /// A function with the given head, after its file-scope declarations. `@` becomes `number`.
-    pub(super) fn scenario(&mut self, head: &str, number: u64) -> String {
+    pub(crate) fn scenario(&mut self, head: &str, number: u64) -> String {
         let (mut globals, mut body) = (String::new(), String::new());
         for line in self.expand("$scenario").replace('@', &number.to_string()).lines() {
             match line.strip_prefix('^') {

@@ -4,7 +4,7 @@
 //! Nothing that a sanitizer reports may be proved safe, and a program without a seeded defect may
 //! have no violation. The summary says how many violations of each kind `--confirm` reproduces.
 
-mod generator;
+pub(crate) mod generator;
 mod oracle;
 pub(crate) mod pointers;
 
