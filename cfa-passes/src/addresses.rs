@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
 use cfa::exprs::canonical;
-use cfa::{BinOp, ExprId, ExprKind, Exprs, Module, Object, Op, PointerExpr, Scope};
+use cfa::{BinOp, ExprId, ExprKind, Exprs, Module, Object, ObjectOp, Op, PointerExpr, Scope};
 
 /// The distance in bytes from an object within which engines attribute a number to it.
 const VICINITY: u64 = 32;
@@ -77,8 +77,12 @@ pub(crate) fn flatten(module: &mut Module) -> Vec<ExprId> {
         for operand in edge.op.operands_mut() {
             *operand = images[operand.index()];
         }
+        if let Op::Object(op) = &mut edge.op
+            && let ObjectOp::When(_, inner) = &mut **op
+        {
+            inner.operands_mut().into_iter().for_each(|operand| *operand = images[operand.index()]);
+        }
     }
-    normalise_branches(module);
     images
 }
 
@@ -100,7 +104,7 @@ fn integer(exprs: &mut Exprs, objects: &[Object], expr: &cfa::Expr, operands: &[
 }
 
 /// Restores the normal form of the branches whose conditions have been simplified.
-fn normalise_branches(module: &mut Module) {
+pub(crate) fn normalise_branches(module: &mut Module) {
     let leaving = module.graph.leaving();
     for node in 0..module.graph.len() {
         let &[yes, no] = leaving.of(node) else { continue };

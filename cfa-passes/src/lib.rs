@@ -262,9 +262,10 @@ fn flatten(
         tracks_lifetimes,
     )
     .map_err(Restart::Escaping)?;
-    let mut guards = checks::expansion::expand(&mut module);
-
+    // Only with addresses as numbers is it evident which guards always fail.
     let images = addresses::flatten(&mut module);
+    let mut guards = checks::expansion::expand(&mut module);
+    addresses::normalise_branches(&mut module);
     for (guard, edge) in &mut guards {
         guard.operands.exprs_mut().into_iter().for_each(|expr| *expr = images[expr.index()]);
         *edge = *instrumentation.origins.get(edge).unwrap_or(edge);

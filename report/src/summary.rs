@@ -118,7 +118,7 @@ impl Summary {
         if has_proofs && checks.iter().any(ends) {
             self.notes.push(
                 "an execution ends at its first undefined behaviour, so later checks may be proved \
-                 or unreachable only because of a violation".into(),
+                 only because of a violation".into(),
             );
         }
         let mut limitations = checks.iter().filter(|check| {

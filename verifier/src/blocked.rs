@@ -26,6 +26,9 @@ impl Run<'_> {
             Some(feasible) => cut_off(program, feasible, &open),
             None => BTreeMap::new(),
         };
+        // A violation may also cut off just the values that lead to some code.
+        let violations = self.fatal_violations(&open);
+        let after_violation = following(program, &violations);
         let accesses = self.unknown_accesses(&open);
         let after_access = following(program, &accesses);
         // Abstract interpretation and local proofs have no stages, and allow for such accesses.
@@ -35,7 +38,9 @@ impl Run<'_> {
             proofs.flat_map(|search| &search.targets).copied().collect();
         for check in proved {
             let blocker = if self.unreachable.contains(&check.id) {
-                check.tests.iter().find_map(|test| dead.get(test).copied())
+                let violation = check.tests.iter().find_map(|test| after_violation.get(test));
+                let direct = check.tests.iter().find_map(|test| dead.get(test).copied());
+                direct.or(violation.map(|&index| &violations[index]))
             } else {
                 let mut searched = check.targets.iter().filter(|node| !unaffected.contains(*node));
                 searched.find_map(|node| after_access.get(node)).map(|&index| &accesses[index])
@@ -49,6 +54,17 @@ impl Run<'_> {
                 self.decisions.report(&[check], &proof);
             }
         }
+    }
+
+    /// The `open` checks that are violated, and at which executions then end.
+    fn fatal_violations(&self, open: &[&Check]) -> Vec<Check> {
+        let passed = self.decisions.program.guards.iter().filter(|guard| !guard.is_fatal);
+        let passed: BTreeSet<NodeId> = passed.filter_map(|guard| guard.target).collect();
+        let is_fatal = |check: &&Check| {
+            matches!(self.decisions.outcomes[&check.id].verdict(), Verdict::False(_))
+                && !check.targets.iter().all(|target| passed.contains(target))
+        };
+        open.iter().copied().filter(is_fatal).cloned().collect()
     }
 
     /// The `open` checks of accesses whose object may be unknown. A search ignores what they do to

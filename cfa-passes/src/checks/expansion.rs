@@ -45,10 +45,14 @@ pub(crate) fn expand(module: &mut Module) -> Vec<(Guard, usize)> {
                 let [test, failed] = [(); 2].map(|()| module.graph.node(module.func_of(at), false));
                 module.graph.edges[at].dst = test;
                 if is_fatal && module.exprs.as_truth(cond) == Some(true) {
-                    // What follows stays in the graph, so that its checks are listed.
-                    let cond = module.exprs.truth_const(true);
-                    module.graph.edge(test, failed, Op::Assume { cond, truth: true }, place);
-                    module.graph.edge(test, dst, Op::Assume { cond, truth: false }, place);
+                    // A branch on a variable keeps what follows in the graph, so that its checks
+                    // are listed.
+                    let scope = Scope::Local(module.func_of(at));
+                    let var = module.ghost("fails", module.exprs.ty(cond), scope);
+                    let test =
+                        module.graph.chain(test, vec![Op::Assign { var, value: cond }], place);
+                    let cond = module.read(var);
+                    module.graph.branch(&module.exprs, test, cond, [failed, dst], place);
                 } else {
                     module.graph.branch(&module.exprs, test, cond, [failed, dst], place);
                 }
