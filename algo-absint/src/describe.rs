@@ -2,7 +2,7 @@
 //! Abstract states in terms of the source, one fact on a line:
 //!
 //! ```text
-//! i is in [0, 9]
+//! i is in 0..9
 //! p points to object `buffer` (size 10) at offset i
 //! i - n <= -1
 //! ```

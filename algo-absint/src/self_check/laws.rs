@@ -45,7 +45,7 @@ fn statement() -> impl Strategy<Value = String> {
     let variable = || prop::sample::select(&["x", "y", "z"][..]);
     let guards = ["", "", "if (input() & 1) ", "if (X < Y) ", "if (X == K) "];
     let parts = (prop::sample::select(guards.to_vec()), prop::sample::select(&STATEMENTS[..]));
-    (parts, variable(), variable(), 0..8).prop_map(|((guard, statement), x, y, k)| {
+    (parts, variable(), variable(), 0..8u8).prop_map(|((guard, statement), x, y, k)| {
         format!("{guard}{statement}").replace('X', x).replace('Y', y).replace('K', &k.to_string())
     })
 }

@@ -5,6 +5,8 @@
 //! an abstract object stands for. A symbol that the equations leave open may take any value, so a
 //! mismatch is certain, and a match is not.
 
+use std::rc::Rc;
+
 use cfa::eval::binary_value;
 use cfa::{IntTy, ObjectId};
 use cfa_interp::{Concrete, Creator, Execution, Instance, Pointing};
@@ -95,7 +97,7 @@ impl Membership<'_, '_> {
         }
         let mut done = 0;
         while let Some(&(object, instance)) = self.described.get(done) {
-            let contents = state.contents(object).ok_or("a live object is taken not to exist")?;
+            let contents = self.contents(object).ok_or("a live object is taken not to exist")?;
             let is_only =
                 contents.is_many || self.described[..done].iter().all(|other| other.0 != object);
             require(is_only, || {
@@ -113,6 +115,11 @@ impl Membership<'_, '_> {
             done += 1;
         }
         Ok(())
+    }
+
+    /// The facts about an object. A read-only one is in the state while it is being initialised.
+    fn contents(&self, object: Object) -> Option<Rc<Contents>> {
+        self.state.memory.get(object).cloned().or_else(|| self.state.contents(object))
     }
 
     fn name(&self, object: Object) -> String {
@@ -294,7 +301,7 @@ impl Membership<'_, '_> {
 
     /// Tests the facts about an object other than its cells.
     fn arrays(&self, object: Object, instance: Instance) -> Result<(), Mismatch> {
-        let Some(contents) = self.state.contents(object) else { return Ok(()) };
+        let Some(contents) = self.contents(object) else { return Ok(()) };
         self.strings(&contents, instance)
             .and_then(|()| self.segments(&contents, instance))
             .map_err(|why| format!("in {}, {why}", self.name(object)))
