@@ -27,13 +27,24 @@ enum Argument {
     },
 }
 
-/// The arguments of a format; `None` if it has `%n`, positions or an unknown conversion.
+/// Whether the libraries for small systems may lack a conversion, and leave its argument to the next.
+fn is_optional(length: &[u8], conversion: u8) -> bool {
+    !matches!(length, b"" | b"h" | b"l") || b"aAFCS".contains(&conversion)
+}
+
+/// The arguments of a format; `None` if it has `%n`, positions or an unknown conversion, or if it
+/// depends on the library which argument is read as a string.
 fn arguments(mut format: &[u8], machine: MachineModel) -> Option<Vec<Argument>> {
     let mut found = Vec::new();
+    let mut may_be_shifted = false;
     while let Some(percent) = format.iter().position(|&c| c == b'%') {
         format = &format[percent + 1..];
         let Specification { width, precision, length, conversion, .. } =
             Specification::take(&mut format)?;
+        if may_be_shifted && conversion == b's' {
+            return None;
+        }
+        may_be_shifted |= !machine.has_glibc() && is_optional(length, conversion);
         let counts = [width, precision].into_iter().filter(|&count| count == Count::Argument);
         found.extend(counts.map(|_| Argument::Integer(machine.int_bits)));
         found.push(match conversion {
