@@ -160,7 +160,8 @@ pub fn assumption(name: &str) -> Option<&'static str> {
             "operators on constants round to nearest and all others in the current mode, as with gcc -O0"
         }
         "setlocale" | "uselocale" => {
-            "the C library behaves as in the \"C\" locale, whichever locale is set"
+            "formatted input and output and the tables of <ctype.h> are those of the \"C\" locale, \
+             whichever locale is set"
         }
         "rewind" | "fseek" | "lseek" => {
             "a file may yield any data, even where it was read or written before"

@@ -34,6 +34,8 @@ pub(super) struct Libc {
     pub(super) characters_restricted: bool,
     /// Whether the program may change the environment without the functions for that.
     exposes_environment: bool,
+    /// Whether the program may select a locale other than "C".
+    changes_locale: bool,
     /// The variables of [`Lower::implementation_choice`].
     choices: FxHashMap<String, ExprId>,
 }
@@ -46,6 +48,7 @@ impl Libc {
             errno: None,
             characters_restricted: c_libc::restricts_characters(asts),
             exposes_environment: asts.iter().any(c_libc::exposes_environment),
+            changes_locale: asts.iter().any(c_libc::changes_locale),
             choices: FxHashMap::default(),
         }
     }
@@ -73,6 +76,7 @@ impl<'a> Lower<'a> {
         if call.args.len() < params.len()
             || (!self.machine.has_glibc() && names::needs_glibc(&name))
             || (self.libc.exposes_environment && c_libc::uses_environment(&name))
+            || (self.libc.changes_locale && self.file < self.library && c_libc::depends_on_locale(&name))
             // A test harness replaces a function that reads inputs in all its calls.
             || (call.usage == Usage::Discarded && names::is_side_effect_free(&name) && !c_libc::reads_inputs(&name))
         {

@@ -1,0 +1,9 @@
+// expect: UNKNOWN
+// output: iswalpha
+#include <assert.h>
+#include <locale.h>
+#include <wctype.h>
+int main(void) {
+  setlocale(LC_ALL, "C.UTF-8");
+  assert(!iswalpha(0xe4));
+}
