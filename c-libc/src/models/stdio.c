@@ -92,13 +92,25 @@ ssize_t getdelim(char **line, size_t *room, int delimiter, void *stream) {
     if (!*line) return -1;
   }
   size_t length = __VERIFIER_nondet_size_t();
+  if (length == ~(size_t)0 / 2) {
+    // Recent versions store an empty string at the end of the file.
+    __over_approximate("whether a failing 'getline' writes to its buffer");
+    **line = 0;
+  }
   if (length == 0 || length >= ~(size_t)0 / 2) return -1;
   if (*room <= length) {
     size_t least = length < 2 * *room ? 2 * *room : length + 1;
     size_t size = __VERIFIER_nondet_size_t();
     if (size < least || size > 2 * length || length < 2 * *room) size = least;
     char *larger = malloc(size);
-    if (!larger) return -1;
+    if (!larger) {
+      // The buffer may hold the beginning of the line.
+      if (__VERIFIER_nondet_bool()) {
+        __over_approximate("whether a failing 'getline' writes to its buffer");
+        for (size_t i = 0; i < *room; i++) (*line)[i] = __VERIFIER_nondet_char();
+      }
+      return -1;
+    }
     free(*line);
     *line = larger;
     *room = size;
