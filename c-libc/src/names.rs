@@ -150,7 +150,9 @@ pub fn assumption(name: &str) -> Option<&'static str> {
         "getenv" | "secure_getenv" => {
             "the value of an environment variable has less than 131072 bytes, as on Linux"
         }
-        "getopt" | "getopt_long" => "the environment variable POSIXLY_CORRECT is not set",
+        "getopt" | "getopt_long" => {
+            "the environment variable POSIXLY_CORRECT is not set at the start"
+        }
         "strerror" => "a message of 'strerror' is any text of at most 49 characters, as in glibc",
         "signal" | "sigaction" | "sigprocmask" | "raise" => {
             "no signal is ignored or blocked at the start"

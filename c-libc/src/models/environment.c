@@ -47,8 +47,16 @@ _Bool __is_variable_name(const char *name) {
   return 0;
 }
 
+// Whether the program has set POSIXLY_CORRECT, which it may be doing now.
+_Bool __has_set_posixly_correct(_Bool sets) {
+  static _Bool has_set;
+  if (sets) has_set = 1;
+  return has_set;
+}
+
 int setenv(const char *name, const char *value, int replaces) {
   if (!__is_variable_name(name)) return -1;
+  __has_set_posixly_correct(!strcmp(name, "POSIXLY_CORRECT"));
   char **kept = __variable(name, strlen(name), !replaces);
   if (*kept && !replaces) return 0;
   size_t length = strlen(value);
@@ -69,6 +77,7 @@ int unsetenv(const char *name) {
 int putenv(char *definition) {
   char *sign = strchr(definition, '=');
   if (!sign) return unsetenv(definition);
+  __has_set_posixly_correct(!strncmp(definition, "POSIXLY_CORRECT=", 16));
   char **kept = __variable(definition, sign - definition, 0);
   kept[0] = sign + 1;
   kept[1] = definition;

@@ -56,6 +56,7 @@ int __next_option(int count, char **vector, const char *letters, _Bool has_names
   static char *rest;
   static _Bool has_started;
   if (count < 1) return -1;
+  if (__has_set_posixly_correct(0)) __unsupported("'getopt' after setting POSIXLY_CORRECT");
   _Bool restarts = !has_started || optind == 0;
   if (!has_started) optopt = 0;
   if (optind == 0) optind = 1;

@@ -1,0 +1,10 @@
+// expect: UNKNOWN
+// output: after setting POSIXLY_CORRECT
+#include <assert.h>
+#include <stdlib.h>
+#include <unistd.h>
+int main(void) {
+  char *arguments[] = {"tool", "file", "-v", 0};
+  setenv("POSIXLY_CORRECT", "1", 1);
+  assert(getopt(3, arguments, "v") == 'v');
+}
