@@ -69,7 +69,8 @@ pub fn needs_glibc(name: &str) -> bool {
         names(
             "signal raise sigaction sigprocmask sigemptyset sigfillset sigaddset sigdelset sigismember
              getopt getopt_long getline getdelim getwchar getwc fgetwc fgetws strerror
-             setenv unsetenv putenv",
+             setenv unsetenv putenv towlower towupper iswalnum iswalpha iswblank iswcntrl iswgraph
+             iswlower iswprint iswpunct iswspace iswupper",
         )
     });
     NAMES.contains(name)

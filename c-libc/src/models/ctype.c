@@ -30,9 +30,15 @@ int isascii(int c) { return c >= 0 && c < 128; }
 
 int toascii(int c) { return c & 127; }
 
-int tolower(int c) { return c >= 'A' && c <= 'Z' ? c + 32 : c >= -128 && c < -1 ? c + 256 : c; }
+int tolower(int c) {
+  if (!__is_glibc() && c < -1) return __unmodelled_int();
+  return c >= 'A' && c <= 'Z' ? c + 32 : c >= -128 && c < -1 ? c + 256 : c;
+}
 
-int toupper(int c) { return c >= 'a' && c <= 'z' ? c - 32 : c >= -128 && c < -1 ? c + 256 : c; }
+int toupper(int c) {
+  if (!__is_glibc() && c < -1) return __unmodelled_int();
+  return c >= 'a' && c <= 'z' ? c - 32 : c >= -128 && c < -1 ? c + 256 : c;
+}
 
 // The entries of the tables that glibc's macros index. The shift makes an index out of bounds
 // undefined behaviour.

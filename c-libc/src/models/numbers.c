@@ -59,7 +59,9 @@ double __decimal(int64_t digits, int32_t exponent, _Bool is_single) {
   is_single |= sizeof(double) < 8;
   int64_t most = is_single ? 1ll << 24 : 1ll << 53;
   uint32_t steps = exponent < 0 ? -exponent : exponent;
-  if (digits > most || digits < -most || steps > (is_single ? 10 : 22)) {
+  // avr-libc rounds after each of several multiplications.
+  uint32_t most_steps = sizeof(int) < 4 ? 0 : is_single ? 10 : 22;
+  if (digits > most || digits < -most || steps > most_steps) {
     __clobber_errno();
     return is_single ? __unmodelled_float() : __unmodelled_double();
   }

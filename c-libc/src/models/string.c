@@ -223,7 +223,7 @@ char *strndup(const char *text, size_t limit) {
   return copy;
 }
 
-char *strtok_r(char *text, const char *separators, char **rest) {
+char *__strtok_r(char *text, const char *separators, char **rest) {
   if (!text) text = *rest;
   text += strspn(text, separators);
   if (!*text) {
@@ -239,11 +239,17 @@ char *strtok_r(char *text, const char *separators, char **rest) {
   return text;
 }
 
-char *__strtok_r(char *text, const char *separators, char **rest) { return strtok_r(text, separators, rest); }
+// At the end of the string, other libraries may save a null pointer.
+char *strtok_r(char *text, const char *separators, char **rest) {
+  if (!__is_glibc() && !text && !*rest) return 0;
+  char *token = __strtok_r(text, separators, rest);
+  if (!__is_glibc() && !**rest && __unmodelled_bool()) *rest = 0;
+  return token;
+}
 
 char *strtok(char *text, const char *separators) {
   static char *rest;
-  return strtok_r(text, separators, &rest);
+  return __strtok_r(text, separators, &rest);
 }
 
 char *strsep(char **text, const char *separators) {

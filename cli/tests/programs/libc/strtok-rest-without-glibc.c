@@ -1,0 +1,10 @@
+// expect: UNKNOWN
+// run: --target arm-none-eabi
+// output: strtok_r
+char *strtok_r(char *, const char *, char **);
+void reach_error(void);
+int main(void) {
+  char text[] = "a", *rest;
+  strtok_r(text, ",", &rest);
+  if (!rest) reach_error();
+}
