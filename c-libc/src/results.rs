@@ -3,7 +3,7 @@
 
 use c_emit::Assumption;
 use c_sema::types::Type;
-use cfa::{CmpOp, ExprId, HavocOrigin};
+use cfa::{Architecture, CmpOp, ExprId, HavocOrigin};
 
 use crate::{Call, Caller, Usage};
 
@@ -19,7 +19,8 @@ const CLASSES: [&str; 12] = [
 
 /// How much of the result of a function C specifies.
 fn specified_result(name: &str) -> Usage {
-    if name.strip_prefix("is").is_some_and(|class| CLASSES.contains(&class)) {
+    let class = name.strip_prefix("isw").or(name.strip_prefix("is"));
+    if class.is_some_and(|class| CLASSES.contains(&class)) {
         Usage::Truth
     } else if COMPARISONS.contains(&name) || matches!(name, "puts" | "fputs") {
         Usage::Sign
@@ -62,7 +63,8 @@ pub fn unspecified_result(out: &mut impl Caller, call: &Call<'_>, glibc: ExprId)
     if call.usage <= specified_result(name) {
         return glibc;
     }
-    if !out.machine().has_glibc() {
+    // glibc's results depend on the byte order and on its assembly code for the processor.
+    if !out.machine().has_glibc() || out.machine().architecture != Architecture::X86 {
         return with_any_magnitude(out, name, glibc);
     }
     out.rely_on(Assumption::GlibcResult(name.into()));
