@@ -47,9 +47,9 @@ pub(crate) fn integer_name(ty: IntTy) -> String {
 }
 
 impl DeclaredTypes {
-    /// The type `off_t`; `None` if the files disagree.
-    pub(crate) fn file_offset(&self, machine: MachineModel) -> Option<IntTy> {
-        let declared = self.typedefs.iter().filter(|(name, _)| name == "off_t");
+    /// The integer type of a typedef name, by default `long`; `None` if the files disagree.
+    pub(crate) fn integer(&self, typedef: &str, machine: MachineModel) -> Option<IntTy> {
+        let declared = self.typedefs.iter().filter(|(name, _)| name == typedef);
         let mut types = declared.map(|(_, ty)| ty.storage(machine));
         let first = types.next().unwrap_or(Some(IntTy { bits: machine.long_bits, signed: true }));
         first.filter(|_| types.all(|other| other == first))

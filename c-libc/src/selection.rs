@@ -3,7 +3,7 @@
 //!
 //! There is one file per header. Definitions are separated by blank lines and contain none; `BYTES`
 //! and `BITS` instantiate a definition for each size of integers, and `CHAR` for `char` and
-//! `wchar_t`. The types `off_t` and `struct stat` and the like are the program's (`declared`). Models follow glibc on x86 and
+//! `wchar_t`. The types `off_t`, `time_t` and `struct stat` and the like are the program's (`declared`). Models follow glibc on x86 and
 //! may call the intrinsics of `cfa-c/src/lower/intrinsic.rs`. Each one needs a differential test in
 //! `cfa-c/tests/libc`.
 
@@ -433,10 +433,13 @@ fn with_types(
         }
     }
     let mut integers = vec![("wchar_t", IntTy { bits: 32, ..machine.wchar })];
-    if texts.iter().any(|text| has_words(text, "off_t")) {
-        match declared.file_offset(machine) {
-            Some(ty) => integers.push(("off_t", ty)),
-            None => texts.retain(|text| !has_words(text, "off_t")),
+    for typedef in ["off_t", "time_t"] {
+        if !texts.iter().any(|text| has_words(text, typedef)) {
+            continue;
+        }
+        match declared.integer(typedef, machine) {
+            Some(ty) => integers.push((typedef, ty)),
+            None => texts.retain(|text| !has_words(text, typedef)),
         }
     }
     let spell = |token: &str| {

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Models of <time.h>. The time of day and the time zone are inputs.
 
-long time(long *result) {
-  long now = __VERIFIER_nondet_long() & (~0ul >> 1);
+time_t time(time_t *result) {
+  time_t now = sizeof(time_t) > sizeof(long) ? __VERIFIER_nondet_longlong() : __VERIFIER_nondet_long();
+  if ((time_t)-1 < 0) now &= (time_t)(~0ull >> (65 - 8 * sizeof(time_t)));
   if (result) *result = now;
   return now;
 }
