@@ -306,7 +306,10 @@ pub fn called_name(name: &str) -> &str {
         "__print_any_char" => "sprintf",
         "__print_any_wchar_t" | "__print_end_wchar_t" => "swprintf",
         "__parse_real" | "__decimal" => "strtod",
+        "__number_char" => "strtol",
+        "__number_wchar_t" => "wcstol",
         "__scan_text" => "scanf",
+        _ if name.starts_with("__match_integer_") => "sscanf",
         _ if name.starts_with("__qsort_") => "qsort",
         _ => name.strip_prefix(HIDDEN).or(name.strip_prefix(EXTENT)).unwrap_or(name),
     }

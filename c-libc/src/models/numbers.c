@@ -22,6 +22,9 @@ uint64_t __saturated(uint64_t value, _Bool negative, _Bool large, uint64_t most,
   return negative && most != least ? -limit : limit;
 }
 
+// Whether `0b` is a prefix depends on the version of the library and on the macros that select features.
+_Bool __accepts_binary_prefix(void) { return __unmodelled_bool(); }
+
 // Parses an integer.
 uint64_t __number_CHAR(const CHAR *text, CHAR **end, int base, uint64_t most, uint64_t least) {
   if (base < 0 || base == 1 || base > 36) {
@@ -34,6 +37,10 @@ uint64_t __number_CHAR(const CHAR *text, CHAR **end, int base, uint64_t most, ui
   if ((base == 0 || base == 16) && *at == '0' && (at[1] == 'x' || at[1] == 'X') && __digit(at[2]) < 16) {
     at += 2;
     base = 16;
+  }
+  if ((base == 0 || base == 2) && *at == '0' && (at[1] == 'b' || at[1] == 'B') && __digit(at[2]) < 2 && __accepts_binary_prefix()) {
+    at += 2;
+    base = 2;
   }
   if (base == 0) base = *at == '0' ? 8 : 10;
   const CHAR *first = at;
@@ -143,6 +150,7 @@ const char *__match_integer_BYTES(const char *at, size_t width, _Bool is_stored,
     at++, width--;
     has_digits = 1;
     if (width > 0 && (*at == 'x' || *at == 'X')) at++, width--, base = 16;
+    if (base == 0 && width > 0 && (*at == 'b' || *at == 'B') && __accepts_binary_prefix()) at++, width--, base = 2;
     if (base == 0) base = 8;
   }
   if (base == 0) base = 10;

@@ -46,6 +46,7 @@ impl<'a> Lower<'a> {
             let caller = self.cx.name.clone();
             return Some(match c_libc::called_name(&caller) {
                 "qsort" | "bsearch" => self.choice_of_sorting(range),
+                "__accepts_binary_prefix" => self.unmodelled("strtol", &Type::Bool, range),
                 function => self.unmodelled(function, &nondet_type(suffix, self.machine)?, range),
             });
         }
