@@ -92,6 +92,22 @@ impl Compiler {
         standard.chain(self.target.iter().cloned()).collect()
     }
 
+    /// The options of the preprocessor that decide where `#include <...>` finds a header.
+    pub(crate) fn search_options(&self) -> Vec<String> {
+        let (mut found, mut words) = (Vec::new(), self.preprocessor.iter());
+        while let Some(word) = words.next() {
+            match word.as_str() {
+                "-I" | "-isystem" | "-idirafter" | "-isysroot" | "--sysroot" => {
+                    found.push(word.clone());
+                    found.extend(words.next().cloned());
+                }
+                "-nostdinc" => found.push(word.clone()),
+                _ => {}
+            }
+        }
+        found
+    }
+
     /// The preprocessed text of a file, or the first error with advice.
     pub(crate) fn preprocess(&self, path: &Path) -> Result<String, String> {
         self.run(Mode::Preprocess, path, None).map_err(|error| {
@@ -136,7 +152,7 @@ impl Compiler {
         }
         match mode {
             Mode::CheckSyntax => command.arg("-fsyntax-only"),
-            Mode::Compile => command.args(["-S", "-o", "-"]),
+            Mode::Compile => command.args(["-S", "-o", "-"]).args(self.search_options()),
             Mode::Preprocess | Mode::Explain => {
                 command.args(matches!(mode, Mode::Explain).then_some("-v"));
                 fs::write(scratch.path().join("cpa.h"), HEADER).map_err(failed)?;

@@ -50,7 +50,7 @@ pub(super) fn decide(
     }
     let (mut known, mut first) = (Vec::<Measurement>::new(), None);
     for Unit { path, compiler } in units {
-        let asked = Compiler { preprocessor: Vec::new(), ..compiler.clone() };
+        let asked = Compiler { preprocessor: compiler.search_options(), ..compiler.clone() };
         let index = known.iter().position(|it| it.asked == asked).unwrap_or(known.len());
         if index == known.len() {
             known.push(measure(asked, args)?);

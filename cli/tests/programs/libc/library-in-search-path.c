@@ -1,0 +1,4 @@
+// expect: TRUE
+// run: -I musl
+// output: no glibc
+int main(void) {}
