@@ -145,8 +145,7 @@ pub fn assumption(name: &str) -> Option<&'static str> {
         }
         "open" | "openat" | "creat" | "dup" | "pipe" | "fileno" | "socket" | "socketpair"
         | "accept" | "accept4" => {
-            "a new descriptor is any unused number below 1024, the default limit of Linux; files have \
-             no state, so a counterexample may need results that cannot occur together"
+            "files have no state, so a counterexample may need results that cannot occur together"
         }
         "getenv" | "secure_getenv" => {
             "the value of an environment variable has less than 131072 bytes, as on Linux"

@@ -23,11 +23,29 @@ int __status_of(int file) {
   return -1;
 }
 
-// The entry of a descriptor: 0 unless the program holds it open, and then the size of its addresses
-// if that is known, or else 1.
-unsigned char *__descriptor_entry(int file) {
+// The entries of the descriptors below 1024, and that of one other.
+unsigned char *__descriptor_entries(void) {
   static unsigned char entries[1025];
-  return &entries[file >= 0 && file < 1024 ? file : 1024];
+  return entries;
+}
+
+// The descriptor to which the last entry belongs.
+int *__high_descriptor(void) {
+  static int file;
+  return &file;
+}
+
+// The entry of a descriptor: 0 unless the program is known to hold it open, and then the size of its
+// addresses if that is known, or else 1.
+unsigned __descriptor_entry(int file) {
+  if (file >= 0 && file < 1024) return __descriptor_entries()[file];
+  return file == *__high_descriptor() ? __descriptor_entries()[1024] : 0;
+}
+
+void __set_descriptor_entry(int file, unsigned entry) {
+  if (file < 0) return;
+  if (file >= 1024) *__high_descriptor() = file;
+  __descriptor_entries()[file < 1024 ? file : 1024] = entry;
 }
 
 // Whether code without a model has run, which may have closed and opened any descriptor.
@@ -38,16 +56,22 @@ _Bool *__descriptors_changed(void) {
 
 void __descriptors_any(void) { *__descriptors_changed() = 1; }
 
-// A new descriptor. The input 0 gives the first one after the previous new one.
+// A new descriptor. The input 0 gives the first one after the previous new one. One input, which a
+// search is unlikely to try, gives those beyond the default limit of Linux.
 int __descriptor(void) {
   static unsigned previous = 2;
   unsigned short distance = __VERIFIER_nondet_ushort();
   int file = previous = (previous + 1 + distance) % 1024;
-  if (*__descriptor_entry(file)) {
+  if (distance == 54321) {
+    __over_approximate("whether the process may have descriptors from 1024 on");
+    file = __VERIFIER_nondet_int();
+    __VERIFIER_assume(file >= 1024);
+  }
+  if (__descriptor_entry(file)) {
     __VERIFIER_assume(*__descriptors_changed());
     __over_approximate("which descriptors are open");
   }
-  *__descriptor_entry(file) = 1;
+  __set_descriptor_entry(file, 1);
   return file;
 }
 
@@ -77,7 +101,7 @@ int creat(const char *path, unsigned mode) { return __status() ? -1 : __descript
 
 // Linux releases the descriptor even if the call fails.
 int close(int file) {
-  *__descriptor_entry(file) = 0;
+  __set_descriptor_entry(file, 0);
   return __status_of(file);
 }
 
@@ -85,7 +109,7 @@ int dup(int file) { return __status_of(file) ? -1 : __descriptor(); }
 
 int dup2(int file, int copy) {
   if (__status_of(copy < 0 ? copy : file)) return -1;
-  *__descriptor_entry(copy) = 1;
+  __set_descriptor_entry(copy, 1);
   return copy;
 }
 

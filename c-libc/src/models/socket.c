@@ -5,7 +5,7 @@
 int socket(int domain, int type, int protocol) {
   if (__status()) return -1;
   int file = __descriptor();
-  if (__is_glibc() && (domain == 2 || domain == 10)) *__descriptor_entry(file) = domain == 2 ? 16 : 28;
+  if (__is_glibc() && (domain == 2 || domain == 10)) __set_descriptor_entry(file, domain == 2 ? 16 : 28);
   return file;
 }
 
@@ -41,10 +41,10 @@ void __store_address(char *address, uint32_t *size, unsigned known) {
 
 int accept(int file, void *address, uint32_t *size) {
   if (__status_of(file)) return -1;
-  unsigned known = *__descriptor_entry(file);
+  unsigned known = __descriptor_entry(file);
   __store_address(address, size, known);
   int accepted = __descriptor();
-  if (known > 1) *__descriptor_entry(accepted) = known;
+  if (known > 1) __set_descriptor_entry(accepted, known);
   return accepted;
 }
 
@@ -52,7 +52,7 @@ int accept4(int file, void *address, uint32_t *size, int flags) { return accept(
 
 int getsockname(int file, void *address, uint32_t *size) {
   if (__status_of(file)) return -1;
-  __store_address(address, size, *__descriptor_entry(file));
+  __store_address(address, size, __descriptor_entry(file));
   return 0;
 }
 

@@ -6,7 +6,7 @@
 #include <sys/socket.h>
 int main(void) {
   int file = socket(AF_INET, SOCK_DGRAM, 0);
-  if (file < 0) return 1;
+  if (file < 0 || file >= FD_SETSIZE) return 1;
   for (;;) {
     fd_set set;
     struct timeval timeout = {1, 0};
