@@ -200,8 +200,9 @@ fn closure<'k>(
             && chosen.insert(name, texts).is_none()
         {
             todo.extend(texts.iter().flat_map(|text| callees(text)));
-            // In a test harness, the system's `close` would hit a descriptor of the same number.
-            if *name == "__descriptor" {
+            // The entries must follow each `close`, even one whose result is discarded. In a test
+            // harness, the system's would hit a descriptor of the same number.
+            if *name == "__descriptor_entry" {
                 todo.extend(["close", "__descriptors_any"]);
             }
         }

@@ -18,9 +18,14 @@ int __status(void) {
 
 // The same for a call on a descriptor.
 int __status_of(int file) {
-  if (file >= 0) return __status();
-  __set_errno(9); // EBADF
-  return -1;
+  if (file < 0) {
+    __set_errno(9); // EBADF
+    return -1;
+  }
+  if (__status()) return -1;
+  // A stream or code without a model may have taken its number.
+  if (__descriptor_entry(file) == 1) __over_approximate("whether a closed descriptor is open again");
+  return 0;
 }
 
 // The entries of the descriptors below 1024, and that of one other.
@@ -35,8 +40,8 @@ int *__high_descriptor(void) {
   return &file;
 }
 
-// The entry of a descriptor: 0 unless the program is known to hold it open, and then the size of its
-// addresses if that is known, or else 1.
+// The entry of a descriptor: 0 if nothing is known, and 1 if the program has closed it. If it holds
+// it open, the size of its addresses if that is known, or else 2.
 unsigned __descriptor_entry(int file) {
   if (file >= 0 && file < 1024) return __descriptor_entries()[file];
   return file == *__high_descriptor() ? __descriptor_entries()[1024] : 0;
@@ -67,11 +72,11 @@ int __descriptor(void) {
     file = __VERIFIER_nondet_int();
     __VERIFIER_assume(file >= 1024);
   }
-  if (__descriptor_entry(file)) {
+  if (__descriptor_entry(file) > 1) {
     __VERIFIER_assume(*__descriptors_changed());
     __over_approximate("which descriptors are open");
   }
-  __set_descriptor_entry(file, 1);
+  __set_descriptor_entry(file, 2);
   return file;
 }
 
@@ -101,15 +106,16 @@ int creat(const char *path, unsigned mode) { return __status() ? -1 : __descript
 
 // Linux releases the descriptor even if the call fails.
 int close(int file) {
-  __set_descriptor_entry(file, 0);
-  return __status_of(file);
+  int status = __status_of(file);
+  __set_descriptor_entry(file, 1);
+  return status;
 }
 
 int dup(int file) { return __status_of(file) ? -1 : __descriptor(); }
 
 int dup2(int file, int copy) {
   if (__status_of(copy < 0 ? copy : file)) return -1;
-  __set_descriptor_entry(copy, 1);
+  __set_descriptor_entry(copy, 2);
   return copy;
 }
 
@@ -126,7 +132,7 @@ int pipe(int *ends) {
 ssize_t read(int file, void *buffer, size_t count) {
   if (file != 0) return __receive(file, buffer, count);
   __touch(buffer, count);
-  if (__status()) return -1;
+  if (__status_of(0)) return -1;
   size_t length = __VERIFIER_nondet_size_t();
   if (length > count) length = count;
   for (size_t i = 0; i < length; i++) ((char *)buffer)[i] = __VERIFIER_nondet_char();
@@ -195,8 +201,8 @@ ssize_t readlink(const char *path, char *target, size_t size) {
   return length;
 }
 
-int fstat(int file, struct stat *status) {
-  if (__status_of(file)) return -1;
+// Stores the status of any file.
+int __any_stat(struct stat *status) {
   __fill_stat(status);
   if (status->st_size < 0) status->st_size = 0;
   if (status->st_blocks < 0) status->st_blocks = 0;
@@ -204,9 +210,11 @@ int fstat(int file, struct stat *status) {
   return 0;
 }
 
-int stat(const char *path, struct stat *status) { return fstat(0, status); }
+int fstat(int file, struct stat *status) { return __status_of(file) ? -1 : __any_stat(status); }
 
-int lstat(const char *path, struct stat *status) { return fstat(0, status); }
+int stat(const char *path, struct stat *status) { return __status() ? -1 : __any_stat(status); }
+
+int lstat(const char *path, struct stat *status) { return __status() ? -1 : __any_stat(status); }
 
 // Keeps the ready ones among the first `count` descriptors of a set, and returns their number.
 int __ready(unsigned long *set, int count) {

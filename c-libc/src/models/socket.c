@@ -28,13 +28,13 @@ int shutdown(int file, int how) { return __status_of(file); }
 int setsockopt(int file, int level, int name, const void *value, uint32_t size) { return __status_of(file); }
 
 // Stores the beginning of an address, and its whole size. No address is longer than 128 bytes.
-// The size is `known` if that exceeds 1.
+// The size is `known` if that exceeds 2.
 void __store_address(char *address, uint32_t *size, unsigned known) {
   if (!address) return;
   uint32_t room = *size, length = __VERIFIER_nondet_uchar();
   if (length > 128) length = 128;
-  if (known > 1 && (length == known || !*__descriptors_changed())) length = known;
-  else if (known > 1) __over_approximate("which descriptors are open");
+  if (known > 2 && (length == known || !*__descriptors_changed())) length = known;
+  else if (known > 2) __over_approximate("which descriptors are open");
   for (uint32_t i = 0; i < length && i < room; i++) address[i] = __VERIFIER_nondet_char();
   *size = length;
 }
@@ -44,7 +44,7 @@ int accept(int file, void *address, uint32_t *size) {
   unsigned known = __descriptor_entry(file);
   __store_address(address, size, known);
   int accepted = __descriptor();
-  if (known > 1) __set_descriptor_entry(accepted, known);
+  if (known > 2) __set_descriptor_entry(accepted, known);
   return accepted;
 }
 
