@@ -27,7 +27,7 @@ pub fn is_side_effect_free(name: &str) -> bool {
         names(
             "printf fprintf dprintf vprintf vfprintf wprintf puts fputs putchar fputc putc fwrite write
              perror warn warnx syslog fflush fopen fclose close feof ferror clearerr fileno fseek ftell
-             rewind srand srandom clock sleep usleep strerror getpid getenv
+             rewind clock sleep usleep strerror getpid getenv
              fwprintf fputws fputwc putwc putwchar
              __builtin_prefetch __VERIFIER_atomic_begin __VERIFIER_atomic_end",
         )

@@ -11,9 +11,24 @@ int64_t imaxabs(int64_t x) { return x < 0 ? -x : x; }
 
 int rand(void) { return __VERIFIER_nondet_int() & (~0u >> 1); }
 
+// The sequence may repeat after a second seed, or after 1, which is the initial one.
+void srand(unsigned seed) {
+  static _Bool is_seeded;
+  if (is_seeded || seed == 1) __over_approximate("whether 'rand' repeats its sequence");
+  is_seeded = 1;
+}
+
+void srandom(unsigned seed) { srand(seed); }
+
+// The sequence may repeat unless each call continues the previous one.
 int rand_r(unsigned *seed) {
+  static _Bool has_run;
+  static unsigned latest;
+  if (has_run && *seed != latest) __over_approximate("whether 'rand_r' repeats its sequence");
   int value = rand();
   *seed += value + 1u;
+  latest = *seed;
+  has_run = 1;
   return value;
 }
 

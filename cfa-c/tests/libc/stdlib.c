@@ -34,6 +34,7 @@ static void cases(void) {
   CASE EACH(i, reals) SEE_AS(see_float, strtof, reals[i], &end), see_offset(reals[i], end);
   CASE EACH(i, reals) SEE_AS(see_double, atof, reals[i]);
   CASE SEE(rand), CALL(srand, 7), SEE(rand), SEE(random);
+  CASE CALL(srandom, 7), SEE(random);
   CASE EACH(i, sizes) SEE_AS(see_block, malloc, sizes[i]), CALL(free, block), see_errno();
   CASE EACH(i, sizes) EACH(j, sizes) SEE_AS(see_truth, calloc, sizes[i], sizes[j]);
   CASE see_bytes(CALL(calloc, 2, 3), 6);
