@@ -125,6 +125,7 @@ int pipe(int *ends) {
   __VERIFIER_assume(first != second);
   ends[0] = first;
   ends[1] = second;
+  __over_approximate("whether a pipe yields what the program has written to it");
   return 0;
 }
 
