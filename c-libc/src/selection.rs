@@ -67,6 +67,7 @@ const NEEDS: &[(&str, &[&str])] = &[
     ("fprintf", &["__output"]),
     ("dprintf", &PRINTING),
     ("dprintf", &["__output"]),
+    ("ftell", &["fseek", "rewind"]),
     ("at_quick_exit", &["__run_quick_exit_handlers"]),
     ("scanf", &["__scan_word", "__scan_text"]),
     ("fscanf", &["__scan_word", "__scan_text"]),

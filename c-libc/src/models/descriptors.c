@@ -158,6 +158,8 @@ off_t __position(void) {
 
 off_t lseek(int file, off_t offset, int whence) {
   if (__status_of(file)) return -1;
+  // Only the size of the file, for SEEK_END, is an input.
+  if (whence != 0 && (whence != 2 || offset > 0)) __over_approximate("result of 'lseek' from the current position");
   if (whence != 0) return __position();
   if (__VERIFIER_nondet_bool()) {
     __over_approximate("result of 'lseek' on a device");

@@ -17,10 +17,27 @@ int fileno(void *stream) {
   return stream == stdin ? 0 : stream == stdout ? 1 : stream == stderr ? 2 : __VERIFIER_nondet_ushort() % 1024;
 }
 
-int fseek(void *stream, long offset, int whence) { return __status(); }
+// The stream whose position is an input, since it has just been moved to its end; null if there is none.
+void **__stream_at_end(void) {
+  static void *stream;
+  return &stream;
+}
+
+int fseek(void *stream, long offset, int whence) {
+  if (__status()) return -1;
+  *__stream_at_end() = whence == 2 && offset <= 0 ? stream : (void *)0; // SEEK_END
+  return 0;
+}
+
+void rewind(void *stream) {
+  fseek(stream, 0, 0);
+  *__stream_at_end() = 0;
+}
 
 long ftell(void *stream) {
   if (__status()) return -1;
+  if (stream != *__stream_at_end()) __over_approximate("result of 'ftell'");
+  *__stream_at_end() = 0;
   long position = __VERIFIER_nondet_long();
   return position & ~0ul >> 1;
 }

@@ -36,6 +36,7 @@ static void cases(void) {
   CASE SEE(fileno, stdin), SEE(fileno, stderr), SEE_AS(see_truth, fdopen, -1, "r"), SEE_AS(see_truth, fdopen, 1, "w");
   FILE *stream;
   CASE see(!(stream = tmpfile())), SEE(fseek, stream, 5, SEEK_SET), SEE(ftell, stream), SEE_AS(see_descriptor, fileno, stream);
+  CASE see(!(stream = tmpfile())), CALL(rewind, stream), SEE(ftell, stream);
   fd_set set = {{6}};
   struct timeval timeout = {0, 0};
   CASE SEE(select, 2, 0, &set, 0, 0), see(set.fds_bits[0]), SEE(select, -1, 0, 0, 0, 0);
