@@ -8,13 +8,41 @@ void *fopen(const char *path, const char *mode) {
   return __new_stream();
 }
 
-void *fdopen(int file, const char *mode) { return __status_of(file) ? 0 : fopen("", mode); }
+// The latest stream whose descriptor is known; null if there is none.
+void **__numbered_stream(void) {
+  static void *stream;
+  return &stream;
+}
+
+// The descriptor of that stream.
+int *__stream_number(void) {
+  static int file;
+  return &file;
+}
+
+void *fdopen(int file, const char *mode) {
+  if (__status_of(file)) return 0;
+  void *stream = fopen("", mode);
+  if (!stream) return 0;
+  *__numbered_stream() = stream;
+  *__stream_number() = file;
+  return stream;
+}
 
 void *tmpfile(void) { return __status() ? 0 : fopen("", "w+"); }
 
 int fileno(void *stream) {
   extern void *stdin, *stdout, *stderr;
-  return stream == stdin ? 0 : stream == stdout ? 1 : stream == stderr ? 2 : __VERIFIER_nondet_ushort() % 1024;
+  if (stream == stdin) return 0;
+  if (stream == stdout) return 1;
+  if (stream == stderr) return 2;
+  if (stream == *__numbered_stream()) return *__stream_number();
+  int file = (__VERIFIER_nondet_uint() + 3) & ~0u >> 1;
+  if (*__numbered_stream() || file < 3 || file >= 1024 || __descriptor_entry(file)) __over_approximate("result of 'fileno'");
+  *__numbered_stream() = stream;
+  *__stream_number() = file;
+  __set_descriptor_entry(file, 2);
+  return file;
 }
 
 // The stream whose position is an input, since it has just been moved to its end; null if there is none.
