@@ -65,6 +65,9 @@ int getsockopt(int file, int level, int name, void *value, uint32_t *size) {
   if (length > 0 && __VERIFIER_nondet_bool()) {
     __over_approximate("whether the value of a socket option is empty");
     length = 0;
+  } else if (room > 4 || length != room) {
+    // Most options are an `int`, which is cut to fit.
+    __over_approximate("result of 'getsockopt' in its length");
   }
   for (uint32_t i = 0; i < length; i++) ((char *)value)[i] = __VERIFIER_nondet_char();
   *size = length;
@@ -81,7 +84,13 @@ ssize_t recv(int file, void *buffer, size_t count, int flags) {
 
 ssize_t recvfrom(int file, void *buffer, size_t count, int flags, void *address, uint32_t *size) {
   ssize_t length = recv(file, buffer, count, flags);
-  if (length >= 0) __store_address(address, size, 0);
+  if (length < 0) return length;
+  unsigned known = __descriptor_entry(file);
+  if (address && known > 2 && __VERIFIER_nondet_bool()) {
+    __over_approximate("whether 'recvfrom' stores the address of the sender");
+    known = 0;
+  }
+  __store_address(address, size, known);
   return length;
 }
 
