@@ -206,6 +206,28 @@ impl Input {
         })
     }
 
+    /// The called functions that `--undefined-functions skip` leaves out. There are none with
+    /// `--spec`, whose verdict holds under the assumption that they have no effects.
+    pub(crate) fn skipped_functions(&self, program: &Program) -> Vec<String> {
+        if self.options.undefined_functions != UndefinedFunctions::Skip || self.spec.is_some() {
+            return Vec::new();
+        }
+        let mut known = cfa_c::modelled_functions();
+        let defined = program.funcs.iter().filter(|func| func.body.is_some());
+        known.extend(defined.map(|func| func.name.to_string()));
+        known.extend(self.property.calls.iter().cloned());
+        let has_meaning = |name: &str| {
+            known.contains(cfa::plain_name(name))
+                || known.contains(name)
+                || name.starts_with("nondet_")
+                || c_libc::names::is_side_effect_free(name)
+                || c_libc::names::belongs_to_implementation(name)
+                || cfa::assertions::AssertionFunction::named(name).is_some()
+        };
+        let called = BTreeSet::from_iter(program.calls.iter().map(|call| &*call.0));
+        called.into_iter().filter(|&name| !has_meaning(name)).map(str::to_owned).collect()
+    }
+
     /// Applies the substitutions, then parses, links and lowers the program.
     pub(crate) fn load(&self, options: &Options, loader: Loader) -> Result<Arc<Program>, Failure> {
         let (sources, options) = self.substitute(options)?;

@@ -143,6 +143,7 @@ impl Session {
             preemption: Preemption::Signal,
             observer: self.monitor.clone(),
             self_check: self.self_check.get().cloned(),
+            skipped_functions: Vec::new(),
         }
     }
 
@@ -271,6 +272,7 @@ impl Session {
             self.self_check.get_or_init(|| check);
         }
         let mut verifier = self.verifier();
+        verifier.skipped_functions = self.input.skipped_functions(program);
         let exports = args.witness.is_some() || args.report.is_some() || args.json;
         verifier.invariants = exports || args.self_check || args.dump == Some(Dump::Invariants);
         if args.stats || args.report.is_some() {

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Proofs that an open check blocks: of code that is dead only because every execution that leads to
 //! it fails that check, and by searches that have not seen the effect of an access on the way.
+//! Dead code after a call of a skipped function is blocked too.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use algo_absint::Feasible;
-use cfa::{Fault, NodeId, Op, Operands, Program};
+use cfa::{Construct, Fault, NodeId, Op, Operands, Program, Property};
 use cpa_core::{Check, CheckKind, Outcome, Reason, Verdict};
 use itertools::Itertools;
 
@@ -31,13 +32,17 @@ impl Run<'_> {
         let after_violation = following(program, &violations);
         let accesses = self.unknown_accesses(&open);
         let after_access = following(program, &accesses);
+        let skipped = self.skipped_calls();
+        let after_skipped = following(program, &skipped);
+        let place = |check: &Check| program.location(check.span).to_string();
         // Abstract interpretation and local proofs have no stages, and allow for such accesses.
         let unstaged = self.searches.iter().filter(|search| search.stages.is_empty());
         let proofs = unstaged.filter(|search| search.found_by.is_some());
         let unaffected: BTreeSet<NodeId> =
             proofs.flat_map(|search| &search.targets).copied().collect();
         for check in proved {
-            let blocker = if self.unreachable.contains(&check.id) {
+            let is_dead = self.unreachable.contains(&check.id);
+            let blocker = if is_dead {
                 let violation = check.tests.iter().find_map(|test| after_violation.get(test));
                 let direct = check.tests.iter().find_map(|test| dead.get(test).copied());
                 direct.or(violation.map(|&index| &violations[index]))
@@ -45,11 +50,20 @@ impl Run<'_> {
                 let mut searched = check.targets.iter().filter(|node| !unaffected.contains(*node));
                 searched.find_map(|node| after_access.get(node)).map(|&index| &accesses[index])
             };
-            if let Some(blocker) = blocker {
+            let mut reason = blocker.map(|blocker| Reason::Blocked(place(blocker)));
+            if reason.is_none()
+                && is_dead
+                && check.kind.limitation().is_none()
+                && let Some(&index) = check.tests.iter().find_map(|test| after_skipped.get(test))
+            {
+                let effect = Construct::from("the effect of a skipped function");
+                let construct = Construct::Interfering(Box::new(effect));
+                reason = Some(Reason::Unsupported { construct, place: place(&skipped[index]) });
+            }
+            if let Some(reason) = reason {
                 let proof = &self.decisions.outcomes[&check.id];
                 self.decisions.blocked.entry(check.id).or_insert_with(|| proof.clone());
-                let place = program.location(blocker.span).to_string();
-                self.decisions.report(&[check], &Outcome::unknown(Reason::Blocked(place)));
+                self.decisions.report(&[check], &Outcome::unknown(reason));
             } else if let Some(proof) = self.decisions.blocked.remove(&check.id) {
                 self.decisions.report(&[check], &proof);
             }
@@ -65,6 +79,23 @@ impl Run<'_> {
                 && !check.targets.iter().all(|target| passed.contains(target))
         };
         open.iter().copied().filter(is_fatal).cloned().collect()
+    }
+
+    /// The calls of skipped functions that may be reached, each as a check that is tested at the call.
+    fn skipped_calls(&self) -> Vec<Check> {
+        let (program, functions) = (self.decisions.program, &self.verifier.skipped_functions);
+        let Some(feasible) = &self.feasible else { return Vec::new() };
+        if functions.is_empty() {
+            return Vec::new();
+        }
+        let property = Property { calls: functions.clone(), ..Property::default() };
+        let mut calls = Check::all(program, &property);
+        calls.retain(|call| matches!(call.kind, CheckKind::Call(_)));
+        for call in &mut calls {
+            let sites = call.targets.iter().copied();
+            call.tests = sites.filter(|&site| feasible.reaches(program, site)).collect();
+        }
+        calls
     }
 
     /// The `open` checks of accesses whose object may be unknown. A search ignores what they do to

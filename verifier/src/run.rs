@@ -50,6 +50,9 @@ pub struct Verifier {
     pub observer: Arc<dyn Observer>,
     /// Tests each pass of abstract interpretation over its program; see [`Verifier::prepare_self_check`].
     pub self_check: Option<Arc<SelfCheck>>,
+    /// The functions whose effects are left out. A check in dead code that may follow a call of one
+    /// is blocked instead of unreachable.
+    pub skipped_functions: Vec<String>,
 }
 
 impl Verifier {
@@ -63,6 +66,7 @@ impl Verifier {
             preemption: Preemption::Cooperative,
             observer: Arc::new(()),
             self_check: None,
+            skipped_functions: Vec::new(),
         }
     }
 
