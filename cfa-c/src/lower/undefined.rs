@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Calls of functions that have neither a body nor a model, and what is assumed about them.
 
+use std::collections::BTreeSet;
+
 use c_libc::names::{self, is_side_effect_free};
 use c_libc::{format_of, may_be_written, may_use_percent_n};
 use c_sema::qualification::Qualifications;
@@ -11,7 +13,7 @@ use itertools::Itertools;
 use rustc_hash::FxHashMap;
 
 use crate::ast::{Declarator, Expr, ExprRef, Param, Range};
-use crate::types::Type;
+use crate::types::{FunctionType, Type};
 
 use super::assumptions::Assumption;
 use super::call::Call;
@@ -31,6 +33,11 @@ const MAX_BOOLEANS: usize = 1024;
 pub(super) struct Environment {
     /// Which parameters point to `const`, by file and function.
     read_only: FxHashMap<(usize, String), Vec<bool>>,
+}
+
+/// The origin of the values with which a function without a body calls back.
+fn callback_origin() -> HavocOrigin {
+    HavocOrigin::Unmodelled { what: "call by a function without a body".into() }
 }
 
 impl<'a> Lower<'a> {
@@ -111,7 +118,11 @@ impl<'a> Lower<'a> {
                 let values =
                     args.iter().zip(values).map(|(arg, value)| self.with_array_type(*arg, value));
                 let values = Vec::from_iter(values);
+                let stubs = self.annotations.stubs.len();
                 self.side_effects(OpaqueCode::Function(name.into()), &values, &read_only, range);
+                if self.annotations.stubs.len() > stubs {
+                    self.list_indirect_callbacks(args, &values, range);
+                }
                 self.call_back(&values, range);
             }
         }
@@ -151,14 +162,57 @@ impl<'a> Lower<'a> {
         for value in values {
             let Val::Int(pointer, Type::Pointer(target)) = value else { continue };
             let Type::Function(ty) = &**target else { continue };
-            for at in 0..self.funcs.len() {
-                let func = &self.funcs[at];
-                let is_users = func.body.is_some() && (func.span.file as usize) < self.library;
-                let fits = ty.unspecified || ty.params.len() == self.signatures[at].params.len();
-                if is_users && fits && self.preanalysis.is_function_taken(&func.name) {
-                    self.call_back_if_equal(*pointer, FuncId::new(at), range);
-                }
+            for func in self.possible_callbacks(ty) {
+                self.call_back_if_equal(*pointer, func, range);
             }
+        }
+    }
+
+    /// The user's functions whose addresses are taken and may have this type.
+    fn possible_callbacks(&self, ty: &FunctionType) -> Vec<FuncId> {
+        let is_possible = |&at: &usize| {
+            let func = &self.funcs[at];
+            let is_users = func.body.is_some() && (func.span.file as usize) < self.library;
+            let fits = ty.unspecified || ty.params.len() == self.signatures[at].params.len();
+            is_users && fits && self.preanalysis.is_function_taken(&func.name)
+        };
+        (0..self.funcs.len()).filter(is_possible).map(FuncId::new).collect()
+    }
+
+    /// Lists the checks of the functions that may be passed in memory or as another type, by calls
+    /// that no execution makes. If such a function is indeed passed, the stub of the callee is
+    /// unsupported, which blocks those checks.
+    fn list_indirect_callbacks(&mut self, args: &[ExprRef], values: &[Val], range: Range) {
+        let mut open = Vec::new();
+        for (&arg, value) in args.iter().zip(values) {
+            if !matches!(value.pointee(), Some(Type::Function(_))) {
+                let mut inner = arg;
+                while let Expr::Cast(_, below) = self.ast().expr(inner) {
+                    inner = *below;
+                }
+                open.push(self.type_of(inner));
+            }
+        }
+        let (mut records, mut callbacks) = (BTreeSet::new(), BTreeSet::new());
+        while let Some(ty) = open.pop() {
+            match &ty {
+                Type::Function(function) => callbacks.extend(self.possible_callbacks(function)),
+                Type::Pointer(inner) | Type::Array(inner, _) => open.push(Type::clone(inner)),
+                Type::Record(index) if records.insert(*index) => {
+                    let members = self.records[*index].members.iter().flatten();
+                    open.extend(members.map(|member| member.ty.clone()));
+                }
+                _ => {}
+            }
+        }
+        for func in callbacks {
+            // A constant condition would remove the call.
+            let var = self.temporary(cfa::IntTy::INT);
+            let value = self.exprs.constant(cfa::IntTy::INT, 0);
+            self.emit(Op::Assign { var, value }, range);
+            let zero = self.exprs.var(var, cfa::IntTy::INT);
+            let never = self.exprs.equals(zero, 1);
+            self.call_back_if(never, func, range);
         }
     }
 
@@ -169,13 +223,17 @@ impl<'a> Lower<'a> {
         if self.exprs.as_const(is_equal) == Some(0) {
             return;
         }
-        let origin = HavocOrigin::Unmodelled { what: "call by a function without a body".into() };
-        let choice = self.any_integer(origin.clone(), cfa::IntTy::INT, range);
+        let choice = self.any_integer(callback_origin(), cfa::IntTy::INT, range);
         let is_chosen = self.exprs.equals(choice, 0);
         let cond = self.exprs.and(is_equal, is_chosen);
+        self.call_back_if(cond, func, range);
+    }
+
+    /// Calls `func` with any arguments if `cond` holds.
+    fn call_back_if(&mut self, cond: ExprId, func: FuncId, range: Range) {
         let params = self.signatures[func.index()].params.clone();
         self.when(cond, range, |lower| {
-            let values = params.iter().map(|ty| lower.any_value(origin.clone(), ty, range));
+            let values = params.iter().map(|ty| lower.any_value(callback_origin(), ty, range));
             let values = Vec::from_iter(values);
             lower.call_values(func, values, range);
         });
