@@ -4,6 +4,7 @@
 mod database;
 pub(crate) mod firmware;
 pub(crate) mod flags;
+mod optimize;
 mod precompiled;
 mod probe;
 mod target;
@@ -181,7 +182,11 @@ impl Input {
             _ => format!("Parsing failed: {error}"),
         })?);
         property.faults = options.faults.clone();
+        let checks_overflow = property.faults.contains(&Fault::SignedOverflow);
         for source in &sources {
+            optimize::validate(&source.text, wrapv, checks_overflow).map_err(|error| {
+                format!("Parsing failed: {}", error.locate(source, options.line_markers))
+            })?;
             let pragmas = CheckPragmas::of(&source.text).map_err(|error| {
                 format!("Parsing failed: {}", error.locate(source, options.line_markers))
             })?;

@@ -73,7 +73,7 @@ impl clap::FromArgMatches for PreprocessorArgs {
 const WITH_VALUE: &str =
     "-D -U -I -include -imacros -isystem -iquote -idirafter -isysroot --sysroot";
 /// Options without effect on the program whose value follows.
-const SKIPPED_WITH_VALUE: &str = "-o -MF -MT -MQ -MJ -L -l -T -Xlinker -Xassembler --param";
+const SKIPPED_WITH_VALUE: &str = "-o -MF -MT -MQ -MJ -L -l -T -Xassembler --param";
 /// Options that affect the program only through predefined macros and the search for headers.
 /// Here and below, `*` matches any suffix, and `-fx` and `-mx` stand for their negations too.
 const PREDEFINING: &str = "-pthread -nostdinc -undef -trigraphs -fpic -fPIC -fpie -fPIE \
@@ -84,8 +84,10 @@ const MEASURED: &str = "-m* --target=* -fsigned-char -funsigned-char -fsigned-bi
     -funsigned-bitfields -fshort-enums -fshort-wchar -fpack-struct* -fzero-init-padding-bits=* \
     --specs=* -specs=*";
 /// Options among the other patterns that change the meaning of a program in a way that is not modelled.
-const REFUSED: &str =
-    "-Ofast -mdaz-ftz -mpc32 -mpc64 -mrecip* -mlow-precision-* -mllvm -mfp16-format=*";
+const REFUSED: &str = "-Ofast -mdaz-ftz -mpc32 -mpc64 -mrecip* -mlow-precision-* -mllvm -mfp16-format=* \
+    -fmerge-all-constants";
+/// Options of the linker that change what a symbol denotes, without their dashes and values.
+const REFUSED_FOR_LINKER: [&str; 2] = ["wrap", "defsym"];
 /// Options that do not change the behaviour of a program without undefined behaviour.
 const NEUTRAL: &str = "-- -c -S -o* -g* -M* -W* -w -L* -l* -O* -pedantic* -pipe -pg -pie -no-pie \
     -shared -static -rdynamic -nostdlib --coverage --param=* -Qunused-arguments -xc -fdiagnostics-* \
@@ -104,6 +106,12 @@ const NEUTRAL: &str = "-- -c -S -o* -g* -M* -W* -w -L* -l* -O* -pedantic* -pipe 
 pub(super) fn about_optimisation(arguments: &[String]) -> Option<String> {
     let level = arguments.iter().rfind(|flag| flag.starts_with("-O"))?;
     (level != "-O0").then(|| "the program does not depend on the macro __OPTIMIZE__".into())
+}
+
+/// Whether an argument of the linker changes what a symbol denotes.
+fn redefines_symbol(argument: &str) -> bool {
+    let name = argument.split('=').next().unwrap_or(argument);
+    name.starts_with('-') && REFUSED_FOR_LINKER.contains(&name.trim_start_matches('-'))
 }
 
 fn is_among(patterns: &str, flag: &str) -> bool {
@@ -153,7 +161,17 @@ pub(super) fn interpret(
             _ if flag.starts_with("-std=") => {
                 compiler.standard = flag.strip_prefix("-std=").map(Into::into)
             }
-            _ if is_among(REFUSED, flag) && !flag.starts_with("-mno-") => return Err(flag.into()),
+            "-Xlinker" if words.next().is_some_and(redefines_symbol) => return Err(flag.into()),
+            "-Xlinker" => {}
+            _ if flag.starts_with("-Wl,") && flag.split(',').any(redefines_symbol) => {
+                return Err(flag.into());
+            }
+            _ if is_among(REFUSED, flag)
+                && !flag.starts_with("-mno-")
+                && !flag.starts_with("-fno-") =>
+            {
+                return Err(flag.into());
+            }
             _ if is_among(MEASURED, flag) => compiler.target.push(flag.into()),
             _ if is_among(SKIPPED_WITH_VALUE, flag) => _ = words.next(),
             _ if is_among(PREDEFINING, flag) => compiler.preprocessor.push(flag.into()),
