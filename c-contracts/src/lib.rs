@@ -29,6 +29,7 @@
 //! | `reach` | what a function and its callees may do |
 //! | `loops`, `inference` | loop contracts; the variables and objects that a loop writes |
 
+mod assignments;
 mod clauses;
 mod conditions;
 mod definitions;

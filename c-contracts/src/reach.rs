@@ -7,6 +7,7 @@ use c_syntax::ast::{
     Ast, Declarator, Expr, ExprRef, Item, Param, Stmt, StmtRef, Storage, TypeSpec,
 };
 
+use crate::assignments::may_write_outside;
 use crate::clauses::Clause;
 use crate::inference::Region;
 use crate::tokens;
@@ -117,12 +118,17 @@ pub(crate) fn callees<'t>(clause: &Clause<'t>) -> Vec<&'t str> {
     calls.map(|pair| pair[0].text).collect()
 }
 
-/// An unsupported statement if one of the clauses calls a function that may write; otherwise nothing.
+/// An unsupported statement if one of the clauses or a function that it calls may write; otherwise nothing.
 pub(crate) fn refusal_of_writes<'c, 't: 'c>(
     units: &[Unit<'_>],
     clauses: impl Iterator<Item = &'c Clause<'t>>,
 ) -> String {
-    let roots = Vec::from_iter(clauses.flat_map(callees));
+    let clauses = Vec::from_iter(clauses);
+    if clauses.iter().any(|clause| may_write_outside(clause.operand())) {
+        return "__cpa_unsupported(\"clause with an assignment that may have side effects\");"
+            .into();
+    }
+    let roots = Vec::from_iter(clauses.into_iter().flat_map(callees));
     let reach = Reach::of(units, &roots, None);
     let may_write = reach.has_indirect_call
         || reach.bodies.iter().any(|body| body.region.assigns_outside())
