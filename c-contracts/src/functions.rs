@@ -13,7 +13,7 @@ use itertools::Itertools;
 use crate::clauses::{Group, Kind, RESULT};
 use crate::conditions::{Conditions, Mode, POSTCONDITION, PRECONDITION};
 use crate::frames::{self, Frame};
-use crate::predicates::may_use_is_fresh;
+use crate::predicates::{may_assign_pointer, may_use_is_fresh};
 use crate::reach::{self, Reach, Sequel};
 use crate::tokens::{self, Tokens};
 use crate::unit::{FunctionName, Unit};
@@ -236,12 +236,13 @@ impl<'t> Contract<'_, 't> {
         .join(" "))
     }
 
-    /// The statement that refuses what follows an enforced call whose arguments `is_fresh` has replaced.
+    /// The statement that refuses what follows an enforced call whose arguments a predicate has replaced.
     fn refusal_of_sequel(&self, units: &[Unit<'_>], entry: &str, function: &str) -> String {
-        if !self.requires_fresh() {
+        let mut preconditions = self.group.of(Kind::Requires);
+        if !preconditions.any(|clause| may_assign_pointer(self.unit, &clause.tokens)) {
             return String::new();
         }
-        let refusal = "__cpa_unsupported(\"code after an enforced call whose arguments is_fresh has replaced\");";
+        let refusal = "__cpa_unsupported(\"code after an enforced call whose arguments a pointer predicate has replaced\");";
         let marker = self.unit.marker(self.declaration.offset);
         match reach::sequel(units, entry, function) {
             Sequel::NoCaller => String::new(),

@@ -10,6 +10,7 @@ use crate::clauses::{ASSIGNMENTS, Group, Kind};
 use crate::conditions::{Conditions, Mode};
 use crate::frames::{self, Extent, Frame, Target};
 use crate::inference::Region;
+use crate::predicates::IS_FRESH;
 use crate::reach;
 use crate::tokens;
 use crate::unit::Unit;
@@ -153,10 +154,13 @@ fn code<'t>(
     let same_objects = frame.each_pointer(|object, name| {
         format!("if ({name} && {name} != {object}) __cpa_unsupported(\"pointer that a loop with a contract moves to another object\");")
     });
+    let mut invariants = group.of(Kind::Invariant).flat_map(|clause| &clause.tokens);
     let statics = if region.declares_static() {
         "__cpa_unsupported(\"static variable in a loop with a contract\");"
     } else if unit.tokens_of(found.range).iter().any(|it| HIDDEN_WRITES.contains(&it.text)) {
         "__cpa_unsupported(\"variable arguments or assembly in a loop with a contract\");"
+    } else if invariants.any(|token| token.text == IS_FRESH) {
+        "__cpa_unsupported(\"is_fresh in a loop invariant\");"
     } else {
         ""
     };

@@ -18,7 +18,7 @@ use crate::unit::Unit;
 /// The positions of the arguments that each predicate assigns if it is assumed.
 pub(crate) type Predicates<'t> = BTreeMap<&'t str, BTreeSet<usize>>;
 
-const IS_FRESH: &str = "__CPROVER_is_fresh";
+pub(crate) const IS_FRESH: &str = "__CPROVER_is_fresh";
 
 const BUILT_IN: [(&str, Option<usize>); 5] = [
     (IS_FRESH, Some(0)),
@@ -53,6 +53,12 @@ next:
 /// Whether a formula names `is_fresh` or one of the unit's own predicates.
 pub(crate) fn may_use_is_fresh(unit: &Unit<'_>, formula: &Tokens<'_>) -> bool {
     formula.iter().any(|it| it.text == IS_FRESH || unit.predicates.contains_key(it.text))
+}
+
+/// Whether a formula names a predicate that assigns a pointer if it is assumed.
+pub(crate) fn may_assign_pointer(unit: &Unit<'_>, formula: &Tokens<'_>) -> bool {
+    let assigns = |name: &str| BUILT_IN.iter().any(|known| known.0 == name && known.1.is_some());
+    may_use_is_fresh(unit, formula) || formula.iter().any(|token| assigns(token.text))
 }
 
 /// The name of the variant of a function.
