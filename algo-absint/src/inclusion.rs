@@ -8,7 +8,7 @@ use numeric::Interval;
 
 use crate::bits::Bits;
 use crate::constraints::Relation;
-use crate::contents::{Contents, Segment};
+use crate::contents::{Contents, Segment, clamped};
 use crate::context::Footprint;
 use crate::form::{Form, Symbol};
 use crate::generalisation::witness;
@@ -23,6 +23,18 @@ struct Matching<'s, 'c> {
     /// Forms of the general state that must equal forms of the specific one.
     equations: Vec<[Form; 2]>,
     values: Substitution,
+    doubt: Doubt,
+    /// The segments of the general state that are compared last, with the contents of the other.
+    postponed: Vec<(Segment, Contents)>,
+}
+
+/// What becomes of a fact about symbols that the variables and cells do not determine.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Doubt {
+    /// Values are guessed, and the fact must hold for them.
+    Guess,
+    /// It is taken to hold.
+    Accept,
 }
 
 fn require(holds: bool) -> Option<()> {
@@ -38,6 +50,27 @@ impl<'c> State<'c> {
         first_own: Symbol,
         footprint: Option<&Footprint>,
     ) -> Option<Substitution> {
+        self.matches(specific, first_own, footprint, Doubt::Guess)
+    }
+
+    /// Whether `specific`, whose symbols have one value each, lacks no fact of this state for
+    /// certain. Unlike [`State::includes`], it may accept too much, but does not fail by a bad guess.
+    pub(crate) fn may_include(
+        &self,
+        specific: &mut Self,
+        first_own: Symbol,
+        footprint: Option<&Footprint>,
+    ) -> bool {
+        self.matches(specific, first_own, footprint, Doubt::Accept).is_some()
+    }
+
+    fn matches(
+        &self,
+        specific: &mut Self,
+        first_own: Symbol,
+        footprint: Option<&Footprint>,
+        doubt: Doubt,
+    ) -> Option<Substitution> {
         self.context.charge(4 + self.size() / 4);
         require(self.is_open >= specific.is_open && specific.exposed.is_subset(&self.exposed))?;
         require(first_own == 0 || specific.effects.leq(&self.effects))?;
@@ -48,10 +81,13 @@ impl<'c> State<'c> {
             first_own,
             equations: Vec::new(),
             values: Substitution::default(),
+            doubt,
+            postponed: Vec::new(),
         };
         let result = matching
             .locations(footprint)
             .and_then(|()| matching.solve())
+            .and_then(|()| matching.postponed_segments())
             .and_then(|()| matching.constraints());
         self.context.footprint.replace(used);
         result.map(|()| matching.values)
@@ -113,12 +149,11 @@ impl Matching<'_, '_> {
             self.value(&cell.value, &value)?;
         }
         for segment in &ours.segments {
-            let Segment { end, values, .. } = self.specific.peek_segment(theirs, segment)?;
-            require(
-                values.is_none_or(|values| {
-                    segment.values.as_ref().is_some_and(|all| values.leq(all))
-                }),
-            )?;
+            if self.doubt == Doubt::Accept {
+                self.postponed.push((segment.clone(), theirs.clone()));
+                continue;
+            }
+            let end = self.matching_end(segment, theirs)?;
             let is_longer = segment.end.as_constant().is_some()
                 && self.specific.constraints.is_at_most(&segment.end, &end);
             if !is_longer {
@@ -126,6 +161,35 @@ impl Matching<'_, '_> {
             }
         }
         ours.terminator.map_or(Some(()), |offset| self.form(&offset, &theirs.terminator?, word))
+    }
+
+    /// The end of a segment of the specific state whose elements have the values of `segment`.
+    fn matching_end(&self, segment: &Segment, theirs: &Contents) -> Option<Form> {
+        let Segment { end, values, .. } = self.specific.peek_segment(theirs, segment)?;
+        let is_included =
+            values.is_none_or(|values| segment.values.as_ref().is_some_and(|all| values.leq(all)));
+        is_included.then_some(end)
+    }
+
+    /// Whether the equations have given a value to each own symbol of a form.
+    fn is_determined(&self, form: &Form) -> bool {
+        form.symbols()
+            .all(|symbol| symbol < self.first_own || self.values.forms.contains_key(&symbol))
+    }
+
+    fn postponed_segments(&self) -> Option<()> {
+        let constraints = &self.specific.constraints;
+        for (segment, theirs) in
+            self.postponed.iter().filter(|(segment, _)| self.is_determined(&segment.end))
+        {
+            let least = constraints.interval(&self.values.apply(&segment.end)?).low;
+            if least > segment.grid.start.into() {
+                let wanted = Segment { end: Form::constant(least), ..segment.clone() };
+                let end = constraints.interval(&self.matching_end(&wanted, theirs)?).high;
+                require(segment.grid.next(clamped(end)) >= segment.grid.next(clamped(least)))?;
+            }
+        }
+        Some(())
     }
 
     fn value(&mut self, ours: &Value, theirs: &Value) -> Option<()> {
@@ -210,10 +274,13 @@ impl Matching<'_, '_> {
                             || self.specific.constraints.folded(&rest).divided(factor.into());
                         values.forms.insert(symbol, rest.divided(factor.into()).or_else(folded)?);
                     }
-                    _ if is_stuck => return None,
+                    _ if is_stuck => require(self.doubt == Doubt::Accept)?,
                     _ => open.push([ours, theirs]),
                 }
             }
+        }
+        if self.doubt == Doubt::Accept {
+            return Some(());
         }
         for range in
             self.general.constraints.ranges.iter().filter(|range| range.symbol >= first_own)
@@ -230,6 +297,9 @@ impl Matching<'_, '_> {
         let theirs = &self.specific.constraints;
         for range in self.general.constraints.ranges.iter() {
             require(range.symbol >= self.first_own || theirs.has(range.symbol))?;
+            if !self.is_determined(&Form::symbol(range.symbol)) {
+                continue;
+            }
             let form = self.values.apply(&Form::symbol(range.symbol))?;
             require(theirs.is_within(&form, range.interval))?;
             require(range.bits == Bits::default() || theirs.bits(&form).leq(range.bits))?;
@@ -241,7 +311,9 @@ impl Matching<'_, '_> {
             let is_same = |other: &Relation| {
                 other.signature == relation.signature && other.form == relation.form
             };
-            if !(relation.form.is_older(self.first_own) && theirs.relations.iter().any(is_same)) {
+            let is_shared =
+                relation.form.is_older(self.first_own) && theirs.relations.iter().any(is_same);
+            if !is_shared && (self.doubt == Doubt::Guess || self.is_determined(&relation.form)) {
                 require(theirs.entails(&self.values.apply(&relation.form)?))?;
             }
         }

@@ -46,13 +46,13 @@ pub(crate) fn is_included<'c>(
     first_own: Symbol,
     footprint: Option<&Footprint>,
 ) -> bool {
-    let includes =
-        |mut state: State<'c>| general.includes(&mut state, first_own, footprint).is_some();
-    if includes(specific.clone()) {
+    if general.includes(&mut specific.clone(), first_own, footprint).is_some() {
         return true;
     }
     let mut solutions = (0..SAMPLES).filter_map(|seed| solution(&specific.constraints, seed));
-    solutions.all(|constraints| includes(State { constraints, ..specific.clone() }))
+    solutions.all(|constraints| {
+        general.may_include(&mut State { constraints, ..specific.clone() }, first_own, footprint)
+    })
 }
 
 /// The constraints with one value for each symbol: its least or its greatest, as the seed says.

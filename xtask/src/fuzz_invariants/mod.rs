@@ -27,7 +27,7 @@ pub(crate) fn run(root: &Path, count: &str, options: &[&str]) -> Result<String, 
         system::write(&file, &program(seed))?;
         let mut command = Command::new(&verifier);
         command.args(["--64", "--self-check", "--preset", "absint", "--function", "entry"]);
-        command.args(["--cores", "1", "--timelimit", time_limit]).arg(&file);
+        command.args(["--stop-on-fail", "--cores", "1", "--timelimit", time_limit]).arg(&file);
         let output = system::capture(&mut command)?;
         if !output.status.success() {
             _ = scratch.keep();
