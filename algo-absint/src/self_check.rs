@@ -83,9 +83,14 @@ impl SelfCheck {
             count += 1;
         }
         runs.truncate(count);
-        // The state before an edge without an operation is also that after it.
+        // The state before an edge without an operation is also that after it. What the initialisers
+        // of static objects have done is compared once, at the start of the entry function.
+        let startup = FxHashSet::from_iter(ir.module.startup_edges());
         points.retain(|node| match *leaving.of(node.index()) {
-            [at] => ir.module.graph.edges[at as usize].op != Op::Skip,
+            [at] => {
+                ir.module.graph.edges[at as usize].op != Op::Skip
+                    && !startup.contains(&(at as usize))
+            }
             _ => true,
         });
         let (passes, invariants, states, failure) = Default::default();

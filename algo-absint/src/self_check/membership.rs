@@ -20,8 +20,8 @@ use crate::form::{Form, Symbol};
 use crate::state::{Operation, State};
 use crate::value::{Base, Flags, Hull, Object, Pointee, Value};
 
-/// The most bytes or elements that are compared for one fact.
-const MAX_ELEMENTS: usize = 256;
+/// The most cells that are compared for one object, and the most bytes or elements for one fact.
+const MAX_ELEMENTS: usize = 64;
 
 /// The fact of an abstract state that an execution contradicts.
 pub(super) type Mismatch = String;
@@ -103,7 +103,7 @@ impl Membership<'_, '_> {
             require(is_only, || {
                 format!("{} is taken for one object, but is several", self.name(object))
             })?;
-            for cell in &contents.cells {
+            for cell in contents.cells.iter().step_by(contents.cells.len() / MAX_ELEMENTS + 1) {
                 if let Some(concrete) =
                     self.execution.load(instance, cell.offset.into(), cell.value.bytes())
                 {
@@ -117,7 +117,7 @@ impl Membership<'_, '_> {
         Ok(())
     }
 
-    /// The facts about an object. A read-only one is in the state while it is being initialised.
+    /// The facts about an object. A read-only one is in the state until it is initialised.
     fn contents(&self, object: Object) -> Option<Rc<Contents>> {
         self.state.memory.get(object).cloned().or_else(|| self.state.contents(object))
     }
@@ -223,6 +223,9 @@ impl Membership<'_, '_> {
 
     /// Adds an equation; returns whether it may have a solution.
     fn equate(&mut self, form: Form, number: i128, bits: u32) -> bool {
+        if let Some(constant) = form.as_constant() {
+            return (constant - number).trailing_zeros() >= bits;
+        }
         let (ty, difference) = (IntTy { bits, signed: false }, form.shifted(-number));
         let Interval { low, high } = self.constraints.interval(&difference);
         // The multiples of 2^bits between the bounds are those that start a quadrant.

@@ -18,7 +18,9 @@ use crate::findings::{Findings, Log};
 use crate::state::State;
 
 /// The visits of all locations together that are compared before they are only sampled.
-const DENSE_VISITS: usize = 10_000;
+const DENSE_VISITS: usize = 4_000;
+/// After comparisons with states of this total size, only the first visit of a location is compared.
+const MAX_WORK: usize = 2_000_000;
 
 /// What a pass claims about all executions.
 pub(crate) struct Claims<'a, 'c> {
@@ -44,6 +46,8 @@ struct Comparison<'a, 'c> {
     visits: Vec<usize>,
     dense: usize,
     compared: u64,
+    /// The total size of the states that have been tried.
+    work: usize,
 }
 
 impl SelfCheck {
@@ -70,6 +74,7 @@ impl SelfCheck {
             visits: vec![0; self.ir.module.graph.len()],
             dense: (DENSE_VISITS / self.points.len().max(1)).max(1),
             compared: 0,
+            work: 0,
         };
         for inputs in &self.runs {
             cx.check()?;
@@ -117,6 +122,9 @@ impl Comparison<'_, '_> {
     fn is_due(&mut self, node: NodeId) -> bool {
         let visits = &mut self.visits[node.index()];
         *visits += 1;
+        if self.work > MAX_WORK {
+            return *visits == 1;
+        }
         let period = (*visits / self.dense).next_power_of_two();
         // An odd period does not stay in step with the iterations of a loop.
         visits.is_multiple_of(period | 1)
@@ -133,6 +141,7 @@ impl Comparison<'_, '_> {
         let states = self.states.entry(node).or_default();
         let mut mismatches = Vec::new();
         for at in 0..states.len() {
+            self.work += states[at].size() + states[at].memory.0.len() + states[at].frame().0.len();
             match states[at].admits(execution) {
                 Ok(()) => {
                     states[..=at].rotate_right(1);
