@@ -245,6 +245,11 @@ impl Matching<'_, '_> {
         if ours == theirs && ours.is_older(self.first_own) {
             return Some(());
         }
+        // The first state of a candidate has its forms as they came, not reduced into their types.
+        if self.doubt == Doubt::Accept && ours == theirs {
+            self.equations.push([*ours, *theirs]);
+            return Some(());
+        }
         let theirs = self.specific.exact(*theirs, ty);
         if let Some(constant) = ours.as_constant() {
             return require(

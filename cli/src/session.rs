@@ -29,6 +29,9 @@ use crate::{Failure, description, dump, limits, output, vacuity};
 /// How long cancelled stages get to report their statistics.
 const STATISTICS_GRACE: Duration = Duration::from_millis(500);
 
+/// The part of a time limit that `--self-check` keeps for validating the witness.
+const VALIDATION_PART: f64 = 0.15;
+
 /// What is printed on standard output.
 pub(crate) enum Reply {
     Text(String),
@@ -159,7 +162,7 @@ impl Session {
             .map_err(|stop| format!("nothing is known at {name}, since {stop}; raise the limit"))?;
         let states = states.ok_or_else(|| {
             format!(
-                "{name} has no code that the entry function may run; name the line of a statement"
+                "{name} is no line of the program with code that may run; name the line of a statement"
             )
         })?;
         let mut lines = Vec::new();
@@ -273,6 +276,12 @@ impl Session {
         }
         let mut verifier = self.verifier();
         verifier.skipped_functions = self.input.skipped_functions(program);
+        if args.self_check {
+            let Config { time_cpu, time_wall, .. } = &mut verifier.config;
+            for limit in [time_cpu, time_wall].into_iter().flatten() {
+                *limit = limit.mul_f64(1.0 - VALIDATION_PART);
+            }
+        }
         let exports = args.witness.is_some() || args.report.is_some() || args.json;
         verifier.invariants = exports || args.self_check || args.dump == Some(Dump::Invariants);
         if args.stats || args.report.is_some() {
@@ -330,7 +339,7 @@ impl Session {
         if let Some(check) = self.self_check.get() {
             let Tested { passes, invariants, runs, states } = check.tested();
             summary.notes.push(format!(
-                "the self-check accepted {passes} passes of abstract interpretation: {invariants} invariants and summaries, and {states} states of {runs} runs"
+                "the self-check accepted {passes} of the passes of abstract interpretation: {invariants} invariants and summaries, and {states} states of {runs} runs"
             ));
         }
         if args.self_check {

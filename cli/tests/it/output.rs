@@ -180,3 +180,24 @@ fn a_fatal_signal_is_an_internal_error() {
     assert_eq!(output.status.code(), Some(3));
     assert!(String::from_utf8_lossy(&output.stderr).contains("internal error"));
 }
+
+#[test]
+fn the_state_at_a_line_is_in_terms_of_the_source() {
+    let program = "void *malloc(unsigned long); unsigned char nondet_uchar(void);
+        int main(void) {
+          int n = nondet_uchar(), *a = malloc(n * sizeof *a);
+          for (int i = 0; a && i < n; i++)
+            a[i] = 0;
+          if (n < 0)
+            n = a[0];
+          return n;
+        }";
+    let folder = folder("state-at", program);
+    let printed = verify(&folder, &["--64", "--state-at", "5"]);
+    for fact in ["At p.c:5", "n is in 1..255", "i - n <= -1", "(size 4 * n) at offset 0"] {
+        assert!(printed.contains(fact), "{printed}");
+    }
+    assert!(
+        verify(&folder, &["--64", "--state-at", "p.c:7"]).contains("No execution reaches p.c:7")
+    );
+}
