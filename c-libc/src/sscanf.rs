@@ -207,7 +207,10 @@ pub(crate) fn parsing(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
     let is_stored = |it: &&Directive| matches!(it, Directive::Conversion(it) if it.is_stored);
     let count = directives.iter().filter(is_stored).count();
     if arguments.len() < count || arguments[..count].iter().any(Option::is_none) {
-        fail(out, Fault::Precondition);
+        // An unmodelled value may be a valid pointer.
+        if !values.iter().any(|value| matches!(value, Val::Opaque(..))) {
+            fail(out, Fault::Precondition);
+        }
         return Some(
             out.unsupported("call of 'sscanf' without a pointer for each conversion".into()),
         );
