@@ -28,7 +28,16 @@ impl Run<'_> {
             None => BTreeMap::new(),
         };
         // A violation may also cut off just the values that lead to some code.
-        let violations = self.fatal_violations(&open);
+        let undecided = self.fatal_checks(&open);
+        let mut violations = undecided.clone();
+        violations.retain(|check| {
+            matches!(self.decisions.outcomes[&check.id].verdict(), Verdict::False(_))
+        });
+        // An unsupported call may keep a pointer, as `setbuf` does, and write through it at any time.
+        let unsupported =
+            open.iter().filter(|check| matches!(check.kind, CheckKind::Unsupported(_)));
+        let unsupported: Vec<Check> = unsupported.map(|&check| check.clone()).collect();
+        let after_unsupported = following(program, &unsupported);
         let after_violation = following(program, &violations);
         let accesses = self.unknown_accesses(&open);
         let after_access = following(program, &accesses);
@@ -41,11 +50,14 @@ impl Run<'_> {
         let unaffected: BTreeSet<NodeId> =
             proofs.flat_map(|search| &search.targets).copied().collect();
         for check in proved {
-            let is_dead = self.unreachable.contains(&check.id);
+            let is_dead = self.dead.contains(&check.id);
             let blocker = if is_dead {
                 let violation = check.tests.iter().find_map(|test| after_violation.get(test));
                 let direct = check.tests.iter().find_map(|test| dead.get(test).copied());
-                direct.or(violation.map(|&index| &violations[index]))
+                let call = check.tests.iter().find_map(|test| after_unsupported.get(test));
+                direct
+                    .or(violation.map(|&index| &violations[index]))
+                    .or(call.map(|&index| &unsupported[index]))
             } else {
                 let mut searched = check.targets.iter().filter(|node| !unaffected.contains(*node));
                 searched.find_map(|node| after_access.get(node)).map(|&index| &accesses[index])
@@ -68,14 +80,22 @@ impl Run<'_> {
                 self.decisions.report(&[check], &proof);
             }
         }
+        // If an undecided check fails, the real program may go on to dead code. That is only proved.
+        let after_undecided = following(program, &undecided);
+        let is_unreachable = |check: &&Check| {
+            self.dead.contains(&check.id)
+                && !check.tests.iter().any(|test| after_undecided.contains_key(test))
+        };
+        self.unreachable = checks.iter().filter(is_unreachable).map(|check| check.id).collect();
+        self.verifier.observer.interpreted(&self.unreachable, &self.alarms);
     }
 
-    /// The `open` checks that are violated, and at which executions then end.
-    fn fatal_violations(&self, open: &[&Check]) -> Vec<Check> {
+    /// The `open` checks at which an execution ends if it fails them.
+    fn fatal_checks(&self, open: &[&Check]) -> Vec<Check> {
         let passed = self.decisions.program.guards.iter().filter(|guard| !guard.is_fatal);
         let passed: BTreeSet<NodeId> = passed.filter_map(|guard| guard.target).collect();
         let is_fatal = |check: &&Check| {
-            matches!(self.decisions.outcomes[&check.id].verdict(), Verdict::False(_))
+            !matches!(check.kind, CheckKind::Unsupported(_))
                 && !check.targets.iter().all(|target| passed.contains(target))
         };
         open.iter().copied().filter(is_fatal).cloned().collect()
@@ -111,10 +131,7 @@ impl Run<'_> {
                     self.decisions.is_settled(check) || !matches!(cause, Some(AlarmCause::Null))
                 }
                 // The address depends on where objects are placed.
-                (
-                    CheckKind::Fault(Fault::OutOfBoundsWrite),
-                    Verdict::Unknown(Reason::Unconfirmed(_)),
-                ) => matches!(cause, Some(AlarmCause::UnknownObject)),
+                (CheckKind::Fault(_), Verdict::Unknown(Reason::Unconfirmed(_))) => true,
                 _ => false,
             }
         };

@@ -331,7 +331,7 @@ impl Run<'_> {
         let executed = HashSet::<_>::from_iter(taken.map(|edge| program.edge(edge).span));
         let is_dead =
             |check: &mut Check| !check.tests.iter().any(reaches) && !executed.contains(&check.span);
-        self.unreachable.extend(self.discharged.extract_if(.., is_dead).map(|check| check.id));
+        self.dead.extend(self.discharged.extract_if(.., is_dead).map(|check| check.id));
         self.infeasible.extend(program.edge_ids().filter(|&it| !findings.feasible.contains(it)));
         let alarm = |check: &&Check| {
             let found = check
@@ -347,7 +347,6 @@ impl Run<'_> {
             (check.id, found.cloned().unwrap_or(Alarm { cause, known: String::new() }))
         };
         self.alarms = open.iter().map(alarm).collect();
-        self.verifier.observer.interpreted(&self.unreachable, &self.alarms);
         let all = self.decisions.outcomes.len();
         self.log(&format!("Abstract interpretation leaves {} of {all} checks open", open.len()));
     }

@@ -92,6 +92,7 @@ impl Verifier {
             decisions: Decisions::new(program, checks, &*self.observer),
             searches: Vec::new(),
             discharged: Vec::new(),
+            dead: BTreeSet::new(),
             unreachable: BTreeSet::new(),
             infeasible: BTreeSet::new(),
             alarms: Default::default(),

@@ -60,6 +60,8 @@ pub(crate) struct Run<'a> {
     pub(crate) searches: Vec<SearchReport>,
     /// The checks that abstract interpretation has proved: those that may be reached, and the others.
     pub(crate) discharged: Vec<Check>,
+    pub(crate) dead: BTreeSet<CheckId>,
+    /// Those of them that follow no check which may fail.
     pub(crate) unreachable: BTreeSet<CheckId>,
     pub(crate) infeasible: BTreeSet<cfa::EdgeId>,
     /// What abstract interpretation has left of the program.
