@@ -13,16 +13,19 @@ use itertools::Itertools;
 use crate::AlarmCause;
 use crate::decisions::following;
 use crate::search::Run;
+use crate::vacuity::goal_kind;
 
 impl Run<'_> {
     /// Withdraws the proofs that an open check blocks, and restores those that it no longer does.
     /// It follows each pass of abstract interpretation, since a run may be abandoned at any time.
     pub(crate) fn block(&mut self) {
         let (program, checks) = (self.decisions.program, self.decisions.checks);
-        let (proved, open): (Vec<&Check>, Vec<&Check>) = checks.iter().partition(|check| {
+        let (proved, mut open): (Vec<&Check>, Vec<&Check>) = checks.iter().partition(|check| {
             *self.decisions.outcomes[&check.id].verdict() == Verdict::True
                 || self.decisions.blocked.contains_key(&check.id)
         });
+        let goal = goal_kind();
+        open.retain(|check| check.kind != goal);
         let dead = match &self.feasible {
             Some(feasible) => cut_off(program, feasible, &open),
             None => BTreeMap::new(),

@@ -68,6 +68,11 @@ fn ends(program: &Program) -> Vec<NodeId> {
     exit.or(head).into_iter().chain(exits).collect()
 }
 
+/// The kind of a check that asks whether a location is reached. Executions go on after it.
+pub(crate) fn goal_kind() -> CheckKind {
+    CheckKind::Call(Mark::Satisfied.to_string().into())
+}
+
 /// The unwinding bounds of a proved program suffice, so they do not weaken the result.
 fn is_unreachable(outcome: &Outcome) -> bool {
     matches!(outcome.verdict(), Verdict::True | Verdict::Unknown(Reason::Bounded(_)))
@@ -144,7 +149,7 @@ impl Verifier {
         }
         let check = |(id, targets): (u32, Vec<NodeId>)| Check {
             id: CheckId(id),
-            kind: CheckKind::Call(Mark::Satisfied.to_string().into()),
+            kind: goal_kind(),
             span: program.func(program.main).span,
             tests: targets.clone(),
             targets,
