@@ -3,10 +3,10 @@
 
 use c_sema::padding;
 use cfa::objects::CopyShape;
-use cfa::{HavocOrigin, IntTy, ObjectOp, Op, RegionId, Scope};
+use cfa::{ExprId, HavocOrigin, IntTy, ObjectOp, Op, RegionId, Scope};
 
 use crate::ast::Range;
-use crate::layout::{leaves, size_align};
+use crate::layout::{Leaf, leaves, size_align, split};
 use crate::types::Type;
 
 use super::Lower;
@@ -16,6 +16,11 @@ use super::lvalue::{PARTS, Place};
 
 /// The most ranges of padding in one object that get unspecified values.
 const MAX_GAPS: usize = 1024;
+
+/// Whether a part of an object includes some of the given bytes.
+fn overlaps(part: &Leaf, bytes: &std::ops::Range<u64>) -> bool {
+    part.offset < bytes.end && bytes.start < part.offset + u64::from(part.ty.bits / 8)
+}
 
 impl Lower<'_> {
     /// The number of bytes in which an object of a type is copied at a time.
@@ -57,22 +62,62 @@ impl Lower<'_> {
         }
     }
 
+    /// The padding among bit-fields that a copy from memory to temporaries does not read, so that the
+    /// value depends on no unspecified byte. It becomes unspecified again when it is copied to memory.
+    /// A smaller structure is read as a whole, since its variable may be that of a union.
+    fn unread_padding(&self, to: &Place, from: &Place, ty: &Type) -> Vec<std::ops::Range<u64>> {
+        let size = size_align(ty, &self.records, self.machine).map_or(0, |(size, _)| size);
+        let is_to_temporaries = matches!((to, from), (Place::Vars(..), Place::Memory(_)))
+            && split(ty, &self.records, self.machine).is_none();
+        if !is_to_temporaries || size <= 8 {
+            return Vec::new();
+        }
+        let parts = leaves(ty, &self.records, self.machine, PARTS).unwrap_or_default();
+        let mut gaps = padding::gaps(ty, &self.records, self.machine, MAX_GAPS);
+        gaps.retain(|gap| parts.iter().any(|part| overlaps(part, gap)));
+        gaps
+    }
+
+    /// Loads a part of an object, with 0 for the bytes in `gaps`.
+    fn load_part(
+        &mut self,
+        whole: &Place,
+        part: &Leaf,
+        gaps: &[std::ops::Range<u64>],
+        range: Range,
+    ) -> ExprId {
+        if !gaps.iter().any(|gap| overlaps(part, gap)) {
+            let place = self.offset_place(whole, part.offset);
+            return self.load(&place, part.ty, part.float, range);
+        }
+        let mut value = self.exprs.constant(part.ty, 0);
+        for at in 0..part.ty.bits / 8 {
+            let offset = part.offset + u64::from(at);
+            if !gaps.iter().any(|gap| gap.contains(&offset)) {
+                let place = self.offset_place(whole, offset);
+                let byte = self.load(&place, IntTy { bits: 8, signed: false }, None, range);
+                value = self.insert_bits(value, byte, self.shift_in(part.ty.bits, 8 * at, 8), 8);
+            }
+        }
+        value
+    }
+
     /// Copies an object: all parts are read before the first one is written.
     fn copy_parts(&mut self, to: &Place, from: &Place, ty: &Type, range: Range) {
         if let Some(parts) = leaves(ty, &self.records, self.machine, PARTS) {
             let end = parts.iter().map(|part| part.offset + u64::from(part.ty.bits / 8)).max();
+            let gaps = self.unread_padding(to, from, ty);
             // Trailing padding is not copied, but must be accessible.
             for (place, write) in [(from, false), (to, true)] {
                 if let (&Place::Memory(address), Some(size)) = (place, self.size_of(ty))
-                    && self.exprs.as_const(size) != end.map(i128::from)
+                    && (self.exprs.as_const(size) != end.map(i128::from) || !gaps.is_empty())
                 {
                     self.check_range(address, size, write, range);
                 }
             }
             let mut values = Vec::new();
             for part in &parts {
-                let place = self.offset_place(from, part.offset);
-                values.push(self.load(&place, part.ty, part.float, range));
+                values.push(self.load_part(from, part, &gaps, range));
             }
             for (part, value) in parts.iter().zip(values) {
                 let place = self.offset_place(to, part.offset);

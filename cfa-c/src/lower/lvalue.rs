@@ -287,7 +287,7 @@ impl<'a> Lower<'a> {
     }
 
     /// The lowest bit of a part of an integer of `whole` bits, given its position in address order.
-    fn shift_in(&self, whole: u32, position: u32, width: u32) -> u32 {
+    pub(super) fn shift_in(&self, whole: u32, position: u32, width: u32) -> u32 {
         if self.machine.big_endian { whole - position - width } else { position }
     }
 
@@ -558,7 +558,13 @@ impl<'a> Lower<'a> {
     }
 
     /// Inserts the low `width` bits of `value` into `old` at bit `shift`.
-    fn insert_bits(&mut self, old: ExprId, value: ExprId, shift: u32, width: u32) -> ExprId {
+    pub(super) fn insert_bits(
+        &mut self,
+        old: ExprId,
+        value: ExprId,
+        shift: u32,
+        width: u32,
+    ) -> ExprId {
         let ty = self.exprs.ty(old);
         let ones = (1i128 << width) - 1;
         let keep = self.exprs.constant(ty, !(ones << shift));
