@@ -436,7 +436,7 @@ fn pointers_that_walk_and_loops_that_end_at_a_value() {
         for (int i = 0; i != n; i++) *p++ = i; for (int i = 0; i != n; i++) check(a[i] == i); check(p == a + n);";
     right_and_wrong(body, "n < 0", "n < -1");
     right_and_wrong(body, "i != n", "i != n - 1");
-    right_and_wrong(body, "*p++ = i", "*p = i; p += i != 500");
+    right_and_wrong(body, "*p++ = i", "*p = i, p += i != 500");
     let body = "for (int i = 0; i != 1000; i += 4) a[i] = 1; for (int i = 996; i != -4; i -= 4) check(a[i] == 1);";
     right_and_wrong(body, "i += 4", "i += 8");
     right_and_wrong(body, "i != 1000", "i != 998");
@@ -484,7 +484,7 @@ fn an_iteration_may_write_its_row_in_parts() {
     let again = "int n = __VERIFIER_nondet_int(); if (n < 2 || n > 500) return 0; int t[n][n];
         for (int i = 0; i < n; i++) { for (int j = 0; j < n; j++) t[i][j] = j; t[i][1] = 7; for (int j = 0; j <= i; j++) t[i][j] = i; }
         for (int i = 0; i < n; i++) for (int j = 0; j < n; j++) check(t[i][j] == (j <= i ? i : j == 1 ? 7 : j));";
-    right_and_wrong(again, "t[i][1] = 7", "t[i][1] = j");
+    right_and_wrong(again, "t[i][1] = 7", "t[i][1] = i");
     right_and_wrong(again, "j <= i; j++", "j < i; j++");
 }
 

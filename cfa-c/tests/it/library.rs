@@ -173,9 +173,12 @@ fn scanf_inputs() {
         ("return scanf(\"%d\");", vec!["call of 'scanf' with too few arguments"]),
         (
             "return scanf(\"%n\", &x);",
-            vec!["call of 'scanf' of the C library, which is not modelled"],
+            vec!["call of 'scanf' of the C library, which is not modelled", text],
         ),
-        ("return scanf(b, &x);", vec!["call of 'scanf' of the C library, which is not modelled"]),
+        (
+            "return scanf(b, &x);",
+            vec!["call of 'scanf' of the C library, which is not modelled", text],
+        ),
     ] {
         let mut found = origins(main);
         others(&mut found, &["bool", "char", text, text]);

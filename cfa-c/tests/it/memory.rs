@@ -16,6 +16,10 @@ struct Run<'p> {
     vars: BTreeMap<VarId, i128>,
     bytes: BTreeMap<u64, u8>,
     regions: BTreeMap<u64, RegionId>,
+    /// The bytes of the shadow regions, each of which is an address space of its own.
+    shadows: BTreeMap<RegionId, BTreeMap<u64, u8>>,
+    /// Whether a value has depended on the placement of objects.
+    depends_on_placement: bool,
     next: u64,
     hash: u64,
 }
@@ -26,10 +30,22 @@ impl Run<'_> {
             .expect("it is defined")
     }
 
+    /// The address space of a region.
+    fn space(&mut self, region: RegionId) -> &mut BTreeMap<u64, u8> {
+        if self.program.region(region).shadow {
+            self.shadows.entry(region).or_default()
+        } else {
+            &mut self.bytes
+        }
+    }
+
     /// The bytes of an access; each belongs to the region of all accesses to it.
     fn access(&mut self, addr: ExprId, bits: u32, region: RegionId) -> std::ops::Range<u64> {
         let start = u64::try_from(self.value(addr)).expect("addresses are not negative");
         let range = start..start + u64::from(bits / 8);
+        if self.program.region(region).shadow {
+            return range;
+        }
         for byte in range.clone() {
             let other = *self.regions.entry(byte).or_insert(region);
             assert_eq!(
@@ -74,6 +90,7 @@ impl Run<'_> {
                 self.vars.insert(*var, value);
             }
             Op::Havoc { var, origin } => {
+                self.depends_on_placement |= *origin == cfa::HavocOrigin::Placement;
                 // 0 selects the reference placement.
                 self.vars.insert(*var, i128::from(*origin != cfa::HavocOrigin::Placement));
             }
@@ -81,7 +98,7 @@ impl Run<'_> {
                 let ty = program.var(*var).ty;
                 let range = self.access(*addr, ty.bits, *region);
                 let value = range.rev().fold(0, |value, at| {
-                    value << 8 | i128::from(*self.bytes.get(&at).unwrap_or(&0))
+                    value << 8 | i128::from(*self.space(*region).get(&at).unwrap_or(&0))
                 });
                 self.vars.insert(*var, ty.wrap(value));
             }
@@ -93,7 +110,7 @@ impl Run<'_> {
                     .enumerate()
                     .map(|(i, at)| (at, value >> (8 * i)))
                 {
-                    self.bytes.insert(at, (byte & 255) as u8);
+                    self.space(*region).insert(at, (byte & 255) as u8);
                 }
             }
             Op::Alloc { var, size, .. } => {
@@ -101,10 +118,10 @@ impl Run<'_> {
                 let size = u64::try_from(self.value(*size)).expect("sizes are not negative");
                 self.next = (self.next + size + 16).next_multiple_of(16);
             }
-            Op::Zero { addr, size, .. } => {
+            Op::Zero { addr, size, region } => {
                 let start = u64::try_from(self.value(*addr)).expect("addresses are not negative");
                 let size = u64::try_from(self.value(*size)).expect("sizes are not negative");
-                self.bytes.extend((start..start + size).map(|at| (at, 0)));
+                self.space(*region).extend((start..start + size).map(|at| (at, 0)));
             }
             // Hash outside the program: the lowering abstracts products of possible addresses.
             Op::Call { callee, args, .. } if &*program.func(*callee).name == "mix" => {
@@ -131,21 +148,33 @@ impl Run<'_> {
     }
 }
 
-/// The hash of the values passed to `mix`.
-fn observed(text: &str, machine: MachineModel) -> u64 {
-    let program = crate::try_load(text, machine).unwrap_or_else(|error| panic!("{error}\n{text}"));
+/// Runs a program to its end.
+fn execute(program: &Program) -> Run<'_> {
     let next = program.heap_start();
     let mut run = Run {
-        program: &program,
+        program,
         vars: BTreeMap::new(),
         bytes: BTreeMap::new(),
         regions: BTreeMap::new(),
+        shadows: BTreeMap::new(),
+        depends_on_placement: false,
         next,
         hash: 0,
     };
     let body = program.func(program.main).body.expect("main has a body");
     run.function(program.entry, body.exit);
-    run.hash
+    run
+}
+
+/// The hash of the values passed to `mix`.
+fn observed(text: &str, machine: MachineModel) -> u64 {
+    let program = crate::try_load(text, machine).unwrap_or_else(|error| panic!("{error}\n{text}"));
+    execute(&program).hash
+}
+
+/// Whether the run of a program computes a value that depends on the placement of objects.
+pub(crate) fn run_depends_on_placement(text: &str, machine: MachineModel) -> bool {
+    execute(&crate::try_load(text, machine).expect("it loads")).depends_on_placement
 }
 
 fn check(name: &str, text: &str, narrow: u64, wide: u64) {

@@ -3,6 +3,8 @@
 
 use cfa::{HavocOrigin, MachineModel, Op};
 
+use crate::memory::run_depends_on_placement;
+
 const ORDER: &str = "order of addresses of different objects";
 const DISTANCE: &str = "distance of different objects";
 const PLACEMENT: &str = "exact in the reference placement";
@@ -252,7 +254,11 @@ fn a_counter_at_the_offset_of_another_objects_pointer_stays_a_number() {
             char first = *p;
             return count(&s) + first;
         }";
+    // Only at run time does shadow state tell the counter from the bytes of the pointer.
+    let punned = text.replace("count(&s)", "count((struct scanner *)&p)");
     for machine in [MachineModel::ILP32, MachineModel::LP64] {
-        assert_eq!(dependences(text, machine), [""; 0]);
+        assert!(dependences(text, machine).iter().all(|kind| kind == PLACEMENT));
+        assert!(!run_depends_on_placement(text, machine));
+        assert!(run_depends_on_placement(&punned, machine));
     }
 }

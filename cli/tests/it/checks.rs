@@ -10,6 +10,7 @@ const PROGRAM: &str = "int input(void); int a[4];
 int main(void) {
   int n = input();
   if (n > 0 && n < 4) a[n] = 1;
+  if (n > 6 && n < 2) a[n] = 4;
   if (n == 4) a[n] = 2;
   if (n > 5 && n < 3) a[n] = 3;
   return 7 / n;
@@ -35,10 +36,13 @@ fn column(rows: &Value, key: &str) -> Value {
 fn json_has_each_check_and_its_confirmation() {
     let (printed, folder) = verify(&["--json", "--confirm", "--harness", "h.c"]);
     let checks = &printed.parse::<Value>().unwrap()["checks"];
-    assert_eq!(column(checks, "status"), json!(["proved", "violated", "unreachable", "violated"]));
-    assert_eq!(column(checks, "cwe"), json!([787, 787, 787, 369]));
-    assert_eq!(column(checks, "line"), json!([4, 5, 6, 7]));
-    assert_eq!(column(checks, "confirmed"), json!([null, true, null, true]));
+    assert_eq!(
+        column(checks, "status"),
+        json!(["proved", "unreachable", "violated", "blocked", "violated"])
+    );
+    assert_eq!(column(checks, "cwe"), json!([787, 787, 787, 787, 369]));
+    assert_eq!(column(checks, "line"), json!([4, 5, 6, 7, 8]));
+    assert_eq!(column(checks, "confirmed"), json!([null, null, true, null, true]));
     let second = std::fs::read_to_string(folder.path().join("h.2.c")).unwrap();
     assert!(second.contains("division by zero") && second.contains("-fsanitize="), "{second}");
 }
@@ -46,12 +50,15 @@ fn json_has_each_check_and_its_confirmation() {
 #[test]
 fn sarif_has_each_check() {
     let run = &verify(&["--sarif"]).0.parse::<Value>().unwrap()["runs"][0];
-    assert_eq!(column(&run["results"], "kind"), json!(["pass", "fail", "notApplicable", "fail"]));
+    assert_eq!(
+        column(&run["results"], "kind"),
+        json!(["pass", "notApplicable", "fail", "open", "fail"])
+    );
     assert_eq!(
         column(&run["tool"]["driver"]["rules"], "id"),
         json!(["out-of-bounds-write", "division-by-zero"])
     );
-    let declared = &run["results"][1]["relatedLocations"][0]["physicalLocation"];
+    let declared = &run["results"][2]["relatedLocations"][0]["physicalLocation"];
     assert_eq!(declared["artifactLocation"]["uri"], "a%20b.c");
     assert_eq!(declared["region"], json!({"startLine": 1, "startColumn": 22, "endColumn": 23}));
 }

@@ -1,6 +1,6 @@
 // expect: UNKNOWN
-// output: 'missing'
+// output: '__builtin_missing'
 #include <assert.h>
 int main(void) {
-  assert(sizeof(missing + 1) == 4);
+  assert(sizeof(__builtin_missing + 1) == 4);
 }
