@@ -12,7 +12,7 @@ use crate::types::Type;
 use super::Lower;
 
 use super::assumptions::Assumption;
-use super::lvalue::{PARTS, Place};
+use super::lvalue::{Lvalue, PARTS, Place};
 
 /// The most ranges of padding in one object that get unspecified values.
 const MAX_GAPS: usize = 1024;
@@ -60,6 +60,15 @@ impl Lower<'_> {
                 gap.start += bytes;
             }
         }
+    }
+
+    /// The padding of a structure that the accesses to its bit-fields leave out, so that they depend on
+    /// no unspecified byte. Where an interrupt may occur, the width of an access matters more.
+    pub(super) fn padding_to_avoid(&self, record: &Lvalue) -> Vec<std::ops::Range<u64>> {
+        if self.preemptible || !matches!(record.place, Place::Memory(_)) {
+            return Vec::new();
+        }
+        padding::gaps(&record.ty, &self.records, self.machine, MAX_GAPS)
     }
 
     /// The padding among bit-fields that a copy from memory to temporaries does not read, so that the

@@ -182,7 +182,7 @@ impl<'a> Lower<'a> {
         let place = self.offset_place(object, part.offset);
         let (bit, width) = part.bits.unzip();
         let bit = bit.unwrap_or(0);
-        let lvalue = self.part(&place, bit, part.ty.clone(), width, part.is_placed);
+        let lvalue = self.part(&place, bit, part.ty.clone(), width, part.is_placed, &[]);
         Target { lvalue, offset: part.offset + bit / 8 }
     }
 

@@ -246,10 +246,12 @@ impl<'a> Lower<'a> {
         let Type::Record(index) = record.ty else { return self.complex_part(record, name) };
         let (bit, member) = crate::layout::find_member(&self.records, index, name)?;
         let known = self.records[index].layout.is_some();
-        Some(self.part(&record.place, bit, member.ty.clone(), member.width, known))
+        let (ty, width) = (member.ty.clone(), member.width);
+        let gaps = if width.is_some() { self.padding_to_avoid(record) } else { Vec::new() };
+        Some(self.part(&record.place, bit, ty, width, known, &gaps))
     }
 
-    /// The subobject at a bit offset.
+    /// The subobject at a bit offset. No access to a bit-field touches the bytes in `gaps`.
     pub(super) fn part(
         &mut self,
         whole: &Place,
@@ -257,6 +259,7 @@ impl<'a> Lower<'a> {
         ty: Type,
         width: Option<u32>,
         known: bool,
+        gaps: &[std::ops::Range<u64>],
     ) -> Lvalue {
         if !known {
             return Lvalue::unmodelled("member of a type whose layout is not known", ty);
@@ -264,17 +267,20 @@ impl<'a> Lower<'a> {
         let Some(width) = width else { return Lvalue::new(self.offset_place(whole, bit / 8), ty) };
         let end = bit + u64::from(width) - 1;
         let (bytes, preceding) = ((end / 8 - bit / 8 + 1) as u32, (bit % 8) as u32);
-        if self.tables.packed_fields && bytes <= 8 {
+        // On i386 a unit of 64 bits may begin at a multiple of 32.
+        let units = [(8u64, 8u64), (16, 16), (32, 32), (64, 64), (64, 32)];
+        let smallest = units.into_iter().find(|(unit, step)| end < bit / step * step + unit);
+        let has_padding = smallest.is_some_and(|(unit, step)| {
+            let start = bit / step * step / 8;
+            gaps.iter().any(|gap| start < gap.end && gap.start < start + unit / 8)
+        });
+        if (self.tables.packed_fields || has_padding) && bytes <= 8 {
             let unit = IntTy { bits: 8 * bytes.next_power_of_two(), signed: false };
             let shift = self.shift_in(8 * bytes, preceding, width);
             let bits = Some(Bits { unit, bytes: Some(bytes), shift, preceding, width });
             return Lvalue { bits, ..Lvalue::new(self.offset_place(whole, bit / 8), ty) };
         }
-        // On i386 a unit of 64 bits may begin at a multiple of 32.
-        let units = [(8u64, 8u64), (16, 16), (32, 32), (64, 64), (64, 32)];
-        let Some((unit, step)) =
-            units.into_iter().find(|(unit, step)| end < bit / step * step + unit)
-        else {
+        let Some((unit, step)) = smallest else {
             return Lvalue::unmodelled("bit-field across units", ty);
         };
         let place = self.offset_place(whole, bit / step * step / 8);
