@@ -427,24 +427,35 @@ pub fn leaves(
 }
 
 /// The leaves of a record that is eligible for scalar replacement: it has no arrays and only small
-/// unions.
+/// unions, whose members have no padding.
 pub fn split(ty: &Type, records: &[Record], machine: MachineModel) -> Option<Vec<Leaf>> {
     if !(matches!(ty, Type::Record(_)) || ty.is_multiword())
         || has_array(ty, records)
-        || !small_blobs(ty, records)
+        || !small_blobs(ty, records, machine)
     {
         return None;
     }
     leaves(ty, records, machine, 64)
 }
 
-fn small_blobs(ty: &Type, records: &[Record]) -> bool {
+fn small_blobs(ty: &Type, records: &[Record], machine: MachineModel) -> bool {
     let Type::Record(index) = ty else { return true };
     let record = &records[*index];
+    // Another member can read that padding, which becomes unspecified only in memory.
+    let has_padding =
+        |member: &Member| !crate::padding::gaps(&member.ty, records, machine, 1).is_empty();
+    if record.union && record.members.iter().flatten().any(has_padding) {
+        return false;
+    }
     if is_blob(record) {
         return record.layout.is_some_and(|layout| matches!(layout.size, 1 | 2 | 4 | 8));
     }
-    record.members.as_deref().unwrap_or(&[]).iter().all(|member| small_blobs(&member.ty, records))
+    record
+        .members
+        .as_deref()
+        .unwrap_or(&[])
+        .iter()
+        .all(|member| small_blobs(&member.ty, records, machine))
 }
 
 fn add_leaves(
