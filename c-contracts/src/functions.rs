@@ -193,7 +193,7 @@ impl<'t> Contract<'_, 't> {
             if self.has_result() { format!("__cpa_havoc({RESULT});") } else { String::new() };
         Ok([
             if self.requires_fresh() { "__cpa_assume_separation();".into() } else { String::new() },
-            reach::refusal_of_writes(units, self.group.clauses.iter()),
+            reach::refusal_of_effects(units, self.group.clauses.iter()),
             conditions.declarations(),
             requires,
             overlaps,
@@ -221,7 +221,7 @@ impl<'t> Contract<'_, 't> {
         let call = format!("{marker}{result}{function}({});", self.arguments()?);
         let earlier = self.group.clauses.iter().filter(|clause| clause.kind != Kind::Ensures);
         Ok([
-            reach::refusal_of_writes(units, earlier),
+            reach::refusal_of_effects(units, earlier),
             conditions.declarations(),
             requires,
             conditions.saves(),
@@ -231,7 +231,7 @@ impl<'t> Contract<'_, 't> {
             call,
             frame.close(),
             conditions.after_call(&ensures),
-            reach::refusal_of_writes(units, self.group.of(Kind::Ensures)),
+            reach::refusal_of_effects(units, self.group.of(Kind::Ensures)),
         ]
         .join(" "))
     }

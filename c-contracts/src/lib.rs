@@ -26,7 +26,7 @@
 //! | `conditions`, `frames` | conditions as assumptions and assertions; what may be written |
 //! | `predicates`, `target_functions` | functions of the program as pointer predicates and as targets |
 //! | `functions` | enforcing contracts, and replacing calls |
-//! | `reach` | what a function and its callees may do |
+//! | `reach`, `prototypes` | what a function and its callees may do; what one without a body may do |
 //! | `loops`, `inference` | loop contracts; the variables and objects that a loop writes |
 
 mod assignments;
@@ -38,6 +38,7 @@ mod functions;
 mod inference;
 mod loops;
 mod predicates;
+mod prototypes;
 mod reach;
 mod target_functions;
 mod tokens;

@@ -174,7 +174,7 @@ fn code<'t>(
         setup: [
             format!("__cpa_loop_begin({});", locals.join(", ")),
             format!("_Bool {entered} = 0; {statics}"),
-            reach::refusal_of_writes(std::slice::from_ref(unit), group.clauses.iter()),
+            reach::refusal_of_effects(std::slice::from_ref(unit), group.clauses.iter()),
             conditions.declarations(),
             conditions.saves(),
             variant.declarations,

@@ -10,6 +10,7 @@ use c_syntax::ast::{
 use crate::assignments::may_write_outside;
 use crate::clauses::Clause;
 use crate::inference::Region;
+use crate::prototypes;
 use crate::tokens;
 use crate::unit::Unit;
 
@@ -118,8 +119,9 @@ pub(crate) fn callees<'t>(clause: &Clause<'t>) -> Vec<&'t str> {
     calls.map(|pair| pair[0].text).collect()
 }
 
-/// An unsupported statement if one of the clauses or a function that it calls may write; otherwise nothing.
-pub(crate) fn refusal_of_writes<'c, 't: 'c>(
+/// An unsupported statement if one of the clauses or a function that it calls may write or may not
+/// return; otherwise nothing.
+pub(crate) fn refusal_of_effects<'c, 't: 'c>(
     units: &[Unit<'_>],
     clauses: impl Iterator<Item = &'c Clause<'t>>,
 ) -> String {
@@ -130,6 +132,9 @@ pub(crate) fn refusal_of_writes<'c, 't: 'c>(
     }
     let roots = Vec::from_iter(clauses.into_iter().flat_map(callees));
     let reach = Reach::of(units, &roots, None);
+    if reach.undefined.iter().any(|name| prototypes::may_not_return(units, name)) {
+        return "__cpa_unsupported(\"clause that calls a function which may not return\");".into();
+    }
     let may_write = reach.has_indirect_call
         || reach.bodies.iter().any(|body| body.region.assigns_outside())
         || reach.undefined.iter().any(|name| takes_writable_pointer(units, name));
