@@ -2,6 +2,7 @@
 //! What a function may do, by its declarations.
 
 use c_syntax::annotations::Annotation;
+use c_syntax::ast::{Declarator, Item, Storage, TypeSpec};
 use cfa::assertions::AssertionFunction;
 
 use crate::unit::Unit;
@@ -30,6 +31,38 @@ const MAY_NOT_RETURN: [&str; 20] = [
     "__VERIFIER_assume",
 ];
 
+/// The keywords that may precede a parenthesis in a clause, where they look like callees.
+const KEYWORDS: &str = "sizeof _Alignof alignof __alignof __alignof__ typeof __typeof __typeof__
+    _Generic __extension__ __attribute__ if else for while do switch case return
+    void _Bool char short int long signed unsigned float double const volatile";
+
+/// The built-in functions that write nothing; without `__builtin_`.
+const QUERIES: &str = "constant_p expect offsetof choose_expr types_compatible_p object_size
+    memcmp memchr strlen strcmp strncmp strchr abs labs llabs fabs fabsf fabsl
+    isnan isinf isinf_sign isfinite isnormal signbit fpclassify isunordered isgreater
+    isgreaterequal isless islessequal islessgreater inf inff infl nan nanf nanl
+    huge_val huge_valf huge_vall clz clzl clzll ctz ctzl ctzll ffs ffsl ffsll
+    popcount popcountl popcountll parity parityl parityll bswap16 bswap32 bswap64
+    add_overflow_p sub_overflow_p mul_overflow_p";
+
+/// The intrinsics that write through a pointer.
+const WRITING_INTRINSICS: [&str; 6] = [
+    "__CPROVER_array_copy",
+    "__CPROVER_array_replace",
+    "__CPROVER_array_set",
+    "__CPROVER_havoc_object",
+    "__CPROVER_havoc_slice",
+    "__VERIFIER_nondet_memory",
+];
+
+/// The most that a function can do with its arguments.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Access {
+    Read,
+    Write,
+    Call,
+}
+
 /// The annotations of all declarations of a name.
 fn annotations<'u>(unit: &'u Unit<'_>, name: &str) -> Vec<&'u Annotation> {
     let mut found = Vec::new();
@@ -47,4 +80,84 @@ pub(crate) fn may_not_return(units: &[Unit<'_>], name: &str) -> bool {
     let is_noreturn = |unit: &Unit<'_>| annotations(unit, name).contains(&&Annotation::Noreturn);
     MAY_NOT_RETURN.contains(&name.strip_prefix("__builtin_").unwrap_or(name))
         || (AssertionFunction::named(name).is_none() && units.iter().any(is_noreturn))
+}
+
+/// Whether a function without a body may write, since nothing says that it only reads.
+pub(crate) fn may_write(units: &[Unit<'_>], name: &str) -> bool {
+    if WRITING_INTRINSICS.contains(&name) {
+        return true;
+    }
+    let is_in = |list: &str, word: &str| list.split_whitespace().any(|listed| listed == word);
+    let prefixes = ["__CPROVER_", "__cpa_", "__VERIFIER_nondet_"];
+    let is_known = prefixes.iter().any(|&prefix| name.starts_with(prefix))
+        || is_in(KEYWORDS, name)
+        || name.strip_prefix("__builtin_").is_some_and(|plain| is_in(QUERIES, plain))
+        || AssertionFunction::named(name).is_some();
+    !is_known && declared_access(units, name) != Some(Access::Read)
+}
+
+/// The access that the prototypes of a function permit; `None` if it has none at file scope.
+fn declared_access(units: &[Unit<'_>], name: &str) -> Option<Access> {
+    let mut found = Vec::new();
+    for unit in units {
+        for function in unit.functions.iter().filter(|function| function.name == name) {
+            let Item::Decl(decl) = &unit.ast.items[function.item] else { continue };
+            let declarator = &decl.items[function.declarator].0;
+            for param in declarator.params().unwrap_or_default() {
+                found.push(access(&unit.ast.items, &param.spec, &param.declarator));
+            }
+            if is_variadic(declarator) {
+                found.push(Access::Write);
+            }
+        }
+    }
+    found.into_iter().max()
+}
+
+fn is_variadic(declarator: &Declarator<'_>) -> bool {
+    match declarator {
+        Declarator::Name(..) | Declarator::Abstract => false,
+        Declarator::Pointer(inner, _) | Declarator::Array(inner, _) => is_variadic(inner),
+        Declarator::Function(inner, _, variadic) => *variadic || is_variadic(inner),
+    }
+}
+
+/// The access that an argument of a type permits. The `items` define the names of types.
+fn access(items: &[Item<'_>], spec: &TypeSpec<'_>, declarator: &Declarator<'_>) -> Access {
+    let base = match spec.unqualified() {
+        TypeSpec::Words(_) | TypeSpec::Enum { .. } => Access::Read,
+        TypeSpec::Name(name) => access_of_typedef(items, name),
+        _ => Access::Write,
+    };
+    let is_constant = matches!(spec, TypeSpec::Qualified(_, qualifiers) if qualifiers.constant);
+    derived_access(declarator, base, is_constant)
+}
+
+/// The access for the type that a declarator derives from one with the access `base`.
+fn derived_access(declarator: &Declarator<'_>, base: Access, is_constant: bool) -> Access {
+    let pointer =
+        if is_constant && base != Access::Call { Access::Read } else { base.max(Access::Write) };
+    match declarator {
+        Declarator::Name(..) | Declarator::Abstract => base,
+        Declarator::Function(..) => Access::Call,
+        Declarator::Array(inner, _) => derived_access(inner, pointer, is_constant),
+        Declarator::Pointer(inner, qualifiers) => {
+            derived_access(inner, pointer, qualifiers.constant)
+        }
+    }
+}
+
+fn access_of_typedef(items: &[Item<'_>], name: &str) -> Access {
+    for (index, item) in items.iter().enumerate() {
+        if let Item::Decl(decl) = item
+            && decl.storage == Storage::Typedef
+        {
+            for (declarator, ..) in &decl.items {
+                if declarator.name().is_some_and(|declared| declared.0 == name) {
+                    return access(&items[..index], &decl.spec, declarator);
+                }
+            }
+        }
+    }
+    Access::Write
 }

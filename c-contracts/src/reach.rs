@@ -3,9 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use c_syntax::ast::{
-    Ast, Declarator, Expr, ExprRef, Item, Param, Stmt, StmtRef, Storage, TypeSpec,
-};
+use c_syntax::ast::{Ast, Expr, ExprRef, Item, Stmt, StmtRef, Storage};
 
 use crate::assignments::may_write_outside;
 use crate::clauses::Clause;
@@ -137,28 +135,12 @@ pub(crate) fn refusal_of_effects<'c, 't: 'c>(
     }
     let may_write = reach.has_indirect_call
         || reach.bodies.iter().any(|body| body.region.assigns_outside())
-        || reach.undefined.iter().any(|name| takes_writable_pointer(units, name));
+        || reach.undefined.iter().any(|name| prototypes::may_write(units, name));
     if may_write {
         "__cpa_unsupported(\"clause that calls a function which may have side effects\");".into()
     } else {
         String::new()
     }
-}
-
-/// Whether a function other than an intrinsic is declared with a pointer to writable memory.
-fn takes_writable_pointer(units: &[Unit<'_>], name: &str) -> bool {
-    let is_writable = |param: &Param<'_>| {
-        let is_constant = matches!(&param.spec, TypeSpec::Qualified(_, it) if it.constant);
-        !is_constant && matches!(param.declarator, Declarator::Pointer(..) | Declarator::Array(..))
-    };
-    !name.starts_with("__CPROVER_")
-        && units.iter().any(|unit| {
-            unit.functions.iter().filter(|function| function.name == name).any(|function| {
-                let Item::Decl(decl) = &unit.ast.items[function.item] else { return false };
-                let params = decl.items[function.declarator].0.params().unwrap_or_default();
-                params.iter().any(is_writable)
-            })
-        })
 }
 
 /// The global variables of the program that a unit can name, and that a function or its contract uses.
