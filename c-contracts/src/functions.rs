@@ -198,7 +198,7 @@ impl<'t> Contract<'_, 't> {
             requires,
             overlaps,
             conditions.saves(),
-            departures(&Reach::of(units, &[function], None), function),
+            departures(units, function),
             frame.evaluate(),
             frame.havoc("__cpa_havoc"),
             result,
@@ -277,8 +277,9 @@ fn global_test(function: &str) -> String {
 }
 
 /// The statements for the ways in which a replaced call may not return.
-fn departures(reach: &Reach<'_, '_>, function: &str) -> String {
-    if reach.has_indirect_call || reach.undefined.contains(function) {
+fn departures(units: &[Unit<'_>], function: &str) -> String {
+    let reach = Reach::of(units, &[function], None);
+    if reach.has_unknown_callee(units) || reach.undefined.contains(function) {
         return "__cpa_may_call_any();".into();
     }
     reach.undefined.iter().map(|name| format!("__cpa_may_call(\"{name}\");")).join(" ")

@@ -161,3 +161,17 @@ fn access_of_typedef(items: &[Item<'_>], name: &str) -> Access {
     }
     Access::Write
 }
+
+/// Whether a function without a body may run code with another name: it gets a callback, or an
+/// alias or an assembler label links it to another function.
+pub(crate) fn may_run_other_code(units: &[Unit<'_>], name: &str) -> bool {
+    let renames = |link: &Annotation| matches!(link, Annotation::Alias(_) | Annotation::Label(_));
+    let is_linked = |unit: &Unit<'_>| {
+        annotations(unit, name).into_iter().any(renames)
+            || unit.ast.links.iter().any(|(_, link)| {
+                matches!(link, Annotation::Label((start, end))
+                    if unit.plain.get(*start as usize..*end as usize) == Some(name))
+            })
+    };
+    units.iter().any(is_linked) || declared_access(units, name) == Some(Access::Call)
+}

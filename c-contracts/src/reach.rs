@@ -51,6 +51,12 @@ impl<'u, 't> Reach<'u, 't> {
         reach
     }
 
+    /// Whether functions may run that are not named.
+    pub(crate) fn has_unknown_callee(&self, units: &[Unit<'_>]) -> bool {
+        self.has_indirect_call
+            || self.undefined.iter().any(|name| prototypes::may_run_other_code(units, name))
+    }
+
     /// Adds the functions that a body names to `open`.
     fn scan(&mut self, region: &Region<'u, 't>, open: &mut Vec<String>) {
         let unit = region.unit;
@@ -133,7 +139,7 @@ pub(crate) fn refusal_of_effects<'c, 't: 'c>(
     if reach.undefined.iter().any(|name| prototypes::may_not_return(units, name)) {
         return "__cpa_unsupported(\"clause that calls a function which may not return\");".into();
     }
-    let may_write = reach.has_indirect_call
+    let may_write = reach.has_unknown_callee(units)
         || reach.bodies.iter().any(|body| body.region.assigns_outside())
         || reach.undefined.iter().any(|name| prototypes::may_write(units, name));
     if may_write {

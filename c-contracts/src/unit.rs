@@ -45,7 +45,7 @@ pub(crate) struct Unit<'t> {
     line_markers: bool,
     lines: LineTable,
     /// The text without its contracts, with its tokens and its syntax tree.
-    plain: &'t str,
+    pub(crate) plain: &'t str,
     pub(crate) tokens: Vec<Token<'t>>,
     pub(crate) ast: Ast<'t>,
     pub(crate) functions: Vec<FunctionName<'t>>,
