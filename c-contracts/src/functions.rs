@@ -199,6 +199,7 @@ impl<'t> Contract<'_, 't> {
             overlaps,
             conditions.saves(),
             departures(units, function),
+            reach::refusal_of_static_locals(units, function),
             frame.evaluate(),
             frame.havoc("__cpa_havoc"),
             result,

@@ -24,6 +24,17 @@ fn contains(outer: Range, inner: Range) -> bool {
     outer.0 <= inner.0 && inner.1 <= outer.1
 }
 
+/// Whether a declarator declares a `const` object, given whether its base type is `const`.
+fn declares_constant(declarator: &Declarator<'_>, is_constant: bool) -> bool {
+    match declarator {
+        Declarator::Name(..) | Declarator::Abstract => is_constant,
+        Declarator::Pointer(inner, qualifiers) => declares_constant(inner, qualifiers.constant),
+        Declarator::Array(inner, _) | Declarator::Function(inner, ..) => {
+            declares_constant(inner, is_constant)
+        }
+    }
+}
+
 /// Where a name is declared, for a use of it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Origin {
@@ -113,8 +124,11 @@ impl<'u, 't> Region<'u, 't> {
     /// Whether a variable with static storage is declared in the loop.
     pub(crate) fn declares_static(&self) -> bool {
         self.ast().stmts.iter().any(|(stmt, range)| {
-            let is_constant = |spec: &TypeSpec<'_>| matches!(spec, TypeSpec::Qualified(_, it) if it.constant);
-            contains(self.range, *range) && matches!(stmt, Stmt::Decl(it) if it.storage == Storage::Static && !is_constant(&it.spec))
+            let Stmt::Decl(decl) = stmt else { return false };
+            let has_const = matches!(&decl.spec, TypeSpec::Qualified(_, all) if all.constant);
+            contains(self.range, *range)
+                && decl.storage == Storage::Static
+                && decl.items.iter().any(|item| !declares_constant(&item.0, has_const))
         })
     }
 

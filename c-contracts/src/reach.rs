@@ -264,3 +264,44 @@ fn last_callee(ast: &Ast<'_>, at: ExprRef) -> Option<ExprRef> {
         _ => None,
     }
 }
+
+/// An unsupported statement if a call of `function` may change a static local that other code can
+/// see; otherwise nothing. No contract can list such a variable.
+pub(crate) fn refusal_of_static_locals(units: &[Unit<'_>], function: &str) -> String {
+    let reach = Reach::of(units, &[function], None);
+    let shared = if reach.has_unknown_callee(units) {
+        let all = units.iter().flat_map(|unit| &unit.functions).map(|declared| declared.name);
+        Reach::of(units, &Vec::from_iter(all), Some(function))
+    } else {
+        Reach::of(units, &named_elsewhere(units, &reach.bodies), Some(function))
+    };
+    if shared.bodies.iter().any(|body| body.region.declares_static()) {
+        "__cpa_unsupported(\"replaced call that may change a static local of another function\");"
+            .into()
+    } else {
+        String::new()
+    }
+}
+
+/// The functions among `bodies` that a clause or code outside of them names.
+fn named_elsewhere<'t>(units: &[Unit<'_>], bodies: &[Body<'_, 't>]) -> Vec<&'t str> {
+    let mut names = BTreeSet::<String>::new();
+    for unit in units {
+        let own = Vec::from_iter(bodies.iter().filter(|body| {
+            std::ptr::addr_eq(std::ptr::from_ref(body.region.unit), std::ptr::from_ref(unit))
+        }));
+        for (expr, (start, _)) in &unit.ast.exprs {
+            if let Expr::Ident(name) = *expr
+                && !own
+                    .iter()
+                    .any(|body| (body.region.range.0..body.region.range.1).contains(start))
+            {
+                names.insert(name.to_owned());
+            }
+        }
+        for clause in unit.groups.iter().flat_map(|group| &group.clauses) {
+            names.extend(clause.tokens.iter().map(|token| token.text.to_owned()));
+        }
+    }
+    bodies.iter().map(|body| body.name).filter(|&name| names.contains(name)).collect()
+}
