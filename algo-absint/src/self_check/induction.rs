@@ -49,18 +49,22 @@ pub(crate) fn is_included<'c>(
     if general.includes(&mut specific.clone(), first_own, footprint).is_some() {
         return true;
     }
-    let mut solutions = (0..SAMPLES).filter_map(|seed| solution(&specific.constraints, seed));
+    let mut solutions = (0..SAMPLES).filter_map(|seed| solution(specific, seed));
     solutions.all(|constraints| {
         general.may_include(&mut State { constraints, ..specific.clone() }, first_own, footprint)
     })
 }
 
-/// The constraints with one value for each symbol: its least or its greatest, as the seed says.
+/// The constraints of a state with one value for each symbol: that of its operation if it is the
+/// result of one, and otherwise its least or its greatest, as the seed says.
 /// `None` if those choices do not lead to a solution.
-fn solution(constraints: &Constraints, seed: u64) -> Option<Constraints> {
-    let mut solved = constraints.clone();
-    for range in constraints.ranges.iter() {
+fn solution(state: &State<'_>, seed: u64) -> Option<Constraints> {
+    let mut solved = state.constraints.clone();
+    for range in state.constraints.ranges.iter() {
         let form = Form::symbol(range.symbol);
+        for operation in state.operations.iter().filter(|operation| operation.result == form) {
+            solved.assume_within(&form, Interval::constant(operation.value(&solved)?)).ok()?;
+        }
         let bounds = solved.bounds(&form);
         let is_least = match seed {
             0 | 1 => seed == 0,

@@ -76,6 +76,18 @@ impl<'c> State<'c> {
     }
 }
 
+impl Operation {
+    /// What the result must be, if the constraints leave each operand one value.
+    pub(super) fn value(&self, constraints: &Constraints) -> Option<i128> {
+        let [left, right] = self.operands.map(|form| constraints.interval(&form).as_constant());
+        let (left, right) = (self.ty.wrap(left?), self.ty.wrap(right?));
+        match self.op {
+            Some(op) => binary_value(op, self.ty, left, right).ok(),
+            None => Some(left.div_euclid(preserved_stride(&self.operands[0], self.ty))),
+        }
+    }
+}
+
 impl Membership<'_, '_> {
     fn variables(&mut self) -> Result<(), Mismatch> {
         let (state, module) = (self.state, self.state.context.module);
@@ -287,17 +299,12 @@ impl Membership<'_, '_> {
     }
 
     fn operations(&mut self) -> Result<(), Mismatch> {
-        for &Operation { op, ty, operands, result } in self.state.operations.iter() {
-            let [Some(left), Some(right)] = operands.map(|form| self.constant(&form)) else {
-                continue;
-            };
-            let value = match op {
-                Some(op) => binary_value(op, ty, ty.wrap(left), ty.wrap(right)).ok(),
-                None => Some(ty.wrap(left).div_euclid(preserved_stride(&operands[0], ty))),
-            };
-            require(value.is_none_or(|value| self.equate(result, value, ty.bits)), || {
-                format!("the remembered result of an operation on {left} and {right} is wrong")
-            })?;
+        for operation in self.state.operations.iter() {
+            if let Some(value) = operation.value(&self.constraints) {
+                require(self.equate(operation.result, value, operation.ty.bits), || {
+                    format!("the remembered result of an operation is not {value}")
+                })?;
+            }
         }
         self.solve()
     }
