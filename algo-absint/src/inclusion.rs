@@ -245,9 +245,11 @@ impl Matching<'_, '_> {
         if ours == theirs && ours.is_older(self.first_own) {
             return Some(());
         }
-        // The first state of a candidate has its forms as they came, not reduced into their types.
-        if self.doubt == Doubt::Accept && ours == theirs {
-            self.equations.push([*ours, *theirs]);
+        // A form that exceeds the type has several values for one number, so it determines no symbol.
+        if self.doubt == Doubt::Accept
+            && ours.as_constant().is_none()
+            && !self.general.constraints.is_within(ours, Interval::of_type(ty))
+        {
             return Some(());
         }
         let theirs = self.specific.exact(*theirs, ty);
