@@ -231,6 +231,7 @@ impl<'t> Contract<'_, 't> {
             "__CPROVER_size_t __cpa_begin = __cpa_frame_begin();".into(),
             call,
             frame.close(),
+            reach::refusal_of_departure(units, self.group.of(Kind::Ensures)),
             conditions.after_call(&ensures),
             reach::refusal_of_effects(units, self.group.of(Kind::Ensures)),
         ]

@@ -123,6 +123,21 @@ pub(crate) fn callees<'t>(clause: &Clause<'t>) -> Vec<&'t str> {
     calls.map(|pair| pair[0].text).collect()
 }
 
+/// An unsupported statement if one of the clauses calls a function that may not return; otherwise
+/// nothing. It must precede the clauses, since no execution may get past them.
+pub(crate) fn refusal_of_departure<'c, 't: 'c>(
+    units: &[Unit<'_>],
+    clauses: impl Iterator<Item = &'c Clause<'t>>,
+) -> String {
+    let roots = Vec::from_iter(clauses.flat_map(callees));
+    let reach = Reach::of(units, &roots, None);
+    if reach.undefined.iter().any(|name| prototypes::may_not_return(units, name)) {
+        "__cpa_unsupported(\"clause that calls a function which may not return\");".into()
+    } else {
+        String::new()
+    }
+}
+
 /// An unsupported statement if one of the clauses or a function that it calls may write or may not
 /// return; otherwise nothing.
 pub(crate) fn refusal_of_effects<'c, 't: 'c>(
@@ -134,11 +149,12 @@ pub(crate) fn refusal_of_effects<'c, 't: 'c>(
         return "__cpa_unsupported(\"clause with an assignment that may have side effects\");"
             .into();
     }
+    let departure = refusal_of_departure(units, clauses.iter().copied());
+    if !departure.is_empty() {
+        return departure;
+    }
     let roots = Vec::from_iter(clauses.into_iter().flat_map(callees));
     let reach = Reach::of(units, &roots, None);
-    if reach.undefined.iter().any(|name| prototypes::may_not_return(units, name)) {
-        return "__cpa_unsupported(\"clause that calls a function which may not return\");".into();
-    }
     let may_write = reach.has_unknown_callee(units)
         || reach.bodies.iter().any(|body| body.region.assigns_outside())
         || reach.undefined.iter().any(|name| prototypes::may_write(units, name));
