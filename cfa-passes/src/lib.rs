@@ -252,11 +252,10 @@ fn flatten(
         let edge = &mut uninstrumented.graph.edges[at];
         *edge = cfa::Edge { src: edge.src, ..original };
     }
-    let faults = &options.faults;
     let mut instrumentation = checks::instrument(
         &mut module,
         annotations,
-        faults,
+        options,
         &mut partition,
         &valid,
         tracks_lifetimes,

@@ -3,7 +3,8 @@
 //!
 //! Copies propagate a mask of the bits that belong to an address. Before an operator uses a variable
 //! as an integer, those bits take the values of any placement. So do the bits that remain of an
-//! address when it is loaded after a part of it was overwritten.
+//! address when it is loaded after a part of it was overwritten. A program with very many such uses
+//! gets no masks: all bits are taken to belong to an address.
 
 use cfa::{BinOp, CmpOp, ExprId, ExprKind, HavocOrigin, ObjectOp, Op, PointerExpr, Scope, VarId};
 use cfa_analysis::memory::{Carrier, taint};
@@ -12,37 +13,67 @@ use rustc_hash::FxHashSet;
 use super::Instrumenter;
 use super::shadow::Field;
 
+/// With more uses than this, the masks would double the size of the program. It is then too large for
+/// a proof by search, and the masks would only slow down the search for violations.
+const MAX_TRACKED_USES: usize = 500;
+
+/// A place at which a variable may hold bytes of an address whose values matter.
+#[derive(Clone, Copy)]
+enum Use {
+    /// The operation of the edge uses the variable as an integer.
+    Integer { edge: usize, var: VarId },
+    /// The edge loads an address of which a part may be overwritten.
+    Torn { edge: usize, var: VarId },
+}
+
 impl Instrumenter<'_> {
-    pub(super) fn havoc_address_bits(&mut self) {
+    /// Instruments all uses. A program whose loops are bounded always gets masks, since bounded model
+    /// checking is expected to prove it.
+    pub(super) fn havoc_address_bits(&mut self, is_bounded: bool) {
         if !self.partition.placement.needs_shadows() {
             return;
         }
         self.addresses = self.carriers_of_addresses();
-        let mut visited = FxHashSet::default();
-        for at in self.edges.clone() {
-            let (op, node) = (self.op(at), self.module.graph.edges[at].src);
-            // Both edges of a branch have the same condition.
-            if visited.insert(node) {
-                for var in self.punned_in(&op) {
-                    let mask = self.shadow(var, Field::AddressBits);
-                    let ops = self.in_any_placement(at, var, mask);
+        let uses = self.uses_of_address_bits();
+        let has_masks = is_bounded || uses.len() <= MAX_TRACKED_USES;
+        for place in uses {
+            let (Use::Integer { edge, var } | Use::Torn { edge, var }) = place;
+            let whole = self.module.exprs.constant(self.module.vars[var.index()].ty, -1);
+            let mask = if has_masks { self.shadow(var, Field::AddressBits) } else { whole };
+            match place {
+                Use::Integer { .. } => {
+                    let ops = self.in_any_placement(edge, var, mask, mask);
+                    let node = self.module.graph.edges[edge].src;
                     self.at_nodes.entry(node).or_default().extend(ops);
                 }
-            }
-            if let Op::Load { var, .. } = op
-                && self.partition.placement.torn.contains(&var)
-                && !self.valid.contains(&at)
-            {
-                let mask = self.shadow(var, Field::AddressBits);
-                let exprs = &mut self.module.exprs;
-                let whole = exprs.constant(exprs.ty(mask), -1);
-                let is_partial = exprs.cmp(CmpOp::Ne, mask, whole);
-                let is_torn = exprs.and(mask, is_partial);
-                for op in self.in_any_placement(at, var, is_torn) {
-                    self.after(at, op);
+                Use::Torn { .. } => {
+                    let exprs = &mut self.module.exprs;
+                    let is_partial = exprs.cmp(CmpOp::Ne, mask, whole);
+                    let is_torn = if has_masks { exprs.and(mask, is_partial) } else { whole };
+                    for op in self.in_any_placement(edge, var, mask, is_torn) {
+                        self.after(edge, op);
+                    }
                 }
             }
         }
+    }
+
+    fn uses_of_address_bits(&self) -> Vec<Use> {
+        let (mut uses, mut visited) = (Vec::new(), FxHashSet::default());
+        for &edge in &self.edges {
+            let cfa::Edge { op, src, .. } = &self.module.graph.edges[edge];
+            // Both edges of a branch have the same condition.
+            if visited.insert(*src) {
+                uses.extend(self.punned_in(op).into_iter().map(|var| Use::Integer { edge, var }));
+            }
+            if let Op::Load { var, .. } = *op
+                && self.partition.placement.torn.contains(&var)
+                && !self.valid.contains(&edge)
+            {
+                uses.push(Use::Torn { edge, var });
+            }
+        }
+        uses
     }
 
     /// Everything into which bits of an address may flow.
@@ -97,16 +128,20 @@ impl Instrumenter<'_> {
         }
     }
 
-    /// The operations that give the address bits of a variable any values if `cond` is not 0.
-    fn in_any_placement(&mut self, at: usize, var: VarId, cond: ExprId) -> [Op; 2] {
-        let (old, mask) = (self.module.read(var), self.shadow(var, Field::AddressBits));
+    /// The operations that give the bits of `mask` in a variable any values if `cond` is not 0.
+    fn in_any_placement(&mut self, at: usize, var: VarId, mask: ExprId, cond: ExprId) -> [Op; 2] {
+        let old = self.module.read(var);
         let scope = Scope::Local(self.module.func_of(at));
         let choice = self.module.ghost("layout", self.module.exprs.ty(old), scope);
         let difference = self.module.read(choice);
         let difference = self.module.exprs.binary(BinOp::BitAnd, difference, mask);
         let value = self.module.exprs.binary(BinOp::BitXor, old, difference);
-        [Op::Havoc { var: choice, origin: HavocOrigin::Placement }, Op::Assign { var, value }]
-            .map(|op| ObjectOp::When(cond, op).into())
+        let ops =
+            [Op::Havoc { var: choice, origin: HavocOrigin::Placement }, Op::Assign { var, value }];
+        if self.module.exprs.as_truth(cond) == Some(true) {
+            return ops;
+        }
+        ops.map(|op| ObjectOp::When(cond, op).into())
     }
 
     /// The mask of the bits of an expression that belong to an address. The result of any other operator

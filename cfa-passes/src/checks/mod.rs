@@ -101,11 +101,12 @@ fn needs_shadows(op: &Op) -> bool {
 pub(crate) fn instrument(
     module: &mut Module,
     annotations: &Annotations,
-    faults: &Faults,
+    options: &cfa::Options,
     partition: &mut Partition,
     valid: &FxHashSet<usize>,
     tracks_lifetimes: bool,
 ) -> Result<Instrumentation, Vec<ObjectId>> {
+    let faults = &options.faults;
     let checks_accesses = faults.contains(&Fault::UnknownPointer) && !partition.of_edges.is_empty();
     if !checks_accesses
         && !partition.placement.needs_shadows()
@@ -138,7 +139,7 @@ pub(crate) fn instrument(
     pass.find_freed_objects();
     let escaping = if tracks_lifetimes { pass.find_escaping_locals()? } else { Vec::new() };
     // Guards come first: they read the shadow state before an operation updates it.
-    pass.havoc_address_bits();
+    pass.havoc_address_bits(options.unwinding.default.is_some());
     pass.guard_accesses();
     pass.guard_reads();
     pass.guard_leaks();
