@@ -19,7 +19,7 @@
 //! | `declared`, `environment`, `getopt` | models that depend on the types and on the literals of a program |
 //! | `stubs` | the models that a test harness puts in place of the system's functions |
 //! | [`names`], `usage`, `results` | facts about functions and variables; how a program uses results |
-//! | `locale` | the programs and models to which the locale matters |
+//! | `locale` | the programs that may leave the locale "C" |
 //! | `macros` | the expansions of `errno` and of the macros of `<ctype.h>` |
 //! | `links` | aliases, weak symbols and functions that do not return |
 //! | `caller` | the interface to the lowering |
@@ -65,7 +65,7 @@ pub use environment::{exposes_environment, uses_environment, variable};
 pub use format::{format_of, literal_format, may_be_written, may_use_percent_n};
 pub use getopt::OPTION_INVARIANT;
 pub use links::Links;
-pub use locale::{changes_locale, depends_on_locale};
+pub use locale::changes_locale;
 pub use macros::{character_table, errno_escapes, is_errno};
 pub use math::{infinity, quiet_nan};
 pub use members::{check_extent, member_in};

@@ -1,33 +1,36 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Programs that leave the locale "C", for which the models are written.
+//! Programs that may leave the locale "C". Only in those do the models over-approximate what
+//! depends on the locale, through the intrinsic `__locale_effect`.
 
 use c_syntax::ast::{Ast, Expr, ExprRef};
 
 use crate::format::literal_format;
 
-/// The functions whose models hold only in the locale "C".
-const DEPENDENT: &str = "isalnum isalpha isblank iscntrl isgraph islower isprint ispunct isspace \
-    isupper tolower toupper iswalnum iswalpha iswblank iswcntrl iswgraph iswlower iswprint iswpunct \
-    iswspace iswupper towlower towupper strcasecmp strncasecmp strcasestr wcscasecmp wcsncasecmp \
-    strcoll strxfrm wcscoll wcsxfrm strtod strtof atof strerror mblen mbtowc wctomb mbstowcs \
-    wcstombs mbrlen mbrtowc wcrtomb mbsrtowcs wcsrtombs btowc wctob getwchar getwc fgetwc fgetws";
-
-/// Whether the model of a function holds only in the locale "C".
-pub fn depends_on_locale(function: &str) -> bool {
-    DEPENDENT.split_whitespace().any(|name| name == function)
-}
-
 /// Whether a translation unit may select a locale other than "C".
 pub fn changes_locale(ast: &Ast<'_>) -> bool {
     let mentions =
         ast.exprs.iter().filter(|(expr, _)| matches!(expr, Expr::Ident("setlocale" | "uselocale")));
-    let harmless =
-        ast.calls_by_name().filter(|(name, args)| *name == "setlocale" && selects_c(ast, args));
+    let harmless = ast.calls_by_name().filter(|(name, args)| stays_in_c(ast, name, args));
     mentions.count() > harmless.count()
 }
 
-/// Whether the arguments of `setlocale` name the locale "C".
-fn selects_c(ast: &Ast<'_>, args: &[ExprRef]) -> bool {
-    let &[_, locale] = args else { return false };
-    literal_format(ast, locale).is_some_and(|name| name == b"C" || name == b"POSIX")
+/// Whether a call only asks for the current locale, or selects "C".
+fn stays_in_c(ast: &Ast<'_>, function: &str, args: &[ExprRef]) -> bool {
+    match (function, args) {
+        ("setlocale", &[_, locale]) => {
+            is_null(ast, locale)
+                || literal_format(ast, locale).is_some_and(|name| name == b"C" || name == b"POSIX")
+        }
+        ("uselocale", &[locale]) => is_null(ast, locale),
+        _ => false,
+    }
+}
+
+/// Whether an expression is the constant 0, with any casts.
+fn is_null(ast: &Ast<'_>, expr: ExprRef) -> bool {
+    match ast.expr(expr) {
+        Expr::Cast(_, inner) => is_null(ast, *inner),
+        Expr::Number(digits) => *digits == "0",
+        _ => false,
+    }
 }

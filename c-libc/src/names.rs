@@ -153,17 +153,16 @@ pub fn assumption(name: &str) -> Option<&'static str> {
         "getopt" | "getopt_long" => {
             "the environment variable POSIXLY_CORRECT is not set at the start"
         }
-        "strerror" => "a message of 'strerror' is any text of at most 49 characters, as in glibc",
+        "strerror" => {
+            "a message of 'strerror' is any text that is no longer than glibc's messages in the \
+             locale"
+        }
         "signal" | "sigaction" | "sigprocmask" | "raise" => {
             "no signal is ignored or blocked at the start"
         }
         "qsort" => "the comparator of 'qsort' defines a total order",
         "fesetround" => {
             "operators on constants round to nearest and all others in the current mode, as with gcc -O0"
-        }
-        "setlocale" | "uselocale" => {
-            "formatted input and output and the tables of <ctype.h> are those of the \"C\" locale, \
-             whichever locale is set"
         }
         "rewind" | "fseek" | "lseek" => {
             "a file may yield any data, even where it was read or written before"

@@ -307,7 +307,9 @@ pub fn called_name(name: &str) -> &str {
     match name {
         "__print_any_char" => "sprintf",
         "__print_any_wchar_t" | "__print_end_wchar_t" => "swprintf",
-        "__parse_real" | "__decimal" => "strtod",
+        "__parse_real" | "__any_real" | "__decimal" => "strtod",
+        "__decode_any" => "mbstowcs",
+        "__encode_any" => "wcstombs",
         "__number_char" => "strtol",
         "__number_wchar_t" => "wcstol",
         "__scan_text" => "scanf",

@@ -18,7 +18,7 @@ int64_t __internet_address(const char *text) {
     char *end;
     unsigned long long number = strtoull(text, &end, 0);
     if (*end != '.') {
-      _Bool is_valid = (!*end || isspace((unsigned char)*end)) && number <= 0xffffffff >> 8 * part;
+      _Bool is_valid = (!*end || *end == ' ' || (*end >= '\t' && *end <= '\r')) && number <= 0xffffffff >> 8 * part;
       return is_valid ? (int64_t)(address | number) : -1;
     }
     if (number > 255) return -1;

@@ -7,8 +7,9 @@ unsigned __digit(int32_t c) {
   return c >= '0' && c <= '9' ? c - '0' : (c | 32) >= 'a' && (c | 32) <= 'z' ? (c | 32) - 'a' + 10 : 36;
 }
 
+// In glibc's locales, no single byte outside ASCII is white space.
 const CHAR *__skip_blanks_CHAR(const CHAR *at) {
-  while (*at == ' ' || (*at >= '\t' && *at <= '\r')) at++;
+  while (*at == ' ' || (*at >= '\t' && *at <= '\r') || __locale_effect((sizeof *at > 1 || !__is_glibc()) && (*at < 0 || *at > 127))) at++;
   return at;
 }
 
@@ -83,9 +84,18 @@ double __decimal(int64_t digits, int32_t exponent, _Bool is_single) {
   return exponent < 0 ? digits / power : digits * power;
 }
 
+// Over-approximates the rest of a floating-point number, from `at` on.
+double __any_real(const char *at, const char **end, _Bool is_single) {
+  __clobber_errno();
+  if (__unmodelled_bool()) return 0;
+  while (*at && __unmodelled_bool()) at++;
+  *end = at;
+  return is_single ? __unmodelled_float() : __unmodelled_double();
+}
+
 // Parses a floating-point number of at most `width` characters; `*end` is null if there is none.
 // A conversion of `sscanf` also consumes an incomplete exponent. Infinities, NaNs and hexadecimal
-// numbers are over-approximated.
+// numbers are over-approximated. So is what may be the decimal point of a locale other than "C".
 double __parse_real(const char *at, size_t width, const char **end, _Bool is_single, _Bool is_scanned) {
   _Bool negative = *at == '-', has_digits = 0, has_point = 0;
   if (*at == '-' || *at == '+') at++, width--;
@@ -99,6 +109,8 @@ double __parse_real(const char *at, size_t width, const char **end, _Bool is_sin
       if (digits < 1ull << 54) digits = digits * 10 + digit;
       if (has_point && decimals < 1000) decimals++;
       has_digits = 1;
+    } else if (__locale_effect(*at == '.' || *at == ',' || *at < 0 || *at > 127)) {
+      return __any_real(at, end, is_single);
     } else if (*at == '.' && !has_point) {
       has_point = 1;
     } else {
@@ -106,13 +118,7 @@ double __parse_real(const char *at, size_t width, const char **end, _Bool is_sin
     }
   }
   _Bool is_word = !has_digits && (*at == 'i' || *at == 'I' || *at == 'n' || *at == 'N');
-  if (is_word || (has_digits && digits == 0 && (*at == 'x' || *at == 'X'))) {
-    __clobber_errno();
-    if (__unmodelled_bool()) return 0;
-    while (*at && __unmodelled_bool()) at++;
-    *end = at;
-    return is_single ? __unmodelled_float() : __unmodelled_double();
-  }
+  if (is_word || (has_digits && digits == 0 && (*at == 'x' || *at == 'X'))) return __any_real(at, end, is_single);
   if (!has_digits) return 0;
   *end = at;
   _Bool is_small = 0;

@@ -187,7 +187,7 @@ size_t __scan_word(char *text, size_t most) {
   size_t i = 0;
   do {
     char c = __VERIFIER_nondet_char();
-    __VERIFIER_assume(!isspace((unsigned char)c));
+    __VERIFIER_assume(c != ' ' && (c < '\t' || c > '\r'));
     text[i++] = c;
   } while (i < most && __VERIFIER_nondet_bool());
   text[i] = 0;
@@ -206,6 +206,8 @@ size_t __scan_text(char *text, size_t most) {
 // The `__print` functions append to a buffer of `size` characters at offset `at`, truncating as
 // `snprintf` does, and return the new offset.
 size_t __print_character_CHAR(CHAR *text, size_t size, size_t at, CHAR c) {
+  // `%c` in a wide format converts a byte.
+  if (__locale_effect(sizeof c > 1 && c & ~127)) c = __locale_effect(1);
   if (at + 1 < size) text[at] = c;
   return at + 1;
 }
@@ -217,6 +219,7 @@ size_t __print_blanks_CHAR(CHAR *text, size_t size, size_t at, size_t width, siz
 }
 
 size_t __print_text_CHAR(CHAR *text, size_t size, size_t at, const char *from, size_t most, size_t width) {
+  if (__locale_effect(sizeof *text > 1)) return __print_any_CHAR(text, size, at);
   if (width > 0) at = __print_blanks_CHAR(text, size, at, width, strnlen(from, most));
   for (size_t i = 0; i < most && from[i]; i++) {
     // It has no wide character, so the call fails as if the buffer were full.

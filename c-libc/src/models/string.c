@@ -265,15 +265,25 @@ char *strsep(char **text, const char *separators) {
   return start;
 }
 
-int strcoll(const char *left, const char *right) { return strcmp(left, right); }
+// Another locale than "C" may read both strings to their ends, and order different ones in any way.
+int strcoll(const char *left, const char *right) {
+  int order = strcmp(left, right);
+  if (!__locale_effect(order != 0)) return order;
+  strlen(left);
+  strlen(right);
+  __clobber_errno();
+  return __locale_effect(1);
+}
 
-// glibc's longest message has 49 characters. Those of unknown numbers are not kept.
+// glibc's longest message has 49 characters. Those of unknown numbers are not kept. A translation may
+// be longer, and may replace an earlier message.
 char *strerror(int number) {
   static char *messages[134];
   _Bool is_known = number >= 0 && number < 134;
-  if (is_known && messages[number]) return messages[number];
+  if (is_known && messages[number] && !__locale_effect(1)) return messages[number];
   size_t length = __VERIFIER_nondet_uchar();
-  if (length == 0 || length > 49) length = 49;
+  if (__locale_effect(length == 255)) length = (uint16_t)__locale_effect(1);
+  else if (length == 0 || length > 49) length = 49;
   char *message = __new_object(length + 1, 1);
   for (size_t i = 0; i < length; i++) {
     char c = __VERIFIER_nondet_char();

@@ -183,9 +183,32 @@ int __illegal_sequence(void) {
   return -1;
 }
 
+// Over-approximates `mbstowcs` in another locale, after `done` characters of ASCII.
+size_t __decode_any(wchar_t *dst, const char *src, size_t count, size_t done) {
+  size_t i = done;
+  for (; src[i] && (!dst || i < count) && __unmodelled_bool(); i++)
+    if (dst) dst[i] = __unmodelled_int();
+  // A character may have several bytes, so more than `count` may be read.
+  strlen(src);
+  if (__unmodelled_bool()) return __illegal_sequence();
+  if (dst && i < count) dst[i] = 0;
+  return i;
+}
+
+// The same for `wcstombs`. A character has at most 16 bytes, which is MB_LEN_MAX.
+size_t __encode_any(char *dst, const wchar_t *src, size_t count, size_t done) {
+  size_t i = done, most = 16 * wcslen(src);
+  for (; i < most && (!dst || i < count) && __unmodelled_bool(); i++)
+    if (dst) dst[i] = __unmodelled_char();
+  if (__unmodelled_bool()) return __illegal_sequence();
+  if (dst && i < count && __unmodelled_bool()) dst[i] = 0;
+  return i;
+}
+
 size_t mbstowcs(wchar_t *dst, const char *src, size_t count) {
   size_t i = 0;
   for (; !dst || i < count; i++) {
+    if (__locale_effect(src[i] & ~127)) return __decode_any(dst, src, count, i);
     if (src[i] & ~127) return __illegal_sequence();
     if (dst) dst[i] = src[i];
     if (!src[i]) break;
@@ -196,6 +219,7 @@ size_t mbstowcs(wchar_t *dst, const char *src, size_t count) {
 size_t wcstombs(char *dst, const wchar_t *src, size_t count) {
   size_t i = 0;
   for (; !dst || i < count; i++) {
+    if (__locale_effect(src[i] & ~127)) return __encode_any(dst, src, count, i);
     if (src[i] & ~127) return __illegal_sequence();
     if (dst) dst[i] = src[i];
     if (!src[i]) break;
@@ -204,27 +228,47 @@ size_t wcstombs(char *dst, const wchar_t *src, size_t count) {
 }
 
 int mbtowc(wchar_t *dst, const char *src, size_t count) {
-  if (!src) return 0;
+  if (!src) return __locale_effect(1);
   if (*src && count == 0) return -1;
+  if (__locale_effect(*src & ~127)) {
+    size_t most = strnlen(src, count < 16 ? count : 16), length = __unmodelled_uchar();
+    // An incomplete character leaves `errno` as it is.
+    if (length == 0 || length > most) return -1;
+    if (dst) *dst = __unmodelled_int();
+    return length;
+  }
   if (*src & ~127) return __illegal_sequence();
   if (dst) *dst = *src;
   return *src != 0;
 }
 
 int wctomb(char *dst, wchar_t c) {
-  if (!dst) return 0;
+  if (!dst) return __locale_effect(1);
+  if (__locale_effect(c & ~127)) {
+    int length = 0;
+    for (; length < 16 && __unmodelled_bool(); length++) dst[length] = __unmodelled_char();
+    return length;
+  }
   if (c & ~127) return __illegal_sequence();
   *dst = c;
   return 1;
 }
 
-uint32_t btowc(int c) { return c >= 0 && c < 128 ? c : -1; }
+uint32_t btowc(int c) {
+  if (__locale_effect(c < -1 || c > 127)) return __locale_effect(1);
+  return c >= 0 && c < 128 ? c : -1;
+}
 
-int wctob(uint32_t c) { return c < 128 ? (int)c : -1; }
+int wctob(uint32_t c) {
+  if (__locale_effect(c > 127)) return (unsigned char)__locale_effect(1);
+  return c < 128 ? (int)c : -1;
+}
 
+// In another locale than "C", the last character of ASCII stands for any character.
 uint32_t getwchar(void) {
   __clobber_errno();
   uint32_t c = __VERIFIER_nondet_uchar() & 127;
+  if (__locale_effect(c == 127)) c = __locale_effect(1);
   return __VERIFIER_nondet_bool() ? c : -1;
 }
 
@@ -243,7 +287,8 @@ wchar_t *fgetws(wchar_t *line, int size, void *stream) {
       if (i == 0 || __VERIFIER_nondet_bool()) return 0;
       break;
     }
-    char c = __VERIFIER_nondet_char() & 127;
+    wchar_t c = __VERIFIER_nondet_char() & 127;
+    if (__locale_effect(c == 127)) c = __locale_effect(1);
     line[i++] = c;
     if (c == '\n') break;
   }

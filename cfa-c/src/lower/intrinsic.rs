@@ -10,6 +10,7 @@
 //! | `__rounding_mode()`, `__set_rounding_mode(v)` | the floating-point rounding mode |
 //! | `__has_label("f", "g")` | whether a header selects the variant `g` of a function, as for a strict standard |
 //! | `__is_glibc()` | whether the C library of the target is glibc |
+//! | `__locale_effect(cond)` | 0; an unmodelled `int` if `cond` holds in a program that may leave the locale "C" |
 //! | `__over_approximate("what")` | nothing; proofs cover what follows, but no counterexample may pass |
 //! | `__has_checks()` | whether any run-time error is checked |
 //! | `__copy(to, from, n)`, `__fill(to, byte, n)` | the operations of the IR; the ranges must be checked |
@@ -24,7 +25,7 @@ use cfa::ir::{AllocKind, HavocOrigin, Op};
 use cfa::objects::CopyShape;
 use cfa::{Choice, ObjectOp, Scope, VarId};
 
-use crate::ast::Range;
+use crate::ast::{ExprRef, Range};
 use crate::types::Type;
 
 use super::call::Call;
@@ -95,6 +96,7 @@ impl<'a> Lower<'a> {
                     self.constant(self.machine.has_glibc().into(), Type::int(self.machine)),
                 );
             }
+            "__locale_effect" => return Some(self.locale_effect(args[0], range)),
             "__over_approximate" => {
                 let origin = HavocOrigin::Unmodelled { what: text?.into() };
                 let passes = self.havoc(origin, &Type::Bool, range);
@@ -140,6 +142,19 @@ impl<'a> Lower<'a> {
             _ => return None,
         }
         Some(Val::Void)
+    }
+
+    /// 0, or any `int` where `cond` holds and the locale may be another than "C". In a program that
+    /// stays in "C", `cond` is not evaluated.
+    fn locale_effect(&mut self, cond: ExprRef, range: Range) -> Val {
+        let mut effect = self.exprs.constant(self.machine.int(), 0);
+        if self.libc.changes_locale {
+            let cond = self.value(cond);
+            let cond = self.condition(cond, range);
+            let origin = HavocOrigin::Unmodelled { what: "a locale other than \"C\"".into() };
+            effect = c_emit::Emitter::havoc_if(&mut self.emitter(range), cond, effect, origin);
+        }
+        self.int_value(effect)
     }
 
     /// Links a new stream into a global list, as glibc does, so that it never leaks.

@@ -35,7 +35,7 @@ pub(super) struct Libc {
     /// Whether the program may change the environment without the functions for that.
     exposes_environment: bool,
     /// Whether the program may select a locale other than "C".
-    changes_locale: bool,
+    pub(super) changes_locale: bool,
     /// The variables of [`Lower::implementation_choice`].
     choices: FxHashMap<String, ExprId>,
 }
@@ -68,15 +68,20 @@ pub fn modelled_functions() -> BTreeSet<String> {
 }
 
 impl<'a> Lower<'a> {
+    /// Whether the model of a function, if it has one, holds for this target and program.
+    fn model_holds(&self, name: &str) -> bool {
+        let needs_other_library = !self.machine.has_glibc() && names::needs_glibc(name);
+        let is_bypassed = self.libc.exposes_environment && c_libc::uses_environment(name);
+        !(needs_other_library || is_bypassed)
+    }
+
     /// Lowers a call of a function that is modelled in C.
     pub(super) fn call_model(&mut self, func: FuncId, call: &Call<'_, 'a>) -> Val {
         let name = self.funcs[func.index()].name.clone();
         let call = &Call { name: &name, ..*call };
         let params = self.signatures[func.index()].params.clone();
         if call.args.len() < params.len()
-            || (!self.machine.has_glibc() && names::needs_glibc(&name))
-            || (self.libc.exposes_environment && c_libc::uses_environment(&name))
-            || (self.libc.changes_locale && self.file < self.library && c_libc::depends_on_locale(&name))
+            || !self.model_holds(&name)
             // A test harness replaces a function that reads inputs in all its calls.
             || (call.usage == Usage::Discarded && names::is_side_effect_free(&name) && !c_libc::reads_inputs(&name))
         {
@@ -153,9 +158,11 @@ impl<'a> Lower<'a> {
 
     /// The effects of a library function without a model that is given nothing to write to.
     pub(super) fn unmodelled_effects(&mut self, name: &str, side_effect_free: bool, range: Range) {
-        names::assumption(name)
-            .into_iter()
-            .for_each(|text| self.rely_on(Assumption::Library(text), range));
+        if self.model_holds(name)
+            && let Some(text) = names::assumption(name)
+        {
+            self.rely_on(Assumption::Library(text), range);
+        }
         self.clobber_errno(range);
         if !side_effect_free {
             self.call_if_linked("__globals_any", Vec::new(), range);

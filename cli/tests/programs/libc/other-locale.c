@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// output: iswalpha
+// output: a locale other than "C"
 #include <assert.h>
 #include <locale.h>
 #include <wctype.h>
