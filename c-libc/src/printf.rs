@@ -65,7 +65,7 @@ enum Padding {
     TrailingBlanks,
 }
 
-/// Parses a format; `None` if it contains `%n` or `*`.
+/// Parses a format; `None` if it contains `%n` or `*`, or a conversion that may fail.
 fn pieces(format: &[u8], is_wide: bool) -> Option<Vec<Directive>> {
     let mut found = Vec::new();
     let mut rest = format;
@@ -96,7 +96,7 @@ fn pieces(format: &[u8], is_wide: bool) -> Option<Vec<Directive>> {
             (b's', _) if length.is_empty() => Conversion::Text { most: precision },
             (b'c', _) if is_wide && length == b"l" => Conversion::WideCharacter,
             (b's', _) if is_wide && length == b"l" => Conversion::WideText { most: precision },
-            (b'd' | b'i' | b'u' | b'x' | b'X' | b'o' | b'c' | b's' | b'p', _) => Conversion::Any,
+            (b'd' | b'i' | b'u' | b'x' | b'X' | b'o' | b'p', _) => Conversion::Any,
             (b'e' | b'f' | b'g' | b'a' | b'E' | b'F' | b'G' | b'A', _) => Conversion::Any,
             _ => return None,
         };
@@ -380,7 +380,7 @@ mod tests {
                 argument(Conversion::Character, 0, Padding::Blanks),
             ]
         );
-        for format in ["%f", "%+d", "%.3d", "%#x", "%p", "%Lf", "%X", "%o", "%ls"] {
+        for format in ["%f", "%+d", "%.3d", "%#x", "%p", "%Lf", "%X", "%o"] {
             assert_eq!(of(format).unwrap().len(), 1, "{format}");
             assert!(
                 matches!(
@@ -390,7 +390,7 @@ mod tests {
                 "{format}"
             );
         }
-        for format in ["%n", "%*d", "%", "%k", "%2$d", "%m"] {
+        for format in ["%n", "%*d", "%", "%k", "%2$d", "%m", "%ls", "%lc"] {
             assert_eq!(of(format), None, "{format}");
         }
     }

@@ -285,7 +285,8 @@ int sprintf(char *text, const char *format, ...) {
   int i = 0;
   for (; __unmodelled_int(); i++) text[i] = __unmodelled_char();
   text[i] = 0;
-  return i;
+  // A wide character may have no encoding.
+  return __unmodelled_bool() ? -1 : i;
 }
 
 int snprintf(char *text, size_t size, const char *format, ...) {

@@ -1,0 +1,10 @@
+// expect: UNKNOWN
+// run: --checks assertions
+// output: result of 'sprintf'
+// The character has no encoding in the locale "C".
+#include <assert.h>
+#include <stdio.h>
+int main(void) {
+  char text[8];
+  assert(sprintf(text, "%ls", L"\xe4") >= 0);
+}
