@@ -74,10 +74,14 @@ pub(crate) fn readers(asts: &[Ast<'_>]) -> Vec<String> {
     };
     let cases: String = names.iter().map(case).collect();
     let selection = format!("char *getenv(const char *name) {{\n{cases}  return 0;\n}}");
-    let definition = |name| {
+    let definition = |name: String| {
+        let note = match &name[PREFIX.len()..] {
+            "POSIXLY_CORRECT" => "  if (value) __note_posixly_correct(1);\n",
+            _ => "",
+        };
         format!(
             "char *{name}(void) {{\n  static _Bool is_known;\n  static char *value;\n  \
-             if (!is_known) value = __initial_value();\n  is_known = 1;\n  return value;\n}}"
+             if (!is_known) value = __initial_value();\n  is_known = 1;\n{note}  return value;\n}}"
         )
     };
     names.into_iter().map(definition).chain([selection]).collect()

@@ -150,9 +150,6 @@ pub fn assumption(name: &str) -> Option<&'static str> {
         "getenv" | "secure_getenv" => {
             "the value of an environment variable has less than 131072 bytes, as on Linux"
         }
-        "getopt" | "getopt_long" => {
-            "the environment variable POSIXLY_CORRECT is not set at the start"
-        }
         "strerror" => {
             "a message of 'strerror' is any text that is no longer than glibc's messages in the \
              locale"

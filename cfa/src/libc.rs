@@ -17,6 +17,8 @@ pub enum Choice {
     TimeZone,
     /// Which non-zero value the implementation returns where C allows several.
     Implementation,
+    /// Whether the environment has the variable `POSIXLY_CORRECT`.
+    PosixlyCorrect,
 }
 
 impl Choice {
@@ -29,6 +31,7 @@ impl Choice {
             Self::PartialOutput => "__choose_partial_output",
             Self::TimeZone => "__choose_time_zone",
             Self::Implementation => "__choose_implementation",
+            Self::PosixlyCorrect => "__choose_posixly_correct",
         }
     }
 
@@ -41,6 +44,7 @@ impl Choice {
             Self::PartialOutput,
             Self::TimeZone,
             Self::Implementation,
+            Self::PosixlyCorrect,
         ];
         all.into_iter().find(|choice| choice.function() == function)
     }
@@ -63,6 +67,8 @@ impl Choice {
             Self::Implementation => {
                 "the implementation chooses which non-zero value this call returns".to_owned()
             }
+            Self::PosixlyCorrect if value == 0 => "POSIXLY_CORRECT is not set".to_owned(),
+            Self::PosixlyCorrect => "POSIXLY_CORRECT is set".to_owned(),
         }
     }
 }

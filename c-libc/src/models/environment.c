@@ -36,7 +36,12 @@ char **__variable(const char *name, size_t length, _Bool is_read) {
   return added->texts;
 }
 
-char *getenv(const char *name) { return *name ? *__variable(name, strlen(name), 1) : 0; }
+char *getenv(const char *name) {
+  if (!*name) return 0;
+  char *value = *__variable(name, strlen(name), 1);
+  if (value && !strcmp(name, "POSIXLY_CORRECT")) __note_posixly_correct(1);
+  return value;
+}
 
 char *secure_getenv(const char *name) { return getenv(name); }
 
@@ -47,16 +52,18 @@ _Bool __is_variable_name(const char *name) {
   return 0;
 }
 
-// Whether the program has set POSIXLY_CORRECT, which it may be doing now.
-_Bool __has_set_posixly_correct(_Bool sets) {
-  static _Bool has_set;
-  if (sets) has_set = 1;
-  return has_set;
+// Records that the execution relies on POSIXLY_CORRECT being set, or being unset. `getopt` chooses
+// that apart from the list of variables, so no counterexample may rely on both.
+void __note_posixly_correct(_Bool is_set) {
+  static _Bool was_set, was_unset;
+  if (is_set) was_set = 1;
+  else was_unset = 1;
+  if (was_set && was_unset) __over_approximate("whether POSIXLY_CORRECT is set");
 }
 
 int setenv(const char *name, const char *value, int replaces) {
   if (!__is_variable_name(name)) return -1;
-  __has_set_posixly_correct(!strcmp(name, "POSIXLY_CORRECT"));
+  if (!strcmp(name, "POSIXLY_CORRECT")) __note_posixly_correct(1);
   char **kept = __variable(name, strlen(name), !replaces);
   if (*kept && !replaces) return 0;
   size_t length = strlen(value);
@@ -77,7 +84,7 @@ int unsetenv(const char *name) {
 int putenv(char *definition) {
   char *sign = strchr(definition, '=');
   if (!sign) return unsetenv(definition);
-  __has_set_posixly_correct(!strncmp(definition, "POSIXLY_CORRECT=", 16));
+  if (!strncmp(definition, "POSIXLY_CORRECT=", 16)) __note_posixly_correct(1);
   char **kept = __variable(definition, sign - definition, 0);
   kept[0] = sign + 1;
   kept[1] = definition;

@@ -15,6 +15,17 @@ void __move_arguments(char **vector, int start, int middle, int end) {
 
 _Bool __is_operand(const char *argument) { return argument[0] != '-' || !argument[1]; }
 
+// Whether options end at the first operand. Proofs cover both cases; a counterexample must have the
+// ordinary one.
+_Bool __is_posixly_correct(void) {
+  if (__choose_posixly_correct()) {
+    __over_approximate("whether POSIXLY_CORRECT is set");
+    return 1;
+  }
+  __note_posixly_correct(0);
+  return 0;
+}
+
 // Advances `optind` to the next argument with options and returns 0, or else returns the result of
 // `getopt`. The first character of the option string is the `mode`.
 int __seek_option(int count, char **vector, char mode, _Bool restarts) {
@@ -28,7 +39,7 @@ int __seek_option(int count, char **vector, char mode, _Bool restarts) {
   if (restarts || start > end) start = end;
   if (start > 0 && start < end) __move_arguments(vector, start, end, next);
   start = next - (end - start);
-  if (mode != '+' && mode != '-')
+  if (mode != '+' && mode != '-' && next < count && __is_operand(vector[next]) && !__is_posixly_correct())
     while (next < count && __is_operand(vector[next])) next++;
   end = next;
   if (next < count) {
@@ -56,7 +67,6 @@ int __next_option(int count, char **vector, const char *letters, _Bool has_names
   static char *rest;
   static _Bool has_started;
   if (count < 1) return -1;
-  if (__has_set_posixly_correct(0)) __unsupported("'getopt' after setting POSIXLY_CORRECT");
   _Bool restarts = !has_started || optind == 0;
   if (!has_started) optopt = 0;
   if (optind == 0) optind = 1;

@@ -172,7 +172,10 @@ impl<'a> Lower<'a> {
     /// Lets the environment make a choice.
     pub(super) fn choose(&mut self, choice: Choice, range: Range) -> Val {
         let ty = match choice {
-            Choice::AllocationFailure | Choice::OpenFailure | Choice::OutputFailure => Type::Bool,
+            Choice::AllocationFailure
+            | Choice::OpenFailure
+            | Choice::OutputFailure
+            | Choice::PosixlyCorrect => Type::Bool,
             Choice::PartialOutput => Type::Int(self.machine.size_type()),
             Choice::TimeZone | Choice::Implementation => Type::int(self.machine),
         };

@@ -180,6 +180,7 @@ impl Inputs for Oracle<'_> {
             }
             // The values of glibc's functions, as opposed to those of GCC's builtins.
             (name, _) if name == cfa::Choice::Implementation.function() => Some(0),
+            (name, _) if name == cfa::Choice::PosixlyCorrect.function() => Some(0),
             (name, _) if name.ends_with("'errno'") => {
                 let mut upcoming = self.trace[self.seen..].iter().map(|value| value - ERRNO_TAG);
                 Some(upcoming.find(|code| (0..256).contains(code)).unwrap_or(0))

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// output: after setting POSIXLY_CORRECT
+// output: whether POSIXLY_CORRECT is set
 #include <assert.h>
 #include <stdlib.h>
 #include <unistd.h>

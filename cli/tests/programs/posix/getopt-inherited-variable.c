@@ -1,0 +1,8 @@
+// expect: UNKNOWN
+// output: whether POSIXLY_CORRECT is set
+#include <assert.h>
+#include <unistd.h>
+int main(void) {
+  char *arguments[] = {"tool", "file", "-v", 0};
+  assert(getopt(3, arguments, "v") == 'v');
+}

@@ -1,0 +1,7 @@
+// expect: FALSE
+#include <assert.h>
+#include <unistd.h>
+int main(void) {
+  char *arguments[] = {"tool", "file", "-v", 0};
+  assert(getopt(3, arguments, "v") == -1);
+}
