@@ -93,6 +93,11 @@ impl<'f> Specification<'f> {
     }
 }
 
+/// Whether the libraries for small systems all know a length modifier.
+pub(crate) fn is_universal_length(letters: &[u8]) -> bool {
+    matches!(letters, b"" | b"h" | b"l")
+}
+
 /// The integer size of a conversion.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Size {

@@ -9,12 +9,12 @@ use cfa::objects::Check;
 use cfa::{Fault, IntTy, MachineModel, Operands, plain_name};
 
 use crate::caller::fail;
-use crate::format::{Count, Size, Specification, format_of};
+use crate::format::{Count, Size, Specification, format_of, is_universal_length};
 use crate::preconditions::{check_string, scan_string, word_argument};
 use crate::{Call, Caller};
 
 /// How a format uses an argument.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, PartialEq, Eq)]
 enum Argument {
     /// An integer or pointer of so many bits after promotion.
     Integer(u32),
@@ -28,23 +28,31 @@ enum Argument {
 }
 
 /// Whether the libraries for small systems may lack a conversion, and leave its argument to the next.
-fn is_optional(length: &[u8], conversion: u8) -> bool {
-    !matches!(length, b"" | b"h" | b"l") || b"aAFCS".contains(&conversion)
+fn is_optional(specification: Specification<'_>) -> bool {
+    !is_universal_length(specification.length)
+        || b"aAFCS".contains(&specification.conversion)
+        || specification.flags.contains(&b'\'')
 }
 
-/// The arguments of a format; `None` if it has `%n`, positions or an unknown conversion, or if it
-/// depends on the library which argument is read as a string.
+/// Whether it is harmless that conversions take the arguments of earlier ones: all are numbers of
+/// one class and width.
+fn are_interchangeable(arguments: &[Argument]) -> bool {
+    arguments
+        .windows(2)
+        .all(|pair| pair[0] == pair[1] && !matches!(pair[0], Argument::String { .. }))
+}
+
+/// The arguments of a format; `None` if it has `%n`, positions or an unknown conversion, or if a
+/// library that lacks a conversion would read an argument as a string or as another type.
 fn arguments(mut format: &[u8], machine: MachineModel) -> Option<Vec<Argument>> {
     let mut found = Vec::new();
-    let mut may_be_shifted = false;
+    // The first argument that the library may leave to a later conversion.
+    let mut first_left: Option<usize> = None;
     while let Some(percent) = format.iter().position(|&c| c == b'%') {
         format = &format[percent + 1..];
-        let Specification { width, precision, length, conversion, .. } =
-            Specification::take(&mut format)?;
-        if may_be_shifted && conversion == b's' {
-            return None;
-        }
-        may_be_shifted |= !machine.has_glibc() && is_optional(length, conversion);
+        let specification = Specification::take(&mut format)?;
+        let Specification { width, precision, length, conversion, .. } = specification;
+        let start = found.len();
         let counts = [width, precision].into_iter().filter(|&count| count == Count::Argument);
         found.extend(counts.map(|_| Argument::Integer(machine.int_bits)));
         found.push(match conversion {
@@ -61,6 +69,11 @@ fn arguments(mut format: &[u8], machine: MachineModel) -> Option<Vec<Argument>> 
             _ if b"aAeEfFgG".contains(&conversion) => Argument::Float { long: length == b"L" },
             _ => return None,
         });
+        match first_left {
+            Some(first) if !are_interchangeable(&found[first..]) => return None,
+            None if !machine.has_glibc() && is_optional(specification) => first_left = Some(start),
+            _ => {}
+        }
     }
     Some(found)
 }

@@ -12,7 +12,7 @@ use c_syntax::ast::{Ast, Expr, ExprRef, Unary};
 use cfa::{ExprId, Fault, IntTy, NodeId, Op, VarId};
 
 use crate::caller::{any_result, clobber_errno, fail, only_if};
-use crate::format::{Size, literal_format};
+use crate::format::{Size, is_universal_length, literal_format};
 use crate::members::check_room;
 use crate::names::nondet_type;
 use crate::{Call, Caller, called_name, check_preconditions};
@@ -71,6 +71,8 @@ struct Format {
     unclear: bool,
     /// Whether it only skips white space, which cannot fail.
     only_white_space: bool,
+    /// Whether the libraries for small systems may lack one of its conversions, even a suppressed one.
+    is_optional: bool,
 }
 
 /// The kind of the preceding conversion, which may consume the next character.
@@ -200,6 +202,8 @@ fn format(text: &str) -> Option<Format> {
         let stored = stored(kind, length, width, blank)?;
         blank = false;
         preceding = Preceding::of(stored);
+        found.is_optional |= !is_universal_length(length.as_bytes())
+            || matches!(stored, Stored::Number("float" | "double"));
         found.restricts |= !matches!(stored, Stored::Character { .. });
         found.unclear |= matches!(stored, Stored::Text { word: false, .. });
         let is_text = matches!(stored, Stored::Character { .. } | Stored::Text { word: true, .. });
@@ -246,16 +250,7 @@ pub(crate) fn scanning(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
     let Call { name, args, .. } = *call;
     let scan = Scan::of(call.ast, name, args)?;
     let format = scan.format.as_ref()?;
-    // Other libraries may lack the conversions of these types.
-    let is_optional = |(stored, _): &(Stored, Unconstrained)| {
-        matches!(
-            stored,
-            Stored::Number(
-                "char" | "uchar" | "longlong" | "ulonglong" | "size_t" | "float" | "double"
-            )
-        )
-    };
-    if !out.machine().has_glibc() && format.conversions.iter().any(is_optional) {
+    if !out.machine().has_glibc() && format.is_optional {
         return Some(out.unsupported(format!(
             "call of '{name}' with a conversion that the C library may lack"
         )));
