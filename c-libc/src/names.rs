@@ -76,6 +76,18 @@ pub fn needs_glibc(name: &str) -> bool {
     NAMES.contains(name)
 }
 
+/// Whether the characters that a model reads must be initialised.
+pub fn inspects_string(model: &str) -> bool {
+    static NAMES: Names = LazyLock::new(|| {
+        names(
+            "strlen strnlen strcmp strncmp strcasecmp strncasecmp strcpy strncpy strlcpy strcat strncat
+             strlcat strchr strchrnul strrchr strspn strcspn strpbrk strstr strdup strndup strtok
+             strtok_r strsep __skip_blanks_char __number_char",
+        )
+    });
+    NAMES.contains(model)
+}
+
 /// The model that runs the handler of a signal that arrives.
 pub const DELIVER_SIGNAL: &str = "__deliver_signal";
 

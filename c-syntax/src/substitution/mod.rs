@@ -22,6 +22,12 @@ use crate::tokens::tokenize;
 
 pub(crate) const MANGLED: &str = "__CPROVER_file_local_";
 
+/// The mangled name of a static function that is written in the file with this path.
+pub fn mangled_name(path: &str, function: &str) -> String {
+    let base = path.rsplit('/').next().unwrap_or_default();
+    format!("{MANGLED}{}_{function}", base.replace(|c: char| !c.is_ascii_alphanumeric(), "_"))
+}
+
 /// A function, written `[PATH:]NAME`.
 #[derive(Clone, Debug)]
 pub struct Selector {
@@ -120,9 +126,7 @@ impl Unit<'_> {
     }
 
     fn mangle(&self, name: &str, at: usize) -> String {
-        let file = self.location(at).file;
-        let base = file.rsplit('/').next().unwrap_or_default();
-        format!("{MANGLED}{}_{name}", base.replace(|c: char| !c.is_ascii_alphanumeric(), "_"))
+        mangled_name(&self.location(at).file, name)
     }
 
     fn blank(&mut self, bytes: &Bytes, selects: impl Fn(&str) -> bool) {

@@ -2,6 +2,8 @@
 //! User-given loop bounds, counted and numbered as in CBMC. A counter ends the executions that exceed
 //! a bound, so every analysis respects it.
 
+use c_syntax::substitution::mangled_name;
+use cfa::location::LineTable;
 use cfa::{BinOp, Fault, IntTy, NodeId, Op, Operands, Scope};
 
 use super::Lower;
@@ -29,13 +31,24 @@ impl Lower<'_> {
         latch
     }
 
+    /// Whether a plain or mangled name denotes the function that is being lowered.
+    fn is_current_function(&self, name: &str) -> bool {
+        match name.strip_suffix(&*self.cx.name) {
+            None => false,
+            Some("") => true,
+            Some(_) => {
+                let source = &self.sources[self.file];
+                let lines = LineTable::new(&source.text, self.options.line_markers);
+                let file = lines.location(&source.name, self.cx.start).file;
+                name == mangled_name(&file, &self.cx.name)
+            }
+        }
+    }
+
     /// Loops and backward jumps are numbered by their ends.
     fn loop_bound(&self, range: Range) -> Option<u32> {
-        let named = self.options.unwinding.loops.iter().filter(|bound| {
-            bound.0 == *self.cx.name
-                || bound.0.starts_with("__CPROVER_file_local_")
-                    && bound.0.ends_with(&format!("_{}", self.cx.name))
-        });
+        let loops = &self.options.unwinding.loops;
+        let named = loops.iter().filter(|bound| self.is_current_function(&bound.0));
         let number = || {
             let before = || {
                 self.ast()

@@ -142,7 +142,7 @@ impl Lower<'_> {
     pub(super) fn check_read(&mut self, at: ExprRef, value: &Val) {
         use Expr::{Call, Ident, Index, Member};
         let inspects_string = self.file >= self.library
-            && (self.cx.name.starts_with("str") || &*self.cx.name == "__number")
+            && c_libc::names::inspects_string(&self.cx.name)
             && matches!(self.ast().expr(at), Index(..) | Expr::Unary(..));
         if (self.is_checked(Fault::UninitializedRead) || inspects_string)
             && matches!(
