@@ -1,4 +1,5 @@
 // expect: UNKNOWN
+// run: --preset bmc-incremental
 // output: a locale other than "C"
 #include <assert.h>
 #include <locale.h>

@@ -1,4 +1,5 @@
 // expect: UNKNOWN
+// run: --preset bmc-incremental
 // output: a locale other than "C"
 #include <assert.h>
 #include <locale.h>
@@ -6,5 +7,6 @@
 int main(void) {
   setlocale(LC_ALL, "");
   wchar_t text[4];
-  assert(swprintf(text, 4, L"%s", "\xc3\xa4") < 0);
+  swprintf(text, 4, L"%c", 0xe4);
+  assert(text[0] != 0xe4);
 }

@@ -1,4 +1,5 @@
 // expect: UNKNOWN
+// run: --preset bmc-incremental
 // output: whether POSIXLY_CORRECT is set
 #include <assert.h>
 #include <unistd.h>
