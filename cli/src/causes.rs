@@ -66,7 +66,7 @@ causes! {
          --unwind N. --explain-unknown shows where the time went.";
     INTERRUPTED: "interrupted", "the run was interrupted",
         "let it run longer; with --timelimit it ends by itself.";
-    BLOCKED: "blocked", "another check cuts off every execution, or has unknown effects",
+    BLOCKED: "blocked", "another operation cuts off every execution, or has unknown effects",
         "fix or review the operation at the named place, and verify again.";
     SKIPPED: "skipped", "the run stopped at the violation of another check",
         "fix that violation, or go on after it: omit --stop-on-fail, and use --checks instead of \

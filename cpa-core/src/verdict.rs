@@ -31,7 +31,8 @@ pub enum Reason {
     /// The check holds on the executions within the bounds that the user has set. The loop at this
     /// place may exceed its bound before the check.
     Bounded(String),
-    /// No execution gets to the check, because those that lead to it fail the one at this place.
+    /// The proof of the check depends on the operation at this place, which may fail or has effects
+    /// that are left out.
     Blocked(String),
     /// The run stopped at the violation of another check.
     Skipped,
@@ -62,7 +63,7 @@ impl fmt::Display for Reason {
                 f,
                 "the result is bounded: the loop at {place} exceeds its unwinding bound, and proofs cover only the executions within the bounds"
             ),
-            Reason::Blocked(place) => write!(f, "it is cut off by the check at {place}"),
+            Reason::Blocked(place) => write!(f, "it is cut off by the operation at {place}"),
             Reason::Skipped => f.write_str("the run stopped at the violation of another check"),
             Reason::Imprecise(detail) => write!(f, "the abstraction is too imprecise: {detail}"),
             Reason::Unconfirmed(detail) => {

@@ -6,124 +6,139 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use algo_absint::Feasible;
-use cfa::{Construct, Fault, NodeId, Op, Operands, Program, Property};
+use cfa::{Fault, NodeId, Operands, Program, Span};
 use cpa_core::{Check, CheckKind, Outcome, Reason, Verdict};
-use itertools::Itertools;
 
 use crate::AlarmCause;
-use crate::decisions::following;
+use crate::paths::{Labels, Paths};
 use crate::search::Run;
 use crate::vacuity::goal_kind;
 
-impl Run<'_> {
+/// Why the real program may go on from a location to code that is dead in the analysis. Of several
+/// causes, the least is reported.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Cause {
+    /// A violation may cut off just the values that lead to the code.
+    Violation,
+    /// An unsupported call may keep a pointer, as `setbuf` does, and write through it at any time.
+    Unsupported,
+    /// The effects of a function are left out.
+    Skipped,
+    /// A check may fail. What follows it is not blocked, but only proved instead of unreachable.
+    Undecided,
+}
+
+/// An operation with such a cause.
+#[derive(Clone, Copy)]
+struct Blocker {
+    cause: Cause,
+    node: NodeId,
+    span: Span,
+}
+
+/// The locations at which `checks` are tested, each with its check.
+fn tests_of<'c>(checks: &[&'c Check]) -> Vec<(NodeId, &'c Check)> {
+    checks.iter().flat_map(|&check| check.tests.iter().map(move |&test| (test, check))).collect()
+}
+
+impl<'a> Run<'a> {
     /// Withdraws the proofs that an open check blocks, and restores those that it no longer does.
     /// It follows each pass of abstract interpretation, since a run may be abandoned at any time.
     pub(crate) fn block(&mut self) {
-        let (program, checks) = (self.decisions.program, self.decisions.checks);
+        let program = self.decisions.program;
+        let (proved, open) = self.proved_and_open();
+        let blockers = self.blockers(&open);
+        let paths = Paths::new(program, |node| self.may_reach(node));
+        let after_blocker = paths.following(blockers.iter().map(|blocker| (blocker.node, blocker)));
+        let continuations = match &self.feasible {
+            Some(feasible) => continuations(program, feasible, &open),
+            None => Vec::new(),
+        };
+        let cut_off = paths.following_within(continuations, |node| !self.may_reach(node));
+        let after_access = self.after_unknown_accesses(&paths, &open);
+        // Abstract interpretation and local proofs have no stages, and allow for such accesses.
+        let unstaged = self.searches.iter().filter(|search| search.stages.is_empty());
+        let proofs = unstaged.filter(|search| search.found_by.is_some());
+        let unaffected: BTreeSet<NodeId> =
+            proofs.flat_map(|search| &search.targets).copied().collect();
+        self.unreachable.clear();
+        for check in proved {
+            let blocked_at = if self.dead.contains(&check.id) {
+                let direct = check.tests.iter().find_map(|&test| cut_off.of(test));
+                let earlier = check.tests.iter().filter_map(|&test| after_blocker.of(test));
+                match (direct, earlier.min_by_key(|blocker| blocker.cause)) {
+                    (Some(failing), _) => Some(failing.span),
+                    (None, Some(blocker)) if blocker.cause == Cause::Undecided => None,
+                    (None, Some(blocker)) => Some(blocker.span),
+                    (None, None) => {
+                        self.unreachable.insert(check.id);
+                        None
+                    }
+                }
+            } else {
+                let mut searched = check.targets.iter().filter(|node| !unaffected.contains(*node));
+                searched.find_map(|&node| after_access.of(node)).map(|access| access.span)
+            };
+            if let Some(span) = blocked_at {
+                let outcome = Outcome::unknown(Reason::Blocked(program.location(span).to_string()));
+                let current = &self.decisions.outcomes[&check.id];
+                if *current != outcome {
+                    self.decisions.blocked.entry(check.id).or_insert_with(|| current.clone());
+                    self.decisions.report(&[check], &outcome);
+                }
+            } else if let Some(proof) = self.decisions.blocked.remove(&check.id) {
+                self.decisions.report(&[check], &proof);
+            }
+        }
+        self.verifier.observer.interpreted(&self.unreachable, &self.alarms);
+    }
+
+    /// The checks that have a proof, even a withdrawn one, and the others except coverage goals.
+    fn proved_and_open(&self) -> (Vec<&'a Check>, Vec<&'a Check>) {
+        let checks: &'a [Check] = self.decisions.checks;
         let (proved, mut open): (Vec<&Check>, Vec<&Check>) = checks.iter().partition(|check| {
             *self.decisions.outcomes[&check.id].verdict() == Verdict::True
                 || self.decisions.blocked.contains_key(&check.id)
         });
         let goal = goal_kind();
         open.retain(|check| check.kind != goal);
-        let dead = match &self.feasible {
-            Some(feasible) => cut_off(program, feasible, &open),
-            None => BTreeMap::new(),
-        };
-        // A violation may also cut off just the values that lead to some code.
-        let undecided = self.fatal_checks(&open);
-        let mut violations = undecided.clone();
-        violations.retain(|check| {
-            matches!(self.decisions.outcomes[&check.id].verdict(), Verdict::False(_))
-        });
-        // An unsupported call may keep a pointer, as `setbuf` does, and write through it at any time.
-        let unsupported =
-            open.iter().filter(|check| matches!(check.kind, CheckKind::Unsupported(_)));
-        let unsupported: Vec<Check> = unsupported.map(|&check| check.clone()).collect();
-        let after_unsupported = following(program, &unsupported);
-        let after_violation = following(program, &violations);
-        let accesses = self.unknown_accesses(&open);
-        let after_access = following(program, &accesses);
-        let skipped = self.skipped_calls();
-        let after_skipped = following(program, &skipped);
-        let place = |check: &Check| program.location(check.span).to_string();
-        // Abstract interpretation and local proofs have no stages, and allow for such accesses.
-        let unstaged = self.searches.iter().filter(|search| search.stages.is_empty());
-        let proofs = unstaged.filter(|search| search.found_by.is_some());
-        let unaffected: BTreeSet<NodeId> =
-            proofs.flat_map(|search| &search.targets).copied().collect();
-        for check in proved {
-            let is_dead = self.dead.contains(&check.id);
-            let blocker = if is_dead {
-                let violation = check.tests.iter().find_map(|test| after_violation.get(test));
-                let direct = check.tests.iter().find_map(|test| dead.get(test).copied());
-                let call = check.tests.iter().find_map(|test| after_unsupported.get(test));
-                direct
-                    .or(violation.map(|&index| &violations[index]))
-                    .or(call.map(|&index| &unsupported[index]))
-            } else {
-                let mut searched = check.targets.iter().filter(|node| !unaffected.contains(*node));
-                searched.find_map(|node| after_access.get(node)).map(|&index| &accesses[index])
-            };
-            let mut reason = blocker.map(|blocker| Reason::Blocked(place(blocker)));
-            if reason.is_none()
-                && is_dead
-                && check.kind.limitation().is_none()
-                && let Some(&index) = check.tests.iter().find_map(|test| after_skipped.get(test))
-            {
-                let effect = Construct::from("the effect of a skipped function");
-                let construct = Construct::Interfering(Box::new(effect));
-                reason = Some(Reason::Unsupported { construct, place: place(&skipped[index]) });
-            }
-            if let Some(reason) = reason {
-                let proof = &self.decisions.outcomes[&check.id];
-                self.decisions.blocked.entry(check.id).or_insert_with(|| proof.clone());
-                self.decisions.report(&[check], &Outcome::unknown(reason));
-            } else if let Some(proof) = self.decisions.blocked.remove(&check.id) {
-                self.decisions.report(&[check], &proof);
-            }
-        }
-        // If an undecided check fails, the real program may go on to dead code. That is only proved.
-        let after_undecided = following(program, &undecided);
-        let is_unreachable = |check: &&Check| {
-            self.dead.contains(&check.id)
-                && !check.tests.iter().any(|test| after_undecided.contains_key(test))
-        };
-        self.unreachable = checks.iter().filter(is_unreachable).map(|check| check.id).collect();
-        self.verifier.observer.interpreted(&self.unreachable, &self.alarms);
+        (proved, open)
     }
 
-    /// The `open` checks at which an execution ends if it fails them.
-    fn fatal_checks(&self, open: &[&Check]) -> Vec<Check> {
-        let passed = self.decisions.program.guards.iter().filter(|guard| !guard.is_fatal);
+    /// Whether abstract interpretation has not excluded a location.
+    fn may_reach(&self, node: NodeId) -> bool {
+        self.feasible.as_ref().is_none_or(|feasible| feasible.reaches(self.decisions.program, node))
+    }
+
+    /// The blockers among the `open` checks and the calls, in the order of their causes.
+    fn blockers(&self, open: &[&Check]) -> Vec<Blocker> {
+        let program = self.decisions.program;
+        let passed = program.guards.iter().filter(|guard| !guard.is_fatal);
         let passed: BTreeSet<NodeId> = passed.filter_map(|guard| guard.target).collect();
-        let is_fatal = |check: &&Check| {
-            !matches!(check.kind, CheckKind::Unsupported(_))
-                && !check.targets.iter().all(|target| passed.contains(target))
-        };
-        open.iter().copied().filter(is_fatal).cloned().collect()
+        let mut found = Vec::new();
+        for check in open {
+            let cause = match (&check.kind, self.decisions.outcomes[&check.id].verdict()) {
+                (CheckKind::Unsupported(_), _) => Cause::Unsupported,
+                _ if check.targets.iter().all(|target| passed.contains(target)) => continue,
+                (_, Verdict::False(_)) => Cause::Violation,
+                _ => Cause::Undecided,
+            };
+            found.extend(check.tests.iter().map(|&node| Blocker { cause, node, span: check.span }));
+        }
+        let skipped: BTreeSet<&str> =
+            self.verifier.skipped_functions.iter().map(String::as_str).collect();
+        for &(ref name, node, span) in &program.calls {
+            if skipped.contains(&**name) && self.may_reach(node) {
+                found.push(Blocker { cause: Cause::Skipped, node, span });
+            }
+        }
+        found.sort_by_key(|blocker| blocker.cause);
+        found
     }
 
-    /// The calls of skipped functions that may be reached, each as a check that is tested at the call.
-    fn skipped_calls(&self) -> Vec<Check> {
-        let (program, functions) = (self.decisions.program, &self.verifier.skipped_functions);
-        let Some(feasible) = &self.feasible else { return Vec::new() };
-        if functions.is_empty() {
-            return Vec::new();
-        }
-        let property = Property { calls: functions.clone(), ..Property::default() };
-        let mut calls = Check::all(program, &property);
-        calls.retain(|call| matches!(call.kind, CheckKind::Call(_)));
-        for call in &mut calls {
-            let sites = call.targets.iter().copied();
-            call.tests = sites.filter(|&site| feasible.reaches(program, site)).collect();
-        }
-        calls
-    }
-
-    /// The `open` checks of accesses whose object may be unknown. A search ignores what they do to
-    /// other objects.
-    fn unknown_accesses(&self, open: &[&Check]) -> Vec<Check> {
+    /// What follows the `open` checks of accesses whose object may be unknown. A search ignores what
+    /// they do to other objects.
+    fn after_unknown_accesses(&self, paths: &Paths<'_>, open: &[&'a Check]) -> Labels<&'a Check> {
         let guards = self.decisions.program.guards.iter();
         let of_accesses = guards.filter(|guard| matches!(guard.operands, Operands::Access { .. }));
         let targets: BTreeSet<NodeId> = of_accesses.filter_map(|guard| guard.target).collect();
@@ -139,11 +154,9 @@ impl Run<'_> {
             }
         };
         let is_access = |check: &Check| check.targets.iter().any(|node| targets.contains(node));
-        open.iter()
-            .copied()
-            .filter(|check| is_access(check) && is_unknown(check))
-            .cloned()
-            .collect()
+        let mut accesses = open.to_vec();
+        accesses.retain(|check| is_access(check) && is_unknown(check));
+        paths.following(tests_of(&accesses))
     }
 }
 
@@ -182,36 +195,6 @@ fn past_assertion(program: &Program, feasible: &Feasible, check: &Check) -> BTre
         let next = program.node(test).leaving.iter().map(|&edge| program.edge(edge).dst);
         found.extend(next.filter(|node| !check.tests.contains(node)));
         found.extend(dead_exits(program, feasible, test));
-    }
-    found
-}
-
-/// The dead locations that follow one of the `open` checks, each with that check.
-fn cut_off<'c>(
-    program: &Program,
-    feasible: &Feasible,
-    open: &[&'c Check],
-) -> BTreeMap<NodeId, &'c Check> {
-    let (mut found, mut waiting) = (BTreeMap::new(), continuations(program, feasible, open));
-    let returns = program.edges.iter().filter_map(|edge| match edge.op {
-        Op::Call { callee, .. } if feasible.reaches(program, edge.src) => {
-            Some((program.func(callee).body?.exit, edge.dst))
-        }
-        _ => None,
-    });
-    let returns = returns.into_group_map();
-    while let Some((node, check)) = waiting.pop() {
-        if feasible.reaches(program, node) || found.contains_key(&node) {
-            continue;
-        }
-        found.insert(node, check);
-        waiting.extend(returns.get(&node).into_iter().flatten().map(|&site| (site, check)));
-        for edge in program.node(node).leaving.iter().map(|&edge| program.edge(edge)) {
-            waiting.push((edge.dst, check));
-            if let Op::Call { callee, .. } = edge.op {
-                waiting.extend(program.func(callee).body.map(|body| (body.entry, check)));
-            }
-        }
     }
     found
 }

@@ -16,6 +16,7 @@ use cpa_core::{Check, CheckId, CheckKind, Outcome, Reason, Verdict};
 use itertools::Itertools;
 
 use crate::Observer;
+use crate::paths::Paths;
 
 pub(crate) struct Decisions<'a> {
     pub(crate) program: &'a Arc<Program>,
@@ -165,48 +166,22 @@ fn callable_from_outside(program: &Program) -> impl Iterator<Item = NodeId> {
 /// The locations that depend on one of the `obstacles`, each with the index of the first: those with
 /// an interprocedural path from its test, and those that a thread or handler may execute.
 fn dependent(program: &Program, obstacles: &[Check]) -> BTreeMap<NodeId, usize> {
-    let mut found = following(program, obstacles);
-    if obstacles.first().is_some_and(|first| !is_bound(first)) {
+    let Some(first) = obstacles.first() else { return BTreeMap::new() };
+    let starts = obstacles
+        .iter()
+        .enumerate()
+        .flat_map(|(index, obstacle)| obstacle.tests.iter().map(move |&test| (test, index)));
+    let after = Paths::new(program, |_| true).following(starts);
+    // An unsupported construct beyond a bound may lead anywhere.
+    let unsupported = program.edges.iter().filter(|edge| matches!(edge.op, Op::Unsupported { .. }));
+    let anywhere = unsupported
+        .filter_map(|edge| after.of(edge.src))
+        .filter(|&index| is_bound(&obstacles[index]))
+        .min();
+    let mut found: BTreeMap<NodeId, usize> =
+        program.node_ids().filter_map(|node| Some((node, after.of(node).or(anywhere)?))).collect();
+    if !is_bound(first) {
         found.extend(callable_from_outside(program).map(|node| (node, 0)));
-    }
-    found
-}
-
-/// The locations with an interprocedural path from a test of one of the `obstacles`, each with the
-/// index of the first.
-pub(crate) fn following(program: &Program, obstacles: &[Check]) -> BTreeMap<NodeId, usize> {
-    let mut found = BTreeMap::new();
-    if obstacles.is_empty() {
-        return found;
-    }
-    let returns = program.edges.iter().filter_map(|edge| match edge.op {
-        Op::Call { callee, .. } => Some((program.func(callee).body?.exit, edge.dst)),
-        _ => None,
-    });
-    let returns = returns.into_group_map();
-    let mut seen = BTreeSet::new();
-    for (index, obstacle) in obstacles.iter().enumerate() {
-        // A path returns to every caller only from the functions that it has not entered itself.
-        let mut open = Vec::from_iter(obstacle.tests.iter().map(|&test| (test, true)));
-        while let Some((node, may_return)) = open.pop() {
-            if !seen.insert((node, may_return)) {
-                continue;
-            }
-            found.entry(node).or_insert(index);
-            if may_return && let Some(sites) = returns.get(&node) {
-                open.extend(sites.iter().map(|&site| (site, true)));
-            }
-            for edge in program.node(node).leaving.iter().map(|&edge| program.edge(edge)) {
-                open.push((edge.dst, may_return));
-                if let Op::Call { callee, .. } = edge.op {
-                    open.extend(program.func(callee).body.map(|body| (body.entry, false)));
-                } else if is_bound(obstacle) && matches!(edge.op, Op::Unsupported { .. }) {
-                    // It may lead anywhere.
-                    program.node_ids().for_each(|node| _ = found.entry(node).or_insert(index));
-                    return found;
-                }
-            }
-        }
     }
     found
 }

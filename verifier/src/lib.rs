@@ -32,7 +32,7 @@
 //! | [`schedule`], [`features`] | portfolio schedules; the program features that select stages |
 //! | `run`, `search` | [`Verifier`]; groups of checks and their slices |
 //! | `decisions` | the outcome of each check; proofs that hold only up to an unwinding bound |
-//! | `blocked` | dead code that only a failing check cuts off |
+//! | `blocked`, `paths` | dead code that only a failing check cuts off; what may follow a location |
 //! | `discharge` | abstract interpretation that proves most checks at once |
 //! | `inspection` | its self-check, and its states at a line |
 //! | `portfolio` | time slicing of stages, one thread each |
@@ -53,6 +53,7 @@ pub mod features;
 mod inspection;
 mod observer;
 mod obstacles;
+mod paths;
 mod portfolio;
 pub mod resources;
 mod results;
