@@ -23,7 +23,7 @@ pub struct Verification {
     /// decided such a check since.
     pub alarms: BTreeMap<CheckId, Alarm>,
     /// The first violation, or else the first reason for an unknown check, or else a proof with the
-    /// assumptions of all checks.
+    /// assumptions of all checks. A blocked check counts as proved here.
     pub outcome: Outcome,
     /// The searches in order; there is at least one.
     pub searches: Vec<SearchReport>,

@@ -51,7 +51,7 @@ pub struct Verifier {
     /// Tests each pass of abstract interpretation over its program; see [`Verifier::prepare_self_check`].
     pub self_check: Option<Arc<SelfCheck>>,
     /// The functions whose effects are left out. A check in dead code that may follow a call of one
-    /// is blocked instead of unreachable.
+    /// is blocked instead of unreachable, which does not change the verdict.
     pub skipped_functions: Vec<String>,
 }
 
@@ -108,19 +108,21 @@ impl Verifier {
         }
         run.block();
         let Run {
-            decisions: Decisions { outcomes, .. },
+            decisions: Decisions { outcomes, blocked, .. },
             mut searches,
-            mut unreachable,
+            unreachable,
             mut infeasible,
             alarms,
             ..
         } = run;
-        unreachable.retain(|id| *outcomes[id].verdict() == Verdict::True);
         let outcome = match searches.last() {
             Some(search) if checks.is_empty() => search.outcome.clone(),
-            _ => Outcome::conjunction(outcomes.values()),
+            // What blocks a proof is an open check, or else a skipped call, which is an assumption.
+            _ => Outcome::conjunction(
+                outcomes.iter().map(|(id, outcome)| blocked.get(id).unwrap_or(outcome)),
+            ),
         };
-        if *outcome.verdict() != Verdict::True {
+        if *outcome.verdict() != Verdict::True || !blocked.is_empty() {
             infeasible.clear();
         }
         if searches.is_empty() {

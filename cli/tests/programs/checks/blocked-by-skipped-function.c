@@ -1,4 +1,4 @@
-// expect: UNKNOWN
+// expect: TRUE
 // run: --undefined-functions skip --list-open
 // output: blocked [out-of-bounds-read] `table[count]`
 // output: it is cut off by the operation at blocked-by-skipped-function.c:9:
