@@ -63,20 +63,23 @@ pub(crate) fn add_handlers(
     if handlers.is_empty() && signals.is_none() {
         return None;
     }
+    let first = handlers.first().map_or(module.main, |(func, _)| *func);
+    let place = module.funcs[first.index()].span;
     if options.loop_sites {
-        refuse(module, "loop abstraction in a program with interrupt or signal handlers");
+        refuse(module, "loop abstraction in a program with interrupt or signal handlers", place);
         return None;
     }
     let roots = handlers.iter().map(|(func, _)| func).chain(signals).copied();
     let in_handlers = contexts::call_graph(module).reachable(roots);
     let mut jumps = annotations.long_jumps.jumps.iter();
-    if jumps.any(|jump| in_handlers.contains(&module.func_of(jump.edge))) {
-        refuse(module, "'longjmp' in an interrupt or signal handler");
+    if let Some(jump) = jumps.find(|jump| in_handlers.contains(&module.func_of(jump.edge))) {
+        let span = module.graph.edges[jump.edge].span;
+        refuse(module, "'longjmp' in an interrupt or signal handler", span);
         return None;
     }
     let priorities = BTreeSet::from_iter(handlers.iter().map(|(_, handler)| handler.urgency()));
     if !addresses::have_room(module, priorities.len() + usize::from(signals.is_some())) {
-        refuse(module, "handlers whose local objects exceed the address space");
+        refuse(module, "handlers whose local objects exceed the address space", place);
         return None;
     }
     let masks = Masks::new(module, &annotations.interrupts, sites, &options.firmware);
@@ -94,7 +97,12 @@ pub(crate) fn interleave(
     let mut assumptions = Vec::from_iter(about_devices(&options.firmware));
     if !module.device_memory.is_empty() {
         if addresses::overlap_devices(module) {
-            refuse(module, "device memory that leaves no room for the objects of the program");
+            let span = module.funcs[module.main.index()].span;
+            refuse(
+                module,
+                "device memory that leaves no room for the objects of the program",
+                span,
+            );
         }
         let bits = preemption.map_or(&[][..], |preemption| &preemption.masks.register_bits);
         devices::redirect(module, annotations, bits, options)?;
@@ -108,10 +116,13 @@ pub(crate) fn interleave(
     Ok(assumptions)
 }
 
-/// Makes every execution begin with an unsupported construct, on which all checks depend.
-fn refuse(module: &mut Module, what: &str) {
+/// Makes every execution begin with an unsupported construct, on which all checks depend. It is
+/// reported at `span`.
+fn refuse(module: &mut Module, what: &str, span: cfa::Span) {
     let construct = Construct::Interfering(Box::new(what.into()));
+    let at = module.graph.edges.len();
     Builder::at_startup(module, vec![Op::Unsupported { construct }]);
+    module.graph.edges[at].span = span;
 }
 
 fn about_devices(firmware: &Firmware) -> Option<String> {
