@@ -4,15 +4,19 @@
 //! Dead code after a call of a skipped function is blocked too.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::time::Duration;
 
 use algo_absint::Feasible;
 use cfa::{Fault, NodeId, Operands, Program, Span};
-use cpa_core::{Check, CheckKind, Outcome, Reason, Verdict};
+use cpa_core::{Check, CheckId, CheckKind, Cx, Outcome, Reason, Verdict};
 
-use crate::AlarmCause;
 use crate::paths::{Labels, Paths};
 use crate::search::Run;
 use crate::vacuity::goal_kind;
+use crate::{AlarmCause, Error, Until, Verifier};
+
+/// The most time for the search whether executions get to the proved checks after a violation.
+const DEAD_CODE_TIME: Duration = Duration::from_secs(2);
 
 /// Why the real program may go on from a location to code that is dead in the analysis. Of several
 /// causes, the least is reported.
@@ -91,6 +95,51 @@ impl<'a> Run<'a> {
             }
         }
         self.verifier.observer.interpreted(&self.unreachable, &self.alarms);
+    }
+
+    /// Adds to the dead checks those that a search has proved after a violation, if no execution gets
+    /// to them. One for which that is not decided in time stays proved.
+    pub(crate) fn find_dead_after_violations(&mut self, cx: &Cx) -> Result<(), Error> {
+        if self.verifier.until == Until::FirstViolation || cx.check().is_err() {
+            return Ok(());
+        }
+        let program = self.decisions.program;
+        let (mut searched, open) = self.proved_and_open();
+        let mut violations = self.blockers(&open);
+        violations.retain(|blocker| blocker.cause == Cause::Violation);
+        if violations.is_empty() {
+            return Ok(());
+        }
+        let paths = Paths::new(program, |node| self.may_reach(node));
+        let after_violation = paths.following(violations.iter().map(|blocker| (blocker.node, ())));
+        let discharged: BTreeSet<CheckId> = self.discharged.iter().map(|check| check.id).collect();
+        searched.retain(|check| {
+            !self.dead.contains(&check.id)
+                && !discharged.contains(&check.id)
+                && !check.targets.is_empty()
+                && check.kind.limitation().is_none()
+                && check.tests.iter().any(|&test| after_violation.of(test).is_some())
+        });
+        let mut tests: BTreeSet<NodeId> =
+            searched.iter().flat_map(|check| &check.tests).copied().collect();
+        tests.retain(|test| !self.decisions.proved_targets.contains(test));
+
+        let time = cx.remaining().map_or(DEAD_CODE_TIME, |left| DEAD_CODE_TIME.min(left / 2));
+        let mut verifier =
+            Verifier { self_check: None, skipped_functions: Vec::new(), ..self.verifier.clone() };
+        verifier.config.time_cpu = Some(time);
+        if verifier.config.time_wall.is_some() {
+            verifier.config.time_wall = cx.remaining();
+        }
+        let goals = tests.iter().map(|&test| vec![test]).collect();
+        let outcomes = verifier.reach(program, goals, cx.cancel_token())?;
+        let live: BTreeSet<NodeId> = std::iter::zip(tests, outcomes)
+            .filter(|(_, outcome)| *outcome.verdict() != Verdict::True)
+            .map(|(test, _)| test)
+            .collect();
+        searched.retain(|check| !check.tests.iter().any(|test| live.contains(test)));
+        self.dead.extend(searched.iter().map(|check| check.id));
+        Ok(())
     }
 
     /// The checks that have a proof, even a withdrawn one, and the others except coverage goals.

@@ -106,6 +106,7 @@ impl Verifier {
         } else {
             run.decide(&cx, program, &all)?;
         }
+        run.find_dead_after_violations(&cx)?;
         run.block();
         let Run {
             decisions: Decisions { outcomes, blocked, .. },

@@ -138,7 +138,7 @@ impl Verifier {
     }
 
     /// Whether each set of locations is unreachable. The time is deducted from the limit.
-    fn reach(
+    pub(crate) fn reach(
         &mut self,
         program: &Arc<Program>,
         goals: Vec<Vec<NodeId>>,
