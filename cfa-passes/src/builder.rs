@@ -154,6 +154,16 @@ impl<'m> Builder<'m> {
         self.module.read(var)
     }
 
+    /// A false condition that is not folded, so that the code behind it stays in the graph and its
+    /// checks are listed.
+    pub(crate) fn never(&mut self) -> ExprId {
+        let var = self.temporary(IntTy::INT);
+        self.module.vars[var.index()].ghost = true;
+        let value = self.module.exprs.constant(IntTy::INT, 0);
+        self.emit(Op::Assign { var, value });
+        self.module.read(var)
+    }
+
     /// An input that is a truth value.
     pub(crate) fn choice(&mut self, external: External) -> ExprId {
         let value = self.havoc(HavocOrigin::External(external), IntTy { bits: 8, signed: false });

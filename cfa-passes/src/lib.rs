@@ -15,6 +15,7 @@
 //! | Pass, in order | Effect |
 //! |---|---|
 //! | `arguments` | creates the strings of `argv` |
+//! | `assertions` | keeps the code after an assertion of a false constant |
 //! | `long_jumps` | turns `setjmp` and `longjmp` into returns and branches |
 //! | `tail_recursion` | turns tail calls into loops |
 //! | `firmware` | turns reads of device memory into inputs; lets interrupt and signal handlers run |
@@ -32,6 +33,7 @@
 
 mod addresses;
 mod arguments;
+mod assertions;
 mod builder;
 mod byte_order;
 mod checks;
@@ -59,6 +61,7 @@ use cfa::{
 use cfa_analysis::memory::{self, Environment, Escape};
 use rustc_hash::{FxHashMap, FxHashSet};
 
+pub use assertions::Failure;
 pub use cfa_analysis::memory::Assumption;
 pub use firmware::Interrupts;
 pub use lifetimes::{Local, Scopes};
@@ -81,6 +84,8 @@ pub struct Annotations {
     device_tests: FxHashMap<usize, NodeId>,
     /// The functions that stand for code which is not analysed.
     pub stubs: Vec<Stub>,
+    /// The failures of assertions that end an execution.
+    pub failures: Vec<Failure>,
     /// The lvalues that have each address: their ends by file and start.
     pub lvalues: FxHashMap<ExprId, BTreeMap<(u32, u32), u32>>,
     /// The library models whose accesses are covered by checks at their calls.
@@ -163,6 +168,7 @@ pub fn run(
 ) -> Result<Flattened, NeedsExternalsInMemory> {
     let strings = annotations.argument_strings.map(|at| arguments::create_strings(&mut module, at));
     let mut assumptions = Vec::from_iter(strings);
+    assertions::keep_continuations(&mut module, &annotations.failures, &sites);
     assumptions.extend(long_jumps::expand(&mut module, &annotations, options));
     // Loop sites require each loop to be contained in its source statement.
     if !options.loop_sites {

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 
-use cfa::{Category, Fault, NodeId, Op, Program, Property, Span};
+use cfa::{Category, Edge, Fault, NodeId, Op, Program, Property, Span};
 use cfa_analysis::CallGraph;
 
 /// Identifies a check among those of one program.
@@ -155,6 +155,7 @@ fn branches_before(program: &Program, target: NodeId) -> Vec<NodeId> {
             let continues =
                 || line(program.edge(program.node(node).leaving[0]).span) == line(edge.span);
             if found.len() < 32
+                && !is_never_taken(program, edge)
                 && (!has_branched || continues())
                 && found.iter().all(|known| known.0 != edge.src)
             {
@@ -163,4 +164,18 @@ fn branches_before(program: &Program, target: NodeId) -> Vec<NodeId> {
         }
     }
     found.into_iter().map(|(node, _)| node).collect()
+}
+
+/// Whether a branch only keeps code in the graph: it tests a ghost variable that was just set to the
+/// opposite.
+fn is_never_taken(program: &Program, edge: &Edge) -> bool {
+    if let Op::Assume { cond, truth } = edge.op
+        && let [before] = program.node(edge.src).entering[..]
+        && let Op::Assign { var, value } = program.edge(before).op
+    {
+        return program.vars[var.index()].ghost
+            && program.exprs.converted_var(cond) == Some(var)
+            && program.exprs.as_truth(value) == Some(!truth);
+    }
+    false
 }

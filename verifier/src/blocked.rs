@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use algo_absint::Feasible;
-use cfa::{Fault, NodeId, Operands, Program, Span};
+use cfa::{Fault, NodeId, Op, Operands, Program, Span};
 use cpa_core::{Check, CheckId, CheckKind, Cx, Outcome, Reason, Verdict};
 
 use crate::paths::{Labels, Paths};
@@ -244,6 +244,16 @@ fn past_assertion(program: &Program, feasible: &Feasible, check: &Check) -> BTre
         let next = program.node(test).leaving.iter().map(|&edge| program.edge(edge).dst);
         found.extend(next.filter(|node| !check.tests.contains(node)));
         found.extend(dead_exits(program, feasible, test));
+    }
+    // If its condition is a false constant, a branch on a ghost variable leads on from the failure.
+    for &target in check.targets.iter().filter(|&&target| feasible.reaches(program, target)) {
+        if let [edge] = program.node(target).leaving[..]
+            && let Op::Assign { var, .. } = program.edge(edge).op
+            && program.vars[var.index()].ghost
+        {
+            let branches = &program.node(program.edge(edge).dst).leaving;
+            found.extend(branches.iter().map(|&branch| program.edge(branch).dst));
+        }
     }
     found
 }

@@ -2,7 +2,8 @@
 //! Calls of bodyless assertion functions. Every failure passes a call site of [`FAILURE`].
 
 use cfa::assertions::{AssertionFunction, FAILURE};
-use cfa::ids::FuncId;
+use cfa::ids::{FuncId, NodeId};
+use cfa_passes::Failure;
 
 use crate::ast::{Expr, ExprRef, Range};
 use crate::types::Type;
@@ -10,16 +11,31 @@ use crate::types::Type;
 use super::{Lower, Val};
 
 impl Lower<'_> {
-    /// Marks a failure if the arms of a conditional expression are `(void)0` and `abort()`, as in the
-    /// `assert` of avr-libc.
-    pub(super) fn note_aborting_assertion(&mut self, yes: ExprRef, no: ExprRef, range: Range) {
+    /// Applies `lower` to the second arm of a conditional expression. That is a failure if the arms
+    /// are `(void)0` and `abort()`, as in the `assert` of avr-libc.
+    pub(super) fn second_arm<T>(
+        &mut self,
+        [yes, no]: [ExprRef; 2],
+        range: Range,
+        lower: impl FnOnce(&mut Self, ExprRef) -> T,
+    ) -> T {
         let ast = self.ast();
         if let (Expr::Cast(_, zero), Expr::Call(callee, _)) = (ast.expr(yes), ast.expr(no))
             && let (Expr::Number("0"), Expr::Ident("abort")) = (ast.expr(*zero), ast.expr(*callee))
             && self.type_of(yes) == Type::Void
         {
-            self.call_site(FAILURE, range);
+            let site = self.call_site(FAILURE, range);
+            let value = lower(self, no);
+            self.note_failure(site, self.cur, range);
+            return value;
         }
+        lower(self, no)
+    }
+
+    /// Records that executions end after the failure at `site`, instead of going on at `next`.
+    fn note_failure(&mut self, site: NodeId, next: NodeId, range: Range) {
+        let span = self.span(range);
+        self.annotations.failures.push(Failure { site, next, span });
     }
 
     /// Lowers a call with evaluated arguments; `None` if `name` is not an assertion function.
@@ -46,13 +62,14 @@ impl Lower<'_> {
             self.assume(cond, after, failed, range);
             self.cur = failed;
         }
-        self.call_site(FAILURE, range);
+        let site = self.call_site(FAILURE, range);
         // The assertions of verifiers do not abort, which matters under a property that ignores
         // them.
         if kind == AssertionFunction::Conditional && name != "assert" {
             self.flow_to(after, range);
         } else {
             self.check_exit(cfa::Roots::StaticAndStack, range);
+            self.note_failure(site, after, range);
         }
         self.cur = after;
         let ret = signature.map_or(Type::int(self.machine), |signature| signature.ret);

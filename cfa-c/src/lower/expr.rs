@@ -208,8 +208,7 @@ impl<'a> Lower<'a> {
         self.cur = yes_start;
         self.discard(yes);
         let yes_end = std::mem::replace(&mut self.cur, no_start);
-        self.note_aborting_assertion(yes, no, range);
-        self.discard(no);
+        self.second_arm([yes, no], range, Self::discard);
         let no_end = std::mem::replace(&mut self.cur, before);
         if yes_start == yes_end && no_start == no_end {
             self.discard(cond);

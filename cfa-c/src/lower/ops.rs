@@ -238,8 +238,7 @@ impl<'a> Lower<'a> {
         let yes_end = self.cur;
         let no_start = self.fresh();
         self.cur = no_start;
-        self.note_aborting_assertion(yes, no, range);
-        let no_value = self.value(no);
+        let no_value = self.second_arm([yes, no], range, Self::value);
         let no_end = self.cur;
         self.cur = before;
         let pure = yes_start == yes_end
