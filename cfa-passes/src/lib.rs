@@ -16,6 +16,7 @@
 //! |---|---|
 //! | `arguments` | creates the strings of `argv` |
 //! | `assertions` | keeps the code after an assertion of a false constant |
+//! | `callbacks` | keeps the functions that only code outside the program may call |
 //! | `long_jumps` | turns `setjmp` and `longjmp` into returns and branches |
 //! | `tail_recursion` | turns tail calls into loops |
 //! | `firmware` | turns reads of device memory into inputs; lets interrupt and signal handlers run |
@@ -36,6 +37,7 @@ mod arguments;
 mod assertions;
 mod builder;
 mod byte_order;
+mod callbacks;
 mod checks;
 mod copies;
 mod firmware;
@@ -62,6 +64,7 @@ use cfa_analysis::memory::{self, Environment, Escape};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 pub use assertions::Failure;
+pub use callbacks::{Callbacks, OpaqueCall};
 pub use cfa_analysis::memory::Assumption;
 pub use firmware::Interrupts;
 pub use lifetimes::{Local, Scopes};
@@ -84,6 +87,8 @@ pub struct Annotations {
     device_tests: FxHashMap<usize, NodeId>,
     /// The functions that stand for code which is not analysed.
     pub stubs: Vec<Stub>,
+    /// How functions may get to such code.
+    pub callbacks: Callbacks,
     /// The failures of assertions that end an execution.
     pub failures: Vec<Failure>,
     /// The lvalues that have each address: their ends by file and start.
@@ -169,6 +174,7 @@ pub fn run(
     let strings = annotations.argument_strings.map(|at| arguments::create_strings(&mut module, at));
     let mut assumptions = Vec::from_iter(strings);
     assertions::keep_continuations(&mut module, &annotations.failures, &sites);
+    callbacks::keep(&mut module, &annotations.callbacks, annotations.environment(options));
     assumptions.extend(long_jumps::expand(&mut module, &annotations, options));
     // Loop sites require each loop to be contained in its source statement.
     if !options.loop_sites {

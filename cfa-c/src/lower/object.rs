@@ -104,6 +104,9 @@ impl<'a> Lower<'a> {
             return self.exprs.constant(self.machine.size_type(), 0);
         };
         self.memory.functions.insert(func, addr);
+        if let Some((object, _)) = self.exprs.as_address(addr) {
+            self.annotations.callbacks.functions.insert(object, func);
+        }
         addr
     }
 

@@ -108,7 +108,7 @@ impl Lower<'_> {
     }
 
     /// The parts of a value that may be addresses; `None` if they are not modelled.
-    fn possible_addresses(
+    pub(super) fn possible_addresses(
         &mut self,
         value: &Val,
         writable: bool,

@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Calls of functions that have neither a body nor a model, and what is assumed about them.
 
-use std::collections::BTreeSet;
-
 use c_libc::names::{self, is_side_effect_free};
 use c_libc::{format_of, may_be_written, may_use_percent_n};
 use c_sema::qualification::Qualifications;
 use cfa::ids::{ExprId, FuncId};
 use cfa::ir::{HavocOrigin, Op};
 use cfa::{Construct, UndefinedFunctions};
+use cfa_passes::OpaqueCall;
 use itertools::Itertools;
 use rustc_hash::FxHashMap;
 
@@ -118,13 +117,18 @@ impl<'a> Lower<'a> {
                 let values =
                     args.iter().zip(values).map(|(arg, value)| self.with_array_type(*arg, value));
                 let values = Vec::from_iter(values);
-                let stubs = self.annotations.stubs.len();
                 self.side_effects(OpaqueCode::Function(name.into()), &values, &read_only, range);
-                if self.annotations.stubs.len() > stubs {
-                    self.list_indirect_callbacks(args, &values, range);
-                }
                 self.call_back(&values, range);
             }
+        }
+        let may_call_back = match meaning {
+            _ if !supported => true,
+            UndefinedFunctions::Skip => !side_effect_free,
+            UndefinedFunctions::Havoc => !in_library,
+            UndefinedFunctions::Competition | UndefinedFunctions::Error => false,
+        };
+        if may_call_back {
+            self.note_opaque_call(values, range);
         }
         if ret == Type::Void {
             return Val::Void;
@@ -179,40 +183,22 @@ impl<'a> Lower<'a> {
         (0..self.funcs.len()).filter(is_possible).map(FuncId::new).collect()
     }
 
-    /// Lists the checks of the functions that may be passed in memory or as another type, by calls
-    /// that no execution makes. If such a function is indeed passed, the stub of the callee is
-    /// unsupported, which blocks those checks.
-    fn list_indirect_callbacks(&mut self, args: &[ExprRef], values: &[Val], range: Range) {
-        let mut open = Vec::new();
-        for (&arg, value) in args.iter().zip(values) {
-            if !matches!(value.pointee(), Some(Type::Function(_))) {
-                let mut inner = arg;
-                while let Expr::Cast(_, below) = self.ast().expr(inner) {
-                    inner = *below;
-                }
-                open.push(self.type_of(inner));
-            }
+    /// Records the addresses that a function without a body is given, so that a pass lists the checks
+    /// of the functions which they reach.
+    fn note_opaque_call(&mut self, values: &[Val], range: Range) {
+        if !self.is_evaluated() {
+            return;
         }
-        let (mut records, mut callbacks) = (BTreeSet::new(), BTreeSet::new());
-        while let Some(ty) = open.pop() {
-            match &ty {
-                Type::Function(function) => callbacks.extend(self.possible_callbacks(function)),
-                Type::Pointer(inner) | Type::Array(inner, _) => open.push(Type::clone(inner)),
-                Type::Record(index) if records.insert(*index) => {
-                    let members = self.records[*index].members.iter().flatten();
-                    open.extend(members.map(|member| member.ty.clone()));
-                }
-                _ => {}
-            }
+        let mut pointers = Vec::new();
+        for value in values {
+            let addresses = self.possible_addresses(value, false, range).unwrap_or_default();
+            pointers.extend(addresses.iter().map(|address| address.pointer));
         }
-        for func in callbacks {
-            // A constant condition would remove the call.
-            let var = self.temporary(cfa::IntTy::INT);
-            let value = self.exprs.constant(cfa::IntTy::INT, 0);
-            self.emit(Op::Assign { var, value }, range);
-            let zero = self.exprs.var(var, cfa::IntTy::INT);
-            let never = self.exprs.equals(zero, 1);
-            self.call_back_if(never, func, range);
+        pointers.retain(|&pointer| self.exprs.as_const(pointer).is_none());
+        if !pointers.is_empty() {
+            let (edge, next) = (self.graph.edges.len(), self.fresh());
+            self.flow_to(next, range);
+            self.annotations.callbacks.calls.push(OpaqueCall { edge, pointers });
         }
     }
 

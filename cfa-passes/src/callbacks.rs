@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Keeps the functions that only code outside the program may call, so that their checks are listed.
+//!
+//! The points-to analysis finds the functions that the arguments of such code reach. Each gets a
+//! call that no execution makes. It follows the operation that blocks those checks.
+
+use cfa::{ExprId, FuncId, HavocOrigin, Module, ObjectId, Op};
+use cfa_analysis::memory::{self, Environment, Escape};
+use rustc_hash::{FxHashMap, FxHashSet};
+
+use crate::builder::Builder;
+use crate::{addresses, copies};
+
+/// How functions may get to code outside the program.
+#[derive(Default)]
+pub struct Callbacks {
+    /// The functions whose addresses are taken, by their objects.
+    pub functions: FxHashMap<ObjectId, FuncId>,
+    /// The calls of such code that are given addresses.
+    pub calls: Vec<OpaqueCall>,
+}
+
+/// A call of a function that is not analysed.
+pub struct OpaqueCall {
+    /// The index of an edge that follows it.
+    pub edge: usize,
+    /// Its arguments that may be addresses.
+    pub pointers: Vec<ExprId>,
+}
+
+/// Adds calls until each function of the user that an opaque call can reach has one.
+pub(crate) fn keep(module: &mut Module, callbacks: &Callbacks, mut environment: Environment) {
+    let pointers = callbacks.calls.iter().flat_map(|call| &call.pointers);
+    environment.escaping.extend(pointers.map(|&pointer| Escape { pointer, writable: false }));
+    environment.externals_in_memory = true;
+    loop {
+        let found = uncalled(module, callbacks, &environment);
+        if found.is_empty() {
+            return;
+        }
+        for (at, callee) in found {
+            Builder::after(module, at, |code| {
+                let never = code.never();
+                code.when(never, |code| call_with_any_arguments(code, callee));
+            });
+        }
+    }
+}
+
+/// The functions that the program does not call and an opaque call can reach, each after the index of
+/// that call's edge.
+fn uncalled(
+    module: &Module,
+    callbacks: &Callbacks,
+    environment: &Environment,
+) -> Vec<(usize, FuncId)> {
+    let mut found = Vec::new();
+    if callbacks.calls.is_empty() || callbacks.functions.is_empty() {
+        return found;
+    }
+    let reachable = module.reachable_edges();
+    let called: FxHashSet<FuncId> = reachable.iter().map(|&at| module.func_of(at)).collect();
+    let mut candidates = callbacks.functions.clone();
+    candidates.retain(|_, func| {
+        module.funcs[func.index()].body.is_some()
+            && !module.is_model(*func)
+            && !called.contains(func)
+    });
+    if candidates.is_empty() {
+        return found;
+    }
+    // The analysis needs the results of later passes.
+    let mut prepared = module.clone();
+    addresses::place(&mut prepared);
+    copies::expand_units(&mut prepared);
+    let Some(partition) = memory::partition(&prepared, environment) else { return found };
+    for call in callbacks.calls.iter().filter(|call| reachable.binary_search(&call.edge).is_ok()) {
+        let classes = call.pointers.iter().flat_map(|pointer| &partition.reach[pointer].targets);
+        for object in classes.flat_map(|targets| &targets.declared) {
+            if let Some(func) = candidates.remove(object) {
+                found.push((call.edge, func));
+            }
+        }
+    }
+    found
+}
+
+fn call_with_any_arguments(code: &mut Builder<'_>, callee: FuncId) {
+    let origin = HavocOrigin::Unmodelled { what: "call by a function without a body".into() };
+    let mut args = Vec::new();
+    for param in code.module.funcs[callee.index()].params.clone() {
+        let param = code.module.read(param);
+        let ty = code.module.exprs.ty(param);
+        let arg = code.havoc(origin.clone(), ty);
+        if code.module.pointers.contains(&param) {
+            code.module.pointers.insert(arg);
+        }
+        args.push(arg);
+    }
+    code.emit(Op::Call { callee, args, result: None });
+}
