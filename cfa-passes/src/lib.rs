@@ -18,6 +18,7 @@
 //! | `assertions` | keeps the code after an assertion of a false constant |
 //! | `callbacks` | keeps the functions that only code outside the program may call |
 //! | `long_jumps` | turns `setjmp` and `longjmp` into returns and branches |
+//! | `overflows` | lets executions go on after an overflow that is certain |
 //! | `tail_recursion` | turns tail calls into loops |
 //! | `firmware` | turns reads of device memory into inputs; lets interrupt and signal handlers run |
 //! | `lifetimes` | marks the ends of blocks; allocates escaping locals dynamically |
@@ -47,6 +48,7 @@ mod literals;
 mod long_jumps;
 mod nans;
 mod orders;
+mod overflows;
 mod placement;
 mod regions;
 mod stubs;
@@ -176,6 +178,7 @@ pub fn run(
     assertions::keep_continuations(&mut module, &annotations.failures, &sites);
     callbacks::keep(&mut module, &annotations.callbacks, annotations.environment(options));
     assumptions.extend(long_jumps::expand(&mut module, &annotations, options));
+    overflows::continue_if_certain(&mut module);
     // Loop sites require each loop to be contained in its source statement.
     if !options.loop_sites {
         tail_recursion::eliminate(&mut module);

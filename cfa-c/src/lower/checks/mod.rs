@@ -103,10 +103,7 @@ impl Lower<'_> {
     /// Emits a guard for a fault that occurs if `cond` is non-zero.
     pub(super) fn guard(&mut self, fault: Fault, cond: ExprId, operands: Operands, range: Range) {
         if self.checks.has(fault) {
-            // As under UBSan, an operation that certainly fails goes on with the machine's result.
-            let goes_on =
-                Fault::WRAPPING.contains(&fault) && self.exprs.as_truth(cond) == Some(true);
-            let (span, is_fatal) = (self.span(range), fault.is_fatal() && !goes_on);
+            let (span, is_fatal) = (self.span(range), fault.is_fatal());
             self.check(Check::Guard { fault, span, cond, operands, is_fatal }, range);
         }
     }
