@@ -226,38 +226,40 @@ impl State<'_> {
         }
     }
 
-    /// Whether a number that is added to an address may be its distance from another object. The
-    /// computation of such a distance exposes the object, and has no bounds.
-    fn may_change_object(&self, address: &Value, number: Form) -> bool {
-        let far = 1 << (address.ty.bits - 2);
-        let targets = self.referent(address).pointee.targets;
-        !targets.is_all
-            && targets.intersects(&self.exposed)
-            && !self
-                .constraints
-                .is_within(&self.signed(number, address.ty), Interval::new(-far, far))
+    /// Whether the bytes that are added to an address may be its distance from another object. The
+    /// computation of such a distance exposes both objects. A test may have bounded it since, so only
+    /// a sum within the object certainly belongs to it.
+    fn may_change_object(&self, address: &Value, bytes: &Form) -> bool {
+        let referent = self.referent(address);
+        let targets = &referent.pointee.targets;
+        if targets.is_all || !targets.intersects(&self.exposed) {
+            return false;
+        }
+        let is_within = |offset: Form| {
+            self.constraints.entails(&offset.negated())
+                && self.constraints.is_at_most(&offset.shifted(1), &referent.size)
+        };
+        let has_other = self.exposed.is_all || self.exposed.objects().len() > 1;
+        has_other && !address.form.plus(1, bytes).is_some_and(is_within)
     }
 
     fn binary(&mut self, op: BinOp, left: Value, right: Value) -> Value {
         let ty = left.ty;
-        match (op, left.base, right.base) {
-            (_, Base::None, Base::None) => {}
-            (_, _, Base::None) if self.may_change_object(&left, right.form) => {}
-            (_, Base::None, _) if self.may_change_object(&right, left.form) => {}
-            (BinOp::Add, _, Base::None) => {
-                return self.displaced(left, Some(self.signed(right.form, ty)));
-            }
-            (BinOp::Add, Base::None, _) => {
-                return self.displaced(right, Some(self.signed(left.form, ty)));
-            }
-            (BinOp::Sub, _, Base::None) => {
-                return self.displaced(left, Some(self.signed(right.form, ty).negated()));
-            }
+        let displacement = match (op, left.base, right.base) {
+            (_, Base::None, Base::None) => None,
+            (BinOp::Add, _, Base::None) => Some((left, self.signed(right.form, ty))),
+            (BinOp::Add, Base::None, _) => Some((right, self.signed(left.form, ty))),
+            (BinOp::Sub, _, Base::None) => Some((left, self.signed(right.form, ty).negated())),
             (BinOp::Sub, ..) if self.have_same_object(&left, &right) => {
                 let form = self.arithmetic(op, ty, left.form, right.form);
                 return Value::number(form, ty);
             }
-            _ => {}
+            _ => None,
+        };
+        if let Some((address, bytes)) = displacement
+            && !self.may_change_object(&address, &bytes)
+        {
+            return self.displaced(address, Some(bytes));
         }
         let (a, b) = (self.as_number(left), self.as_number(right));
         Value::number(self.arithmetic(op, ty, a, b), ty)
