@@ -57,7 +57,9 @@ pub(crate) fn may_use_is_fresh(unit: &Unit<'_>, formula: &Tokens<'_>) -> bool {
 
 /// Whether a formula names a predicate that assigns a pointer if it is assumed.
 pub(crate) fn may_assign_pointer(unit: &Unit<'_>, formula: &Tokens<'_>) -> bool {
-    let assigns = |name: &str| BUILT_IN.iter().any(|known| known.0 == name && known.1.is_some());
+    let assigns = |name: &str| {
+        name == OBEYS || BUILT_IN.iter().any(|known| known.0 == name && known.1.is_some())
+    };
     may_use_is_fresh(unit, formula) || formula.iter().any(|token| assigns(token.text))
 }
 
