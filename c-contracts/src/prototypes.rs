@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //! What a function may do, by its declarations.
 
+use std::collections::BTreeSet;
+
 use c_syntax::annotations::Annotation;
-use c_syntax::ast::{Declarator, Item, Storage, TypeSpec};
+use c_syntax::ast::{Declarator, Field, Item, Storage, TypeSpec};
 use cfa::assertions::AssertionFunction;
 
 use crate::unit::Unit;
@@ -103,8 +105,9 @@ fn declared_access(units: &[Unit<'_>], name: &str) -> Option<Access> {
         for function in unit.functions.iter().filter(|function| function.name == name) {
             let Item::Decl(decl) = &unit.ast.items[function.item] else { continue };
             let declarator = &decl.items[function.declarator].0;
+            let mut types = Types { items: &unit.ast.items, searched: BTreeSet::new() };
             for param in declarator.params().unwrap_or_default() {
-                found.push(access(&unit.ast.items, &param.spec, &param.declarator));
+                found.push(types.access(function.item, &param.spec, &param.declarator));
             }
             if is_variadic(declarator) {
                 found.push(Access::Write);
@@ -122,15 +125,85 @@ fn is_variadic(declarator: &Declarator<'_>) -> bool {
     }
 }
 
-/// The access that an argument of a type permits. The `items` define the names of types.
-fn access(items: &[Item<'_>], spec: &TypeSpec<'_>, declarator: &Declarator<'_>) -> Access {
-    let base = match spec.unqualified() {
-        TypeSpec::Words(_) | TypeSpec::Enum { .. } => Access::Read,
-        TypeSpec::Name(name) => access_of_typedef(items, name),
-        _ => Access::Write,
+/// The types of one unit, and the access that arguments of them permit.
+struct Types<'u, 't> {
+    items: &'u [Item<'t>],
+    /// The tags of the structures and unions that have been searched for a function pointer.
+    searched: BTreeSet<&'t str>,
+}
+
+impl<'u, 't> Types<'u, 't> {
+    /// The access that an argument of a type permits. The first `visible` items define type names.
+    fn access(
+        &mut self,
+        visible: usize,
+        spec: &'u TypeSpec<'t>,
+        declarator: &Declarator<'t>,
+    ) -> Access {
+        let base = match spec.unqualified() {
+            TypeSpec::Words(_) | TypeSpec::Enum { .. } => Access::Read,
+            TypeSpec::Name(name) => self.access_of_typedef(visible, name),
+            TypeSpec::Record { fields: Some(fields), .. } => self.access_of_fields(visible, fields),
+            TypeSpec::Record { tag: Some(tag), .. } => self.access_of_tag(tag),
+            _ => Access::Write,
+        };
+        let is_constant = matches!(spec, TypeSpec::Qualified(_, qualifiers) if qualifiers.constant);
+        derived_access(declarator, base, is_constant)
+    }
+
+    fn access_of_typedef(&mut self, visible: usize, name: &str) -> Access {
+        let items = self.items;
+        for (index, item) in items[..visible].iter().enumerate() {
+            if let Item::Decl(decl) = item
+                && decl.storage == Storage::Typedef
+            {
+                for (declarator, ..) in &decl.items {
+                    if declarator.name().is_some_and(|declared| declared.0 == name) {
+                        return self.access(index, &decl.spec, declarator);
+                    }
+                }
+            }
+        }
+        Access::Write
+    }
+
+    fn access_of_tag(&mut self, tag: &'t str) -> Access {
+        let items = self.items;
+        if self.searched.insert(tag) {
+            for (index, item) in items.iter().enumerate() {
+                if let Item::Decl(decl) = item
+                    && let Some(fields) = fields_of(&decl.spec, tag)
+                {
+                    return self.access_of_fields(index, fields);
+                }
+            }
+        }
+        Access::Write
+    }
+
+    fn access_of_fields(&mut self, visible: usize, fields: &'u [Field<'t>]) -> Access {
+        let mut most = Access::Write;
+        for field in fields {
+            if field.declarators.is_empty() {
+                most = most.max(self.access(visible, &field.spec, &Declarator::Abstract));
+            }
+            for (declarator, _) in &field.declarators {
+                most = most.max(self.access(visible, &field.spec, declarator));
+            }
+        }
+        most
+    }
+}
+
+/// The members of the structure or union with a tag, if a specifier or one within it defines that.
+fn fields_of<'u, 't>(spec: &'u TypeSpec<'t>, wanted: &str) -> Option<&'u [Field<'t>]> {
+    let TypeSpec::Record { tag, fields: Some(fields), .. } = spec.unqualified() else {
+        return None;
     };
-    let is_constant = matches!(spec, TypeSpec::Qualified(_, qualifiers) if qualifiers.constant);
-    derived_access(declarator, base, is_constant)
+    if *tag == Some(wanted) {
+        return Some(fields.as_slice());
+    }
+    fields.iter().find_map(|field| fields_of(&field.spec, wanted))
 }
 
 /// The access for the type that a declarator derives from one with the access `base`.
@@ -147,23 +220,8 @@ fn derived_access(declarator: &Declarator<'_>, base: Access, is_constant: bool) 
     }
 }
 
-fn access_of_typedef(items: &[Item<'_>], name: &str) -> Access {
-    for (index, item) in items.iter().enumerate() {
-        if let Item::Decl(decl) = item
-            && decl.storage == Storage::Typedef
-        {
-            for (declarator, ..) in &decl.items {
-                if declarator.name().is_some_and(|declared| declared.0 == name) {
-                    return access(&items[..index], &decl.spec, declarator);
-                }
-            }
-        }
-    }
-    Access::Write
-}
-
-/// Whether a function without a body may run code with another name: it gets a callback, or an
-/// alias or an assembler label links it to another function.
+/// Whether a function without a body may run code with another name: it gets a callback, be it
+/// in a structure, or an alias or an assembler label links it to another function.
 pub(crate) fn may_run_other_code(units: &[Unit<'_>], name: &str) -> bool {
     let renames = |link: &Annotation| matches!(link, Annotation::Alias(_) | Annotation::Label(_));
     let is_linked = |unit: &Unit<'_>| {

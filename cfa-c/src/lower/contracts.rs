@@ -18,13 +18,13 @@
 //! | `loop_begin(x, ..)`, `loop_end()` | enclose the text of a loop, which may write only these older locals |
 //! | `frame_infer(n)` | adds to a counter; while that is not 0, a write outside the frame is unsupported |
 //! | `frame_may_write(k, p, n)`, `frame_may_free(k, p)` | sets a slot of the frame |
-//! | `may_call("f")`, `may_call_any()` | unsupported if that call could continue in an exit handler or at a `setjmp` |
+//! | `may_call("f")`, `may_call_any()` | unsupported if that call could continue in an exit or signal handler, or at a `setjmp` |
 //! | `has_exit_handlers()` | whether code may run after `main` has returned |
 //! | `assume(c)`, `require(c)` | an assumption; one that is a precondition. Both are in `restrictions` |
 //! | `assume_contract("f", "c")`, `unsupported("what")`, `stop()` | an assumption; an unsupported edge; no successor |
 
 use c_emit::{Assumption, Emitter};
-use c_libc::names::{LONGJMP, NORETURN, SETJMP};
+use c_libc::names::{DELIVER_SIGNAL, LONGJMP, NORETURN, SETJMP};
 use c_sema::environment::Environment;
 use cfa::objects::{CopyShape, Query};
 use cfa::{
@@ -61,6 +61,24 @@ const EXITS: [&str; 10] = [
     "verrx",
     "error",
     "error_at_line",
+];
+
+/// The functions of the C library that may raise a signal, unblock one or wait for one.
+const SIGNALS: [&str; 14] = [
+    "abort",
+    "raise",
+    "gsignal",
+    "kill",
+    "killpg",
+    "tgkill",
+    "pthread_kill",
+    "sigqueue",
+    "pause",
+    "sigsuspend",
+    "sigprocmask",
+    "pthread_sigmask",
+    "sigsetmask",
+    "sigrelse",
 ];
 
 /// The variables in which each `frame_push` has saved the frame before.
@@ -181,6 +199,9 @@ impl<'a> Lower<'a> {
                 if jumps || is_unknown {
                     self.refuse_replaced_jump(range);
                 }
+                if SIGNALS.contains(&plain) || is_unknown {
+                    self.refuse_replaced_signal(range);
+                }
             }
             ("has_exit_handlers", []) => {
                 let has_any = self.has_exit_handlers();
@@ -189,6 +210,7 @@ impl<'a> Lower<'a> {
             ("may_call_any", []) => {
                 self.refuse_replaced_exit(range);
                 self.refuse_replaced_jump(range);
+                self.refuse_replaced_signal(range);
             }
             ("assume_separation", []) => self.rely_on(Assumption::Separation, range),
             ("havoc_implicit", []) => {
@@ -223,6 +245,13 @@ impl<'a> Lower<'a> {
         });
         if has_target {
             self.unsupported("replaced call that may leave by 'longjmp'", range);
+        }
+    }
+
+    /// No contract describes the state in which a call runs a signal handler.
+    fn refuse_replaced_signal(&mut self, range: Range) {
+        if self.library_function(DELIVER_SIGNAL).is_some() {
+            self.unsupported("replaced call that may run a signal handler", range);
         }
     }
 
