@@ -288,6 +288,8 @@ pub(crate) fn refusal_of_static_locals(units: &[Unit<'_>], function: &str) -> St
     let shared = if reach.has_unknown_callee(units) {
         let all = units.iter().flat_map(|unit| &unit.functions).map(|declared| declared.name);
         Reach::of(units, &Vec::from_iter(all), Some(function))
+    } else if reach.undefined.contains(function) {
+        Reach::of(units, &exported(units), Some(function))
     } else {
         Reach::of(units, &named_elsewhere(units, &reach.bodies), Some(function))
     };
@@ -297,6 +299,37 @@ pub(crate) fn refusal_of_static_locals(units: &[Unit<'_>], function: &str) -> St
     } else {
         String::new()
     }
+}
+
+/// The functions with external linkage that a function without a body may call, with an effect on
+/// the proof: code or a clause names them, or they have a contract. A harness is not among them.
+fn exported<'t>(units: &[Unit<'t>]) -> Vec<&'t str> {
+    let mut used = BTreeSet::new();
+    for unit in units {
+        for (expr, _) in &unit.ast.exprs {
+            if let Expr::Ident(name) = *expr {
+                used.insert(name);
+            }
+        }
+        for group in &unit.groups {
+            used.extend(group.clauses.iter().flat_map(callees));
+            if !group.is_in_function {
+                let owner = unit.functions.iter().rfind(|function| function.offset < group.start());
+                used.extend(owner.map(|function| function.name));
+            }
+        }
+    }
+    let mut found = Vec::new();
+    for unit in units {
+        for function in unit.functions.iter().filter(|function| used.contains(function.name)) {
+            if let Item::Function { storage, .. } = &unit.ast.items[function.item]
+                && *storage != Storage::Static
+            {
+                found.push(function.name);
+            }
+        }
+    }
+    found
 }
 
 /// The functions among `bodies` that a clause or code outside of them names.
