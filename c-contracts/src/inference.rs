@@ -164,8 +164,7 @@ impl<'u, 't> Region<'u, 't> {
 
     /// Whether a function's body may assign anything but its automatic variables, by name.
     pub(crate) fn assigns_outside(&self) -> bool {
-        self.exprs().any(|expr| matches!(expr, Expr::Assembly(_)))
-            || self.assigned().any(|lvalue| self.declares_static() || !self.is_own(lvalue))
+        self.assigned().any(|lvalue| self.declares_static() || !self.is_own(lvalue))
     }
 
     /// Whether an lvalue is a part of a parameter or of a local variable.

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeSet;
 
-use c_syntax::ast::{Ast, Expr, ExprRef, Item, Stmt, StmtRef, Storage};
+use c_syntax::ast::{Ast, Decl, Expr, ExprRef, Item, Stmt, StmtRef, Storage};
 
 use crate::assignments::may_write_outside;
 use crate::clauses::Clause;
@@ -11,6 +11,18 @@ use crate::inference::Region;
 use crate::prototypes;
 use crate::tokens;
 use crate::unit::Unit;
+
+/// The spellings of the keyword of inline assembly.
+const ASSEMBLY: [&str; 3] = ["asm", "__asm", "__asm__"];
+
+/// The keywords whose parenthesised operand is no callee.
+const BEFORE_OPERAND: [&str; 7] =
+    ["if", "while", "for", "switch", "typeof", "__typeof", "__typeof__"];
+
+/// The keywords with which the name of a type may begin, other than those with two underscores.
+const TYPE_KEYWORDS: &str =
+    "void _Bool bool char short int long signed unsigned float double _Complex
+    const volatile _Atomic struct union enum typeof typeof_unqual _BitInt";
 
 /// The body of a function.
 pub(crate) struct Body<'u, 't> {
@@ -123,19 +135,66 @@ pub(crate) fn callees<'t>(clause: &Clause<'t>) -> Vec<&'t str> {
     calls.map(|pair| pair[0].text).collect()
 }
 
-/// An unsupported statement if one of the clauses calls a function that may not return; otherwise
+/// Whether a clause has a call such as `(*f)(x)` or `table[k](x)`.
+fn has_unnamed_callee(units: &[Unit<'_>], clause: &Clause<'_>) -> bool {
+    let all = &clause.tokens;
+    (2..all.len()).filter(|&open| ["(", "["].contains(&all[open].text)).any(|open| {
+        let Some(close) = tokens::closing(all, open) else { return false };
+        if all.get(close + 1).is_none_or(|next| next.text != "(") {
+            return false;
+        }
+        let is_no_callee = BEFORE_OPERAND.contains(&all[open - 1].text)
+            || all[close - 1].text == "*"
+            || starts_type(units, all[open + 1].text);
+        all[open].text == "[" || !is_no_callee
+    })
+}
+
+/// Whether the name of a type may begin with a word.
+fn starts_type(units: &[Unit<'_>], word: &str) -> bool {
+    let defines = |decl: &Decl<'_>| {
+        decl.storage == Storage::Typedef
+            && decl.items.iter().any(|item| item.0.name().is_some_and(|name| name.0 == word))
+    };
+    let has_typedef = |unit: &Unit<'_>| {
+        unit.ast.items.iter().any(|item| matches!(item, Item::Decl(decl) if defines(decl)))
+            || unit
+                .ast
+                .stmts
+                .iter()
+                .any(|(stmt, _)| matches!(stmt, Stmt::Decl(decl) if defines(decl)))
+    };
+    let mut functions = units.iter().flat_map(|unit| &unit.functions);
+    TYPE_KEYWORDS.split_whitespace().any(|keyword| keyword == word)
+        || units.iter().any(has_typedef)
+        || (word.starts_with("__") && functions.all(|function| function.name != word))
+}
+
+/// An unsupported statement if one of the clauses may run code that does not return; otherwise
 /// nothing. It must precede the clauses, since no execution may get past them.
 pub(crate) fn refusal_of_departure<'c, 't: 'c>(
     units: &[Unit<'_>],
     clauses: impl Iterator<Item = &'c Clause<'t>>,
 ) -> String {
-    let roots = Vec::from_iter(clauses.flat_map(callees));
+    let clauses = Vec::from_iter(clauses);
+    let roots = Vec::from_iter(clauses.iter().copied().flat_map(callees));
     let reach = Reach::of(units, &roots, None);
-    if reach.undefined.iter().any(|name| prototypes::may_not_return(units, name)) {
-        "__cpa_unsupported(\"clause that calls a function which may not return\");".into()
+    let mut words = clauses.iter().flat_map(|clause| clause.operand());
+    let mut exprs = reach.bodies.iter().flat_map(|body| body.region.exprs());
+    let what = if words.any(|token| ASSEMBLY.contains(&token.text))
+        || exprs.any(|expr| matches!(expr, Expr::Assembly(_)))
+    {
+        "clause that runs inline assembly"
+    } else if reach.has_unknown_callee(units)
+        || clauses.iter().any(|clause| has_unnamed_callee(units, clause))
+    {
+        "clause that may call a function other than by its name"
+    } else if reach.undefined.iter().any(|name| prototypes::may_not_return(units, name)) {
+        "clause that calls a function which may not return"
     } else {
-        String::new()
-    }
+        return String::new();
+    };
+    format!("__cpa_unsupported(\"{what}\");")
 }
 
 /// An unsupported statement if one of the clauses or a function that it calls may write or may not
@@ -155,8 +214,7 @@ pub(crate) fn refusal_of_effects<'c, 't: 'c>(
     }
     let roots = Vec::from_iter(clauses.into_iter().flat_map(callees));
     let reach = Reach::of(units, &roots, None);
-    let may_write = reach.has_unknown_callee(units)
-        || reach.bodies.iter().any(|body| body.region.assigns_outside())
+    let may_write = reach.bodies.iter().any(|body| body.region.assigns_outside())
         || reach.undefined.iter().any(|name| prototypes::may_write(units, name));
     if may_write {
         "__cpa_unsupported(\"clause that calls a function which may have side effects\");".into()
