@@ -492,6 +492,25 @@ fn check_unique(units: &[Unit<'_>], name: &str, is_enforced: bool) -> Result<(),
     Ok(())
 }
 
+/// Fails if the program uses a name that generated code may have.
+pub(crate) fn check_names(units: &[Unit<'_>], selection: &Selection) -> Result<(), LoadError> {
+    let all = selected(units, selection)?;
+    let stand_ins = BTreeSet::from_iter(all.iter().map(|(used, _)| stand_in(&used.function)));
+    // `<cpa.h>` calls this intrinsic.
+    let is_reserved = |name: &str| {
+        (name.starts_with("__cpa_") && name != "__cpa_unsupported") || stand_ins.contains(name)
+    };
+    for unit in units {
+        let clauses = unit.groups.iter().flat_map(|group| &group.clauses);
+        let mut words = unit.tokens.iter().chain(clauses.flat_map(|clause| &clause.tokens));
+        if let Some(token) = words.find(|token| is_reserved(token.text)) {
+            let construct = format!("the name '{}', which contracts reserve", token.text);
+            return Err(unit.locate(ParseError::new(token.start as u32, construct, "rename it")));
+        }
+    }
+    Ok(())
+}
+
 /// Enforces and replaces the selected functions.
 pub(crate) fn apply(
     units: &mut [Unit<'_>],

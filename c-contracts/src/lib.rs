@@ -159,6 +159,7 @@ pub fn apply(
         return Ok(notes);
     }
     let mut units = parse(&originals, &plain, groups, options)?;
+    functions::check_names(&units, selection)?;
     if selection.applies_loops {
         units.iter_mut().try_for_each(loops::apply)?;
     }
