@@ -12,6 +12,7 @@ use itertools::Itertools;
 use crate::clauses::{Clause, Group, Kind, LOOP_ENTRY, OBEYS, OLD, RESULT, contract_name};
 use crate::functions::stand_in;
 use crate::predicates::{may_use_is_fresh, variant};
+use crate::termination::bounded;
 use crate::tokens::{self, Tokens};
 use crate::unit::Unit;
 
@@ -108,7 +109,7 @@ impl<'u, 't> Conditions<'u, 't> {
                 Mode::Assert(function) => write!(text, "{marker}{function}({condition}, \"\");"),
             };
         }
-        text
+        if mode == Mode::Assume { text } else { bounded(self.unit, text) }
     }
 
     /// The declarations of the variables that the statements so far use.
@@ -157,7 +158,7 @@ impl<'u, 't> Conditions<'u, 't> {
                 self.number
             )
         };
-        self.saved.iter().enumerate().map(save).collect()
+        bounded(self.unit, self.saved.iter().enumerate().map(save).collect())
     }
 
     /// An expression without predicates.

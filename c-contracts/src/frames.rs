@@ -5,6 +5,7 @@ use c_syntax::error::ParseError;
 
 use crate::clauses::{Group, Kind, error};
 use crate::target_functions::Expansion;
+use crate::termination::bounded;
 use crate::tokens::{self, Tokens};
 use crate::unit::Unit;
 
@@ -212,18 +213,21 @@ impl Frame<'_, '_> {
 
     /// Declares the address and the size of each target. The address is null if it is not valid.
     pub(crate) fn evaluate(&self) -> String {
-        self.each(|Target { extent, condition, preparation, is_guess, .. }, [start, size], _| {
-            let (ty, address, bytes) = extent.parts();
-            let is_writable = format!("__CPROVER_w_ok({start}, {size})");
-            let validation = match is_guess {
-                true => format!("if (!{is_writable}) {start} = 0;"),
-                false => format!("__CPROVER_assert(!{start} || {is_writable}, \"\");"),
-            };
-            format!(
-                "{preparation} {ty} *{start} = 0; __CPROVER_size_t {size} = 0; \
+        let statements = self.each(
+            |Target { extent, condition, preparation, is_guess, .. }, [start, size], _| {
+                let (ty, address, bytes) = extent.parts();
+                let is_writable = format!("__CPROVER_w_ok({start}, {size})");
+                let validation = match is_guess {
+                    true => format!("if (!{is_writable}) {start} = 0;"),
+                    false => format!("__CPROVER_assert(!{start} || {is_writable}, \"\");"),
+                };
+                format!(
+                    "{preparation} {ty} *{start} = 0; __CPROVER_size_t {size} = 0; \
                  if ({condition}) {{ {start} = {address}; {size} = {bytes}; {validation} }}"
-            )
-        })
+                )
+            },
+        );
+        bounded(self.unit, statements)
     }
 
     /// Starts to check all writes against the targets.

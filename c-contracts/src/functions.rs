@@ -432,7 +432,10 @@ pub(crate) fn enforceable(units: &[Unit<'_>]) -> Result<Vec<String>, LoadError> 
 }
 
 /// The selected functions, each with whether it is enforced.
-fn selected(units: &[Unit<'_>], selection: &Selection) -> Result<Vec<(Use, bool)>, LoadError> {
+pub(crate) fn selected(
+    units: &[Unit<'_>],
+    selection: &Selection,
+) -> Result<Vec<(Use, bool)>, LoadError> {
     let enforced = selection.enforced.iter().map(|used| (used.clone(), true));
     let mut all =
         Vec::from_iter(enforced.chain(selection.replaced.iter().map(|used| (used.clone(), false))));

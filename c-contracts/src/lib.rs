@@ -27,6 +27,7 @@
 //! | `predicates`, `target_functions` | functions of the program as pointer predicates and as targets |
 //! | `functions` | enforcing contracts, and replacing calls |
 //! | `reach`, `prototypes` | what a function and its callees may do; what one without a body may do |
+//! | `termination` | bounds on the loops and the recursion that checked clauses run |
 //! | `loops`, `inference` | loop contracts; the variables and objects that a loop writes |
 
 mod assignments;
@@ -41,6 +42,7 @@ mod predicates;
 mod prototypes;
 mod reach;
 mod target_functions;
+mod termination;
 mod tokens;
 mod unit;
 
@@ -158,17 +160,38 @@ pub fn apply(
         sources.iter_mut().zip(plain).for_each(|(source, text)| source.text = text);
         return Ok(notes);
     }
-    let mut units = parse(&originals, &plain, groups, options)?;
+    let units = parse(&originals, &plain, groups, options)?;
     functions::check_names(&units, selection)?;
+    options.line_markers = true;
+    let texts = match termination::count_steps(&units, selection)? {
+        None => transform(units, selection, options, &mut notes)?,
+        Some(counting) => {
+            let (plain, groups) = separate(&counting, options)?;
+            let mut units = parse(&counting, &plain, groups, options)?;
+            for unit in &mut units {
+                unit.counts_steps = true;
+            }
+            transform(units, selection, options, &mut notes)?
+        }
+    };
+    sources.iter_mut().zip(texts).for_each(|(source, text)| source.text = text);
+    Ok(notes)
+}
+
+/// The texts of the units after the selected contracts have been applied.
+fn transform(
+    mut units: Vec<Unit<'_>>,
+    selection: &Selection,
+    options: &mut Options,
+    notes: &mut Vec<String>,
+) -> Result<Vec<String>, LoadError> {
     if selection.applies_loops {
         units.iter_mut().try_for_each(loops::apply)?;
     }
-    functions::apply(&mut units, selection, options, &mut notes)?;
+    functions::apply(&mut units, selection, options, notes)?;
     options.frame_slots = units.iter().filter_map(|unit| unit.frame_slots).max();
     options.has_inferred_frames = units.iter().any(|unit| unit.has_inferred_frames);
     options.faults.extend(options.frame_slots.map(|_| cfa::Fault::OutsideFrame));
-    options.line_markers = true;
     options.has_contracts = true;
-    sources.iter_mut().zip(units).for_each(|(source, unit)| source.text = unit.finish());
-    Ok(notes)
+    Ok(units.into_iter().map(Unit::finish).collect())
 }

@@ -12,6 +12,7 @@ use crate::frames::{self, Extent, Frame, Target};
 use crate::inference::Region;
 use crate::predicates::IS_FRESH;
 use crate::reach;
+use crate::termination::bounded;
 use crate::tokens;
 use crate::unit::Unit;
 
@@ -221,8 +222,11 @@ impl Variant {
                 .iter()
                 .map(|(old, new)| format!("__typeof__({new} + 0) {old};"))
                 .join(" "),
-            saves: terms.iter().map(|(old, new)| format!("{marker}{old} = {new};")).join(" "),
-            check: format!("{marker}__CPROVER_assert({is_less}, \"\");"),
+            saves: bounded(
+                unit,
+                terms.iter().map(|(old, new)| format!("{marker}{old} = {new};")).join(" "),
+            ),
+            check: bounded(unit, format!("{marker}__CPROVER_assert({is_less}, \"\");")),
         }
     }
 }

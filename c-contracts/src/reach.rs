@@ -26,8 +26,10 @@ const TYPE_KEYWORDS: &str =
 
 /// The body of a function.
 pub(crate) struct Body<'u, 't> {
-    name: &'t str,
+    pub(crate) name: &'t str,
     stmt: StmtRef,
+    /// The functions that it names.
+    pub(crate) named: Vec<String>,
     pub(crate) region: Region<'u, 't>,
 }
 
@@ -55,8 +57,9 @@ impl<'u, 't> Reach<'u, 't> {
             if found.is_empty() {
                 reach.undefined.insert(name);
             }
-            for body in found {
-                reach.scan(&body.region, &mut open);
+            for mut body in found {
+                reach.scan(&body.region, &mut body.named);
+                open.extend(body.named.iter().cloned());
                 reach.bodies.push(body);
             }
         }
@@ -69,20 +72,20 @@ impl<'u, 't> Reach<'u, 't> {
             || self.undefined.iter().any(|name| prototypes::may_run_other_code(units, name))
     }
 
-    /// Adds the functions that a body names to `open`.
-    fn scan(&mut self, region: &Region<'u, 't>, open: &mut Vec<String>) {
+    /// Adds the functions that a body names to `named`.
+    fn scan(&mut self, region: &Region<'u, 't>, named: &mut Vec<String>) {
         let unit = region.unit;
         for expr in region.exprs() {
             match *expr {
                 Expr::Ident(name) if unit.functions.iter().any(|it| it.name == name) => {
-                    open.push(name.to_owned());
+                    named.push(name.to_owned());
                 }
                 Expr::Call(callee, _) => match *unit.ast.expr(callee) {
                     Expr::Ident(name)
                         if region.is_at_file_scope(name, unit.ast.expr_range(callee))
                             && !declares_variable(unit, name) =>
                     {
-                        open.push(name.to_owned());
+                        named.push(name.to_owned());
                     }
                     _ => self.has_indirect_call = true,
                 },
@@ -102,6 +105,7 @@ fn bodies<'u, 't>(units: &'u [Unit<'t>], name: &str) -> Vec<Body<'u, 't>> {
                 found.push(Body {
                     name: function.name,
                     stmt: *body,
+                    named: Vec::new(),
                     region: Region { unit, range },
                 });
             }

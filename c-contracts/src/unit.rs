@@ -40,6 +40,12 @@ fn function_names<'t>(ast: &Ast<'t>) -> Vec<FunctionName<'t>> {
     names
 }
 
+/// Text for an offset of a source.
+pub(crate) struct Insertion {
+    pub(crate) offset: usize,
+    pub(crate) text: String,
+}
+
 pub(crate) struct Unit<'t> {
     source: &'t Source,
     line_markers: bool,
@@ -60,6 +66,8 @@ pub(crate) struct Unit<'t> {
     pub(crate) frame_slots: Option<usize>,
     /// Whether a loop has a contract without `assigns`.
     pub(crate) has_inferred_frames: bool,
+    /// Whether the code that clauses run counts its steps.
+    pub(crate) counts_steps: bool,
 }
 
 impl<'t> Unit<'t> {
@@ -85,6 +93,7 @@ impl<'t> Unit<'t> {
             appendix: String::new(),
             frame_slots: None,
             has_inferred_frames: false,
+            counts_steps: false,
         })
     }
 
@@ -128,6 +137,20 @@ impl<'t> Unit<'t> {
 
     pub(crate) fn insert(&mut self, offset: usize, text: &str) {
         self.replace(offset..offset, text);
+    }
+
+    /// The source, with its contracts and with more text. Line markers keep its locations.
+    pub(crate) fn source_with(&self, mut insertions: Vec<Insertion>) -> Source {
+        insertions.sort_by_key(|insertion| insertion.offset);
+        let (mut text, mut done) = (String::new(), 0);
+        for insertion in insertions {
+            text += &self.source.text[done..insertion.offset];
+            text += &insertion.text;
+            text += &self.marker(insertion.offset);
+            done = insertion.offset;
+        }
+        text += &self.source.text[done..];
+        Source { name: self.source.name.clone(), text }
     }
 
     /// The edited text.

@@ -19,6 +19,8 @@
 //! | `frame_infer(n)` | adds to a counter; while that is not 0, a write outside the frame is unsupported |
 //! | `frame_may_write(k, p, n)`, `frame_may_free(k, p)` | sets a slot of the frame |
 //! | `may_call("f")`, `may_call_any()` | unsupported if that call could continue in an exit or signal handler, or at a `setjmp` |
+//! | `clause_depth(n)`, `is_in_clause()` | adds to the number of clauses that are being checked; whether there is one |
+//! | `step()`, `step(i)` | counts a step of a checked clause; one of a loop whose counter is `i` |
 //! | `has_exit_handlers()` | whether code may run after `main` has returned |
 //! | `assume(c)`, `require(c)` | an assumption; one that is a precondition. Both are in `restrictions` |
 //! | `assume_contract("f", "c")`, `unsupported("what")`, `stop()` | an assumption; an unsupported edge; no successor |
@@ -48,6 +50,9 @@ const FIRST_LOOP: i128 = 2;
 
 /// Objects with more scalar parts are havocked and saved by a copy.
 const MAX_PARTS: usize = 32;
+
+/// The most steps that the evaluation of checked clauses may take.
+const MAX_STEPS: i128 = 10_000;
 
 /// The functions of the C library that may run exit handlers.
 const EXITS: [&str; 10] = [
@@ -83,6 +88,14 @@ const SIGNALS: [&str; 14] = [
 
 /// The variables in which each `frame_push` has saved the frame before.
 pub(super) type SavedFrames = FxHashMap<(FuncId, i128), Vec<VarId>>;
+
+/// The ghost variables that bound the evaluation of checked clauses.
+struct ClauseState {
+    /// The number of clauses that are being checked; a function of one may check another.
+    depth: VarId,
+    /// The steps since the outermost one began.
+    steps: VarId,
+}
 
 /// A loop with a contract whose text is being lowered.
 pub(super) struct OpenLoop {
@@ -203,6 +216,15 @@ impl<'a> Lower<'a> {
                     self.refuse_replaced_signal(range);
                 }
             }
+            ("clause_depth", &[change]) => {
+                let change = self.word(change, range);
+                self.change_clause_depth(change, range);
+            }
+            ("is_in_clause", []) => {
+                let depth = self.clause_state(range).depth;
+                return Some(self.read(depth, &Type::Int(word)));
+            }
+            ("step", counter) => self.count_step(counter.first().copied(), range),
             ("has_exit_handlers", []) => {
                 let has_any = self.has_exit_handlers();
                 return Some(self.constant(has_any.into(), Type::int(self.machine)));
@@ -228,6 +250,47 @@ impl<'a> Lower<'a> {
             _ => return None,
         }
         Some(Val::Void)
+    }
+
+    fn clause_state(&mut self, range: Range) -> ClauseState {
+        let vars = self.state_of("(clause)", vec![self.machine.size_type(); 2], range);
+        ClauseState { depth: vars[0], steps: vars[1] }
+    }
+
+    fn change_clause_depth(&mut self, change: ExprId, range: Range) {
+        let (state, word) = (self.clause_state(range), self.machine.size_type());
+        let (depth, zero) = (self.exprs.var(state.depth, word), self.exprs.constant(word, 0));
+        let value = self.exprs.binary(BinOp::Add, depth, change);
+        self.emit(Op::Assign { var: state.depth, value }, range);
+        let has_ended = self.exprs.not(depth);
+        self.when(has_ended, range, |lower| {
+            lower.emit(Op::Assign { var: state.steps, value: zero }, range);
+        });
+    }
+
+    /// Counts a step if a clause is being checked. An integer that is incremented or decremented
+    /// forever is -1 again and again, so only those iterations of its loop count.
+    fn count_step(&mut self, counter: Option<ExprRef>, range: Range) {
+        let (state, word) = (self.clause_state(range), self.machine.size_type());
+        let mut counts = self.exprs.var(state.depth, word);
+        if let Some(counter) = counter
+            && matches!(self.type_of(counter), Type::Int(_))
+        {
+            let value = self.value(counter);
+            let value = self.integer(value, range).0;
+            let ty = self.exprs.ty(value);
+            let minus_one = self.exprs.constant(ty, -1);
+            let is_minus_one = self.exprs.cmp(CmpOp::Eq, value, minus_one);
+            counts = self.exprs.and(counts, is_minus_one);
+        }
+        let steps = self.exprs.var(state.steps, word);
+        let [one, most] = [1, MAX_STEPS].map(|number| self.exprs.constant(word, number));
+        let is_exhausted = self.exprs.cmp(CmpOp::Eq, steps, most);
+        let value = self.exprs.binary(BinOp::Add, steps, one);
+        self.when(counts, range, |lower| {
+            lower.unsupported_if(is_exhausted, "checked clause that may not terminate", range);
+            lower.emit(Op::Assign { var: state.steps, value }, range);
+        });
     }
 
     /// No contract describes the state in which a call runs the exit handlers.
