@@ -186,7 +186,9 @@ fn transform(
     notes: &mut Vec<String>,
 ) -> Result<Vec<String>, LoadError> {
     if selection.applies_loops {
-        units.iter_mut().try_for_each(loops::apply)?;
+        for index in 0..units.len() {
+            loops::apply(&mut units, index)?;
+        }
     }
     functions::apply(&mut units, selection, options, notes)?;
     options.frame_slots = units.iter().filter_map(|unit| unit.frame_slots).max();

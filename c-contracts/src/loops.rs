@@ -49,18 +49,22 @@ struct Code {
     slots: usize,
 }
 
-/// Applies all loop contracts of a unit.
-pub(crate) fn apply(unit: &mut Unit<'_>) -> Result<(), LoadError> {
-    let groups = Vec::from_iter(unit.groups.iter().filter(|group| group.is_in_function).cloned());
+/// Applies all loop contracts of the unit with an index.
+pub(crate) fn apply(units: &mut [Unit<'_>], index: usize) -> Result<(), LoadError> {
+    let unit = &units[index];
+    let groups = unit.groups.iter().filter(|group| group.is_in_function);
+    let mut has_inferred_frames = false;
     let mut loops = Vec::new();
     // The numbers 0 and 1 are those of function contracts.
-    for (number, group) in (2..).zip(&groups) {
+    for (number, group) in (2..).zip(groups) {
         let Some(found) = find(unit, group).map_err(|error| unit.locate(error))? else { continue };
-        let code = code(unit, group, &found, number).map_err(|error| unit.locate(error))?;
-        unit.frame_slots = unit.frame_slots.max(Some(code.slots));
-        unit.has_inferred_frames |= group.of(Kind::Assigns).next().is_none();
+        let code = code(units, unit, group, &found, number).map_err(|error| unit.locate(error))?;
+        has_inferred_frames |= group.of(Kind::Assigns).next().is_none();
         loops.push((found, code));
     }
+    let unit = &mut units[index];
+    unit.frame_slots = unit.frame_slots.max(loops.iter().map(|(_, code)| code.slots).max());
+    unit.has_inferred_frames |= has_inferred_frames;
     // What closes a statement precedes what opens the next one, and inner loops close first.
     let jumps = jumps(unit, &loops).map_err(|error| unit.locate(error))?;
     jumps.iter().for_each(|(range, _)| unit.insert(range.1 as usize, "}"));
@@ -118,6 +122,7 @@ fn pure_condition(unit: &Unit<'_>, found: &Loop) -> Option<String> {
 }
 
 fn code<'t>(
+    units: &[Unit<'t>],
     unit: &Unit<'t>,
     group: &Group<'t>,
     found: &Loop,
@@ -175,7 +180,7 @@ fn code<'t>(
         setup: [
             format!("__cpa_loop_begin({});", locals.join(", ")),
             format!("_Bool {entered} = 0; {statics}"),
-            reach::refusal_of_effects(std::slice::from_ref(unit), group.clauses.iter()),
+            reach::refusal_of_effects(units, group.clauses.iter()),
             conditions.declarations(),
             conditions.saves(),
             variant.declarations,
