@@ -171,5 +171,6 @@ fn refusal(what: &str) -> String {
 
 /// A statement after the opening brace of a function.
 fn at_entry(function: &Region<'_, '_>, text: String) -> Insertion {
-    Insertion { offset: function.range.0 as usize + 1, text }
+    let brace = &function.unit.tokens[function.unit.token_at(function.range.0 as usize)];
+    Insertion { offset: tokens::end(brace), text }
 }
