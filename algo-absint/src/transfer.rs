@@ -332,6 +332,10 @@ impl<'c> Pass<'c> {
                     && !state.flags(&left).contains(Flags::NUMBER)
                     || state.have_same_object(&left, &right);
                 if !is_same {
+                    // The objects may still be the same. A havoc covers that case too.
+                    if !matches!(inner, Op::Havoc { .. }) {
+                        next.push(state.clone());
+                    }
                     return self.transfer(edge, inner, state, next);
                 }
             }

@@ -29,6 +29,7 @@
 //! | `regions` | assigns regions and removes dead stores |
 //! | `orders` | encodes unspecified evaluation orders |
 //! | `literals` | lets pointers into literals that may overlap compare equal |
+//! | `linker_symbols` | makes the uses of undefined objects unsupported that only a linker gives a meaning |
 //! | `nans` | makes the observed bits of NaNs nondeterministic |
 //! | `checks` | adds shadow state, and expands checks into branches. Abstract interpretation starts from the module before it |
 //! | `addresses` | places objects, and turns pointers into integers |
@@ -44,6 +45,7 @@ mod copies;
 mod firmware;
 mod havoc;
 mod lifetimes;
+mod linker_symbols;
 mod literals;
 mod long_jumps;
 mod nans;
@@ -54,7 +56,7 @@ mod regions;
 mod stubs;
 mod tail_recursion;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use cfa::objects::{Check, Query};
@@ -70,6 +72,7 @@ pub use callbacks::{Callbacks, OpaqueCall};
 pub use cfa_analysis::memory::Assumption;
 pub use firmware::Interrupts;
 pub use lifetimes::{Local, Scopes};
+pub use linker_symbols::describe_undefined;
 pub use literals::{Literal, OVERLAP_OF_LITERALS};
 pub use long_jumps::{JumpCall, LongJumps};
 pub use orders::{Operand, Sequencing, UNSPECIFIED_ORDER, Unsequenced, is_shared};
@@ -103,6 +106,8 @@ pub struct Annotations {
     pub argument_strings: Option<usize>,
     /// The objects that may share their storage.
     pub literals: BTreeMap<ObjectId, Literal>,
+    /// The objects that no file defines.
+    pub undefined: BTreeSet<ObjectId>,
     /// The calls of `setjmp` and `longjmp`.
     pub long_jumps: LongJumps,
     /// The scalar objects whose addresses the environment can certainly obtain.
@@ -261,6 +266,7 @@ fn flatten(
         regions::assume_arguments_exist(&mut module, vector);
     }
     literals::over_approximate(&mut module, &annotations.literals, &partition);
+    linker_symbols::confine(&mut module, &annotations.undefined, &partition, &valid);
     nans::havoc_observed_nans(&mut module, &partition.regions);
     let mut uninstrumented = module.clone();
     for (at, original) in block_ops {

@@ -217,7 +217,7 @@ impl<'a> Lower<'a> {
             if let Binding::Place(Place::Memory(address), _) = binding
                 && let Some((object, _)) = self.exprs.as_address(address)
             {
-                self.memory.undefined.insert(object);
+                self.annotations.undefined.insert(object);
             }
         }
         self.bind(name, binding.clone(), Some(range.1));

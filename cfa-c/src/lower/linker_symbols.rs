@@ -4,9 +4,11 @@
 //! Such a symbol may be a variable of a file that was not given. It may also come from the linker: a
 //! number, or a place in or between other objects, whose declared type means nothing. A symbol that
 //! looks like the latter is not modelled. Any other is assumed to be an object of its own, except in
-//! the operations that tell the difference.
+//! the operations that tell the difference. Those on constant addresses are found here, before they
+//! are folded; a pass finds the others.
 
 use cfa::{ExprId, HavocOrigin, ObjectId, UndefinedFunctions};
+use cfa_passes::describe_undefined;
 
 use crate::ast::Range;
 use crate::symbols::SymbolKey;
@@ -32,7 +34,7 @@ impl<'a> Lower<'a> {
             && !c_libc::names::GLOBALS.iter().any(|(name, _)| *name == key.name)
     }
 
-    /// The place of an undefined object whose name, type or use is that of a linker's symbol.
+    /// The place of an undefined object whose name or type is that of a linker's symbol.
     pub(super) fn linker_symbol(&self, key: SymbolKey<'a>, ty: &Type) -> Option<Place> {
         let name = key.name;
         let is_provided = PROVIDED.contains(&name.trim_start_matches('_'))
@@ -42,18 +44,15 @@ impl<'a> Lower<'a> {
         let is_address = match ty {
             Type::Record(_) | Type::Array(_, None) | Type::Bool | Type::Float(..) => false,
             Type::Array(_, Some(length)) => is_reserved || *length <= 1,
-            _ => {
-                self.preanalysis.is_symbol_taken(key)
-                    && (is_reserved || !self.preanalysis.is_symbol_named(key))
-            }
+            _ => is_reserved && self.preanalysis.is_symbol_taken(key),
         };
-        (is_provided || is_address).then(|| Place::Unmodelled(description(name).into()))
+        (is_provided || is_address).then(|| Place::Unmodelled(describe_undefined(name).into()))
     }
 
     /// The undefined object that a constant pointer points to.
     fn undefined_object(&self, pointer: ExprId) -> Option<ObjectId> {
         let (object, _) = self.exprs.as_address(pointer)?;
-        self.memory.undefined.contains(&object).then_some(object)
+        self.annotations.undefined.contains(&object).then_some(object)
     }
 
     /// A pointer as an integer. The address of an undefined object may be any number.
@@ -61,7 +60,8 @@ impl<'a> Lower<'a> {
         let Some(object) = self.undefined_object(pointer) else {
             return self.exprs.expose(pointer);
         };
-        let what = format!("address of {}", description(&self.memory.objects[object.index()].name));
+        let what =
+            format!("address of {}", describe_undefined(&self.memory.objects[object.index()].name));
         let origin = HavocOrigin::Unmodelled { what: what.into() };
         self.any_integer(origin, self.machine.size_type(), range)
     }
@@ -76,7 +76,7 @@ impl<'a> Lower<'a> {
         if let Some(object) = undefined
             && one != other
         {
-            let symbol = description(&self.memory.objects[object.index()].name);
+            let symbol = describe_undefined(&self.memory.objects[object.index()].name);
             self.unsupported(format!("the position of {symbol}"), range);
         }
     }
@@ -88,11 +88,10 @@ impl<'a> Lower<'a> {
             && let object = &self.memory.objects[object.index()]
             && !u64::try_from(offset).is_ok_and(|offset| offset <= object.size)
         {
-            self.unsupported(format!("the memory around {}", description(&object.name)), range);
+            self.unsupported(
+                format!("the memory around {}", describe_undefined(&object.name)),
+                range,
+            );
         }
     }
-}
-
-fn description(name: &str) -> String {
-    format!("'{name}', which no file defines and the linker may place anywhere")
 }

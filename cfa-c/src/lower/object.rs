@@ -50,8 +50,6 @@ pub(super) struct Memory {
     pub(super) alignments: FxHashMap<usize, u64>,
     pub(super) standard_streams: Vec<ObjectId>,
     pub(super) stream_allocator: Option<FuncId>,
-    /// The objects that the program only declares.
-    pub(super) undefined: FxHashSet<ObjectId>,
     /// Where the objects would end if they were placed densely.
     end: Option<u64>,
     functions: FxHashMap<FuncId, ExprId>,

@@ -1,0 +1,288 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Uses of undefined objects that have a meaning only if the linker defines them.
+//!
+//! An object that no file defines is a variable of another file, or a place that the linker names,
+//! such as an end of a table. It is modelled as the former. An execution that leaves what C defines
+//! for a variable, in a way that is usual for such a place, reaches an unsupported edge.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use cfa::objects::{Check, Query};
+use cfa::{
+    BinOp, CmpOp, ExprId, ExprKind, Module, NodeId, ObjectId, ObjectOp, Op, PointerExpr, Scope,
+    VarId,
+};
+use cfa_analysis::memory::{Offset, Partition, Pointer, Provenance};
+use rustc_hash::FxHashSet;
+
+use crate::builder::Builder;
+
+/// The size in bytes up to which an object is taken for a scalar.
+const SCALAR_BYTES: u64 = 8;
+
+/// An undefined object, as a message names it.
+pub fn describe_undefined(name: &str) -> String {
+    format!("'{name}', which no file defines and the linker may place anywhere")
+}
+
+/// What is done with a pointer.
+#[derive(Clone, Copy)]
+enum Use {
+    /// So many bytes are accessed. That is unsupported outside of the object.
+    Access { bytes: ExprId },
+    /// It is ordered with, or subtracted from, a pointer. That is unsupported for two objects.
+    Relation { other: ExprId },
+    /// It is tested for equality. That is unsupported if it has left its object, and the other
+    /// pointer has another.
+    Equality { other: ExprId },
+    /// It is converted to an integer.
+    Conversion,
+}
+
+/// A use that may be unsupported.
+struct Suspect {
+    pointer: ExprId,
+    usage: Use,
+    /// The undefined objects for which it may be.
+    objects: Vec<ObjectId>,
+}
+
+/// Inserts the unsupported edges. The accesses on `valid` edges need none.
+pub(crate) fn confine(
+    module: &mut Module,
+    undefined: &BTreeSet<ObjectId>,
+    partition: &Partition,
+    valid: &FxHashSet<usize>,
+) {
+    if undefined.is_empty() {
+        return;
+    }
+    let edges = module.reachable_edges();
+    let startup = FxHashSet::from_iter(module.startup_edges());
+    let provenance = Provenance::new(module, partition.regions.len(), &edges, &startup);
+    let finder = Finder::new(module, provenance, undefined);
+    // The two edges of a branch have the same condition.
+    let mut suspects = BTreeMap::<NodeId, Vec<Suspect>>::new();
+    for at in edges {
+        if !(startup.contains(&at) || valid.contains(&at) || partition.same_object.contains(&at)) {
+            let cfa::Edge { src, op, .. } = module.graph.edges[at].clone();
+            suspects.entry(src).or_insert_with(|| finder.suspects(module, &op));
+        }
+    }
+    suspects.retain(|_, found| !found.is_empty());
+    let leaving = module.graph.leaving();
+    for (node, found) in suspects {
+        let edges = leaving.of(node.index());
+        let span = module.graph.edges[edges[0] as usize].span;
+        let mut code = Builder::new(module, node, span);
+        for suspect in &found {
+            code.refuse(suspect);
+        }
+        let end = code.current;
+        for &at in edges {
+            module.graph.edges[at as usize].src = end;
+        }
+    }
+}
+
+/// Finds the suspect uses by the points-to sets.
+struct Finder<'u> {
+    provenance: Provenance,
+    undefined: &'u BTreeSet<ObjectId>,
+    /// Those that may mark a place in memory: scalars, and the objects that a pointer steps over as
+    /// over an element of an array. An index beyond any other is an error of the program.
+    markers: BTreeSet<ObjectId>,
+}
+
+impl<'u> Finder<'u> {
+    fn new(module: &Module, provenance: Provenance, undefined: &'u BTreeSet<ObjectId>) -> Self {
+        let size = |object: &ObjectId| module.objects[object.index()].size;
+        let scalars = undefined.iter().copied().filter(|object| size(object) <= SCALAR_BYTES);
+        let mut finder = Self { provenance, undefined, markers: scalars.collect() };
+        let signed = cfa::IntTy { signed: true, ..module.machine.size_type() };
+        for id in module.exprs.ids() {
+            if let ExprKind::Pointer(PointerExpr::Offset { base, index, scale }) =
+                module.exprs.get(id).kind
+            {
+                let count = module.exprs.as_const(index).map_or(1, |count| signed.wrap(count));
+                let step = (count * i128::from(scale)).abs();
+                let mut objects = finder.targets(&finder.provenance.value(module, base));
+                objects.retain(|object| step >= i128::from(size(object)));
+                finder.markers.extend(objects);
+            }
+        }
+        finder
+    }
+
+    /// The undefined objects that a pointer may have.
+    fn targets(&self, pointer: &Pointer) -> Vec<ObjectId> {
+        let declared =
+            pointer.objects().filter_map(|object| self.provenance.objects[object].declared);
+        declared.filter(|object| self.undefined.contains(object)).collect()
+    }
+
+    fn suspects(&self, module: &mut Module, op: &Op) -> Vec<Suspect> {
+        let mut found = Vec::new();
+        for (pointer, usage) in uses(module, op) {
+            let value = self.provenance.value(module, pointer);
+            let mut objects = self.targets(&value);
+            objects.retain(|&object| self.may_be_unsupported(module, &value, usage, object));
+            if !objects.is_empty() {
+                found.push(Suspect { pointer, usage, objects });
+            }
+        }
+        found
+    }
+
+    fn may_be_unsupported(
+        &self,
+        module: &Module,
+        pointer: &Pointer,
+        usage: Use,
+        object: ObjectId,
+    ) -> bool {
+        let (size, is_marker) =
+            (module.objects[object.index()].size, self.markers.contains(&object));
+        // Whether some bytes lie within the object, if that is evident.
+        let fits = |bytes: i128| match pointer.offset {
+            Offset::Constant(offset) => Some(offset >= 0 && offset + bytes <= i128::from(size)),
+            Offset::Bottom | Offset::Top => None,
+        };
+        let own = Provenance::declared(object);
+        match usage {
+            Use::Access { bytes } => {
+                module.exprs.as_const(bytes).and_then(fits).map_or(is_marker, |fits| !fits)
+            }
+            Use::Relation { other } => {
+                self.provenance.value(module, other).objects().any(|target| target != own)
+            }
+            Use::Equality { other } => {
+                let other = self.provenance.value(module, other);
+                fits(1) != Some(true)
+                    && other.objects().any(|target| target != own)
+                    && (is_marker || !other.targets.contains(own))
+            }
+            Use::Conversion => size <= SCALAR_BYTES,
+        }
+    }
+}
+
+/// The values that an operation may use as pointers.
+fn uses(module: &mut Module, op: &Op) -> Vec<(ExprId, Use)> {
+    let mut found = Vec::new();
+    match (op, op.as_object()) {
+        (&Op::Load { var, addr, .. }, _) => {
+            let bytes = module.word((module.vars[var.index()].ty.bits / 8).into());
+            found.push((addr, Use::Access { bytes }));
+        }
+        (&Op::Store { addr, value, .. }, _) => {
+            let bytes = module.word((module.exprs.ty(value).bits / 8).into());
+            found.push((addr, Use::Access { bytes }));
+        }
+        (_, Some(&ObjectOp::Check(Check::Access { pointer, bytes, .. }))) => {
+            found.push((pointer, Use::Access { bytes }));
+        }
+        (_, Some(&ObjectOp::Check(Check::SameObject([left, right])))) => {
+            found.push((left, Use::Relation { other: right }));
+            found.push((right, Use::Relation { other: left }));
+        }
+        _ => {}
+    }
+    let (mut open, mut seen) = (op.operands(), FxHashSet::default());
+    while let Some(id) = open.pop() {
+        if !seen.insert(id) {
+            continue;
+        }
+        match module.exprs.get(id).kind {
+            ExprKind::Cmp(CmpOp::Eq | CmpOp::Ne, left, right)
+                if module.exprs.ty(left).bits == module.machine.pointer_bits =>
+            {
+                found.push((left, Use::Equality { other: right }));
+                found.push((right, Use::Equality { other: left }));
+            }
+            ExprKind::Pointer(PointerExpr::Expose(pointer)) => {
+                found.push((pointer, Use::Conversion));
+            }
+            _ => {}
+        }
+        open.extend(module.exprs.operands(id));
+    }
+    found
+}
+
+impl Builder<'_> {
+    /// Leads the executions in which a use is unsupported over an edge that says so.
+    fn refuse(&mut self, &Suspect { pointer, usage, ref objects }: &Suspect) {
+        let end = self.fresh();
+        let what = match usage {
+            Use::Access { bytes } => {
+                self.continue_if_outside(pointer, bytes, end);
+                "the memory around"
+            }
+            Use::Relation { other } => {
+                self.continue_if_unrelated([pointer, other], end);
+                "the position of"
+            }
+            Use::Equality { other } => {
+                let one = self.module.word(1);
+                self.continue_if_outside(pointer, one, end);
+                self.continue_if_unrelated([pointer, other], end);
+                "the position of"
+            }
+            Use::Conversion => "the address of",
+        };
+        for &object in objects {
+            let (next, start) = (self.fresh(), self.module.address(object));
+            // Abstract interpretation tells objects apart only by their sizes.
+            for query in [Query::Size, Query::Object] {
+                let [ours, theirs] = [pointer, start].map(|address| self.query(address, query));
+                let is_equal = self.module.exprs.cmp(CmpOp::Eq, ours, theirs);
+                self.branch(is_equal, next);
+            }
+            let symbol = describe_undefined(&self.module.objects[object.index()].name);
+            self.emit(Op::Unsupported { construct: format!("{what} {symbol}").into() });
+            self.flow_to(next);
+        }
+        self.flow_to(end);
+    }
+
+    fn ghost_word(&mut self) -> VarId {
+        let scope = Scope::Local(self.module.graph.func(self.current));
+        let word = self.module.machine.size_type();
+        self.module.ghost("symbol", word, scope)
+    }
+
+    fn as_word(&mut self, value: ExprId) -> ExprId {
+        let word = self.module.machine.size_type();
+        self.module.exprs.cast(value, word)
+    }
+
+    fn query(&mut self, pointer: ExprId, query: Query) -> ExprId {
+        let (var, pointer) = (self.ghost_word(), self.as_word(pointer));
+        self.emit(ObjectOp::Query { var, pointer, query }.into());
+        self.module.read(var)
+    }
+
+    /// Continues if some of the bytes at a pointer lie outside of its object.
+    fn continue_if_outside(&mut self, pointer: ExprId, bytes: ExprId, otherwise: NodeId) {
+        let [offset, size] = [Query::Offset, Query::Size].map(|query| self.query(pointer, query));
+        let bytes = self.as_word(bytes);
+        let exprs = &mut self.module.exprs;
+        let room = exprs.binary(BinOp::Sub, size, offset);
+        let is_beyond = exprs.cmp(CmpOp::Lt, size, offset);
+        let is_too_long = exprs.cmp(CmpOp::Lt, room, bytes);
+        let is_outside = exprs.or(is_beyond, is_too_long);
+        self.branch(is_outside, otherwise);
+    }
+
+    /// Continues if two pointers are not null and have different objects.
+    fn continue_if_unrelated(&mut self, pointers: [ExprId; 2], otherwise: NodeId) {
+        let pointers = pointers.map(|pointer| self.as_word(pointer));
+        let (var, zero, one) = (self.ghost_word(), self.module.word(0), self.module.word(1));
+        self.emit(Op::Assign { var, value: zero });
+        self.emit(ObjectOp::UnlessSameObject(pointers, Op::Assign { var, value: one }).into());
+        for cond in [self.module.read(var), pointers[0], pointers[1]] {
+            self.branch(cond, otherwise);
+        }
+    }
+}
