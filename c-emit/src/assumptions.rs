@@ -39,8 +39,6 @@ pub enum Assumption {
     DisabledCheck(cfa::Fault),
     /// The objects that no file defines do not come from the linker.
     UndefinedObjects,
-    /// The padding in the rest of a large object keeps or copies its bytes.
-    DistantPadding,
     /// The named weak symbol is null.
     UndefinedWeak(String),
     /// Calls of the named function ignore its inline definition.
@@ -131,10 +129,6 @@ impl fmt::Display for Assumption {
             Self::UndefinedObjects => f.write_str(
                 "a variable that no file defines is an object of its own with the declared type, \
                  and no symbol of the linker",
-            ),
-            Self::DistantPadding => f.write_str(
-                "nothing depends on the padding of a large array of structures that is copied or \
-                 initialised as a whole",
             ),
             Self::UndefinedWeak(name) => {
                 write!(f, "no library defines the weak symbol '{name}', so its address is null")

@@ -19,43 +19,71 @@ use crate::types::Type;
 /// The bytes of a `long double` in the x87 format that hold its value.
 const EXTENDED_BYTES: u64 = 10;
 
-/// The first `limit` ranges of the bytes of a type that are no part of any value, in ascending order.
-/// A union has none, since its bytes may belong to any member.
-pub fn gaps(ty: &Type, records: &[Record], machine: MachineModel, limit: usize) -> Vec<Range<u64>> {
+/// Where a type that is no array may have padding.
+pub enum Part {
+    /// These bytes are padding.
+    Gap(Range<u64>),
+    /// A member may have padding of its own.
+    Member {
+        /// Its offset in bytes.
+        offset: u64,
+        /// Its type.
+        ty: Type,
+    },
+}
+
+/// The parts of a type in ascending order; none for an array. A union has none either, since its
+/// bytes may belong to any member.
+pub fn parts(ty: &Type, records: &[Record], machine: MachineModel) -> Vec<Part> {
     let size_of = |ty: &Type| size_align(ty, records, machine).map_or(0, |(size, _)| size);
-    let shifted = |gap: &Range<u64>, by: u64| gap.start + by..gap.end + by;
     let mut found = Vec::new();
     match ty {
-        Type::Float(size, _) if ty.is_multiword() => found.push(EXTENDED_BYTES..*size),
-        Type::Array(element, Some(length)) => {
-            let (inner, size) = (gaps(element, records, machine, limit), size_of(element));
-            if !inner.is_empty() {
-                let of_element = |index| inner.iter().map(move |gap| shifted(gap, index * size));
-                found.extend((0..*length).flat_map(of_element).take(limit));
-            }
-        }
+        Type::Float(size, _) if ty.is_multiword() => found.push(Part::Gap(EXTENDED_BYTES..*size)),
         Type::Record(index) if !records[*index].union && records[*index].layout.is_some() => {
             let mut end = 0;
             for member in records[*index].members.iter().flatten() {
                 let start = member.bit / 8;
-                found.push(end..start);
+                found.push(Part::Gap(end..start));
                 end = match (member.width, &member.ty) {
                     (Some(width), _) => (member.bit + u64::from(width)).div_ceil(8),
                     // Its elements may lie in the trailing padding.
                     (None, Type::Array(_, None | Some(0))) => size_of(ty),
                     (None, own) => {
-                        let inner = gaps(own, records, machine, limit);
-                        found.extend(inner.iter().map(|gap| shifted(gap, start)));
+                        found.push(Part::Member { offset: start, ty: own.clone() });
                         start + size_of(own)
                     }
                 }
                 .max(end);
             }
-            found.push(end..size_of(ty));
+            found.push(Part::Gap(end..size_of(ty)));
         }
         _ => {}
     }
-    found.retain(|gap| !gap.is_empty());
+    found.retain(|part| !matches!(part, Part::Gap(gap) if gap.is_empty()));
+    found
+}
+
+/// The first `limit` ranges of the bytes of a type that are no part of any value, in ascending order.
+pub fn gaps(ty: &Type, records: &[Record], machine: MachineModel, limit: usize) -> Vec<Range<u64>> {
+    let shifted = |gap: &Range<u64>, by: u64| gap.start + by..gap.end + by;
+    let mut found = Vec::new();
+    if let Type::Array(element, Some(length)) = ty {
+        let inner = gaps(element, records, machine, limit);
+        let size = size_align(element, records, machine).map_or(0, |(size, _)| size);
+        if !inner.is_empty() {
+            let of_element = |index| inner.iter().map(move |gap| shifted(gap, index * size));
+            found.extend((0..*length).flat_map(of_element).take(limit));
+        }
+    }
+    for part in parts(ty, records, machine) {
+        match part {
+            Part::Gap(gap) => found.push(gap),
+            Part::Member { offset, ty } => {
+                let inner = gaps(&ty, records, machine, limit);
+                found.extend(inner.iter().map(|gap| shifted(gap, offset)));
+            }
+        }
+    }
     found.truncate(limit);
     found
 }

@@ -3,7 +3,7 @@
 
 use c_sema::padding;
 use cfa::objects::CopyShape;
-use cfa::{ExprId, HavocOrigin, IntTy, ObjectOp, Op, RegionId, Scope};
+use cfa::{BinOp, CmpOp, ExprId, HavocOrigin, IntTy, ObjectOp, Op, RegionId, Scope};
 
 use crate::ast::Range;
 use crate::layout::{Leaf, leaves, size_align, split};
@@ -11,10 +11,9 @@ use crate::types::Type;
 
 use super::Lower;
 
-use super::assumptions::Assumption;
 use super::lvalue::{Lvalue, PARTS, Place};
 
-/// The most ranges of padding in one object that get unspecified values.
+/// The most ranges of padding in one object that are listed. Loops cover those of a larger one.
 const MAX_GAPS: usize = 1024;
 
 /// Whether a part of an object includes some of the given bytes.
@@ -44,21 +43,61 @@ impl Lower<'_> {
         }
         let gaps = padding::gaps(ty, &self.records, self.machine, MAX_GAPS);
         if gaps.len() == MAX_GAPS {
-            self.rely_on(Assumption::DistantPadding, range);
+            return self.havoc_padding_in_loops(address, ty, range);
         }
-        for mut gap in gaps {
-            while !gap.is_empty() {
-                let fits = |bytes: &u64| gap.start % bytes == 0 && gap.start + bytes <= gap.end;
-                let bytes = [8, 4, 2].into_iter().find(fits).unwrap_or(1);
-                let ty = IntTy { bits: 8 * bytes as u32, signed: false };
-                let name = format!("{}::(padding)", self.cx.name);
-                let var = self.new_var(&name, ty, Scope::Local(self.cx.func), true);
-                let (addr, value) =
-                    (self.exprs.displace(address, gap.start.into()), self.exprs.var(var, ty));
-                self.emit_unchecked(Op::Havoc { var, origin: HavocOrigin::Padding }, range);
-                self.emit_unchecked(Op::Store { addr, value, region: RegionId::SHARED }, range);
-                gap.start += bytes;
+        for gap in gaps {
+            self.havoc_gap(address, gap, range);
+        }
+    }
+
+    /// [`Lower::havoc_padding`] with a loop for each array.
+    fn havoc_padding_in_loops(&mut self, address: ExprId, ty: &Type, range: Range) {
+        if let Type::Array(element, Some(length)) = ty
+            && !padding::gaps(ty, &self.records, self.machine, 1).is_empty()
+            && let Some((size, _)) = size_align(element, &self.records, self.machine)
+        {
+            let word = self.machine.size_type();
+            let [zero, one, length] =
+                [0, 1, *length].map(|value| self.exprs.constant(word, value.into()));
+            let var = self.temporary(word);
+            let index = self.exprs.var(var, word);
+            let (head, body, after) = (self.fresh(), self.fresh(), self.fresh());
+            self.emit_unchecked(Op::Assign { var, value: zero }, range);
+            self.flow_to(head, range);
+            let has_more = self.exprs.cmp(CmpOp::Lt, index, length);
+            self.assume(has_more, body, after, range);
+            self.cur = body;
+            let start = self.exprs.offset(address, index, size as i64);
+            self.havoc_padding_in_loops(start, element, range);
+            let value = self.exprs.binary(BinOp::Add, index, one);
+            self.emit_unchecked(Op::Assign { var, value }, range);
+            self.flow_to(head, range);
+            self.cur = after;
+        }
+        for part in padding::parts(ty, &self.records, self.machine) {
+            match part {
+                padding::Part::Gap(gap) => self.havoc_gap(address, gap, range),
+                padding::Part::Member { offset, ty } => {
+                    let start = self.exprs.displace(address, offset.into());
+                    self.havoc_padding_in_loops(start, &ty, range);
+                }
             }
+        }
+    }
+
+    /// Stores any bytes in a range of the object at an address.
+    fn havoc_gap(&mut self, address: ExprId, mut gap: std::ops::Range<u64>, range: Range) {
+        while !gap.is_empty() {
+            let fits = |bytes: &u64| gap.start % bytes == 0 && gap.start + bytes <= gap.end;
+            let bytes = [8, 4, 2].into_iter().find(fits).unwrap_or(1);
+            let ty = IntTy { bits: 8 * bytes as u32, signed: false };
+            let name = format!("{}::(padding)", self.cx.name);
+            let var = self.new_var(&name, ty, Scope::Local(self.cx.func), true);
+            let (addr, value) =
+                (self.exprs.displace(address, gap.start.into()), self.exprs.var(var, ty));
+            self.emit_unchecked(Op::Havoc { var, origin: HavocOrigin::Padding }, range);
+            self.emit_unchecked(Op::Store { addr, value, region: RegionId::SHARED }, range);
+            gap.start += bytes;
         }
     }
 
