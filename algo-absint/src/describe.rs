@@ -67,11 +67,24 @@ impl Description<'_, '_> {
             let Name { text, pointer } = &self.names[var];
             match (value.base, value.as_constant()) {
                 (Base::None, Some(0)) if *pointer => format!("{text} is null"),
+                (Base::None, _) if *pointer => format!("{text} {}", self.address(value)),
                 (Base::None, _) => format!("{text} {}", self.hull(&self.state.hull(value))),
                 _ => format!("{text} {}", self.value(value)),
             }
         };
         self.values.iter().map(line).collect()
+    }
+
+    /// A pointer of which only the address is known.
+    fn address(&self, value: &Value) -> String {
+        let range = self.state.hull(value).range;
+        match range.as_constant() {
+            Some(address) => format!("is the address {address:#x}"),
+            None if range.low <= 0 && range.high >= value.ty.max() => {
+                "may point anywhere".to_owned()
+            }
+            None => format!("is an address in {:#x}..{:#x}", range.low, range.high),
+        }
     }
 
     fn relations(&self) -> Vec<String> {

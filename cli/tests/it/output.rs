@@ -201,3 +201,16 @@ fn the_state_at_a_line_is_in_terms_of_the_source() {
         verify(&folder, &["--64", "--state-at", "p.c:7"]).contains("No execution reaches p.c:7")
     );
 }
+
+#[test]
+fn a_pointer_without_an_object_is_not_printed_as_a_number() {
+    let program = "long any(void);
+        int main(void) {
+          char *device = (char *)0x4000, *computed = (char *)(long)(1.5 * any());
+          return device == computed;
+        }";
+    let printed = verify(&folder("state-at-address", program), &["--64", "--state-at", "4"]);
+    for fact in ["device is the address 0x4000", "computed may point anywhere"] {
+        assert!(printed.contains(fact), "{printed}");
+    }
+}
