@@ -119,7 +119,7 @@ fn text_of(source: &str, (start, end): Range) -> &str {
 }
 
 /// Whether an option of `#pragma GCC optimize` changes the layout of types.
-fn changes_layout(option: &str) -> bool {
+pub fn changes_layout(option: &str) -> bool {
     let option = option.trim();
     let name = option.strip_prefix("-f").unwrap_or(option);
     let name = name.strip_prefix("no-").unwrap_or(name);

@@ -99,7 +99,10 @@ const NEUTRAL: &str = "-- -c -S -o* -g* -M* -W* -w -L* -l* -O* -pedantic* -pipe 
     -foptimize-sibling-calls -fno-common -fno-fast-math -ffp-contract=* -nostartfiles -nodefaultlibs \
     -T* -fjump-tables -fmerge-* -fsplit-wide-types -fmove-loop-invariants -freorder-* -fgcse* \
     -fdefer-pop -fstrict-volatile-bitfields -fcallgraph-info* -fcyclomatic-complexity -save-temps* \
-    -fpch-*";
+    -fpch-* -fipa-* -fsched* -fpeel-loops -funswitch-loops -fsplit-loops -fcrossjumping -fivopts \
+    -fif-conversion* -fexpensive-optimizations -ftracer -fprefetch-loop-arrays -frename-registers \
+    -ftoplevel-reorder -fpeephole* -fvect-cost-model* -fno-trapv -fno-unsafe-math-optimizations \
+    -fno-finite-math-only -fno-associative-math -fno-reciprocal-math -fno-cx-limited-range";
 
 /// What is assumed because `-O` is not passed on. With it, glibc's headers replace modelled functions
 /// by their internals.
@@ -122,6 +125,15 @@ fn is_among(patterns: &str, flag: &str) -> bool {
             None => *flag == pattern,
         })
     })
+}
+
+fn is_refused(flag: &str) -> bool {
+    is_among(REFUSED, flag) && !flag.starts_with("-mno-") && !flag.starts_with("-fno-")
+}
+
+/// Whether an option is known to keep the meaning of a preprocessed program.
+pub(super) fn is_harmless(flag: &str) -> bool {
+    !is_refused(flag) && (is_among(NEUTRAL, flag) || is_among(PREDEFINING, flag))
 }
 
 /// Adds the arguments of a compiler that runs in a directory. Fails with the first option
@@ -166,12 +178,7 @@ pub(super) fn interpret(
             _ if flag.starts_with("-Wl,") && flag.split(',').any(redefines_symbol) => {
                 return Err(flag.into());
             }
-            _ if is_among(REFUSED, flag)
-                && !flag.starts_with("-mno-")
-                && !flag.starts_with("-fno-") =>
-            {
-                return Err(flag.into());
-            }
+            _ if is_refused(flag) => return Err(flag.into()),
             _ if is_among(MEASURED, flag) => compiler.target.push(flag.into()),
             _ if is_among(SKIPPED_WITH_VALUE, flag) => _ = words.next(),
             _ if is_among(PREDEFINING, flag) => compiler.preprocessor.push(flag.into()),

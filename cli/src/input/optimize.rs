@@ -1,28 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The compiler options in `#pragma GCC optimize` and in the attribute `optimize`.
 
+use c_syntax::annotations::changes_layout;
 use c_syntax::error::ParseError;
 use c_syntax::tokens::{Token, tokenize};
 
-/// The options that change the meaning of a program in a way that is not modelled, without `-f`.
-const REFUSED: [&str; 14] = [
-    "Ofast",
-    "fast-math",
-    "unsafe-math-optimizations",
-    "finite-math-only",
-    "associative-math",
-    "reciprocal-math",
-    "no-signed-zeros",
-    "no-math-errno",
-    "cx-limited-range",
-    "cx-fortran-rules",
-    "single-precision-constant",
-    "excess-precision=fast",
-    "merge-all-constants",
-    "trapv",
-];
+use super::flags;
 
-/// Fails at the first option in a preprocessed text that would change the result. `wraps` tells
+/// Fails at the first option in a preprocessed text that may change the result. `wraps` tells
 /// whether all files have `-fwrapv`, and `checks_overflow` whether signed overflow is an error.
 pub(super) fn validate(text: &str, wraps: bool, checks_overflow: bool) -> Result<(), ParseError> {
     if !text.contains("optimize") {
@@ -42,8 +27,11 @@ pub(super) fn validate(text: &str, wraps: bool, checks_overflow: bool) -> Result
                     "pass -fwrapv to apply it to all code"
                 }
                 "no-wrapv" | "strict-overflow" if wraps => "remove it, or pass -fno-wrapv",
-                _ if REFUSED.contains(&name) => "remove it, or hide it by #ifndef __CPA_VERIFY__",
-                _ => continue,
+                "" | "wrapv" | "no-wrapv" | "strict-overflow" | "no-strict-overflow" => continue,
+                // The front end makes such a pragma an unsupported construct.
+                _ if token.directive().is_some() && changes_layout(option) => continue,
+                _ if flags::is_harmless(&as_flag(name)) => continue,
+                _ => "remove it, or hide it by #ifndef __CPA_VERIFY__",
             };
             let construct = format!("the compiler option '{option}'");
             return Err(ParseError::new(token.start as u32, construct, advice));
@@ -52,13 +40,38 @@ pub(super) fn validate(text: &str, wraps: bool, checks_overflow: bool) -> Result
     Ok(())
 }
 
+/// An option without its prefix, as it is spelt on a command line.
+fn as_flag(name: &str) -> String {
+    if name.starts_with('O') {
+        format!("-{name}")
+    } else if name == "s" || name.starts_with(|first: char| first.is_ascii_digit()) {
+        format!("-O{name}")
+    } else {
+        format!("-f{name}")
+    }
+}
+
 /// Whether a token is the name `optimize` in an attribute, rather than that of a function.
 fn is_attribute(tokens: &[Token<'_>], at: usize) -> bool {
-    let mut before =
-        tokens[..at].iter().rev().take_while(|token| ![";", "{", "}"].contains(&token.text));
-    ["optimize", "__optimize__"].contains(&tokens[at].text)
-        && before
-            .any(|token| ["__attribute__", "__attribute", "gnu", "__gnu__"].contains(&token.text))
+    if !["optimize", "__optimize__"].contains(&tokens[at].text) {
+        return false;
+    }
+    let mut before = tokens[..at].iter().rev().map(|token| token.text);
+    // The brackets of the attributes before it in the same list.
+    let mut depth = 0;
+    for text in before.by_ref() {
+        match text {
+            ")" | "]" => depth += 1,
+            "(" | "[" if depth > 0 => depth -= 1,
+            "(" | "[" => break,
+            ";" | "{" | "}" => return false,
+            _ => {}
+        }
+    }
+    matches!(
+        (before.next(), before.next()),
+        (Some("("), Some("__attribute__" | "__attribute")) | (Some("["), _)
+    )
 }
 
 /// The contents of the strings and the commas up to the first closing parenthesis.
