@@ -12,10 +12,11 @@ use crate::operators::relation;
 use crate::pair::{Exact, Pair};
 use crate::softfloat::{DOWNWARD, Float, Format, TO_NEAREST, TOWARD_ZERO, UPWARD};
 
-/// Whether an operator depends on the rounding mode; gcc folds constants to nearest.
+/// Whether an operator depends on the rounding mode.
 pub(crate) fn rounds_dynamically(out: &mut impl Emitter, operands: &[ExprId]) -> bool {
     out.rounding_mode().is_some()
-        && operands.iter().any(|word| out.exprs().as_const(*word).is_none())
+        && (operands.iter().any(|word| out.exprs().as_const(*word).is_none())
+            || !out.folds_constants())
 }
 
 /// The rounding mode of an operator.

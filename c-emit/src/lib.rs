@@ -39,6 +39,8 @@ pub trait Emitter {
     fn is_static(&self) -> bool;
     /// The floating-point rounding mode as in `<fenv.h>`, unless it is always to nearest here.
     fn rounding_mode(&mut self) -> Option<ExprId>;
+    /// Whether the compiler evaluates operators on constants, and so rounds them to nearest.
+    fn folds_constants(&self) -> bool;
 
     /// A new variable of a scalar type.
     fn temporary(&mut self, ty: &Type) -> VarId;

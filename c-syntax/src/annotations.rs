@@ -33,6 +33,8 @@ pub enum Annotation {
     Constexpr,
     /// `#pragma weak name`
     PragmaWeak(String),
+    /// `#pragma STDC FENV_ACCESS ON`
+    FenvAccess,
     /// A construct that changes execution or layout and is not modelled.
     Unsupported(String),
 }
@@ -68,6 +70,7 @@ pub(crate) fn read(source: &str, found: &[(usize, usize)]) -> Vec<(u32, Annotati
             |link| links.push((u32::try_from(start).expect("checked by the caller"), link));
         match words[..] {
             ["pragma", "weak", name] => add(Annotation::PragmaWeak(name.to_owned())),
+            ["pragma", "STDC", "FENV_ACCESS", "ON"] => add(Annotation::FenvAccess),
             ["pragma", word, ..] if PRAGMAS.contains(&word) => {
                 add(Annotation::Unsupported(format!("#pragma {word}")))
             }

@@ -4,6 +4,7 @@
 mod database;
 pub(crate) mod firmware;
 pub(crate) mod flags;
+mod float_pragmas;
 mod optimize;
 mod precompiled;
 mod probe;
@@ -17,6 +18,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use c_syntax::check_pragmas::CheckPragmas;
+use c_syntax::error::ParseError;
 use c_syntax::substitution::Substitutions;
 use c_syntax::tokens::{Token, tokenize};
 use cfa::location::LineTable;
@@ -184,12 +186,13 @@ impl Input {
         property.faults = options.faults.clone();
         let checks_overflow = property.faults.contains(&Fault::SignedOverflow);
         for source in &sources {
-            optimize::validate(&source.text, wrapv, checks_overflow).map_err(|error| {
+            let located = |error: ParseError| {
                 format!("Parsing failed: {}", error.locate(source, options.line_markers))
-            })?;
-            let pragmas = CheckPragmas::of(&source.text).map_err(|error| {
-                format!("Parsing failed: {}", error.locate(source, options.line_markers))
-            })?;
+            };
+            optimize::validate(&source.text, wrapv, checks_overflow).map_err(located)?;
+            let notes = float_pragmas::notes(&source.text).map_err(located)?;
+            remarks.notes.extend(notes.into_iter().map(String::from));
+            let pragmas = CheckPragmas::of(&source.text).map_err(located)?;
             property.faults.extend(pragmas.enabled());
             remarks.notes.extend(pragmas.ignored.iter().map(|setting| {
                 format!("'#pragma CPROVER check {setting}' has no effect; --checks decides")

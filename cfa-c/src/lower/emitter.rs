@@ -3,6 +3,7 @@
 
 use c_emit::{Assumption, Emitter, Val};
 use c_sema::types::Type;
+use c_syntax::annotations::Annotation;
 use c_syntax::ast::{Binary, Range};
 use cfa::{ExprId, Exprs, Fault, HavocOrigin, IntTy, MachineModel, NodeId, Op, Operands, VarId};
 
@@ -60,6 +61,12 @@ impl<Syntax> Emitter for Construct<'_, '_, Syntax> {
 
     fn is_static(&self) -> bool {
         self.lower.before_start
+    }
+
+    fn folds_constants(&self) -> bool {
+        // gcc ignores the pragma. Outside of its scope, only the default mode is defined.
+        self.lower.options.dialect.compiler == cfa::Compiler::Gcc
+            || !self.lower.ast().links.iter().any(|(_, link)| *link == Annotation::FenvAccess)
     }
 
     fn rounding_mode(&mut self) -> Option<ExprId> {
