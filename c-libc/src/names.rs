@@ -91,6 +91,9 @@ pub fn inspects_string(model: &str) -> bool {
 /// The model that runs the handler of a signal that arrives.
 pub const DELIVER_SIGNAL: &str = "__deliver_signal";
 
+/// The model that closes the descriptor of a stream.
+pub const CLOSE_DESCRIPTOR: &str = "__close_descriptor_of";
+
 /// The functions that never return, even if their declarations do not say so. In a program with one
 /// thread, the end of that thread is the end of the process.
 pub static NORETURN: Names = LazyLock::new(|| {
@@ -155,9 +158,8 @@ pub fn assumption(name: &str) -> Option<&'static str> {
         "rand_r" => {
             "each call of 'rand_r' may return any value from 0 to RAND_MAX, whatever the seed"
         }
-        "open" | "openat" | "creat" | "dup" | "pipe" | "fileno" | "socket" | "socketpair"
-        | "accept" | "accept4" => {
-            "files have no state, so a counterexample may need results that cannot occur together"
+        "open" | "openat" | "fopen" | "fdopen" | "fileno" | "rewind" | "fseek" | "lseek" => {
+            "other processes may change a file at any time, so a counterexample may need one that does"
         }
         "getenv" | "secure_getenv" => {
             "the value of an environment variable has less than 131072 bytes, as on Linux"
@@ -172,9 +174,6 @@ pub fn assumption(name: &str) -> Option<&'static str> {
         "qsort" => "the comparator of 'qsort' defines a total order",
         "fesetround" => {
             "operators on constants round to nearest and all others in the current mode, as with gcc -O0"
-        }
-        "rewind" | "fseek" | "lseek" => {
-            "a file may yield any data, even where it was read or written before"
         }
         _ => return None,
     })

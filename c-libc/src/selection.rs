@@ -327,6 +327,11 @@ fn passes_member(ast: &Ast<'_>) -> bool {
     })
 }
 
+/// Whether a file may call `fclose`, even with a discarded result.
+fn mentions_fclose(ast: &Ast<'_>) -> bool {
+    ast.exprs.iter().any(|(expr, _)| matches!(expr, Expr::Ident("fclose")))
+}
+
 /// The helpers for the formats of the calls of `sscanf`.
 fn parsing_helpers(asts: &[Ast<'_>], machine: MachineModel) -> Vec<String> {
     let is_sscanf = |name: &str| plain_name(name) == "sscanf";
@@ -392,9 +397,12 @@ pub fn source(
         });
         todo.extend(Vec::from_iter(extents));
     }
-    let chosen = closure(&known, todo);
+    let mut chosen = closure(&known, todo);
     if chosen.is_empty() {
         return None;
+    }
+    if chosen.contains_key("__descriptor_entry") && asts.iter().any(mentions_fclose) {
+        chosen.extend(closure(&known, vec![names::CLOSE_DESCRIPTOR]));
     }
     let texts = chosen.values().copied().flatten().map(|text| (*text).to_owned());
     let text = with_types(texts.collect(), machine, declared);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Models of the functions of <fcntl.h>, <unistd.h>, <sys/stat.h>, <sys/select.h> and <poll.h> that
-// work on descriptors and paths. The only state of the system is which descriptors are open: each call
-// may fail, and what it yields is an input.
+// work on descriptors and paths. The only state of the system is which descriptors are open, and for
+// what: each call may fail, and what it yields is an input.
 
 // The result of a system call that fails. The default code is EINTR; 133 is the last one of Linux.
 int __failure(void) {
@@ -23,9 +23,34 @@ int __status_of(int file) {
     return -1;
   }
   if (__status()) return -1;
-  // A stream or code without a model may have taken its number.
-  if (__descriptor_entry(file) == 1) __over_approximate("whether a closed descriptor is open again");
+  __expect_open(file);
   return 0;
+}
+
+// Rejects a counterexample unless a descriptor is known to be open. Proofs cover the others: the
+// process may have inherited one, and a stream or code without a model may have taken its number.
+void __expect_open(int file) {
+  if (__is_open(file)) return;
+  if (*__closed_descriptors() & __descriptor_bit(file)) __over_approximate("whether a closed descriptor is open again");
+  else __over_approximate("whether a descriptor that the program has not opened is open");
+}
+
+_Bool __is_open(int file) { return *__open_descriptors() & __descriptor_bit(file) || __descriptor_entry(file); }
+
+// The bit of a descriptor in the two sets below. Those from 63 on share the last one.
+unsigned long long __descriptor_bit(int file) { return 1ull << (file < 63 ? file : 63); }
+
+// The descriptors below 63 that are open in a counterexample, including inherited ones. Proofs
+// rely on neither this set nor the next.
+unsigned long long *__open_descriptors(void) {
+  static unsigned long long set = 7;
+  return &set;
+}
+
+// The descriptors that the program has closed and not opened again. The last bit is never cleared.
+unsigned long long *__closed_descriptors(void) {
+  static unsigned long long set;
+  return &set;
 }
 
 // The entries of the descriptors below 1024, and that of one other.
@@ -40,17 +65,26 @@ int *__high_descriptor(void) {
   return &file;
 }
 
-// The entry of a descriptor: 0 if nothing is known, and 1 if the program has closed it. If it holds
-// it open, the size of its addresses if that is known, or else 2.
+// The entry of a descriptor: 0 unless the program holds it open. Then it is 1 if it is only for
+// reading, 2 if it is only for writing, the size of its addresses if that is known, or else 3.
 unsigned __descriptor_entry(int file) {
   if (file >= 0 && file < 1024) return __descriptor_entries()[file];
   return file == *__high_descriptor() ? __descriptor_entries()[1024] : 0;
 }
 
+// Records that the program holds a descriptor open or, with the entry 0, that it has closed it.
 void __set_descriptor_entry(int file, unsigned entry) {
   if (file < 0) return;
   if (file >= 1024) *__high_descriptor() = file;
   __descriptor_entries()[file < 1024 ? file : 1024] = entry;
+  unsigned long long bit = __descriptor_bit(file);
+  if (entry == 0) {
+    *__open_descriptors() &= ~bit;
+    *__closed_descriptors() |= bit;
+  } else if (file < 63) {
+    *__open_descriptors() |= bit;
+    *__closed_descriptors() &= ~bit;
+  }
 }
 
 // Whether code without a model has run, which may have closed and opened any descriptor.
@@ -61,29 +95,45 @@ _Bool *__descriptors_changed(void) {
 
 void __descriptors_any(void) { *__descriptors_changed() = 1; }
 
-// A new descriptor. The input 0 gives the first one after the previous new one. One input, which a
-// search is unlikely to try, gives those beyond the default limit of Linux.
-int __descriptor(void) {
-  static unsigned previous = 2;
+// A new descriptor with this entry. The input 0 gives the lowest one that is not known to be open.
+// A greater input skips descriptors, which the process has then inherited. One input, which a search
+// is unlikely to try, gives those beyond the default limit of Linux.
+int __descriptor(unsigned entry) {
+  static unsigned next_untracked = 63;
+  unsigned long long held = *__open_descriptors();
+  unsigned lowest = __builtin_popcountll(held & ~(held + 1));
+  if (lowest == 63) lowest = next_untracked;
   unsigned short distance = __VERIFIER_nondet_ushort();
-  int file = previous = (previous + 1 + distance) % 1024;
+  int file = (lowest + distance) % 1024;
   if (distance == 54321) {
     __over_approximate("whether the process may have descriptors from 1024 on");
     file = __VERIFIER_nondet_int();
     __VERIFIER_assume(file >= 1024);
   }
-  if (__descriptor_entry(file) > 1) {
+  unsigned long long below = __descriptor_bit(file) - 1;
+  if (__descriptor_entry(file)) {
     __VERIFIER_assume(*__descriptors_changed());
     __over_approximate("which descriptors are open");
+  } else if (file < lowest || __is_open(file) || *__closed_descriptors() & (file < 63 ? below : ~0ull)) {
+    __over_approximate("whether a new descriptor is the lowest one that is free");
   }
-  __set_descriptor_entry(file, 2);
+  *__open_descriptors() |= below;
+  if (file >= 63) next_untracked = file + 1u;
+  __set_descriptor_entry(file, entry);
   return file;
+}
+
+// The entry of a copy of an open descriptor.
+unsigned __entry_of_copy(int file) {
+  unsigned entry = __descriptor_entry(file);
+  return entry ? entry : 3;
 }
 
 // Stores at most `count` bytes from a descriptor. The caller has checked the buffer.
 ssize_t __receive(int file, void *buffer, size_t count) {
   __touch(buffer, count);
   if (__status_of(file)) return -1;
+  if (__descriptor_entry(file) == 2) __over_approximate("whether a descriptor is open for reading");
   size_t length = __VERIFIER_nondet_size_t();
   if (length > count) length = count;
   for (size_t i = 0; i < length; i++) ((char *)buffer)[i] = __VERIFIER_nondet_char();
@@ -94,34 +144,49 @@ ssize_t __receive(int file, void *buffer, size_t count) {
 ssize_t __transmit(int file, const void *buffer, size_t count) {
   __touch(buffer, count);
   if (__status_of(file)) return -1;
+  if (__descriptor_entry(file) == 1) __over_approximate("whether a descriptor is open for writing");
   size_t length = __VERIFIER_nondet_size_t();
   return length > 0 && length < count ? length : count;
 }
 
-int open(const char *path, int flags, ...) { return __status() ? -1 : __descriptor(); }
+// Opens a file. O_RDONLY is 0, O_WRONLY is 1, and O_TMPFILE has the bit 0x400000.
+int __open_file(int flags) {
+  if (__status()) return -1;
+  if (flags & 0x400000) __over_approximate("whether a temporary file yields what the program has written to it");
+  int access_mode = flags & 3;
+  return __descriptor(access_mode < 2 ? access_mode + 1 : 3);
+}
 
-int openat(int directory, const char *path, int flags, ...) { return __status() ? -1 : __descriptor(); }
+int open(const char *path, int flags, ...) { return __open_file(flags); }
 
-int creat(const char *path, unsigned mode) { return __status() ? -1 : __descriptor(); }
+int openat(int directory, const char *path, int flags, ...) {
+  int file = __open_file(flags);
+  // An absolute path needs no directory, and AT_FDCWD is negative.
+  if (file >= 0 && directory >= 0 && (file == directory || !__is_open(directory)))
+    __over_approximate("whether 'openat' succeeds in a directory that is not open");
+  return file;
+}
+
+int creat(const char *path, unsigned mode) { return __open_file(1); }
 
 // Linux releases the descriptor even if the call fails.
 int close(int file) {
   int status = __status_of(file);
-  __set_descriptor_entry(file, 1);
+  __set_descriptor_entry(file, 0);
   return status;
 }
 
-int dup(int file) { return __status_of(file) ? -1 : __descriptor(); }
+int dup(int file) { return __status_of(file) ? -1 : __descriptor(__entry_of_copy(file)); }
 
 int dup2(int file, int copy) {
   if (__status_of(copy < 0 ? copy : file)) return -1;
-  __set_descriptor_entry(copy, 2);
+  __set_descriptor_entry(copy, __entry_of_copy(file));
   return copy;
 }
 
 int pipe(int *ends) {
   if (__status()) return -1;
-  int first = __descriptor(), second = __descriptor();
+  int first = __descriptor(3), second = __descriptor(3);
   __VERIFIER_assume(first != second);
   ends[0] = first;
   ends[1] = second;
@@ -134,6 +199,7 @@ ssize_t read(int file, void *buffer, size_t count) {
   if (file != 0) return __receive(file, buffer, count);
   __touch(buffer, count);
   if (__status_of(0)) return -1;
+  if (__descriptor_entry(0) == 2) __over_approximate("whether a descriptor is open for reading");
   size_t length = __VERIFIER_nondet_size_t();
   if (length > count) length = count;
   for (size_t i = 0; i < length; i++) ((char *)buffer)[i] = __VERIFIER_nondet_char();
@@ -223,8 +289,11 @@ int lstat(const char *path, struct stat *status) { return __status() ? -1 : __an
 int __ready(unsigned long *set, int count) {
   int bits = 8 * sizeof *set, ready = 0;
   for (int word = 0; set && word < count / bits + (count % bits > 0); word++) {
-    unsigned long kept = set[word] & ~__VERIFIER_nondet_ulong();
-    if (word == count / bits) kept &= (1ul << count % bits) - 1;
+    unsigned long asked = set[word];
+    if (word == count / bits) asked &= (1ul << count % bits) - 1;
+    unsigned long known = word < 64 / bits ? *__open_descriptors() >> word * bits : 0;
+    if (asked & ~known) __over_approximate("whether the descriptors given to 'select' are open");
+    unsigned long kept = asked & ~__VERIFIER_nondet_ulong();
     set[word] = kept;
     ready += __builtin_popcountl(kept);
   }
@@ -252,6 +321,13 @@ int select(int count, void *reading, void *writing, void *exceptional, struct ti
   return ready;
 }
 
+// Rejects a counterexample unless `poll` reports POLLNVAL, which is 0x20, exactly for a closed descriptor.
+void __expect_events(int file, int events) {
+  if (!(events & 0x20)) __expect_open(file);
+  else if (events != 0x20 || file >= 63 || !(*__closed_descriptors() & __descriptor_bit(file)))
+    __over_approximate("whether 'poll' finds a descriptor closed");
+}
+
 // POLLERR, POLLHUP and POLLNVAL need not be asked for.
 int poll(struct pollfd *files, unsigned long count, int timeout) {
   int ready = 0;
@@ -259,7 +335,9 @@ int poll(struct pollfd *files, unsigned long count, int timeout) {
   if (__status()) return -1;
   for (unsigned long i = 0; i < count; i++) {
     short events = __VERIFIER_nondet_short();
-    if (files[i].fd >= 0) files[i].revents = events & (files[i].events | 0x38);
+    if (files[i].fd < 0) continue;
+    files[i].revents = events & (files[i].events | 0x38);
+    __expect_events(files[i].fd, files[i].revents);
     if (files[i].revents) ready++;
   }
   return ready > 0 || timeout >= 0 ? ready : __failure();

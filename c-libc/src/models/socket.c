@@ -4,9 +4,8 @@
 // An address of AF_INET, which is 2, has 16 bytes, and one of AF_INET6, which is 10, has 28.
 int socket(int domain, int type, int protocol) {
   if (__status()) return -1;
-  int file = __descriptor();
-  if (__is_glibc() && (domain == 2 || domain == 10)) __set_descriptor_entry(file, domain == 2 ? 16 : 28);
-  return file;
+  if (__is_glibc() && (domain == 2 || domain == 10)) return __descriptor(domain == 2 ? 16 : 28);
+  return __descriptor(3);
 }
 
 int socketpair(int domain, int type, int protocol, int *ends) { return pipe(ends); }
@@ -28,13 +27,13 @@ int shutdown(int file, int how) { return __status_of(file); }
 int setsockopt(int file, int level, int name, const void *value, uint32_t size) { return __status_of(file); }
 
 // Stores the beginning of an address, and its whole size. No address is longer than 128 bytes.
-// The size is `known` if that exceeds 2.
+// The size is `known` if that exceeds 3.
 void __store_address(char *address, uint32_t *size, unsigned known) {
   if (!address) return;
   uint32_t room = *size, length = __VERIFIER_nondet_uchar();
   if (length > 128) length = 128;
-  if (known > 2 && (length == known || !*__descriptors_changed())) length = known;
-  else if (known > 2) __over_approximate("which descriptors are open");
+  if (known > 3 && (length == known || !*__descriptors_changed())) length = known;
+  else if (known > 3) __over_approximate("which descriptors are open");
   for (uint32_t i = 0; i < length && i < room; i++) address[i] = __VERIFIER_nondet_char();
   *size = length;
 }
@@ -43,9 +42,7 @@ int accept(int file, void *address, uint32_t *size) {
   if (__status_of(file)) return -1;
   unsigned known = __descriptor_entry(file);
   __store_address(address, size, known);
-  int accepted = __descriptor();
-  if (known > 2) __set_descriptor_entry(accepted, known);
-  return accepted;
+  return __descriptor(known > 3 ? known : 3);
 }
 
 int accept4(int file, void *address, uint32_t *size, int flags) { return accept(file, address, size); }
@@ -86,7 +83,7 @@ ssize_t recvfrom(int file, void *buffer, size_t count, int flags, void *address,
   ssize_t length = recv(file, buffer, count, flags);
   if (length < 0) return length;
   unsigned known = __descriptor_entry(file);
-  if (address && known > 2 && __VERIFIER_nondet_bool()) {
+  if (address && known > 3 && __VERIFIER_nondet_bool()) {
     __over_approximate("whether 'recvfrom' stores the address of the sender");
     known = 0;
   }

@@ -20,16 +20,51 @@ int *__stream_number(void) {
   return &file;
 }
 
+// Whether the descriptor of an open stream was known before and is no longer.
+_Bool *__stream_number_lost(void) {
+  static _Bool is_lost;
+  return &is_lost;
+}
+
+void __number_stream(void *stream, int file) {
+  if (*__numbered_stream()) *__stream_number_lost() = 1;
+  *__numbered_stream() = stream;
+  *__stream_number() = file;
+}
+
+// Closes the descriptor of a stream; the lowering calls it for each `fclose`.
+void __close_descriptor_of(void *stream) {
+  extern void *stdin, *stdout, *stderr;
+  __descriptors_any();
+  if (stream == stdin) {
+    __set_descriptor_entry(0, 0);
+  } else if (stream == stdout) {
+    __set_descriptor_entry(1, 0);
+  } else if (stream == stderr) {
+    __set_descriptor_entry(2, 0);
+  } else if (stream == *__numbered_stream()) {
+    __set_descriptor_entry(*__stream_number(), 0);
+    *__numbered_stream() = 0;
+  } else if (*__stream_number_lost()) {
+    __over_approximate("whether 'fclose' closes a descriptor that the program uses");
+  }
+}
+
 void *fdopen(int file, const char *mode) {
   if (__status_of(file)) return 0;
   void *stream = fopen("", mode);
   if (!stream) return 0;
-  *__numbered_stream() = stream;
-  *__stream_number() = file;
+  __number_stream(stream, file);
   return stream;
 }
 
-void *tmpfile(void) { return __status() ? 0 : fopen("", "w+"); }
+// No other process can write to the file.
+void *tmpfile(void) {
+  if (__status()) return 0;
+  void *stream = fopen("", "w+");
+  if (stream) __over_approximate("whether a temporary file yields what the program has written to it");
+  return stream;
+}
 
 int fileno(void *stream) {
   extern void *stdin, *stdout, *stderr;
@@ -38,10 +73,9 @@ int fileno(void *stream) {
   if (stream == stderr) return 2;
   if (stream == *__numbered_stream()) return *__stream_number();
   int file = (__VERIFIER_nondet_uint() + 3) & ~0u >> 1;
-  if (*__numbered_stream() || file < 3 || file >= 1024 || __descriptor_entry(file)) __over_approximate("result of 'fileno'");
-  *__numbered_stream() = stream;
-  *__stream_number() = file;
-  __set_descriptor_entry(file, 2);
+  if (*__numbered_stream() || file < 3 || file >= 1024 || __is_open(file)) __over_approximate("result of 'fileno'");
+  __number_stream(stream, file);
+  __set_descriptor_entry(file, 3);
   return file;
 }
 

@@ -113,11 +113,8 @@ impl<'a> Lower<'a> {
                 call.range,
             );
         }
+        self.close_descriptor(call, &values);
         self.check_preconditions(call, &values);
-        // The stream may be that of an open descriptor.
-        if &*name == "fclose" {
-            self.call_if_linked("__descriptors_any", Vec::new(), call.range);
-        }
         c_libc::check_extent(&mut self.library_call(call).0, &description, &values);
         match self.call_values(func, values, call.range) {
             Val::Int(result, ty) if self.file < self.library => Val::Int(
@@ -125,6 +122,13 @@ impl<'a> Lower<'a> {
                 ty,
             ),
             value => value,
+        }
+    }
+
+    /// For a call of `fclose`, closes the descriptor of the stream. The stream must still be alive.
+    pub(super) fn close_descriptor(&mut self, call: &Call<'_, 'a>, values: &[Val]) {
+        if let ("fclose", [stream @ Val::Int(..), ..]) = (call.name, values) {
+            self.call_if_linked(names::CLOSE_DESCRIPTOR, vec![stream.clone()], call.range);
         }
     }
 

@@ -88,9 +88,10 @@ impl<'a> Lower<'a> {
             UndefinedFunctions::Skip => true,
         };
         if supported {
+            self.close_descriptor(call, values);
             self.check_skipped_call(call, values);
         }
-        if !side_effect_free || name == "fclose" {
+        if !side_effect_free {
             self.call_if_linked("__descriptors_any", Vec::new(), range);
         }
         if !supported {
