@@ -313,6 +313,7 @@ pub fn called_name(name: &str) -> &str {
         "__number_char" => "strtol",
         "__number_wchar_t" => "wcstol",
         "__scan_text" => "scanf",
+        "__option_byte" => "getsockopt",
         _ if name.starts_with("__match_integer_") => "sscanf",
         _ if name.starts_with("__qsort_") => "qsort",
         _ => name.strip_prefix(HIDDEN).or(name.strip_prefix(EXTENT)).unwrap_or(name),

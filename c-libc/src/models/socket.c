@@ -55,6 +55,10 @@ int getsockname(int file, void *address, uint32_t *size) {
 
 int getpeername(int file, void *address, uint32_t *size) { return getsockname(file, address, size); }
 
+// A byte of a socket option. It follows from the system's defaults and from what the program has set.
+char __option_byte(void) { return __unmodelled_char(); }
+
+// Only the pending error, SO_ERROR (4) at SOL_SOCKET (1), is an input.
 int getsockopt(int file, int level, int name, void *value, uint32_t *size) {
   if (__status_of(file)) return -1;
   uint32_t room = *size, length = __VERIFIER_nondet_u32();
@@ -66,7 +70,13 @@ int getsockopt(int file, int level, int name, void *value, uint32_t *size) {
     // Most options are an `int`, which is cut to fit.
     __over_approximate("result of 'getsockopt' in its length");
   }
-  for (uint32_t i = 0; i < length; i++) ((char *)value)[i] = __VERIFIER_nondet_char();
+  if (level == 1 && name == 4 && length == sizeof(int)) {
+    int error = __VERIFIER_nondet_int();
+    if (error < 0 || error > 133) __over_approximate("result of 'getsockopt' that is no error number");
+    for (uint32_t i = 0; i < sizeof error; i++) ((char *)value)[i] = ((char *)&error)[i];
+  } else {
+    for (uint32_t i = 0; i < length; i++) ((char *)value)[i] = __option_byte();
+  }
   *size = length;
   return 0;
 }
