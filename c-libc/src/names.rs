@@ -151,12 +151,9 @@ pub const CHARACTERS: RangeInclusive<i128> = -128..=255;
 /// The assumption under which the models hold in a program that calls the function.
 pub fn assumption(name: &str) -> Option<&'static str> {
     Some(match name {
-        "rand" | "random" => {
-            "each call of 'rand' or 'random' may return any value from 0 to RAND_MAX, \
-                 whatever the seed"
-        }
-        "rand_r" => {
-            "each call of 'rand_r' may return any value from 0 to RAND_MAX, whatever the seed"
+        "rand" | "random" | "rand_r" => {
+            "C does not fix the sequence of random numbers, whatever the seed, so a counterexample \
+             may need another generator than that of the target"
         }
         "open" | "openat" | "fopen" | "fdopen" | "fileno" | "rewind" | "fseek" | "lseek" => {
             "other processes may change a file at any time, so a counterexample may need one that does"

@@ -9,7 +9,12 @@ long long llabs(long long x) { return x < 0 ? -x : x; }
 
 int64_t imaxabs(int64_t x) { return x < 0 ? -x : x; }
 
-int rand(void) { return __VERIFIER_nondet_int() & (~0u >> 1); }
+// C leaves the sequence open, so each value is an input. RAND_MAX is at least 32767.
+int rand(void) {
+  int value = __VERIFIER_nondet_int() & (~0u >> 1);
+  if (!__is_glibc() && value > 32767) __over_approximate("whether RAND_MAX exceeds 32767");
+  return value;
+}
 
 // The sequence may repeat after a second seed, or after 1, which is the initial one.
 void srand(unsigned seed) {
@@ -20,13 +25,18 @@ void srand(unsigned seed) {
 
 void srandom(unsigned seed) { srand(seed); }
 
-// The sequence may repeat unless each call continues the previous one.
+// The sequence may repeat unless each call continues the previous one. In a counterexample the state
+// is a counter, so that it does not recur. One input, which a search is unlikely to try, gives any state.
 int rand_r(unsigned *seed) {
   static _Bool has_run;
   static unsigned latest;
   if (has_run && *seed != latest) __over_approximate("whether 'rand_r' repeats its sequence");
   int value = rand();
-  *seed += value + 1u;
+  ++*seed;
+  if (__VERIFIER_nondet_ushort() == 54321) {
+    __over_approximate("whether 'rand_r' repeats its sequence");
+    *seed = __VERIFIER_nondet_uint();
+  }
   latest = *seed;
   has_run = 1;
   return value;
