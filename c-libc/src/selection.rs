@@ -201,9 +201,9 @@ fn closure<'k>(
             && chosen.insert(name, texts).is_none()
         {
             todo.extend(texts.iter().flat_map(|text| callees(text)));
-            // The entries must follow each `close`, even one whose result is discarded. In a test
-            // harness, the system's would hit a descriptor of the same number.
-            if *name == "__descriptor_entry" {
+            // The open descriptors must follow each `close`, even one whose result is discarded. In a
+            // test harness, the system's would hit a descriptor of the same number.
+            if *name == "__open_descriptors" {
                 todo.extend(["close", "__descriptors_any"]);
             }
         }
@@ -313,7 +313,6 @@ pub fn called_name(name: &str) -> &str {
         "__number_char" => "strtol",
         "__number_wchar_t" => "wcstol",
         "__scan_text" => "scanf",
-        "__option_byte" => "getsockopt",
         _ if name.starts_with("__match_integer_") => "sscanf",
         _ if name.starts_with("__qsort_") => "qsort",
         _ => name.strip_prefix(HIDDEN).or(name.strip_prefix(EXTENT)).unwrap_or(name),
@@ -402,7 +401,7 @@ pub fn source(
     if chosen.is_empty() {
         return None;
     }
-    if chosen.contains_key("__descriptor_entry") && asts.iter().any(mentions_fclose) {
+    if chosen.contains_key("__open_descriptors") && asts.iter().any(mentions_fclose) {
         chosen.extend(closure(&known, vec![names::CLOSE_DESCRIPTOR]));
     }
     let texts = chosen.values().copied().flatten().map(|text| (*text).to_owned());

@@ -28,7 +28,6 @@ int *__errno_location(void);
 #define __over_approximate(what)
 #define __is_glibc() 1
 #define __locale_effect(cond) 0
-#define __option_byte() 0
 static void __touch(const volatile void *buffer, size_t size) {
   for (size_t i = 0; i < size; i++) {
     volatile char byte = ((const volatile char *)buffer)[i];

@@ -35,7 +35,7 @@ void __expect_open(int file) {
   else __over_approximate("whether a descriptor that the program has not opened is open");
 }
 
-_Bool __is_open(int file) { return *__open_descriptors() & __descriptor_bit(file) || __descriptor_entry(file); }
+_Bool __is_open(int file) { return file < 63 ? *__open_descriptors() >> file & 1 : __descriptor_entry(file); }
 
 // The bit of a descriptor in the two sets below. Those from 63 on share the last one.
 unsigned long long __descriptor_bit(int file) { return 1ull << (file < 63 ? file : 63); }
@@ -95,29 +95,42 @@ _Bool *__descriptors_changed(void) {
 
 void __descriptors_any(void) { *__descriptors_changed() = 1; }
 
+// The position of the lowest bit that is 0. Unlike the builtins, this needs no multiplication.
+unsigned __lowest_absent(unsigned long long set) {
+  unsigned long long bit = ~set & (set + 1);
+  return !!(bit & 0xaaaaaaaaaaaaaaaa) | !!(bit & 0xcccccccccccccccc) << 1 | !!(bit & 0xf0f0f0f0f0f0f0f0) << 2 |
+         !!(bit & 0xff00ff00ff00ff00) << 3 | !!(bit & 0xffff0000ffff0000) << 4 | !!(bit & 0xffffffff00000000) << 5;
+}
+
+// Whether a descriptor is the lowest free one, if the process has inherited the unknown ones below it.
+_Bool __may_be_lowest(int file) {
+  unsigned long long bit = __descriptor_bit(file), below = file < 63 ? bit - 1 : ~0ull;
+  return !(*__open_descriptors() & bit | *__closed_descriptors() & below);
+}
+
 // A new descriptor with this entry. The input 0 gives the lowest one that is not known to be open.
-// A greater input skips descriptors, which the process has then inherited. One input, which a search
-// is unlikely to try, gives those beyond the default limit of Linux.
+// A greater input skips descriptors, which the process has then inherited. Two inputs, which a search
+// is unlikely to try, give those beyond the default limit of Linux and all the others.
 int __descriptor(unsigned entry) {
   static unsigned next_untracked = 63;
-  unsigned long long held = *__open_descriptors();
-  unsigned lowest = __builtin_popcountll(held & ~(held + 1));
+  unsigned lowest = __lowest_absent(*__open_descriptors());
   if (lowest == 63) lowest = next_untracked;
   unsigned short distance = __VERIFIER_nondet_ushort();
   int file = (lowest + distance) % 1024;
+  if (file < lowest || !__may_be_lowest(file)) file = lowest % 1024;
   if (distance == 54321) {
     __over_approximate("whether the process may have descriptors from 1024 on");
     file = __VERIFIER_nondet_int();
     __VERIFIER_assume(file >= 1024);
+  } else if (distance == 43210 || file < lowest || !__may_be_lowest(file)) {
+    __over_approximate("whether a new descriptor is the lowest one that is free");
+    file = __VERIFIER_nondet_ushort() % 1024;
   }
-  unsigned long long below = __descriptor_bit(file) - 1;
   if (__descriptor_entry(file)) {
     __VERIFIER_assume(*__descriptors_changed());
     __over_approximate("which descriptors are open");
-  } else if (file < lowest || __is_open(file) || *__closed_descriptors() & (file < 63 ? below : ~0ull)) {
-    __over_approximate("whether a new descriptor is the lowest one that is free");
   }
-  *__open_descriptors() |= below;
+  *__open_descriptors() |= __descriptor_bit(file) - 1;
   if (file >= 63) next_untracked = file + 1u;
   __set_descriptor_entry(file, entry);
   return file;

@@ -55,10 +55,8 @@ int getsockname(int file, void *address, uint32_t *size) {
 
 int getpeername(int file, void *address, uint32_t *size) { return getsockname(file, address, size); }
 
-// A byte of a socket option. It follows from the system's defaults and from what the program has set.
-char __option_byte(void) { return __unmodelled_char(); }
-
-// Only the pending error, SO_ERROR (4) at SOL_SOCKET (1), is an input.
+// Only the pending error, SO_ERROR (4) at SOL_SOCKET (1), is an input. Other options follow from the
+// system's defaults and from what the program has set.
 int getsockopt(int file, int level, int name, void *value, uint32_t *size) {
   if (__status_of(file)) return -1;
   uint32_t room = *size, length = __VERIFIER_nondet_u32();
@@ -74,8 +72,9 @@ int getsockopt(int file, int level, int name, void *value, uint32_t *size) {
     int error = __VERIFIER_nondet_int();
     if (error < 0 || error > 133) __over_approximate("result of 'getsockopt' that is no error number");
     for (uint32_t i = 0; i < sizeof error; i++) ((char *)value)[i] = ((char *)&error)[i];
-  } else {
-    for (uint32_t i = 0; i < length; i++) ((char *)value)[i] = __option_byte();
+  } else if (length > 0) {
+    __over_approximate("result of 'getsockopt' in the value of the option");
+    for (uint32_t i = 0; i < length; i++) ((char *)value)[i] = __VERIFIER_nondet_char();
   }
   *size = length;
   return 0;

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// output: result of 'getsockopt'
+// output: in the value of the option
 #include <assert.h>
 #include <sys/socket.h>
 int main(void) {

@@ -4,9 +4,8 @@
 #include <sys/socket.h>
 void reach_error(void);
 int main(void) {
-  int type, error;
+  int error;
   socklen_t length = sizeof(int);
-  if (getsockopt(0, SOL_SOCKET, SO_TYPE, &type, &length)) return 0;
   if (getsockopt(0, SOL_SOCKET, SO_ERROR, &error, &length) || length != sizeof error) return 0;
   if (error == 111) reach_error();
 }
