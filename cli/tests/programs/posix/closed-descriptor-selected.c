@@ -1,4 +1,5 @@
 // expect: UNKNOWN
+// run: --preset bmc
 // output: given to 'select' are open
 #include <assert.h>
 #include <sys/select.h>

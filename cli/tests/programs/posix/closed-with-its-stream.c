@@ -1,4 +1,5 @@
 // expect: UNKNOWN
+// run: --preset bmc
 // output: closed descriptor
 #include <assert.h>
 #include <stdio.h>

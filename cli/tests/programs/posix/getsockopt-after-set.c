@@ -1,4 +1,5 @@
 // expect: UNKNOWN
+// run: --preset bmc
 // output: in the value of the option
 #include <assert.h>
 #include <sys/socket.h>

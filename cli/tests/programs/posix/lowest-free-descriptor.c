@@ -1,4 +1,5 @@
 // expect: UNKNOWN
+// run: --preset bmc
 // output: the lowest one that is free
 #include <assert.h>
 #include <fcntl.h>

@@ -1,4 +1,5 @@
 // expect: UNKNOWN
+// run: --preset bmc
 // output: a pipe yields
 #include <assert.h>
 #include <unistd.h>

@@ -1,4 +1,5 @@
 // expect: UNKNOWN
+// run: --preset bmc
 // output: open for writing
 #include <assert.h>
 #include <fcntl.h>
