@@ -45,15 +45,15 @@ fn calls() {
               n20 -> n21: main::__tmp6 = *(int *)536870912
               n21 -> n22: *(int *)536870912 = main::__tmp6 + 1
               n22: call h
-              n22 -> n23: main::__tmp8 = h()
-              n23 -> n24: *(int *)536870912 = main::__tmp8
+              n22 -> n23: main::__tmp7 = h()
+              n23 -> n24: *(int *)536870912 = main::__tmp7
               n24: call q
               n24 -> n25: call q()
               n25: call r
               n25 -> n26: call r(0)
               n26: call r
               n26 -> n27: call r(536870912)
-              n27 -> n28: main::__tmp9 = main::y
+              n27 -> n28: main::__tmp8 = main::y
               n28 -> n29: main::y = main::y + 1
               n29: call f
               n29 -> n30: call f(1, 2)

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
 // output: not supported
 #include <stdio.h>
-extern int count;
-int main(void){ return sscanf("1","%d",&count); }
+extern int count[];
+int main(void){ return sscanf("1","%d",count); }
