@@ -88,7 +88,8 @@ impl Lower<'_> {
     /// Stores any bytes in a range of the object at an address.
     fn havoc_gap(&mut self, address: ExprId, mut gap: std::ops::Range<u64>, range: Range) {
         while !gap.is_empty() {
-            let fits = |bytes: &u64| gap.start % bytes == 0 && gap.start + bytes <= gap.end;
+            let fits =
+                |bytes: &u64| gap.start.is_multiple_of(*bytes) && gap.start + bytes <= gap.end;
             let bytes = [8, 4, 2].into_iter().find(fits).unwrap_or(1);
             let ty = IntTy { bits: 8 * bytes as u32, signed: false };
             let name = format!("{}::(padding)", self.cx.name);
