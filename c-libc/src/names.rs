@@ -94,6 +94,9 @@ pub const DELIVER_SIGNAL: &str = "__deliver_signal";
 /// The model that closes the descriptor of a stream.
 pub const CLOSE_DESCRIPTOR: &str = "__close_descriptor_of";
 
+/// The model that records whether an execution relies on `POSIXLY_CORRECT` being set.
+pub const NOTE_POSIXLY_CORRECT: &str = "__note_posixly_correct";
+
 /// The functions that never return, even if their declarations do not say so. In a program with one
 /// thread, the end of that thread is the end of the process.
 pub static NORETURN: Names = LazyLock::new(|| {

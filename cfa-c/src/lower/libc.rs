@@ -113,6 +113,11 @@ impl<'a> Lower<'a> {
                 call.range,
             );
         }
+        // The program may have set the variable through `environ`.
+        if self.libc.exposes_environment && matches!(&*name, "getopt" | "getopt_long") {
+            let is_set = self.constant(1, Type::Bool);
+            self.call_if_linked(names::NOTE_POSIXLY_CORRECT, vec![is_set], call.range);
+        }
         self.close_descriptor(call, &values);
         self.check_preconditions(call, &values);
         c_libc::check_extent(&mut self.library_call(call).0, &description, &values);
