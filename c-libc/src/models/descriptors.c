@@ -37,7 +37,7 @@ void __expect_open(int file) {
 
 _Bool __is_open(int file) { return file < 63 ? *__open_descriptors() >> file & 1 : __descriptor_entry(file); }
 
-// The bit of a descriptor in the two sets below. Those from 63 on share the last one.
+// The bit of a descriptor in the sets below. Those from 63 on share the last one.
 unsigned long long __descriptor_bit(int file) { return 1ull << (file < 63 ? file : 63); }
 
 // The descriptors below 63 that are open in a counterexample, including inherited ones. Proofs
@@ -49,6 +49,12 @@ unsigned long long *__open_descriptors(void) {
 
 // The descriptors that the program has closed and not opened again. The last bit is never cleared.
 unsigned long long *__closed_descriptors(void) {
+  static unsigned long long set;
+  return &set;
+}
+
+// The descriptors below 63 on which `listen` has succeeded. Proofs do not rely on it.
+unsigned long long *__listening_descriptors(void) {
   static unsigned long long set;
   return &set;
 }
@@ -65,8 +71,8 @@ int *__high_descriptor(void) {
   return &file;
 }
 
-// The entry of a descriptor: 0 unless the program holds it open. Then it is 1 if it is only for
-// reading, 2 if it is only for writing, the size of its addresses if that is known, or else 3.
+// The entry of a descriptor: 0 unless the program holds it open. Then it is the access to a file
+// (1 for reading, 2 for writing, 3 for both), the size of a socket's addresses, or 4 if neither is known.
 unsigned __descriptor_entry(int file) {
   if (file >= 0 && file < 1024) return __descriptor_entries()[file];
   return file == *__high_descriptor() ? __descriptor_entries()[1024] : 0;
@@ -78,6 +84,7 @@ void __set_descriptor_entry(int file, unsigned entry) {
   if (file >= 1024) *__high_descriptor() = file;
   __descriptor_entries()[file < 1024 ? file : 1024] = entry;
   unsigned long long bit = __descriptor_bit(file);
+  *__listening_descriptors() &= ~bit;
   if (entry == 0) {
     *__open_descriptors() &= ~bit;
     *__closed_descriptors() |= bit;
@@ -139,7 +146,7 @@ int __descriptor(unsigned entry) {
 // The entry of a copy of an open descriptor.
 unsigned __entry_of_copy(int file) {
   unsigned entry = __descriptor_entry(file);
-  return entry ? entry : 3;
+  return entry ? entry : 4;
 }
 
 // Stores at most `count` bytes from a descriptor. The caller has checked the buffer.
@@ -199,7 +206,7 @@ int dup2(int file, int copy) {
 
 int pipe(int *ends) {
   if (__status()) return -1;
-  int first = __descriptor(3), second = __descriptor(3);
+  int first = __descriptor(4), second = __descriptor(4);
   __VERIFIER_assume(first != second);
   ends[0] = first;
   ends[1] = second;

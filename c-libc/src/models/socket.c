@@ -5,50 +5,69 @@
 int socket(int domain, int type, int protocol) {
   if (__status()) return -1;
   if (__is_glibc() && (domain == 2 || domain == 10)) return __descriptor(domain == 2 ? 16 : 28);
-  return __descriptor(3);
+  return __descriptor(4);
 }
 
 int socketpair(int domain, int type, int protocol, int *ends) { return pipe(ends); }
 
+// Rejects a counterexample if the program has opened a descriptor by a path, which gives no socket.
+void __expect_socket(int file) {
+  unsigned entry = __descriptor_entry(file);
+  if (entry >= 1 && entry <= 3) __over_approximate("whether an opened file is a socket");
+}
+
+// The result of a call on a socket that returns 0 unless it fails.
+int __status_of_socket(int file) {
+  if (__status_of(file)) return -1;
+  __expect_socket(file);
+  return 0;
+}
+
 int bind(int file, const void *address, uint32_t size) {
   __touch(address, size);
-  return __status_of(file);
+  return __status_of_socket(file);
 }
 
 int connect(int file, const void *address, uint32_t size) {
   __touch(address, size);
-  return __status_of(file);
+  return __status_of_socket(file);
 }
 
-int listen(int file, int backlog) { return __status_of(file); }
+int listen(int file, int backlog) {
+  if (__status_of_socket(file)) return -1;
+  if (file < 63) *__listening_descriptors() |= __descriptor_bit(file);
+  return 0;
+}
 
-int shutdown(int file, int how) { return __status_of(file); }
+int shutdown(int file, int how) { return __status_of_socket(file); }
 
-int setsockopt(int file, int level, int name, const void *value, uint32_t size) { return __status_of(file); }
+int setsockopt(int file, int level, int name, const void *value, uint32_t size) { return __status_of_socket(file); }
 
 // Stores the beginning of an address, and its whole size. No address is longer than 128 bytes.
-// The size is `known` if that exceeds 3.
+// The size is `known` if that exceeds 4.
 void __store_address(char *address, uint32_t *size, unsigned known) {
   if (!address) return;
   uint32_t room = *size, length = __VERIFIER_nondet_uchar();
   if (length > 128) length = 128;
-  if (known > 3 && (length == known || !*__descriptors_changed())) length = known;
-  else if (known > 3) __over_approximate("which descriptors are open");
+  if (known > 4 && (length == known || !*__descriptors_changed())) length = known;
+  else if (known > 4) __over_approximate("which descriptors are open");
   for (uint32_t i = 0; i < length && i < room; i++) address[i] = __VERIFIER_nondet_char();
   *size = length;
 }
 
+// An inherited socket may listen from the start.
 int accept(int file, void *address, uint32_t *size) {
   if (__status_of(file)) return -1;
   unsigned known = __descriptor_entry(file);
+  if (known && !(*__listening_descriptors() & __descriptor_bit(file))) __over_approximate("whether a socket listens");
   __store_address(address, size, known);
-  return __descriptor(known > 3 ? known : 3);
+  return __descriptor(known > 4 ? known : 4);
 }
 
 int accept4(int file, void *address, uint32_t *size, int flags) { return accept(file, address, size); }
 
 int getsockname(int file, void *address, uint32_t *size) {
-  if (__status_of(file)) return -1;
+  if (__status_of_socket(file)) return -1;
   __store_address(address, size, __descriptor_entry(file));
   return 0;
 }
@@ -58,7 +77,7 @@ int getpeername(int file, void *address, uint32_t *size) { return getsockname(fi
 // Only the pending error, SO_ERROR (4) at SOL_SOCKET (1), is an input. Other options follow from the
 // system's defaults and from what the program has set.
 int getsockopt(int file, int level, int name, void *value, uint32_t *size) {
-  if (__status_of(file)) return -1;
+  if (__status_of_socket(file)) return -1;
   uint32_t room = *size, length = __VERIFIER_nondet_u32();
   if (length == 0 || length > room) length = room;
   if (length > 0 && __VERIFIER_nondet_bool()) {
@@ -83,6 +102,7 @@ int getsockopt(int file, int level, int name, void *value, uint32_t *size) {
 // With MSG_TRUNC the result is the length of the whole datagram.
 ssize_t recv(int file, void *buffer, size_t count, int flags) {
   ssize_t length = __receive(file, buffer, count);
+  if (length >= 0) __expect_socket(file);
   if (!(flags & 0x20) || length < 0 || length < count) return length;
   size_t whole = __VERIFIER_nondet_size_t() & ~0u >> 1;
   return whole > count ? whole : count;
@@ -92,7 +112,7 @@ ssize_t recvfrom(int file, void *buffer, size_t count, int flags, void *address,
   ssize_t length = recv(file, buffer, count, flags);
   if (length < 0) return length;
   unsigned known = __descriptor_entry(file);
-  if (address && known > 3 && __VERIFIER_nondet_bool()) {
+  if (address && known > 4 && __VERIFIER_nondet_bool()) {
     __over_approximate("whether 'recvfrom' stores the address of the sender");
     known = 0;
   }
@@ -100,8 +120,12 @@ ssize_t recvfrom(int file, void *buffer, size_t count, int flags, void *address,
   return length;
 }
 
-ssize_t send(int file, const void *buffer, size_t count, int flags) { return __transmit(file, buffer, count); }
+ssize_t send(int file, const void *buffer, size_t count, int flags) {
+  ssize_t length = __transmit(file, buffer, count);
+  if (length >= 0) __expect_socket(file);
+  return length;
+}
 
 ssize_t sendto(int file, const void *buffer, size_t count, int flags, const void *address, uint32_t size) {
-  return __transmit(file, buffer, count);
+  return send(file, buffer, count, flags);
 }
