@@ -17,6 +17,7 @@
 //! |---|---|
 //! | `selection`, `models/*.c` | the models in C, and their selection for a program |
 //! | `declared`, `environment`, `getopt` | models that depend on the types and on the literals of a program |
+//! | `streams` | the modes and descriptors of streams, which counterexamples must respect |
 //! | `stubs` | the models that a test harness puts in place of the system's functions |
 //! | [`names`], `usage`, `results` | facts about functions and variables; how a program uses results |
 //! | `locale` | the programs that may leave the locale "C" |
@@ -52,6 +53,7 @@ mod results;
 mod scanf;
 mod selection;
 mod sscanf;
+mod streams;
 mod stubs;
 mod usage;
 
@@ -75,6 +77,7 @@ pub use results::unspecified_result;
 pub use scanf::{places_read, reads_characters, restricts_characters};
 pub use selection::{called_name, forget_inline_copies, imports, is_redirected, source};
 pub use selection::{fits_declaration, modelled_functions, reads_inputs};
+pub use streams::{expect_open_stream, note_stream};
 pub use stubs::reading_functions;
 pub use usage::{Usage, usages};
 

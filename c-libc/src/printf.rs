@@ -11,7 +11,7 @@ use cfa::{BinOp, CmpOp, ExprId, Fault, IntTy};
 use crate::caller::only_if;
 use crate::format::{Count, Size, Specification, format_of, literal_format, wide_format};
 use crate::members::check_room;
-use crate::{Call, Caller, Usage, check_preconditions};
+use crate::{Call, Caller, Usage, check_preconditions, expect_open_stream};
 
 /// The functions whose formats are interpreted.
 pub(crate) const PRINTING: [&str; 6] =
@@ -154,6 +154,7 @@ pub fn printing(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
     let mut values = out.values_except(&[at]);
     out.call_site(name);
     check_preconditions(out, call, &values);
+    expect_open_stream(out, call, &values);
     let arguments = values.split_off(at + 1);
     let (size_type, pointer) = (
         Type::Int(out.machine().size_type()),

@@ -15,7 +15,7 @@ use crate::caller::{any_result, clobber_errno, fail, only_if};
 use crate::format::{Size, is_universal_length, literal_format};
 use crate::members::check_room;
 use crate::names::nondet_type;
-use crate::{Call, Caller, called_name, check_preconditions};
+use crate::{Call, Caller, called_name, check_preconditions, expect_open_stream};
 
 /// The modelled functions, with the index of their format argument.
 pub(crate) const SCANNING: [(&str, usize); 2] = [("scanf", 0), ("fscanf", 1)];
@@ -261,6 +261,7 @@ pub(crate) fn scanning(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
     let values = out.values_except(&skipped);
     out.call_site(name);
     check_preconditions(out, call, &values);
+    expect_open_stream(out, call, &values);
     let is_invalid = |at: usize| match values.get(at) {
         Some(value @ Val::Int(..)) => value.pointee().is_none(),
         other => other.is_none(),

@@ -22,7 +22,7 @@ use rustc_hash::FxHashSet;
 use crate::declared::{DeclaredTypes, STRUCTURES, integer_name};
 use crate::format::literal_format;
 use crate::usage::{Usage, usages};
-use crate::{environment, getopt, math, member_in, names, printf, scanf, sscanf};
+use crate::{environment, getopt, math, member_in, names, printf, scanf, sscanf, streams};
 
 /// The name of the source file that holds the definitions.
 pub(crate) const FILE: &str = "<library>";
@@ -33,7 +33,7 @@ const HIDDEN: &str = "__hidden_";
 /// The prefix of the helpers in `models/extents.c`.
 pub(crate) const EXTENT: &str = "__extent_";
 
-const TEXTS: [&str; 23] = [
+const TEXTS: [&str; 24] = [
     include_str!("models/builtins.c"),
     include_str!("models/complex.c"),
     include_str!("models/ctype.c"),
@@ -51,6 +51,7 @@ const TEXTS: [&str; 23] = [
     include_str!("models/socket.c"),
     include_str!("models/stdio.c"),
     include_str!("models/stdlib.c"),
+    include_str!("models/streams.c"),
     include_str!("models/string.c"),
     include_str!("models/strings.c"),
     include_str!("models/time.c"),
@@ -397,11 +398,13 @@ pub fn source(
         });
         todo.extend(Vec::from_iter(extents));
     }
-    let mut chosen = closure(&known, todo);
+    let mut chosen = closure(&known, todo.clone());
+    let has_descriptors = chosen.contains_key("__open_descriptors");
+    chosen.extend(closure(&known, streams::helpers(asts, &todo, has_descriptors)));
     if chosen.is_empty() {
         return None;
     }
-    if chosen.contains_key("__open_descriptors") && asts.iter().any(mentions_fclose) {
+    if has_descriptors && asts.iter().any(mentions_fclose) {
         chosen.extend(closure(&known, vec![names::CLOSE_DESCRIPTOR]));
     }
     let texts = chosen.values().copied().flatten().map(|text| (*text).to_owned());

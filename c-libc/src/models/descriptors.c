@@ -137,6 +137,7 @@ int __descriptor(unsigned entry) {
     __VERIFIER_assume(*__descriptors_changed());
     __over_approximate("which descriptors are open");
   }
+  if (__held_descriptors() & __descriptor_bit(file)) __over_approximate("which descriptor a stream holds");
   *__open_descriptors() |= __descriptor_bit(file) - 1;
   if (file >= 63) next_untracked = file + 1u;
   __set_descriptor_entry(file, entry);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Models of <stdio.h>. Streams have no state: what is read is an input, and any operation may fail.
+// Models of <stdio.h>. Streams have no contents: what is read is an input, and any operation may fail.
 // A failure may be transient, so data can follow EOF.
 
 void *fopen(const char *path, const char *mode) {
@@ -47,6 +47,8 @@ void __close_descriptor_of(void *stream) {
     *__numbered_stream() = 0;
   } else if (*__stream_number_lost()) {
     __over_approximate("whether 'fclose' closes a descriptor that the program uses");
+  } else {
+    __release_descriptor(stream);
   }
 }
 
@@ -54,6 +56,8 @@ void *fdopen(int file, const char *mode) {
   if (__status_of(file)) return 0;
   void *stream = fopen("", mode);
   if (!stream) return 0;
+  unsigned entry = __descriptor_entry(file);
+  if ((entry == 1 || entry == 2) && __denied_by(mode) != 3 - entry) __over_approximate("whether a descriptor permits the mode of 'fdopen'");
   __number_stream(stream, file);
   return stream;
 }
@@ -73,9 +77,16 @@ int fileno(void *stream) {
   if (stream == stderr) return 2;
   if (stream == *__numbered_stream()) return *__stream_number();
   int file = (__VERIFIER_nondet_uint() + 3) & ~0u >> 1;
-  if (*__numbered_stream() || file < 3 || file >= 1024 || __is_open(file)) __over_approximate("result of 'fileno'");
+  unsigned index = __stream_index(stream), denied = __denied_accesses()[index];
+  unsigned long long held = index < 4 ? __held_bits()[index] : 0, bit = __descriptor_bit(file);
+  // While there is no other descriptor, the process may have inherited all below this one.
+  _Bool is_first = *__open_descriptors() == 7 && !*__closed_descriptors() && __held_descriptors() == held;
+  if (*__numbered_stream() || file < 3 || file >= 1024 || denied == 3 || (bit != held && !is_first))
+    __over_approximate("result of 'fileno'");
+  if (index < 4) __held_bits()[index] = 0;
+  *__open_descriptors() |= bit - 1;
   __number_stream(stream, file);
-  __set_descriptor_entry(file, 3);
+  __set_descriptor_entry(file, denied == 1 ? 2 : denied == 2 ? 1 : 3);
   return file;
 }
 

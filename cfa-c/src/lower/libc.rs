@@ -121,8 +121,14 @@ impl<'a> Lower<'a> {
         self.close_descriptor(call, &values);
         self.check_preconditions(call, &values);
         c_libc::check_extent(&mut self.library_call(call).0, &description, &values);
-        match self.call_values(func, values, call.range) {
-            Val::Int(result, ty) if self.file < self.library => Val::Int(
+        if self.file >= self.library {
+            return self.call_values(func, values, call.range);
+        }
+        c_libc::expect_open_stream(&mut self.library_call(call).0, &description, &values);
+        let returned = self.call_values(func, values.clone(), call.range);
+        c_libc::note_stream(&mut self.library_call(call).0, &description, &values, &returned);
+        match returned {
+            Val::Int(result, ty) => Val::Int(
                 c_libc::unspecified_result(&mut self.library_call(call).0, &description, result),
                 ty,
             ),
