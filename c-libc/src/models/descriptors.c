@@ -53,10 +53,16 @@ unsigned long long *__closed_descriptors(void) {
   return &set;
 }
 
-// The descriptors below 63 on which `listen` has succeeded. Proofs do not rely on it.
+// The descriptors on which `listen` has succeeded. Proofs do not rely on it.
 unsigned long long *__listening_descriptors(void) {
   static unsigned long long set;
   return &set;
+}
+
+// The descriptor to which the last bit of that set belongs.
+int *__high_listener(void) {
+  static int file;
+  return &file;
 }
 
 // The entries of the descriptors below 1024, and that of one other.
@@ -84,7 +90,7 @@ void __set_descriptor_entry(int file, unsigned entry) {
   if (file >= 1024) *__high_descriptor() = file;
   __descriptor_entries()[file < 1024 ? file : 1024] = entry;
   unsigned long long bit = __descriptor_bit(file);
-  *__listening_descriptors() &= ~bit;
+  if (file < 63 || file == *__high_listener()) *__listening_descriptors() &= ~bit;
   if (entry == 0) {
     *__open_descriptors() &= ~bit;
     *__closed_descriptors() |= bit;

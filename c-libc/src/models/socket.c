@@ -35,7 +35,8 @@ int connect(int file, const void *address, uint32_t size) {
 
 int listen(int file, int backlog) {
   if (__status_of_socket(file)) return -1;
-  if (file < 63) *__listening_descriptors() |= __descriptor_bit(file);
+  if (file >= 63) *__high_listener() = file;
+  *__listening_descriptors() |= __descriptor_bit(file);
   return 0;
 }
 
@@ -59,7 +60,8 @@ void __store_address(char *address, uint32_t *size, unsigned known) {
 int accept(int file, void *address, uint32_t *size) {
   if (__status_of(file)) return -1;
   unsigned known = __descriptor_entry(file);
-  if (known && !(*__listening_descriptors() & __descriptor_bit(file))) __over_approximate("whether a socket listens");
+  _Bool listens = *__listening_descriptors() & __descriptor_bit(file) && (file < 63 || file == *__high_listener());
+  if (known && !listens) __over_approximate("whether a socket listens");
   __store_address(address, size, known);
   return __descriptor(known > 4 ? known : 4);
 }
