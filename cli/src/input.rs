@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Reads the program and the property.
 
+mod attributes;
 mod database;
 pub(crate) mod firmware;
 pub(crate) mod flags;
@@ -9,6 +10,7 @@ mod optimize;
 mod precompiled;
 mod probe;
 mod target;
+mod target_options;
 pub(crate) mod task;
 mod units;
 
@@ -189,8 +191,10 @@ impl Input {
             let located = |error: ParseError| {
                 format!("Parsing failed: {}", error.locate(source, options.line_markers))
             };
-            optimize::validate(&source.text, wrapv, checks_overflow).map_err(located)?;
-            let notes = float_pragmas::notes(&source.text).map_err(located)?;
+            let tokens = tokenize(&source.text);
+            optimize::validate(&tokens, wrapv, checks_overflow).map_err(located)?;
+            target_options::apply(&tokens, &mut options.machine, &mut remarks).map_err(located)?;
+            let notes = float_pragmas::notes(&tokens).map_err(located)?;
             remarks.notes.extend(notes.into_iter().map(String::from));
             let pragmas = CheckPragmas::of(&source.text).map_err(located)?;
             property.faults.extend(pragmas.enabled());

@@ -127,7 +127,8 @@ fn is_among(patterns: &str, flag: &str) -> bool {
     })
 }
 
-fn is_refused(flag: &str) -> bool {
+/// Whether an option is known to change the meaning of a program in a way that is not modelled.
+pub(super) fn is_refused(flag: &str) -> bool {
     is_among(REFUSED, flag) && !flag.starts_with("-mno-") && !flag.starts_with("-fno-")
 }
 

@@ -4,19 +4,16 @@
 use std::collections::BTreeSet;
 
 use c_syntax::error::ParseError;
-use c_syntax::tokens::tokenize;
+use c_syntax::tokens::Token;
 
 /// The notes on the pragmas of a preprocessed text that are not followed in full.
 ///
 /// # Errors
 ///
 /// The first pragma that changes results in a way that is not modelled.
-pub(super) fn notes(text: &str) -> Result<BTreeSet<&'static str>, ParseError> {
+pub(super) fn notes(tokens: &[Token<'_>]) -> Result<BTreeSet<&'static str>, ParseError> {
     let mut notes = BTreeSet::new();
-    if !text.contains("pragma") {
-        return Ok(notes);
-    }
-    for token in tokenize(text) {
+    for token in tokens {
         let Some(words) = token.directive() else { continue };
         let ["pragma", words @ ..] = &words[..] else { continue };
         match words {

@@ -5,21 +5,38 @@ use c_syntax::annotations::changes_layout;
 use c_syntax::error::ParseError;
 use c_syntax::tokens::{Token, tokenize};
 
+use super::attributes::{self, options_in};
 use super::flags;
+
+/// The options of one pragma or attribute, separated by commas.
+struct OptionList {
+    start: usize,
+    options: String,
+    is_pragma: bool,
+}
 
 /// Fails at the first option in a preprocessed text that may change the result. `wraps` tells
 /// whether all files have `-fwrapv`, and `checks_overflow` whether signed overflow is an error.
-pub(super) fn validate(text: &str, wraps: bool, checks_overflow: bool) -> Result<(), ParseError> {
-    if !text.contains("optimize") {
-        return Ok(());
+pub(super) fn validate(
+    tokens: &[Token<'_>],
+    wraps: bool,
+    checks_overflow: bool,
+) -> Result<(), ParseError> {
+    let mut lists = Vec::new();
+    for token in tokens {
+        if let Some(["pragma", "GCC", "optimize", ..]) = token.directive().as_deref() {
+            let options = options_in(&tokenize(&token.text[1..]));
+            lists.push(OptionList { start: token.start, options, is_pragma: true });
+        }
     }
-    let tokens = tokenize(text);
-    for (at, token) in tokens.iter().enumerate() {
-        let options = match token.directive().as_deref() {
-            Some(["pragma", "GCC", "optimize", ..]) => options_in(&tokenize(&token.text[1..])),
-            None if is_attribute(&tokens, at) => options_in(&tokens[at..]),
-            _ => continue,
-        };
+    for attribute in attributes::find(tokens) {
+        if attribute.name == "optimize" {
+            let options = options_in(attribute.operands);
+            lists.push(OptionList { start: attribute.start, options, is_pragma: false });
+        }
+    }
+    lists.sort_by_key(|list| list.start);
+    for OptionList { start, options, is_pragma } in lists {
         for option in options.split(',').map(str::trim) {
             let name = option.strip_prefix("-f").unwrap_or(option).trim_start_matches('-');
             let advice = match name {
@@ -29,12 +46,12 @@ pub(super) fn validate(text: &str, wraps: bool, checks_overflow: bool) -> Result
                 "no-wrapv" | "strict-overflow" if wraps => "remove it, or pass -fno-wrapv",
                 "" | "wrapv" | "no-wrapv" | "strict-overflow" | "no-strict-overflow" => continue,
                 // The front end makes such a pragma an unsupported construct.
-                _ if token.directive().is_some() && changes_layout(option) => continue,
+                _ if is_pragma && changes_layout(option) => continue,
                 _ if flags::is_harmless(&as_flag(name)) => continue,
                 _ => "remove it, or hide it by #ifndef __CPA_VERIFY__",
             };
             let construct = format!("the compiler option '{option}'");
-            return Err(ParseError::new(token.start as u32, construct, advice));
+            return Err(ParseError::new(start as u32, construct, advice));
         }
     }
     Ok(())
@@ -49,36 +66,4 @@ fn as_flag(name: &str) -> String {
     } else {
         format!("-f{name}")
     }
-}
-
-/// Whether a token is the name `optimize` in an attribute, rather than that of a function.
-fn is_attribute(tokens: &[Token<'_>], at: usize) -> bool {
-    if !["optimize", "__optimize__"].contains(&tokens[at].text) {
-        return false;
-    }
-    let mut before = tokens[..at].iter().rev().map(|token| token.text);
-    // The brackets of the attributes before it in the same list.
-    let mut depth = 0;
-    for text in before.by_ref() {
-        match text {
-            ")" | "]" => depth += 1,
-            "(" | "[" if depth > 0 => depth -= 1,
-            "(" | "[" => break,
-            ";" | "{" | "}" => return false,
-            _ => {}
-        }
-    }
-    matches!(
-        (before.next(), before.next()),
-        (Some("("), Some("__attribute__" | "__attribute")) | (Some("["), _)
-    )
-}
-
-/// The contents of the strings and the commas up to the first closing parenthesis.
-fn options_in(tokens: &[Token<'_>]) -> String {
-    let operands = tokens.iter().map(|token| token.text).take_while(|&text| text != ")");
-    operands
-        .filter(|text| text.starts_with(['"', ',']))
-        .map(|text| text.trim_matches('"'))
-        .collect()
 }

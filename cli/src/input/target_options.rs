@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The options in `#pragma GCC target` and in the attributes `target` and `target_clones`.
+//!
+//! They select instructions, which matters only to floating-point arithmetic. What one function
+//! selects is taken to hold for the whole program, as if the option were on the command line.
+
+use std::collections::BTreeSet;
+
+use c_syntax::error::ParseError;
+use c_syntax::tokens::{Token, tokenize};
+use cfa::{Architecture, MachineModel};
+
+use super::attributes::{self, options_in};
+use super::{Remarks, flags};
+
+/// The beginnings of the options that may bring an instruction for fused multiply-add.
+const FUSING: [&str; 9] =
+    ["fma", "xop", "avx512", "amx-avx512", "avx10", "arch=", "cpu=", "fpu=", "+"];
+
+/// The options of one pragma or attribute, separated by commas.
+#[derive(Clone)]
+struct OptionList {
+    start: usize,
+    options: String,
+}
+
+/// Adapts the machine to the options with which some function of a preprocessed text is compiled.
+///
+/// # Errors
+///
+/// The first option that changes results in a way that is not modelled.
+pub(super) fn apply(
+    tokens: &[Token<'_>],
+    machine: &mut MachineModel,
+    remarks: &mut Remarks,
+) -> Result<(), ParseError> {
+    let (mut pragmas, mut pushed) = (Vec::<OptionList>::new(), Vec::new());
+    let mut values = None;
+    for item in items(tokens) {
+        for token in item {
+            match token.directive().as_deref() {
+                Some(["pragma", "GCC", "target", ..]) => {
+                    let options = options_in(&tokenize(&token.text[1..]));
+                    pragmas.push(OptionList { start: token.start, options });
+                }
+                Some(["pragma", "GCC", "push_options"]) => pushed.push(pragmas.clone()),
+                Some(["pragma", "GCC", "pop_options"]) => pragmas = pushed.pop().unwrap_or(pragmas),
+                Some(["pragma", "GCC", "reset_options"]) => pragmas.clear(),
+                Some(["pragma", "clang", "attribute", ..]) => {
+                    for list in in_attributes(&tokenize(&token.text[1..])) {
+                        OptionList { start: token.start, ..list }.apply(machine, remarks)?;
+                    }
+                }
+                _ => {}
+            }
+        }
+        let lists = Vec::from_iter(pragmas.iter().cloned().chain(in_attributes(item)));
+        if lists.is_empty() {
+            continue;
+        }
+        let Some(name) = function_name(item) else { continue };
+        // Such a function, like those of the intrinsics, is compiled with the options of its caller.
+        if attributes::find(item).iter().any(|attribute| attribute.name == "always_inline")
+            && !values.get_or_insert_with(|| uncalled_words(tokens)).contains(name)
+        {
+            continue;
+        }
+        if !pragmas.is_empty() {
+            let text =
+                "the program does not depend on the macros that '#pragma GCC target' defines";
+            remarks.assumptions.insert(text.into());
+        }
+        for list in lists {
+            list.apply(machine, remarks)?;
+        }
+    }
+    Ok(())
+}
+
+impl OptionList {
+    fn apply(&self, machine: &mut MachineModel, remarks: &mut Remarks) -> Result<(), ParseError> {
+        for option in self.options.split(',').map(str::trim) {
+            if option == "no-ieee-fp" || flags::is_refused(&format!("-m{option}")) {
+                let construct = format!("the target option '{option}'");
+                let advice = "remove it, or hide it by #ifndef __CPA_VERIFY__";
+                return Err(ParseError::new(self.start as u32, construct, advice));
+            }
+            machine.fuses |= FUSING.iter().any(|prefix| option.starts_with(prefix));
+            if !machine.excess_precision && may_select_x87(option, *machine) {
+                machine.excess_precision = true;
+                remarks.notes.insert(format!(
+                    "the target option '{option}' may select x87 arithmetic; all code is taken to use it"
+                ));
+            }
+        }
+        Ok(())
+    }
+}
+
+fn may_select_x87(option: &str, machine: MachineModel) -> bool {
+    machine.architecture == Architecture::X86
+        && match option.split_once('=') {
+            Some(("fpmath", unit)) => unit != "sse",
+            // Not all processors with 32 bits have SSE2.
+            Some(("arch", _)) => machine.pointer_bits == 32,
+            _ => ["no-sse", "no-sse2"].contains(&option),
+        }
+}
+
+fn in_attributes(tokens: &[Token<'_>]) -> Vec<OptionList> {
+    let mut lists = Vec::new();
+    for attribute in attributes::find(tokens) {
+        if ["target", "target_clones"].contains(&attribute.name) {
+            let options = options_in(attribute.operands);
+            lists.push(OptionList { start: attribute.start, options });
+        }
+    }
+    lists
+}
+
+/// Splits a text after each semicolon and closing brace at file scope.
+fn items<'a, 't>(tokens: &'a [Token<'t>]) -> impl Iterator<Item = &'a [Token<'t>]> {
+    let mut depth = 0;
+    tokens.split_inclusive(move |token| {
+        depth += i32::from(token.text == "{") - i32::from(token.text == "}");
+        depth == 0 && [";", "}"].contains(&token.text)
+    })
+}
+
+/// The token before the first parenthesis outside of attributes, if an item may declare a function.
+fn function_name<'t>(item: &[Token<'t>]) -> Option<&'t str> {
+    let mut depth = 0;
+    for pair in item.windows(2) {
+        match (pair[0].text, pair[1].text) {
+            ("typedef", _) => return None,
+            (name, "(") if depth == 0 && !name.starts_with("__attribute") => return Some(name),
+            (_, "(") => depth += 1,
+            (_, ")") => depth -= 1,
+            _ => {}
+        }
+    }
+    None
+}
+
+/// The tokens that occur without a following parenthesis, as a function whose address is taken does.
+fn uncalled_words<'t>(tokens: &[Token<'t>]) -> BTreeSet<&'t str> {
+    tokens.windows(2).filter(|pair| pair[1].text != "(").map(|pair| pair[0].text).collect()
+}
