@@ -49,7 +49,18 @@ pub struct Hook {
 }
 
 /// Unsupported attributes that implicitly change the program's behaviour.
-const UNSUPPORTED: [&str; 6] = ["assume", "copy", "ifunc", "weakref", "ms_struct", "symver"];
+const UNSUPPORTED: [&str; 10] = [
+    "address",
+    "address_space",
+    "io",
+    "io_low",
+    "assume",
+    "copy",
+    "ifunc",
+    "weakref",
+    "ms_struct",
+    "symver",
+];
 
 /// Sections whose content is called at the start or end of a program.
 const SECTIONS: [&str; 7] =
@@ -155,7 +166,7 @@ fn attribute(name: &str, source: &str, pieces: &[Range]) -> Option<Annotation> {
         "weak" | "weak_import" => Annotation::Weak,
         "interrupt" | "interrupt_handler" | "isr" => Annotation::Interrupt,
         "signal" => Annotation::Signal,
-        "noinit" => Annotation::NoInit,
+        "noinit" | "loader_uninitialized" => Annotation::NoInit,
         "section" if string == ".noinit" || string.starts_with(".noinit.") => Annotation::NoInit,
         "common" => Annotation::Common,
         "noreturn" => Annotation::Noreturn,

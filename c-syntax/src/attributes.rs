@@ -34,8 +34,20 @@ pub enum Mode {
 }
 
 /// Unsupported attributes that change a type.
-const OTHERS: [&str; 4] =
-    ["copy", "transparent_union", "scalar_storage_order", "warn_if_not_aligned"];
+const OTHERS: [&str; 12] = [
+    "altivec",
+    "arm_sve_vector_bits",
+    "ext_vector_type",
+    "hardbool",
+    "matrix_type",
+    "neon_polyvector_type",
+    "neon_vector_type",
+    "riscv_rvv_vector_bits",
+    "copy",
+    "transparent_union",
+    "scalar_storage_order",
+    "warn_if_not_aligned",
+];
 
 /// Stands for the alignment of a bare `aligned`, which depends on the target.
 pub const GREATEST: u64 = 1 << 63;

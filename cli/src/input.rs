@@ -6,6 +6,7 @@ mod database;
 pub(crate) mod firmware;
 pub(crate) mod flags;
 mod float_pragmas;
+mod ignored;
 mod optimize;
 mod precompiled;
 mod probe;
@@ -196,6 +197,7 @@ impl Input {
             target_options::apply(&tokens, &mut options.machine, &mut remarks).map_err(located)?;
             let notes = float_pragmas::notes(&tokens).map_err(located)?;
             remarks.notes.extend(notes.into_iter().map(String::from));
+            remarks.notes.extend(ignored::notes(&tokens).map_err(located)?);
             let pragmas = CheckPragmas::of(&source.text).map_err(located)?;
             property.faults.extend(pragmas.enabled());
             remarks.notes.extend(pragmas.ignored.iter().map(|setting| {

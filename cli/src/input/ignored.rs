@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Reports the pragmas and attributes that are neither interpreted nor known to be harmless.
+
+use std::collections::BTreeSet;
+
+use c_syntax::error::ParseError;
+use c_syntax::tokens::{Token, tokenize};
+
+use super::attributes::{self, Attribute};
+
+/// The attributes that are followed or refused where they are read.
+const INTERPRETED: &str = "address address_space alias aligned altivec always_inline
+    arm_sve_vector_bits assume cleanup common constructor copy destructor ext_vector_type
+    gnu_inline hardbool ifunc interrupt interrupt_handler io io_low isr loader_uninitialized
+    matrix_type mode ms_struct neon_polyvector_type neon_vector_type noinit noreturn Noreturn
+    optimize overloadable packed progmem riscv_rvv_vector_bits scalar_storage_order section signal
+    symver transparent_union vector_size warn_if_not_aligned weak weak_import weakref";
+
+/// The attributes that affect only warnings, debugging and instrumentation.
+const DIAGNOSTIC: &str = "access analyzer_noreturn annotate artificial availability btf_decl_tag
+    btf_type_tag counted_by deprecated designated_init diagnose_if enum_extensibility error
+    fallthrough fd_arg fd_arg_read fd_arg_write flag_enum format format_arg maybe_unused
+    no_address_safety_analysis no_instrument_function no_profile_instrument_function no_sanitize
+    no_sanitize_address no_sanitize_coverage no_sanitize_memory no_sanitize_thread
+    no_sanitize_undefined nodebug nodiscard nonstring null_terminated_string_arg sentinel
+    strict_flex_array tainted_args unavailable unused warn_unused_result warning";
+
+/// The attributes that promise something to the optimiser. No proof relies on them.
+const PROMISES: &str = "align_value alloc_align alloc_size assume_aligned const leaf malloc
+    noescape nonnull nonnull_if_nonzero nothrow pure reproducible returns_nonnull returns_twice
+    unsequenced";
+
+/// The attributes that affect only the instructions, the calling convention and the linker's work.
+const CODE_GENERATION: &str = "cdecl cf_check cold externally_visible fastcall flatten
+    force_align_arg_pointer function_return gcc_struct hot indirect_branch likely long_call
+    longcall may_alias min_vector_width minsize ms_abi musttail naked no_caller_saved_registers
+    no_icf no_reorder no_split_stack no_stack_limit no_stack_protector nocf_check noclone nocommon
+    noinline noipa noplt optnone OS_main OS_task patchable_function_entry pcs regparm retain
+    short_call shortcall simd stack_protect stdcall sysv_abi thiscall tls_model uninitialized
+    unlikely used visibility zero_call_used_regs";
+
+/// The attributes that `target_options` reads, even in `#pragma clang attribute`.
+const TARGETS: &str = "target target_clones";
+
+/// The first words of the pragmas that are followed, refused or harmless.
+const PRAGMAS: &str = "CPROVER STDC align endregion float_control ident mark message ms_struct
+    nounroll once pack pop_macro push_macro redefine_extname region scalar_storage_order unroll
+    weak";
+
+/// Likewise after `#pragma GCC`. Those named after a processor declare its intrinsics.
+const GCC_PRAGMAS: &str = "aarch64 arm dependency diagnostic ivdep novector optimize poison
+    pop_options push_options reset_options system_header target unroll visibility warning";
+
+/// Likewise after `#pragma clang`.
+const CLANG_PRAGMAS: &str = "assume_nonnull deprecated diagnostic final fp loop max_tokens_here
+    max_tokens_total optimize restrict_expansion system_header unsafe_buffer_usage";
+
+fn is_among(lists: &[&str], word: &str) -> bool {
+    lists.iter().flat_map(|list| list.split_whitespace()).any(|listed| listed == word)
+}
+
+/// The notes on what is ignored in a preprocessed text, although it may matter.
+///
+/// # Errors
+///
+/// The first `#pragma clang attribute` with an attribute that would have to be followed.
+pub(super) fn notes(tokens: &[Token<'_>]) -> Result<BTreeSet<String>, ParseError> {
+    let mut notes = BTreeSet::new();
+    for token in tokens {
+        let Some(words) = token.directive() else { continue };
+        let ["pragma", words @ ..] = &words[..] else { continue };
+        match *words {
+            [] | ["options", "align", ..] => {}
+            [first, ..] if is_among(&[PRAGMAS], first) => {}
+            ["GCC", second, ..] if is_among(&[GCC_PRAGMAS], second) => {}
+            ["clang", second, ..] if is_among(&[CLANG_PRAGMAS], second) => {}
+            ["clang", "attribute", ..] => {
+                let inner = tokenize(&token.text[1..]);
+                for attribute in attributes::find(&inner) {
+                    if is_among(&[INTERPRETED], attribute.name) {
+                        let construct =
+                            format!("'{}' in '#pragma clang attribute'", attribute.name);
+                        let advice = "write the attribute at each declaration";
+                        return Err(ParseError::new(token.start as u32, construct, advice));
+                    }
+                    notes.extend(note_on(&attribute));
+                }
+            }
+            [first @ ("omp" | "acc"), ..] => {
+                notes.insert(format!("'#pragma {first}' is ignored; the code runs in one thread"));
+            }
+            [first @ ("GCC" | "clang"), second, ..] => {
+                notes.insert(format!("'#pragma {first} {second}' is unknown and is ignored"));
+            }
+            [first, ..] => {
+                notes.insert(format!("'#pragma {first}' is unknown and is ignored"));
+            }
+        }
+    }
+    // Headers repeat a few attributes thousands of times.
+    let mut seen = BTreeSet::new();
+    for attribute in attributes::find(tokens) {
+        if seen.insert((attribute.vendor, attribute.name)) {
+            notes.extend(note_on(&attribute));
+        }
+    }
+    Ok(notes)
+}
+
+fn note_on(&Attribute { vendor, name, .. }: &Attribute<'_, '_>) -> Option<String> {
+    if is_among(&[DIAGNOSTIC, PROMISES, CODE_GENERATION, TARGETS], name) {
+        return None;
+    }
+    match vendor {
+        None | Some("gnu") if is_among(&[INTERPRETED], name) => None,
+        None | Some("gnu") => Some(format!("the attribute '{name}' is unknown and is ignored")),
+        Some(vendor) => Some(format!("the attribute '{vendor}::{name}' is unknown and is ignored")),
+    }
+}
