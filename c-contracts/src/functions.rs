@@ -284,6 +284,23 @@ fn departures(units: &[Unit<'_>], function: &str) -> String {
     if reach.has_unknown_callee(units) || reach.undefined.contains(function) {
         return "__cpa_may_call_any();".into();
     }
+    let direct = calls_without_body(&reach);
+    // A callback may be hidden behind a pointer of any type, or have been passed in an earlier call.
+    let callbacks = Reach::of(units, &reach::address_taken(units), None);
+    let indirect = if callbacks.has_unknown_callee(units) {
+        "__cpa_may_call_any();".into()
+    } else {
+        calls_without_body(&callbacks)
+    };
+    if direct.is_empty() || indirect.is_empty() {
+        return direct;
+    }
+    let mut tests = reach.undefined.iter().map(|name| format!("__cpa_is_foreign(\"{name}\")"));
+    format!("{direct} if ({}) {{ {indirect} }}", tests.join(" || "))
+}
+
+/// The statements for the ways in which the functions without a body in some code may not return.
+fn calls_without_body(reach: &Reach<'_, '_>) -> String {
     reach.undefined.iter().map(|name| format!("__cpa_may_call(\"{name}\");")).join(" ")
 }
 

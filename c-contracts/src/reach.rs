@@ -114,6 +114,29 @@ fn bodies<'u, 't>(units: &'u [Unit<'t>], name: &str) -> Vec<Body<'u, 't>> {
     found
 }
 
+/// The functions that the program names other than to call them.
+pub(crate) fn address_taken<'t>(units: &[Unit<'t>]) -> Vec<&'t str> {
+    let mut found = BTreeSet::new();
+    for unit in units {
+        let functions = BTreeSet::from_iter(unit.functions.iter().map(|function| function.name));
+        let mut callees = BTreeSet::new();
+        for (expr, _) in &unit.ast.exprs {
+            if let Expr::Call(callee, _) = *expr {
+                callees.insert(unit.ast.expr_range(callee));
+            }
+        }
+        for (expr, range) in &unit.ast.exprs {
+            if let Expr::Ident(name) = *expr
+                && functions.contains(name)
+                && !callees.contains(range)
+            {
+                found.insert(name);
+            }
+        }
+    }
+    Vec::from_iter(found)
+}
+
 /// The variables that a unit declares at file scope, with their storage classes.
 fn variables<'t>(unit: &Unit<'t>) -> Vec<(&'t str, Storage)> {
     let mut found = Vec::new();

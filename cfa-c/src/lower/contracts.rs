@@ -19,6 +19,7 @@
 //! | `frame_infer(n)` | adds to a counter; while that is not 0, a write outside the frame is unsupported |
 //! | `frame_may_write(k, p, n)`, `frame_may_free(k, p)` | sets a slot of the frame |
 //! | `may_call("f")`, `may_call_any()` | unsupported if that call could continue in an exit or signal handler, or at a `setjmp` |
+//! | `is_foreign("f")` | whether a function without a body is unknown, so that it may call back |
 //! | `clause_depth(n)`, `is_in_clause()` | adds to the number of clauses that are being checked; whether there is one |
 //! | `step()`, `step(i)` | counts a step of a checked clause; one of a loop whose counter is `i` |
 //! | `has_exit_handlers()` | whether code may run after `main` has returned |
@@ -95,6 +96,15 @@ struct ClauseState {
     depth: VarId,
     /// The steps since the outermost one began.
     steps: VarId,
+}
+
+/// Whether a function without a body belongs neither to the C library nor to a compiler or verifier.
+fn is_foreign(name: &str) -> bool {
+    !(c_libc::names::is_function(name)
+        || c_libc::names::belongs_to_implementation(name)
+        || cfa::assertions::AssertionFunction::named(name).is_some()
+        || name.starts_with(PREFIX)
+        || name.starts_with("nondet_"))
 }
 
 /// A loop with a contract whose text is being lowered.
@@ -228,6 +238,10 @@ impl<'a> Lower<'a> {
             ("has_exit_handlers", []) => {
                 let has_any = self.has_exit_handlers();
                 return Some(self.constant(has_any.into(), Type::int(self.machine)));
+            }
+            ("is_foreign", &[callee]) => {
+                let is_foreign = is_foreign(&text(callee)?);
+                return Some(self.constant(is_foreign.into(), Type::int(self.machine)));
             }
             ("may_call_any", []) => {
                 self.refuse_replaced_exit(range);
