@@ -53,18 +53,6 @@ unsigned long long *__closed_descriptors(void) {
   return &set;
 }
 
-// The descriptors on which `listen` has succeeded. Proofs do not rely on it.
-unsigned long long *__listening_descriptors(void) {
-  static unsigned long long set;
-  return &set;
-}
-
-// The descriptor to which the last bit of that set belongs.
-int *__high_listener(void) {
-  static int file;
-  return &file;
-}
-
 // The entries of the descriptors below 1024, and that of one other.
 unsigned char *__descriptor_entries(void) {
   static unsigned char entries[1025];
@@ -77,11 +65,28 @@ int *__high_descriptor(void) {
   return &file;
 }
 
-// The entry of a descriptor: 0 unless the program holds it open. Then it is the access to a file
-// (1 for reading, 2 for writing, 3 for both), the size of a socket's addresses, or 4 if neither is known.
-unsigned __descriptor_entry(int file) {
+// The byte of a descriptor. It has the entry in its five low bits, and the state of a socket above them.
+unsigned __descriptor_byte(int file) {
   if (file >= 0 && file < 1024) return __descriptor_entries()[file];
   return file == *__high_descriptor() ? __descriptor_entries()[1024] : 0;
+}
+
+// The entry of a descriptor: 0 unless the program holds it open. Then it is the access to a file
+// (1 for reading, 2 for writing, 3 for both), the size of a socket's addresses, or 4 if neither is known.
+unsigned __descriptor_entry(int file) { return __descriptor_byte(file) % 32; }
+
+// The state of a socket that the program has created: 1 if it needs a connection and has none, 2 if it
+// is for datagrams and has no peer, 3 if it listens, and otherwise 0. Proofs do not rely on it.
+unsigned __socket_state(int file) { return __descriptor_byte(file) / 32; }
+
+void __set_socket_state(int file, unsigned state) {
+  unsigned entry = __descriptor_entry(file);
+  if (entry) __descriptor_entries()[file < 1024 ? file : 1024] = entry + 32 * state;
+}
+
+// Rejects a counterexample if a descriptor is a socket without a peer.
+void __expect_peer(int file) {
+  if (__socket_state(file)) __over_approximate("whether a socket is connected");
 }
 
 // Records that the program holds a descriptor open or, with the entry 0, that it has closed it.
@@ -90,7 +95,7 @@ void __set_descriptor_entry(int file, unsigned entry) {
   if (file >= 1024) *__high_descriptor() = file;
   __descriptor_entries()[file < 1024 ? file : 1024] = entry;
   unsigned long long bit = __descriptor_bit(file);
-  if (file < 63 || file == *__high_listener()) *__listening_descriptors() &= ~bit;
+  if (__held_descriptors() & bit) __over_approximate("which descriptor a stream holds");
   if (entry == 0) {
     *__open_descriptors() &= ~bit;
     *__closed_descriptors() |= bit;
@@ -143,7 +148,6 @@ int __descriptor(unsigned entry) {
     __VERIFIER_assume(*__descriptors_changed());
     __over_approximate("which descriptors are open");
   }
-  if (__held_descriptors() & __descriptor_bit(file)) __over_approximate("which descriptor a stream holds");
   *__open_descriptors() |= __descriptor_bit(file) - 1;
   if (file >= 63) next_untracked = file + 1u;
   __set_descriptor_entry(file, entry);
@@ -152,6 +156,7 @@ int __descriptor(unsigned entry) {
 
 // The entry of a copy of an open descriptor.
 unsigned __entry_of_copy(int file) {
+  if (__socket_state(file)) __over_approximate("whether the copy of a socket is connected");
   unsigned entry = __descriptor_entry(file);
   return entry ? entry : 4;
 }
@@ -161,17 +166,19 @@ ssize_t __receive(int file, void *buffer, size_t count) {
   __touch(buffer, count);
   if (__status_of(file)) return -1;
   if (__descriptor_entry(file) == 2) __over_approximate("whether a descriptor is open for reading");
+  if (__socket_state(file) != 2) __expect_peer(file);
   size_t length = __VERIFIER_nondet_size_t();
   if (length > count) length = count;
   for (size_t i = 0; i < length; i++) ((char *)buffer)[i] = __VERIFIER_nondet_char();
   return length;
 }
 
-// Passes `count` bytes to a descriptor, or fewer but at least one.
-ssize_t __transmit(int file, const void *buffer, size_t count) {
+// Passes `count` bytes to a descriptor, or fewer but at least one. A datagram may have a `destination`.
+ssize_t __transmit(int file, const void *buffer, size_t count, const void *destination) {
   __touch(buffer, count);
   if (__status_of(file)) return -1;
   if (__descriptor_entry(file) == 1) __over_approximate("whether a descriptor is open for writing");
+  if (!destination || __socket_state(file) != 2) __expect_peer(file);
   size_t length = __VERIFIER_nondet_size_t();
   return length > 0 && length < count ? length : count;
 }
@@ -237,10 +244,10 @@ ssize_t pread(int file, void *buffer, size_t count, off_t offset) {
   return offset < 0 ? __failure() : __receive(file, buffer, count);
 }
 
-ssize_t write(int file, const void *buffer, size_t count) { return __transmit(file, buffer, count); }
+ssize_t write(int file, const void *buffer, size_t count) { return __transmit(file, buffer, count, 0); }
 
 ssize_t pwrite(int file, const void *buffer, size_t count, off_t offset) {
-  return offset < 0 ? __failure() : __transmit(file, buffer, count);
+  return offset < 0 ? __failure() : __transmit(file, buffer, count, 0);
 }
 
 // A size of a file or a position in it.

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 // Models of <sys/socket.h>, with the constants of Linux.
 
-// An address of AF_INET, which is 2, has 16 bytes, and one of AF_INET6, which is 10, has 28.
+// An address of AF_INET, which is 2, has 16 bytes, and one of AF_INET6, which is 10, has 28. The types
+// SOCK_DGRAM and SOCK_RAW are 2 and 3; flags lie above the fourth bit.
 int socket(int domain, int type, int protocol) {
   if (__status()) return -1;
-  if (__is_glibc() && (domain == 2 || domain == 10)) return __descriptor(domain == 2 ? 16 : 28);
-  return __descriptor(4);
+  int file = __descriptor(!__is_glibc() ? 4 : domain == 2 ? 16 : domain == 10 ? 28 : 4);
+  __set_socket_state(file, (type & 15) == 2 || (type & 15) == 3 ? 2 : 1);
+  return file;
 }
 
 int socketpair(int domain, int type, int protocol, int *ends) { return pipe(ends); }
@@ -30,17 +32,25 @@ int bind(int file, const void *address, uint32_t size) {
 
 int connect(int file, const void *address, uint32_t size) {
   __touch(address, size);
-  return __status_of_socket(file);
+  if (__status_of_socket(file)) return -1;
+  if (__socket_state(file) == 3) __over_approximate("whether a socket that listens can connect");
+  __set_socket_state(file, 0);
+  return 0;
 }
 
 int listen(int file, int backlog) {
   if (__status_of_socket(file)) return -1;
-  if (file >= 63) *__high_listener() = file;
-  *__listening_descriptors() |= __descriptor_bit(file);
+  unsigned state = __socket_state(file);
+  if (__descriptor_entry(file) && state != 1 && state != 3) __over_approximate("whether a socket can listen");
+  __set_socket_state(file, 3);
   return 0;
 }
 
-int shutdown(int file, int how) { return __status_of_socket(file); }
+int shutdown(int file, int how) {
+  if (__status_of_socket(file)) return -1;
+  if (__socket_state(file) != 3) __expect_peer(file);
+  return 0;
+}
 
 int setsockopt(int file, int level, int name, const void *value, uint32_t size) { return __status_of_socket(file); }
 
@@ -60,8 +70,7 @@ void __store_address(char *address, uint32_t *size, unsigned known) {
 int accept(int file, void *address, uint32_t *size) {
   if (__status_of(file)) return -1;
   unsigned known = __descriptor_entry(file);
-  _Bool listens = *__listening_descriptors() & __descriptor_bit(file) && (file < 63 || file == *__high_listener());
-  if (known && !listens) __over_approximate("whether a socket listens");
+  if (known && __socket_state(file) != 3) __over_approximate("whether a socket listens");
   __store_address(address, size, known);
   return __descriptor(known > 4 ? known : 4);
 }
@@ -74,7 +83,11 @@ int getsockname(int file, void *address, uint32_t *size) {
   return 0;
 }
 
-int getpeername(int file, void *address, uint32_t *size) { return getsockname(file, address, size); }
+int getpeername(int file, void *address, uint32_t *size) {
+  if (getsockname(file, address, size)) return -1;
+  __expect_peer(file);
+  return 0;
+}
 
 // Only the pending error, SO_ERROR (4) at SOL_SOCKET (1), is an input. Other options follow from the
 // system's defaults and from what the program has set.
@@ -122,12 +135,10 @@ ssize_t recvfrom(int file, void *buffer, size_t count, int flags, void *address,
   return length;
 }
 
-ssize_t send(int file, const void *buffer, size_t count, int flags) {
-  ssize_t length = __transmit(file, buffer, count);
-  if (length >= 0) __expect_socket(file);
-  return length;
-}
+ssize_t send(int file, const void *buffer, size_t count, int flags) { return sendto(file, buffer, count, flags, 0, 0); }
 
 ssize_t sendto(int file, const void *buffer, size_t count, int flags, const void *address, uint32_t size) {
-  return send(file, buffer, count, flags);
+  ssize_t length = __transmit(file, buffer, count, address);
+  if (length >= 0) __expect_socket(file);
+  return length;
 }
