@@ -194,6 +194,8 @@ impl Input {
             };
             let tokens = tokenize(&source.text);
             optimize::validate(&tokens, wrapv, checks_overflow).map_err(located)?;
+            target_options::check_macros(&source.text, &tokens, options.dialect)
+                .map_err(located)?;
             target_options::apply(&tokens, &mut options.machine, &mut remarks).map_err(located)?;
             let notes = float_pragmas::notes(&tokens).map_err(located)?;
             remarks.notes.extend(notes.into_iter().map(String::from));

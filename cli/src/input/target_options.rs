@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 
 use c_syntax::error::ParseError;
 use c_syntax::tokens::{Token, tokenize};
-use cfa::{Architecture, MachineModel};
+use cfa::{Architecture, Dialect, MachineModel};
 
 use super::attributes::{self, options_in};
 use super::{Remarks, flags};
@@ -65,16 +65,41 @@ pub(super) fn apply(
         {
             continue;
         }
-        if !pragmas.is_empty() {
-            let text =
-                "the program does not depend on the macros that '#pragma GCC target' defines";
-            remarks.assumptions.insert(text.into());
-        }
         for list in lists {
             list.apply(machine, remarks)?;
         }
     }
     Ok(())
+}
+
+/// Fails at a `#pragma GCC target` whose macros, such as `__AVX2__`, the preprocessor may have left
+/// undefined although the compiler defines them. gcc 12.4 does that, and 14.2 does not. The headers of
+/// the intrinsics test those macros only to decide whether they need the pragma.
+pub(super) fn check_macros(
+    text: &str,
+    tokens: &[Token<'_>],
+    dialect: Dialect,
+) -> Result<(), ParseError> {
+    if dialect.is_at_least(14, 0) {
+        return Ok(());
+    }
+    for token in tokens {
+        if let Some(["pragma", "GCC", "target", ..]) = token.directive().as_deref()
+            && !ends_in_system_header(&text[..token.start])
+        {
+            let construct = "'#pragma GCC target' with gcc before version 14";
+            let advice = "use the attribute 'target' or an -m option, or a newer gcc";
+            return Err(ParseError::new(token.start as u32, construct, advice));
+        }
+    }
+    Ok(())
+}
+
+/// Whether the last line marker of a text has the flag 3.
+fn ends_in_system_header(text: &str) -> bool {
+    let Some(marker) = text.lines().rfind(|line| line.starts_with("# ")) else { return false };
+    let flags = marker.rsplit('"').next().unwrap_or_default();
+    flags.split_whitespace().any(|flag| flag == "3")
 }
 
 impl OptionList {
@@ -145,4 +170,22 @@ fn function_name<'t>(item: &[Token<'t>]) -> Option<&'t str> {
 /// The tokens that occur without a following parenthesis, as a function whose address is taken does.
 fn uncalled_words<'t>(tokens: &[Token<'t>]) -> BTreeSet<&'t str> {
     tokens.windows(2).filter(|pair| pair[1].text != "(").map(|pair| pair[0].text).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_pragma_needs_a_preprocessor_that_defines_its_macros() {
+        let is_accepted = |markers: &str, version| {
+            let text = format!("{markers}\n#pragma GCC target(\"avx2\")\n");
+            let dialect = Dialect { compiler: cfa::Compiler::Gcc, version, ..Dialect::default() };
+            check_macros(&text, &tokenize(&text), dialect).is_ok()
+        };
+        let own = "# 1 \"a.h\" 1 3\n# 2 \"a.c\" 2";
+        assert!(!is_accepted(own, 12));
+        assert!(is_accepted(own, 14));
+        assert!(is_accepted("# 1 \"a.h\" 1 3 4", 12));
+    }
 }
