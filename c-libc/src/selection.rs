@@ -328,9 +328,11 @@ fn passes_member(ast: &Ast<'_>) -> bool {
     })
 }
 
-/// Whether a file may call `fclose`, even with a discarded result.
-fn mentions_fclose(ast: &Ast<'_>) -> bool {
-    ast.exprs.iter().any(|(expr, _)| matches!(expr, Expr::Ident("fclose")))
+/// Whether a program names one of some functions or variables, even in a call whose result is
+/// discarded.
+pub(crate) fn mentions(asts: &[Ast<'_>], names: &[&str]) -> bool {
+    let mut exprs = asts.iter().flat_map(|ast| &ast.exprs);
+    exprs.any(|(expr, _)| matches!(expr, Expr::Ident(name) if names.contains(name)))
 }
 
 /// The helpers for the formats of the calls of `sscanf`.
@@ -404,7 +406,7 @@ pub fn source(
     if chosen.is_empty() {
         return None;
     }
-    if has_descriptors && asts.iter().any(mentions_fclose) {
+    if has_descriptors && mentions(asts, &["fclose"]) {
         chosen.extend(closure(&known, vec![names::CLOSE_DESCRIPTOR]));
     }
     let texts = chosen.values().copied().flatten().map(|text| (*text).to_owned());

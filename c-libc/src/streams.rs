@@ -6,8 +6,9 @@
 
 use c_emit::Val;
 use c_sema::types::{Type, int};
-use c_syntax::ast::{Ast, Expr};
+use c_syntax::ast::Ast;
 
+use crate::selection::mentions;
 use crate::{Call, Caller, Usage};
 
 const NOTE_STREAM: &str = "__note_stream";
@@ -53,8 +54,7 @@ fn may_be_denied(asts: &[Ast<'_>], access: Access) -> bool {
         Access::Read => &["fopen", "fdopen", "stdout", "stderr"],
         Access::Write => &["fopen", "fdopen", "stdin"],
     };
-    let mut exprs = asts.iter().flat_map(|ast| ast.exprs.iter());
-    exprs.any(|(expr, _)| matches!(expr, Expr::Ident(name) if sources.contains(name)))
+    mentions(asts, sources)
 }
 
 /// The helpers for a program that calls these functions.

@@ -62,13 +62,12 @@ pub(crate) fn keep_continuations(module: &mut Module, failures: &[Failure], site
     }
 
     for Failure { site, next, span } in kept {
-        let mut code = Builder::new(module, site, span);
-        let (never, end) = (code.never(), code.fresh());
-        code.branch(never, end);
-        code.flow_to(next);
-        for &at in leaving.of(site.index()) {
-            module.graph.edges[at as usize].src = end;
-        }
+        Builder::at_node(module, site, leaving.of(site.index()), span, |code| {
+            let (never, end) = (code.never(), code.fresh());
+            code.branch(never, end);
+            code.flow_to(next);
+            code.current = end;
+        });
     }
 }
 

@@ -40,6 +40,22 @@ impl<'m> Builder<'m> {
         module.graph.edges[at].src = end;
     }
 
+    /// Inserts code at a node, ahead of the `edges` that leave it.
+    pub(crate) fn at_node(
+        module: &mut Module,
+        node: NodeId,
+        edges: &[u32],
+        span: Span,
+        build: impl FnOnce(&mut Builder<'_>),
+    ) {
+        let mut builder = Builder::new(module, node, span);
+        build(&mut builder);
+        let end = builder.current;
+        for &at in edges {
+            module.graph.edges[at as usize].src = end;
+        }
+    }
+
     /// Inserts operations at nodes, ahead of all edges that leave them.
     pub(crate) fn at_nodes(module: &mut Module, insertions: BTreeMap<NodeId, Vec<Op>>) {
         let leaving = module.graph.leaving();
@@ -148,18 +164,20 @@ impl<'m> Builder<'m> {
         if self.module.exprs.is_constant(cond) {
             return cond;
         }
-        let var = self.temporary(self.module.exprs.ty(cond));
-        self.module.vars[var.index()].ghost = true;
-        self.emit(Op::Assign { var, value: cond });
-        self.module.read(var)
+        self.in_ghost(cond)
     }
 
     /// A false condition that is not folded, so that the code behind it stays in the graph and its
     /// checks are listed.
     pub(crate) fn never(&mut self) -> ExprId {
-        let var = self.temporary(IntTy::INT);
+        let zero = self.module.exprs.constant(IntTy::INT, 0);
+        self.in_ghost(zero)
+    }
+
+    /// A value as a new ghost variable.
+    fn in_ghost(&mut self, value: ExprId) -> ExprId {
+        let var = self.temporary(self.module.exprs.ty(value));
         self.module.vars[var.index()].ghost = true;
-        let value = self.module.exprs.constant(IntTy::INT, 0);
         self.emit(Op::Assign { var, value });
         self.module.read(var)
     }

@@ -74,14 +74,11 @@ pub(crate) fn confine(
     for (node, found) in suspects {
         let edges = leaving.of(node.index());
         let span = module.graph.edges[edges[0] as usize].span;
-        let mut code = Builder::new(module, node, span);
-        for suspect in &found {
-            code.refuse(suspect);
-        }
-        let end = code.current;
-        for &at in edges {
-            module.graph.edges[at as usize].src = end;
-        }
+        Builder::at_node(module, node, edges, span, |code| {
+            for suspect in &found {
+                code.refuse(suspect);
+            }
+        });
     }
 }
 

@@ -13,8 +13,8 @@ use rustc_hash::FxHashSet;
 use super::Instrumenter;
 use super::shadow::Field;
 
-/// With more uses than this, the masks would double the size of the program. It is then too large for
-/// a proof by search, and the masks would only slow down the search for violations.
+/// With more uses than this, a program gets no masks. They enlarge zlib and LibYAML by half, which
+/// slows down the search for violations.
 const MAX_TRACKED_USES: usize = 500;
 
 /// A place at which a variable may hold bytes of an address whose values matter.
