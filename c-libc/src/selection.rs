@@ -401,12 +401,14 @@ pub fn source(
         todo.extend(Vec::from_iter(extents));
     }
     let mut chosen = closure(&known, todo.clone());
-    let has_descriptors = chosen.contains_key("__open_descriptors");
+    // A discarded `close` needs no model of its own, but may take the descriptor of a stream.
+    let has_descriptors = chosen.contains_key("__open_descriptors")
+        || (mentions(asts, &["close"]) && !symbols.defines("close"));
     chosen.extend(closure(&known, streams::helpers(asts, &todo, has_descriptors)));
     if chosen.is_empty() {
         return None;
     }
-    if has_descriptors && mentions(asts, &["fclose"]) {
+    if chosen.contains_key("__open_descriptors") && mentions(asts, &["fclose"]) {
         chosen.extend(closure(&known, vec![names::CLOSE_DESCRIPTOR]));
     }
     let texts = chosen.values().copied().flatten().map(|text| (*text).to_owned());
