@@ -76,6 +76,27 @@ pub fn needs_glibc(name: &str) -> bool {
     NAMES.contains(name)
 }
 
+/// The system calls to which the libraries for small systems may pass a call of a function. A program
+/// for such a system defines them itself.
+pub fn system_calls(function: &str) -> &'static [&'static str] {
+    static WRITING: Names = LazyLock::new(|| {
+        names(
+            "printf fprintf dprintf iprintf vprintf vfprintf puts fputs putchar putc fputc fwrite
+             fflush fclose perror write",
+        )
+    });
+    static READING: Names =
+        LazyLock::new(|| names("scanf fscanf getchar getc fgetc fgets fread getline read"));
+    match function {
+        "malloc" | "calloc" | "realloc" | "aligned_alloc" | "strdup" | "strndup" => {
+            &["_sbrk", "_sbrk_r"]
+        }
+        _ if WRITING.contains(function) => &["_write", "_write_r"],
+        _ if READING.contains(function) => &["_read", "_read_r"],
+        _ => &[],
+    }
+}
+
 /// Whether the characters that a model reads must be initialised.
 pub fn inspects_string(model: &str) -> bool {
     static NAMES: Names = LazyLock::new(|| {

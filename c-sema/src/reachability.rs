@@ -120,6 +120,7 @@ fn live_symbols<'a>(
         worklist.extend(sections.iter().filter(|one| one.is_entry).map(|one| one.symbol));
         worklist.extend(ast.hooks.iter().map(|(name, _)| symbols.key(file, name)));
         worklist.extend(ast.handlers.iter().map(|(name, _)| symbols.key(file, name)));
+        worklist.extend(ast.in_sections.iter().map(|name| symbols.key(file, name)));
         let asserting = ast.static_assertions.iter().filter_map(|at| section_at(sections, *at));
         worklist.extend(asserting.map(|section| section.symbol));
         for (expr, range) in &ast.exprs {

@@ -31,6 +31,8 @@ pub enum Annotation {
     Overloadable,
     /// The storage-class specifier `constexpr`.
     Constexpr,
+    /// `__attribute__((section("name")))` for any section without a meaning of its own.
+    Section,
     /// `#pragma weak name`
     PragmaWeak(String),
     /// `#pragma STDC FENV_ACCESS ON`
@@ -176,6 +178,7 @@ fn attribute(name: &str, source: &str, pieces: &[Range]) -> Option<Annotation> {
         "section" if SECTIONS.iter().any(|name| is_part(string, name)) => {
             Annotation::Unsupported(format!("the section '{string}'"))
         }
+        "section" => Annotation::Section,
         _ if UNSUPPORTED.contains(&name) => {
             Annotation::Unsupported(format!("the attribute '{name}'"))
         }
@@ -249,7 +252,7 @@ mod tests {
         );
         assert_eq!(
             links("int f(void) __attribute__((__section__(\".init.text\"))) { return 0; }"),
-            []
+            [Annotation::Section]
         );
         assert_eq!(
             links("void f(void) __attribute__((section(\"weak\"), format(printf, 1, 2)));"),
@@ -272,6 +275,9 @@ mod tests {
             links("int x __attribute__((section(\".noinit\"), deprecated(\"old\")));"),
             [Annotation::NoInit]
         );
-        assert_eq!(links("int x __attribute__((section(\".\"), deprecated(\"init\")));"), []);
+        assert_eq!(
+            links("int x __attribute__((section(\".\"), deprecated(\"init\")));"),
+            [Annotation::Section]
+        );
     }
 }

@@ -380,6 +380,8 @@ pub struct Ast<'a> {
     pub handlers: Vec<(&'a str, bool)>,
     /// The static objects that keep their values over a reset.
     pub uninitialised: Vec<&'a str>,
+    /// The objects and functions that an attribute puts into a section. They are kept even if unused.
+    pub in_sections: Vec<&'a str>,
     /// The call `f(&x)` of each `cleanup(f)`, by the offset of the declared name `x`.
     pub cleanups: FxHashMap<u32, ExprRef>,
     /// The overloads among which a call chooses, by the index of its callee.

@@ -145,6 +145,10 @@ fn parse<'a>(
             .map_err(|error| error.locate(source, options.line_markers))?;
         c_libc::forget_inline_copies(&mut ast, &source.text);
         ast.handlers.extend(options.firmware.handlers.iter().map(|it| (&*it.name, false)));
+        // Only a program without an operating system has a vector table.
+        if options.machine.has_glibc() {
+            ast.in_sections.clear();
+        }
         parsed.push(ast);
     }
     Ok(parsed)

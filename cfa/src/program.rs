@@ -101,6 +101,9 @@ pub struct Options {
     pub nondet_static: bool,
     /// The names of those that keep their initial values nevertheless.
     pub initialised_statics: Vec<String>,
+    /// Whether a call may disagree with the definition that it names, as for `goto-cc`. Such a call is
+    /// then no violation, and is unsupported unless its arguments can be passed as they are.
+    pub links_as_goto_cc: bool,
     /// Whether contracts have been applied, so that the sources call their intrinsics.
     pub has_contracts: bool,
     /// The names of the functions that are generated for contracts, with their roles.
@@ -132,6 +135,7 @@ impl Default for Options {
             firmware: Firmware::default(),
             nondet_static: false,
             initialised_statics: Vec::new(),
+            links_as_goto_cc: false,
             has_contracts: false,
             stand_ins: Vec::new(),
             contract_state: Vec::new(),

@@ -107,6 +107,7 @@ impl Input {
         let mut options = Options {
             nondet_static: args.nondet_static || !args.nondet_static_exclude.is_empty(),
             initialised_statics: args.nondet_static_exclude.clone(),
+            links_as_goto_cc: args.link_as_goto_cc,
             machine: target.machine,
             dialect,
             entry: args.entry_function.as_ref().unwrap_or(&config.entry_function).clone(),

@@ -54,6 +54,7 @@ impl Builder<'_, '_> {
             Annotation::Interrupt => self.ast.handlers.push((name, true)),
             Annotation::Signal => self.ast.handlers.push((name, false)),
             Annotation::NoInit => self.ast.uninitialised.push(name),
+            Annotation::Section => self.ast.in_sections.push(name),
             Annotation::Cleanup(function) => {
                 let range = (at, at + name.len() as u32);
                 let callee =

@@ -46,7 +46,8 @@ impl<'a> Lower<'a> {
         });
         let values = self.values(call, &ty.params);
         let agreement = self.agreement(func, &ty, &values, uses_result);
-        if agreement != Agreement::Compatible {
+        let is_tolerated = self.options.links_as_goto_cc;
+        if agreement != Agreement::Compatible && !is_tolerated {
             let always = self.exprs.truth_const(true);
             self.guard(Fault::IncompatibleCall, always, Operands::None, range);
         }

@@ -386,6 +386,7 @@ impl<'a> Lower<'a> {
             }
             return self.unsupported_value(format!("call of '{name}'"), range);
         }
+        self.refuse_own_system_call(name, range);
         if let Some(value) = self.lowered_model(call) {
             return value;
         }

@@ -513,6 +513,7 @@ impl<'a> Lower<'a> {
         if self.options.frame_slots.is_none() || !self.is_evaluated() {
             return;
         }
+        self.note_state_pointer(op);
         if op.written().is_some_and(|var| self.is_kept_by_loop(var)) {
             self.refuse_in_loop("write to a local variable that is no target", range);
         }
@@ -552,7 +553,11 @@ impl<'a> Lower<'a> {
             }
             _ => return,
         };
-        let object = self.declared_object(pointer).map(|object| object.role);
+        let object = if self.points_to_state(pointer) {
+            Some(Role::StaticLocal)
+        } else {
+            self.declared_object(pointer).map(|object| object.role)
+        };
         if object.is_none_or(|role| self.needs_permission(role, range)) {
             // An invalid write is a violation, however the frame was guessed.
             if let Some(size) = size.filter(|_| self.options.has_inferred_frames) {
@@ -574,8 +579,13 @@ impl<'a> Lower<'a> {
             })
     }
 
-    /// A write outside the frame is an error, unless the frame is only a guess.
+    /// A write outside the frame is an error, unless the frame is only a guess, or the write may be
+    /// that of a handler.
     fn forbid(&mut self, is_outside: ExprId, range: Range) {
+        if self.preemptible {
+            let what = "write outside a frame in a program with interrupt or signal handlers";
+            return self.unsupported_if(is_outside, what, range);
+        }
         if self.options.has_inferred_frames {
             let is_inferred = self.frame(range)[2];
             let is_inferred = self.exprs.var(is_inferred, self.machine.size_type());

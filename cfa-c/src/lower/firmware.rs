@@ -7,7 +7,7 @@ use c_sema::qualification::Qualifications;
 use cfa::firmware::Handler;
 use cfa::{Architecture, Construct, NodeId, Op, Scope};
 
-use crate::ast::{ExprRef, Item, Range};
+use crate::ast::{Expr, ExprRef, Item, Range};
 use crate::error::LoadError;
 
 use super::{Binding, Init, Lower, Rank, Val};
@@ -66,9 +66,40 @@ impl Lower<'_> {
         found.dedup_by_key(|(func, _)| *func);
         found.retain(|(func, _)| self.funcs[func.index()].params.is_empty());
         self.annotations.interrupts.handlers = found;
+        self.annotations.interrupts.vectors = self.functions_in_tables();
         self.annotations.interrupts.signals =
             self.library_function(DELIVER_SIGNAL).filter(|_| self.preemptible);
         Ok(())
+    }
+
+    /// The functions that the initialisers of objects with a section name, as a vector table does.
+    fn functions_in_tables(&self) -> Vec<cfa::FuncId> {
+        let mut found = Vec::new();
+        for (file, ast) in self.asts.iter().enumerate() {
+            for item in &ast.items {
+                let Item::Decl(decl) = item else { continue };
+                for (declarator, initialiser, _) in &decl.items {
+                    let (Some((name, _)), Some(initialiser)) = (declarator.name(), initialiser)
+                    else {
+                        continue;
+                    };
+                    if !ast.in_sections.contains(&name) {
+                        continue;
+                    }
+                    let (start, end) = ast.expr_range(*initialiser);
+                    for (expr, range) in &ast.exprs {
+                        if let Expr::Ident(name) = expr
+                            && (start..end).contains(&range.0)
+                            && let Some(&Binding::Func(func)) =
+                                self.symbol_binding(self.symbols.key(file, name))
+                        {
+                            found.push(func);
+                        }
+                    }
+                }
+            }
+        }
+        found
     }
 
     /// Performs accesses to the processor's interrupt mask; returns the values of their outputs.

@@ -10,8 +10,9 @@ use cfa::Choice;
 use cfa::ids::{ExprId, FuncId, NodeId};
 use cfa::ir::{HavocOrigin, Op, Scope as VarScope};
 use cfa::{Allocation, Options};
+use cfa::{ExprKind, PointerExpr, VarId};
 use cfa_passes::JumpCall;
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::ast::{Ast, Binary, ExprRef, Range};
 use crate::types::{FunctionType, Type};
@@ -36,6 +37,8 @@ pub(super) struct Libc {
     exposes_environment: bool,
     /// Whether the program may select a locale other than "C".
     pub(super) changes_locale: bool,
+    /// The temporaries of models that point into the library's own state.
+    state_pointers: FxHashSet<VarId>,
     /// The variables of [`Lower::implementation_choice`].
     choices: FxHashMap<String, ExprId>,
 }
@@ -49,6 +52,7 @@ impl Libc {
             characters_restricted: c_libc::restricts_characters(asts),
             exposes_environment: asts.iter().any(c_libc::exposes_environment),
             changes_locale: asts.iter().any(c_libc::changes_locale),
+            state_pointers: FxHashSet::default(),
             choices: FxHashMap::default(),
         }
     }
@@ -75,6 +79,53 @@ impl<'a> Lower<'a> {
         !(needs_other_library || is_bypassed)
     }
 
+    /// Records the pointers into the library's state. Models get them from helpers that are given no
+    /// pointer, such as `__open_descriptors()`, and use them at once.
+    pub(super) fn note_state_pointer(&mut self, op: &Op) {
+        let is_pointer = |ty: &Type| matches!(ty, Type::Pointer(_));
+        let var = match *op {
+            _ if self.file < self.library => return,
+            Op::Call { callee, result: Some(var), .. } => {
+                let signature = &self.signatures[callee.index()];
+                let is_model = self.funcs[callee.index()].span.file as usize >= self.library;
+                if !is_model
+                    || !is_pointer(&signature.ret)
+                    || signature.params.iter().any(is_pointer)
+                {
+                    return;
+                }
+                var
+            }
+            Op::Assign { var, value } if self.points_to_state(value) => var,
+            _ => return,
+        };
+        if self.vars[var.index()].temporary {
+            self.libc.state_pointers.insert(var);
+        }
+    }
+
+    /// Whether a pointer is one of those, with any offset.
+    pub(super) fn points_to_state(&self, pointer: ExprId) -> bool {
+        match self.exprs.get(pointer).kind {
+            ExprKind::Var(var) => self.libc.state_pointers.contains(&var),
+            ExprKind::Pointer(PointerExpr::Offset { base, .. }) => self.points_to_state(base),
+            _ => false,
+        }
+    }
+
+    /// Makes a call unsupported if the library would pass it on to a system call that the program
+    /// defines, as newlib does.
+    pub(super) fn refuse_own_system_call(&mut self, name: &str, range: Range) {
+        if self.machine.has_glibc() || self.file >= self.library {
+            return;
+        }
+        let mut calls = names::system_calls(cfa::plain_name(name)).iter();
+        if let Some(own) = calls.find(|own| self.symbols.defines(own)) {
+            let what = format!("call of '{name}', which may call the program's '{own}'");
+            self.unsupported(cfa::Construct::Interfering(Box::new(what.into())), range);
+        }
+    }
+
     /// Lowers a call of a function that is modelled in C.
     pub(super) fn call_model(&mut self, func: FuncId, call: &Call<'_, 'a>) -> Val {
         let name = self.funcs[func.index()].name.clone();
@@ -87,6 +138,7 @@ impl<'a> Lower<'a> {
         {
             return self.call_external(call);
         }
+        self.refuse_own_system_call(&name, call.range);
         names::assumption(&name)
             .into_iter()
             .for_each(|text| self.rely_on(Assumption::Library(text), call.range));

@@ -16,8 +16,18 @@ use rustc_hash::FxHashSet;
 
 use super::masks::{OnWrite, RegisterBit};
 use super::survey::Survey;
+use super::unmodelled;
 use crate::builder::Builder;
 use crate::{Annotations, NeedsExternalsInMemory};
+
+/// What an access to a device does besides reading an input or dropping a value.
+struct Registers<'b> {
+    bits: &'b [RegisterBit],
+    /// The result of [`addresses`]. A device that is given one may write there.
+    addresses: FxHashSet<Carrier>,
+    /// Whether the model of the handlers relies on priorities that the program may change.
+    has_equal_priorities: bool,
+}
 
 pub(super) fn redirect(
     module: &mut Module,
@@ -32,9 +42,14 @@ pub(super) fn redirect(
         pointer.is_some_and(|pointer| numbers.contains(&Carrier::Expr(pointer)))
     };
     let is_checked = options.faults.contains(&Fault::InvalidPointer);
+    let registers = Registers {
+        bits,
+        addresses: addresses(&survey.module),
+        has_equal_priorities: unmodelled::has_equal_priorities(module, &annotations.interrupts),
+    };
     for at in survey.select(module, annotations, may_reach_device) {
         annotations.device_tests.insert(at, module.graph.edges[at].src);
-        redirect_access(module, at, bits, is_checked);
+        redirect_access(module, at, &registers, is_checked);
     }
     Ok(())
 }
@@ -67,11 +82,34 @@ fn numbers(module: &Module) -> FxHashSet<Carrier> {
         _ => None,
     });
     let seeds = exprs.ids().filter(is_address).map(Carrier::Expr).chain(inputs.map(Carrier::Var));
-    taint(module, &edges, seeds.collect(), |id, operand| match exprs.get(id).kind {
+    taint(module, &edges, seeds.collect(), |id, operand| carries_address(exprs, id, operand))
+}
+
+/// What may hold the address of an object that is not constant.
+fn addresses(module: &Module) -> FxHashSet<Carrier> {
+    let (exprs, edges) = (&module.exprs, module.reachable_edges());
+    let is_writable = |&id: &ExprId| {
+        exprs.as_address(id).is_some_and(|(object, _)| !module.objects[object.index()].constant)
+    };
+    let mut seeds = Vec::from_iter(exprs.ids().filter(is_writable).map(Carrier::Expr));
+    for &at in &edges {
+        if let Op::Alloc { var, .. } = module.graph.edges[at].op {
+            seeds.push(Carrier::Var(var));
+        }
+    }
+    taint(module, &edges, seeds, |id, operand| match exprs.get(id).kind {
+        ExprKind::Pointer(PointerExpr::Distance(..)) => false,
+        _ => carries_address(exprs, id, operand),
+    })
+}
+
+/// Whether an expression may be an address if its operand is one, and no index or condition.
+fn carries_address(exprs: &cfa::Exprs, id: ExprId, operand: ExprId) -> bool {
+    match exprs.get(id).kind {
         ExprKind::Pointer(PointerExpr::Offset { base, .. }) => operand == base,
         ExprKind::Ite(_, yes, no) => operand == yes || operand == no,
         _ => !exprs.is_truth(id),
-    })
+    }
 }
 
 /// The pointer to which the offsets and indices of an address are added.
@@ -92,7 +130,7 @@ fn is_device_constant(module: &Module, id: ExprId) -> bool {
     module.exprs.as_const(id).is_some_and(|value| module.is_device_memory(value, value))
 }
 
-fn redirect_access(module: &mut Module, at: usize, bits: &[RegisterBit], is_checked: bool) {
+fn redirect_access(module: &mut Module, at: usize, registers: &Registers<'_>, is_checked: bool) {
     let cfa::Edge { op, dst, span, .. } = module.graph.edges[at].clone();
     let address = pointer_of(&op).expect("only accesses are selected");
     let bytes = match op {
@@ -121,7 +159,7 @@ fn redirect_access(module: &mut Module, at: usize, bits: &[RegisterBit], is_chec
                             .into(),
                     );
                 }
-                access_device(code, &op, bits);
+                access_device(code, &op, registers);
             });
         }
     }
@@ -136,7 +174,7 @@ fn redirect_access(module: &mut Module, at: usize, bits: &[RegisterBit], is_chec
         if root != address && has_low_devices(code.module) {
             code.branch(root, otherwise);
         }
-        access_device(code, &op, bits);
+        access_device(code, &op, registers);
         code.flow_to(dst);
         code.current = otherwise;
     });
@@ -155,7 +193,8 @@ fn may_be_offset(module: &Module, address: ExprId, root: ExprId) -> bool {
 }
 
 /// Performs an access that lies in device memory.
-fn access_device(code: &mut Builder<'_>, op: &Op, bits: &[RegisterBit]) {
+fn access_device(code: &mut Builder<'_>, op: &Op, registers: &Registers<'_>) {
+    let bits = registers.bits;
     match *op {
         Op::Load { var, addr, .. } => {
             let ty = code.module.vars[var.index()].ty;
@@ -174,6 +213,12 @@ fn access_device(code: &mut Builder<'_>, op: &Op, bits: &[RegisterBit]) {
             code.emit(Op::Assign { var, value });
         }
         Op::Store { addr, value, .. } => {
+            if registers.addresses.contains(&Carrier::Expr(value)) {
+                unmodelled::refuse(code, "an address that is given to a device, as for DMA");
+            }
+            if registers.has_equal_priorities {
+                unmodelled::refuse_priority(code, addr);
+            }
             let ty = code.module.exprs.ty(value);
             for bit in bits {
                 where_covered(code, addr, ty, bit, |code, mask| write_bit(code, value, bit, mask));

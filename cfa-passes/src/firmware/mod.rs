@@ -13,12 +13,14 @@
 //! | `survey` | the regions that each edge accesses |
 //! | `devices` | accesses to device memory |
 //! | `preemption` | the calls of the dispatchers; accesses that are not atomic |
+//! | `unmodelled` | vector tables, priorities that the program sets, and the start of SysTick |
 
 mod contexts;
 mod devices;
 mod masks;
 mod preemption;
 mod survey;
+mod unmodelled;
 
 use std::collections::BTreeSet;
 
@@ -37,6 +39,8 @@ use crate::{Annotations, NeedsExternalsInMemory, Sites, addresses};
 pub struct Interrupts {
     /// The interrupt handlers.
     pub handlers: Vec<(FuncId, Handler)>,
+    /// The functions in the tables that may be vector tables.
+    pub vectors: Vec<FuncId>,
     /// The model that runs the handler of the signal whose number it is given.
     pub signals: Option<FuncId>,
     /// The ghost variable for the processor's interrupt mask, if inline assembly accesses it.
@@ -59,6 +63,12 @@ pub(crate) fn add_handlers(
     sites: &mut Sites,
     options: &Options,
 ) -> Option<Preemption> {
+    if let Some(func) = unmodelled::unknown_handler(module, &annotations.interrupts) {
+        let cfa::Function { name, span, .. } = module.funcs[func.index()].clone();
+        let what =
+            format!("'{name}', which a vector table may make a handler; add --interrupt {name}");
+        refuse(module, &what, span);
+    }
     let Interrupts { handlers, signals, .. } = &annotations.interrupts;
     if handlers.is_empty() && signals.is_none() {
         return None;
@@ -82,6 +92,7 @@ pub(crate) fn add_handlers(
         refuse(module, "handlers whose local objects exceed the address space", place);
         return None;
     }
+    unmodelled::wait_for_systick(module, &annotations.interrupts);
     let masks = Masks::new(module, &annotations.interrupts, sites, &options.firmware);
     let contexts = contexts::separate(module, annotations, sites, &masks);
     Some(Preemption { masks, contexts })
