@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Shared build script for crates that link Z3 (`build = "../scripts/z3-rpath.rs"`). Sets the rpath
+//! Shared build script for crates that link Z3, which name it by `build`. Sets the rpath
 //! so that executables and tests find libz3 without environment variables.
 //!
 //! Link arguments apply only to the build script's own package, so each such crate must name it;
@@ -8,7 +8,6 @@
 use std::{env, path::Path};
 
 fn main() {
-    println!("cargo::rerun-if-changed=../scripts/z3-rpath.rs");
     println!("cargo::rerun-if-env-changed=Z3_LIBRARY_PATH_OVERRIDE");
     // A vendored Z3 is linked statically and needs no rpath.
     if env::var_os("CARGO_FEATURE_VENDORED").is_some() {

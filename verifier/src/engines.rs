@@ -10,9 +10,9 @@ mod loop_phases;
 mod path_program;
 mod unrolling;
 
-use algo_contracts::Contracts;
 use algo_exec::{Fuzzer, ModelChecker, ModelCheckerOptions};
-use algo_summaries::Summaries;
+use algo_recurrences::Summaries;
+use algo_recursion::Contracts;
 use cpa_core::Engine;
 
 pub use self::cegar::{CegarAnalysis, Strategies, bam};

@@ -77,7 +77,9 @@ pub(crate) fn write(root: &Path, arguments: &[&str]) -> Result<String, String> {
 /// All benchmark files, sorted by crate and name.
 fn suites(root: &Path) -> Result<Vec<Suite>, String> {
     let mut suites = Vec::new();
-    for of in system::list(root)?.into_iter().filter(|path| path.join("benches").is_dir()) {
+    let crates = crate::manifests::load(root)?.crates;
+    let folders = crates.iter().map(|member| root.join(&member.folder));
+    for of in folders.filter(|path| path.join("benches").is_dir()) {
         for file in system::list(&of.join("benches"))?
             .into_iter()
             .filter(|path| path.extension().is_some_and(|e| e == "rs"))

@@ -11,7 +11,7 @@ const MAX_LINES: usize = 700;
 
 /// Crates that may perform I/O.
 const IO_CRATES: &[&str] =
-    &["report", "verifier", "cli", "cluster", "project", "bench-harness", "xtask", "scripts"];
+    &["report", "verifier", "cli", "cluster", "project", "bench-harness", "xtask"];
 
 /// Names forbidden in all other crates.
 const IO_NAMES: &[&str] = &[
@@ -33,9 +33,9 @@ const IO_NAMES: &[&str] = &[
 /// Exceptions, each with its reason.
 const EXCEPTIONS: &[(&str, &str)] = &[
     // The timing decorator.
-    ("smt/src/solver/timed.rs", "Instant"),
+    ("solvers/smt/src/solver/timed.rs", "Instant"),
     // Solver limits on systems without per-thread CPU clocks.
-    ("smt/src/solver/clock.rs", "Instant"),
+    ("solvers/smt/src/solver/clock.rs", "Instant"),
 ];
 
 /// A source file.
@@ -44,6 +44,14 @@ pub(crate) struct Source {
     /// Relative to the root.
     path: String,
     text: String,
+}
+
+impl Source {
+    /// The crate in whose folder `src` the file lies.
+    fn owner(&self) -> Option<&str> {
+        let (folder, _) = self.path.split_once("/src/")?;
+        folder.rsplit('/').next()
+    }
 }
 
 /// Reads all Rust files of the repository.
@@ -107,10 +115,9 @@ fn length(file: &Source) -> Option<Finding> {
 }
 
 fn forbidden_io(file: &Source) -> Vec<Finding> {
-    let owner = file.path.split('/').next().unwrap_or_default();
+    let Some(owner) = file.owner() else { return Vec::new() };
     let is_test = file.path.ends_with("/tests.rs") || file.path.contains("/tests/");
-    let is_library = file.path.split('/').nth(1) == Some("src") && !is_test;
-    if IO_CRATES.contains(&owner) || !is_library {
+    if IO_CRATES.contains(&owner) || is_test {
         return Vec::new();
     }
     let mut findings = Vec::new();
@@ -176,18 +183,18 @@ mod tests {
     fn io_is_confined() {
         let file = |body: &str| format!("{LICENCE}\n//! Does it.\n{body}\n");
         assert_eq!(
-            messages("smt/src/a.rs", &file("let now = Instant::now();")),
-            ["smt/src/a.rs:3: `Instant` is an I/O operation and not allowed in smt"]
+            messages("solvers/smt/src/a.rs", &file("let now = Instant::now();")),
+            ["solvers/smt/src/a.rs:3: `Instant` is an I/O operation and not allowed in smt"]
         );
-        assert_eq!(messages("smt/src/a.rs", &file("println!(\"x\");")).len(), 1);
+        assert_eq!(messages("solvers/smt/src/a.rs", &file("println!(\"x\");")).len(), 1);
         for allowed in
             ["// println!(x)", "let instantiate = Instantiate;", "#[cfg(test)]\nprintln!()"]
         {
-            assert!(messages("smt/src/a.rs", &file(allowed)).is_empty(), "{allowed}");
+            assert!(messages("solvers/smt/src/a.rs", &file(allowed)).is_empty(), "{allowed}");
         }
-        assert!(messages("smt/src/solver/timed.rs", &file("Instant::now()")).is_empty());
+        assert!(messages("solvers/smt/src/solver/timed.rs", &file("Instant::now()")).is_empty());
         assert!(messages("cli/src/a.rs", &file("println!()")).is_empty());
-        assert!(messages("smt/tests/a.rs", &file("println!()")).is_empty());
-        assert!(messages("smt/src/term/tests.rs", &file("println!()")).is_empty());
+        assert!(messages("solvers/smt/tests/a.rs", &file("println!()")).is_empty());
+        assert!(messages("solvers/smt/src/term/tests.rs", &file("println!()")).is_empty());
     }
 }

@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Chooses between two encodings: states partitioned by their cursors, or one state at each location.
+//! The size of the circuit predicts which is easier to solve.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+use std::time::Duration;
+
+use cfa::liveness::DeadVars;
+use cfa::{NodeId, Program};
+use cpa_core::{Cx, Stop};
+use sat_circuit::{Answer, Circuit, Word};
+
+use crate::cursors::Cursors;
+use crate::engine::Bounds;
+use crate::executor::{Executor, Unrolling};
+use crate::oracle::Oracle;
+use crate::state::State;
+
+/// The most states at one location.
+const BREADTH: usize = 128;
+/// An unrolling of at most this cost is taken without a comparison.
+const SMALL_COST: usize = 1 << 13;
+/// The first limit on the cost while the encodings are compared, and its growth.
+const FIRST_LIMIT: usize = 1 << 17;
+const GROWTH: usize = 4;
+
+/// A program with its targets and the static analyses that unrolling needs.
+pub(crate) struct Problem {
+    pub(crate) program: Arc<Program>,
+    pub(crate) targets: BTreeSet<NodeId>,
+    /// Whether paths continue through targets. Until one is reached, it is cheaper to end them.
+    pub(crate) passes_targets: bool,
+    pub(crate) dead: DeadVars,
+    pub(crate) cursors: Cursors,
+}
+
+/// A circuit and its solver, which all unrollings of one kind share.
+pub(crate) struct Encoding {
+    pub(crate) circuit: Circuit,
+    pub(crate) oracle: Oracle,
+    /// The most states at one location.
+    pub(crate) breadth: usize,
+    /// Whether it has won the comparison.
+    is_chosen: bool,
+}
+
+impl Default for Encoding {
+    fn default() -> Self {
+        Self::new(BREADTH)
+    }
+}
+
+impl Encoding {
+    fn new(breadth: usize) -> Self {
+        Self { circuit: Circuit::default(), oracle: Oracle::default(), breadth, is_chosen: false }
+    }
+
+    /// Whether bits can all be set, within a number of conflicts.
+    pub(crate) fn check(&mut self, bits: &[Word], conflicts: Option<i32>) -> Answer {
+        self.oracle.check(&self.circuit, bits, conflicts)
+    }
+
+    /// Lets the solver give up when `cx` stops.
+    pub(crate) fn stop_with(&mut self, cx: &Cx) {
+        let polled = cx.share(Duration::MAX / 2);
+        self.oracle.solver.sat().stop_when(move || polled.check().is_err());
+    }
+
+    /// Unrolls the program. The first costly unrolling that partitions states competes with one
+    /// that does not, which replaces this encoding if it costs no more.
+    pub(crate) fn unroll(
+        &mut self,
+        cx: &mut Cx,
+        problem: &Problem,
+        bounds: &Bounds,
+    ) -> Result<Unrolling, Stop> {
+        let (mut merged, mut limit) = (None, if self.is_chosen { usize::MAX } else { FIRST_LIMIT });
+        loop {
+            let own = self.unroll_within(cx, problem, bounds, limit)?;
+            let is_final =
+                |own: &Unrolling| self.is_chosen || !own.is_partitioned || own.cost <= SMALL_COST;
+            let own = match own {
+                Some(own) if is_final(&own) => return Ok(own),
+                own => own,
+            };
+            let mut candidate = merged.take().unwrap_or_else(|| Self::new(1));
+            let most = own.as_ref().map_or(limit, |own| own.cost);
+            let is_complete = own.as_ref().is_some_and(|own| own.cuts.is_empty());
+            let other = candidate.unroll_within(cx, problem, bounds, most)?;
+            if let Some(other) = other.filter(|other| other.cuts.is_empty() || !is_complete) {
+                *self = Self { is_chosen: true, ..candidate };
+                return Ok(other);
+            }
+            if let Some(own) = own {
+                self.is_chosen = true;
+                return Ok(own);
+            }
+            (merged, limit) = (Some(candidate), limit.saturating_mul(GROWTH));
+        }
+    }
+
+    /// `None` if the cost exceeds `limit`.
+    fn unroll_within(
+        &mut self,
+        cx: &mut Cx,
+        problem: &Problem,
+        bounds: &Bounds,
+        limit: usize,
+    ) -> Result<Option<Unrolling>, Stop> {
+        self.stop_with(cx);
+        let mut executor = Executor::new(cx, problem, bounds, self, limit);
+        let exits = executor.function(problem.program.entry, State::default());
+        match exits.and_then(|_| executor.instantiate_quantifiers()) {
+            Ok(()) => Ok(executor.finish()),
+            Err(_) if executor.exceeds_limit() => Ok(None),
+            Err(stop) => Err(stop),
+        }
+    }
+}

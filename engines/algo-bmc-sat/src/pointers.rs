@@ -1,0 +1,305 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Dereferencing: the objects that a word may point into are read off its structure, or else found by
+//! comparing it with the bounds of all objects.
+
+use std::collections::BTreeMap;
+use std::rc::Rc;
+
+use cfa::{EdgeId, RegionId, Scope};
+use sat_circuit::{Kind, Op, Word};
+
+use crate::executor::{End, Executor};
+use crate::memory::{Data, Location, Write};
+use crate::state::State;
+
+#[derive(Clone, Copy)]
+pub(crate) struct Object {
+    pub(crate) size: Word,
+    /// The number of addresses that belong to it alone.
+    pub(crate) extent: u64,
+    /// The time of its allocation, on the clock of [`Scans`](crate::loops::Scans).
+    pub(crate) created: u64,
+    /// That of a variable; [`Scope::Global`] for a dynamic object.
+    pub(crate) scope: Scope,
+    /// Whether the environment supplies its initial contents.
+    pub(crate) is_external: bool,
+}
+
+/// What a word points to.
+#[derive(Clone)]
+pub(crate) struct Targets {
+    /// By base address: the condition under which it points into the object, and its offset there.
+    objects: BTreeMap<u64, (Word, Word)>,
+    /// The condition under which its structure shows no object although it may have one.
+    opaque: Word,
+}
+
+/// One case of an access.
+#[derive(Clone, Copy)]
+pub(crate) struct Case {
+    pub(crate) cond: Word,
+    pub(crate) location: Location,
+    pub(crate) offset: Word,
+}
+
+impl Executor<'_> {
+    /// A number as the address in an object, if it is one.
+    pub(crate) fn as_address(&mut self, number: u64) -> Option<Word> {
+        let (&base, object) = self.objects.range(..=number).next_back()?;
+        let offset = (number - base < object.extent).then(|| self.word(number - base))?;
+        Some(self.circuit.address(base, offset))
+    }
+
+    fn targets(&mut self, word: Word) -> Rc<Targets> {
+        if let Some(known) = self.targets.get(&word) {
+            return Rc::clone(known);
+        }
+        let mut result = Targets { objects: BTreeMap::new(), opaque: Word::FALSE };
+        match self.circuit.kind(word) {
+            Kind::Address(base, offset) => {
+                result.objects.insert(base, (Word::TRUE, offset));
+                // The base may cancel out, as in `p + (q - p)`.
+                if self.has_address(offset) {
+                    result.opaque = Word::TRUE;
+                }
+            }
+            Kind::Ite(cond, yes, no) => {
+                let [yes, no] = [yes, no].map(|branch| self.targets(branch));
+                result.opaque = self.circuit.ite(cond, yes.opaque, no.opaque);
+                for (&base, &(_, offset)) in yes.objects.iter().chain(&no.objects) {
+                    let [a, b] = [&yes, &no].map(|side| {
+                        side.objects.get(&base).copied().unwrap_or((Word::FALSE, offset))
+                    });
+                    result.objects.insert(
+                        base,
+                        (self.circuit.ite(cond, a.0, b.0), self.circuit.ite(cond, a.1, b.1)),
+                    );
+                }
+            }
+            Kind::Apply(op @ (Op::Add | Op::Sub), a, b) => {
+                let (pointer, distance) =
+                    if op == Op::Add && self.has_address(b) { (b, a) } else { (a, b) };
+                result = Targets::clone(&self.targets(pointer));
+                result
+                    .objects
+                    .values_mut()
+                    .for_each(|(_, offset)| *offset = self.circuit.apply(op, *offset, distance));
+                if self.has_address(distance) {
+                    result.objects.extend(&self.targets(distance).objects);
+                    result.opaque = Word::TRUE;
+                } else if result.objects.is_empty()
+                    && !matches!(self.circuit.kind(distance), Kind::Const(_))
+                {
+                    result.opaque = Word::TRUE;
+                }
+            }
+            Kind::Const(number) => match self.as_address(number) {
+                Some(address) => return self.targets(address),
+                None if number >= self.program.machine.first_address() / 2 => {
+                    result.opaque = Word::TRUE
+                }
+                None => {}
+            },
+            _ if self.is_indeterminate(word)
+                || self.circuit.facts(word).high < self.program.machine.first_address() / 2 => {}
+            _ => result.opaque = Word::TRUE,
+        }
+        Rc::clone(self.targets.entry(word).or_insert(result.into()))
+    }
+
+    fn has_address(&mut self, word: Word) -> bool {
+        self.circuit.facts(word).high >= self.program.machine.first_address()
+            && !self.targets(word).objects.is_empty()
+    }
+
+    /// Whether some bits are uninitialised, so that the word is no valid pointer.
+    fn is_indeterminate(&self, word: Word) -> bool {
+        match self.circuit.kind(word) {
+            Kind::Concat(high, low) => self.is_indeterminate(high) || self.is_indeterminate(low),
+            Kind::Extract(whole, _) => self.indeterminate.contains(&whole),
+            Kind::Ite(_, yes, no) => self.indeterminate.contains(&yes) && self.is_indeterminate(no),
+            _ => self.indeterminate.contains(&word),
+        }
+    }
+
+    /// The condition under which the object of an address must be found by comparisons. Unchecked
+    /// arithmetic may lead from one object into another; until that is shown to happen, such a path
+    /// ends with [`End::OutOfObject`].
+    fn opaque_condition(&mut self, state: &State, targets: &Targets) -> Word {
+        if self.accesses_are_checked {
+            return targets.opaque;
+        }
+        let mut escapes = Word::FALSE;
+        for (base, &(cond, offset)) in &targets.objects {
+            let inside = self.circuit.apply_constant(Op::Ult, offset, self.objects[base].extent);
+            let outside = self.circuit.ite(inside, Word::FALSE, cond);
+            escapes = self.circuit.or(escapes, outside);
+        }
+        if self.bounds.crosses_objects {
+            return self.circuit.or(targets.opaque, escapes);
+        }
+        if escapes != Word::FALSE {
+            self.unrolling
+                .ends
+                .push((End::OutOfObject, self.circuit.and(state.path.word(), escapes)));
+        }
+        targets.opaque
+    }
+
+    /// The cases of an access. If none applies, it hits no object.
+    pub(crate) fn dereference(
+        &mut self,
+        state: &State,
+        region: RegionId,
+        address: Word,
+        writes: bool,
+    ) -> Vec<Case> {
+        let (targets, data) = (self.targets(address), self.program.region(region));
+        let mut objects = targets.objects.clone();
+        let opaque = self.opaque_condition(state, &targets);
+        if state.path.decide(self.circuit, opaque) != Some(false)
+            && self.is_feasible_with(state, opaque)
+        {
+            let is_listed = |base: &u64| {
+                data.shadow && state.memory.contains_key(&Location { base: *base, region })
+                    || data.objects.contains(base)
+            };
+            let is_any = data.shadow && writes || region.index() == 0;
+            let fixed = self
+                .program
+                .objects
+                .iter()
+                .map(|object| object.addr)
+                .filter(|base| is_any || is_listed(base));
+            objects.clear();
+            let mut bases = Vec::from_iter(fixed);
+            if data.others {
+                bases.extend(state.allocated.iter().copied());
+            }
+            for base in bases {
+                let plain = self.circuit.apply_constant(Op::Sub, address, base);
+                let extent = self.objects[&base].extent;
+                let inside = self.circuit.apply_constant(Op::Ult, plain, extent);
+                objects.insert(
+                    base,
+                    (
+                        inside,
+                        self.circuit.apply_constant(Op::And, plain, extent.next_power_of_two() - 1),
+                    ),
+                );
+            }
+        }
+        let mut cases = Vec::new();
+        for (base, (cond, offset)) in objects {
+            let location = Location { base, region };
+            let offset = state.path.simplify(self.circuit, offset);
+            if let Some(at) = self.circuit.value(offset) {
+                self.scans.visit(base, &self.objects[&base], at);
+            }
+            match state.path.decide(self.circuit, cond) {
+                Some(true) => return vec![Case { cond: Word::TRUE, location, offset }],
+                Some(false) => {}
+                None => cases.push(Case { cond, location, offset }),
+            }
+        }
+        if let [only] = &mut cases[..]
+            && self.accesses_are_checked
+            && !data.shadow
+        {
+            only.cond = Word::TRUE;
+        }
+        cases
+    }
+
+    /// The value of the case whose condition holds.
+    pub(crate) fn choose(
+        &mut self,
+        region: RegionId,
+        cases: Vec<(Word, Word)>,
+        width: u32,
+    ) -> Word {
+        let default = match cases.first() {
+            _ if self.program.region(region).shadow => self.circuit.constant(0, width),
+            Some(&(cond, value)) if cond == Word::TRUE || self.accesses_are_checked => value,
+            _ => {
+                let garbage = self.fresh(width);
+                // Only pointers from the environment lead outside of all objects.
+                if region.index() != 0 {
+                    self.indeterminate.insert(garbage);
+                }
+                garbage
+            }
+        };
+        cases
+            .into_iter()
+            .fold(default, |otherwise, (cond, value)| self.circuit.ite(cond, value, otherwise))
+    }
+
+    pub(crate) fn load(
+        &mut self,
+        (edge, state): (EdgeId, &State),
+        region: RegionId,
+        address: Word,
+        width: u32,
+    ) -> Word {
+        let mut values = Vec::new();
+        for case @ Case { cond, location, offset } in
+            self.dereference(state, region, address, false)
+        {
+            self.find_cursor(edge, &case, width);
+            let block = state.memory.get(&location).cloned().unwrap_or_default();
+            let cells = Vec::from_iter((0..width / self.cell_width(region)).map(|byte| {
+                let offset = self.circuit.apply_constant(Op::Add, offset, byte.into());
+                let cell = self.read(location, &block, offset);
+                state.path.simplify(self.circuit, cell)
+            }));
+            values.push((cond, self.circuit.concat(&cells)));
+        }
+        self.choose(region, values, width)
+    }
+
+    pub(crate) fn store(
+        &mut self,
+        (edge, state): (EdgeId, &mut State),
+        region: RegionId,
+        address: Word,
+        value: Word,
+    ) {
+        let width = self.cell_width(region);
+        for case @ Case { cond, location, offset } in self.dereference(state, region, address, true)
+        {
+            self.find_cursor(edge, &case, self.circuit.width(value));
+            for byte in 0..self.circuit.width(value) / width {
+                let offset = self.circuit.apply_constant(Op::Add, offset, byte.into());
+                let data = Data::Value(self.circuit.extract(value, 8 * byte, width));
+                self.write(state, location, Write { cond, offset, length: None, data });
+            }
+        }
+    }
+
+    /// Writes `length` bytes.
+    pub(crate) fn fill(
+        &mut self,
+        state: &mut State,
+        region: RegionId,
+        address: Word,
+        length: Word,
+        data: &Data,
+    ) {
+        for Case { cond, location, offset } in self.dereference(state, region, address, true) {
+            let is_whole = cond == Word::TRUE
+                && self.circuit.value(offset) == Some(0)
+                && length == self.objects[&location.base].size;
+            match *data {
+                Data::Value(value) if is_whole && self.circuit.value(value) == Some(0) => {
+                    self.clear(state, location)
+                }
+                _ => self.write(
+                    state,
+                    location,
+                    Write { cond, offset, length: Some(length), data: data.clone() },
+                ),
+            }
+        }
+    }
+}

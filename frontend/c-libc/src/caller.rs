@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: Apache-2.0
+//! What the expansion of a library call needs from the lowering.
+
+use c_expand::{Emitter, Val};
+use c_sema::types::{FunctionType, Type};
+use c_syntax::ast::{Ast, ExprRef};
+use cfa::objects::{Check, Query};
+use cfa::{ExprId, Fault, HavocOrigin, IntTy, Operands, VarId};
+
+use crate::Usage;
+
+/// A call of a function of the library.
+pub struct Call<'c> {
+    /// The name by which it is called.
+    pub name: &'c str,
+    /// Its type, unless it is declared implicitly.
+    pub declared: Option<FunctionType>,
+    /// The compiler.
+    pub dialect: cfa::Dialect,
+    /// The translation unit.
+    pub ast: &'c Ast<'c>,
+    /// The arguments.
+    pub args: &'c [ExprRef],
+    /// Whether the call is through a pointer, so that all arguments are already evaluated.
+    pub is_indirect: bool,
+    /// What the program observes of the result.
+    pub usage: Usage,
+    /// The result of [`restricts_characters`](crate::restricts_characters) for the program.
+    pub characters_restricted: bool,
+}
+
+/// The lowering of one [`Call`].
+pub trait Caller: Emitter + Sized {
+    /// Evaluates the arguments, and converts the first ones to the types of `params`.
+    fn values(&mut self, params: &[Type]) -> Vec<Val>;
+    /// Evaluates the arguments; those at the `skipped` positions may be left out as [`Val::Void`].
+    fn values_except(&mut self, skipped: &[usize]) -> Vec<Val>;
+    /// The type of an expression, which is not evaluated.
+    fn type_of(&mut self, at: ExprRef) -> Type;
+    /// The size of a type in bytes, if it is known.
+    fn size_of(&mut self, ty: &Type) -> Option<ExprId>;
+    /// The width of the member that an expression selects, if it is a bit-field.
+    fn bit_width(&mut self, member: ExprRef) -> Option<u32>;
+    /// Marks the point at which a function is entered.
+    fn call_site(&mut self, name: &str);
+
+    /// Whether the program is linked with a model in C.
+    fn is_linked(&self, model: &str) -> bool;
+    /// Calls a model in C; `None` if it is not linked.
+    fn call_model(&mut self, model: &str, values: Vec<Val>) -> Option<Val>;
+    /// Global variables of these types that start as 0. Calls of one function share them.
+    fn state(&mut self, types: Vec<IntTy>) -> Vec<VarId>;
+    /// Any value of a scalar type.
+    fn havoc(&mut self, origin: HavocOrigin, ty: &Type) -> Val;
+    /// Gives bytes any values; the range must be checked.
+    fn havoc_bytes(&mut self, to: ExprId, size: ExprId, unit: u32);
+    /// An input, as from `__VERIFIER_nondet_` with this suffix.
+    fn input(&mut self, suffix: &str) -> Val;
+    /// A value of a scalar type that is chosen once per execution and `subject`.
+    fn implementation_choice(&mut self, subject: &str, ty: &Type) -> ExprId;
+
+    /// Loads a value; a structure is copied.
+    fn read(&mut self, address: ExprId, ty: &Type) -> Val;
+    /// Converts and stores a value.
+    fn write(&mut self, address: ExprId, ty: &Type, value: Val);
+    /// Evaluates an lvalue of a scalar type, and converts and stores a value there.
+    fn assign(&mut self, lvalue: ExprRef, value: Val);
+    /// Runs `emit`, whose assignments the other operands of the full expression must not observe.
+    fn unsequenced_writes(&mut self, emit: impl FnOnce(&mut Self));
+    /// The length of the string literal at an address, if its characters have this many bits.
+    fn literal_length(&self, address: ExprId, bits: u32) -> Option<usize>;
+
+    /// Whether the preconditions of this call are checked for a fault. Unlike
+    /// [`Emitter::is_checked`], this may hold for a call in a model.
+    fn is_selected(&self, fault: Fault) -> bool;
+    /// Appends a check, if it is selected.
+    fn check(&mut self, check: Check);
+    /// A property of a pointer, as a `size_t`.
+    fn query(&mut self, query: Query, pointer: ExprId) -> ExprId;
+    /// The number of bytes from `pointer`, the value of an argument, to the end of the member array
+    /// that the argument names; `None` if it names none, or if members are not checked.
+    fn room_in_member(&mut self, arg: ExprRef, pointer: ExprId) -> Option<ExprId>;
+}
+
+/// Continues only if `cond` holds.
+pub(crate) fn only_if(out: &mut impl Caller, cond: ExprId) {
+    out.enter_if(cond);
+}
+
+/// Appends a check that fails wherever it is reached.
+pub(crate) fn fail(out: &mut impl Caller, fault: Fault) {
+    let always = out.exprs().truth_const(true);
+    out.guard(fault, always, Operands::None);
+}
+
+/// The result of a function that is over-approximated by any value.
+pub(crate) fn any_result(out: &mut impl Caller, name: &str, ty: &Type) -> Val {
+    out.unmodelled(&format!("result of '{name}'"), ty)
+}
+
+/// The result of a model, which is `None` if it does not apply to the types of the operands.
+pub(crate) fn or_unsupported(out: &mut impl Caller, name: &str, result: Option<Val>) -> Val {
+    result.unwrap_or_else(|| {
+        out.unsupported(format!("call of '{name}' with operands of these types"))
+    })
+}
+
+/// Gives `errno` an unmodelled value, if the program uses it.
+pub(crate) fn clobber_errno(out: &mut impl Caller) {
+    out.call_model("__errno_any", Vec::new());
+}

@@ -1,0 +1,182 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Format-string support shared by the `printf` and `scanf` families, and detection of `%n`.
+
+use c_expand::Val;
+use c_sema::types::Type;
+use c_syntax::ast::{Ast, Expr, ExprRef};
+use c_syntax::strings;
+use cfa::{Exprs, IntTy, MachineModel};
+
+/// Functions that take a format string, with its argument index.
+const FORMATTED: [(&str, usize); 17] = [
+    ("printf", 0),
+    ("fprintf", 1),
+    ("dprintf", 1),
+    ("vprintf", 0),
+    ("vfprintf", 1),
+    ("wprintf", 0),
+    ("fwprintf", 1),
+    ("syslog", 1),
+    ("warn", 0),
+    ("warnx", 0),
+    ("err", 1),
+    ("errx", 1),
+    ("error", 2),
+    ("error_at_line", 4),
+    ("sprintf", 1),
+    ("snprintf", 2),
+    ("swprintf", 2),
+];
+
+/// The index of a function's format argument, if any.
+pub fn format_of(name: &str) -> Option<usize> {
+    let found = FORMATTED.into_iter().find(|(known, _)| *known == cfa::plain_name(name));
+    found.map(|(_, at)| at)
+}
+
+/// The bytes of a format argument, if it is a literal.
+pub fn literal_format(ast: &Ast<'_>, arg: ExprRef) -> Option<Vec<u8>> {
+    let Expr::Str(text) = ast.expr(arg) else { return None };
+    let (units, IntTy { bits: 8, .. }) = strings::string(text, IntTy::INT)? else { return None };
+    Some(units.into_iter().map(|unit| unit as u8).take_while(|unit| *unit != 0).collect())
+}
+
+/// The characters of a format of 32-bit wide characters, if it is a literal in ASCII.
+pub(crate) fn wide_format(ast: &Ast<'_>, arg: ExprRef, machine: MachineModel) -> Option<Vec<u8>> {
+    let Expr::Str(text) = ast.expr(arg) else { return None };
+    let (units, IntTy { bits: 32, .. }) = strings::string(text, machine.wchar)? else {
+        return None;
+    };
+    let characters = units.into_iter().take_while(|unit| *unit != 0);
+    characters.map(|unit| u8::try_from(unit).ok().filter(u8::is_ascii)).collect()
+}
+
+/// A field width or a precision.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Count {
+    Absent,
+    Fixed(u32),
+    /// `*`: it is an argument.
+    Argument,
+}
+
+/// A conversion specification of `printf`.
+#[derive(Clone, Copy)]
+pub(crate) struct Specification<'f> {
+    pub(crate) flags: &'f [u8],
+    pub(crate) width: Count,
+    pub(crate) precision: Count,
+    pub(crate) length: &'f [u8],
+    pub(crate) conversion: u8,
+}
+
+impl<'f> Specification<'f> {
+    /// Parses what follows a `%`, and removes it from `rest`; `None` if it is incomplete.
+    pub(crate) fn take(rest: &mut &'f [u8]) -> Option<Self> {
+        let mut take = |known: &[u8]| {
+            let length = rest.iter().position(|c| !known.contains(c)).unwrap_or(rest.len());
+            rest.split_off(..length).unwrap_or_default()
+        };
+        let count = |text: &[u8], empty: Count| match text {
+            b"" => Some(empty),
+            b"*" => Some(Count::Argument),
+            _ => Some(Count::Fixed(std::str::from_utf8(text).ok()?.parse().ok()?)),
+        };
+        let flags = take(b"-0+ #'");
+        let width = count(take(b"*0123456789"), Count::Absent)?;
+        let precision = match take(b".") {
+            b"" => Count::Absent,
+            _ => count(take(b"*0123456789"), Count::Fixed(0))?,
+        };
+        let length = take(b"hljztqL");
+        Some(Self { flags, width, precision, length, conversion: *rest.split_off_first()? })
+    }
+}
+
+/// Whether the libraries for small systems all know a length modifier.
+pub(crate) fn is_universal_length(letters: &[u8]) -> bool {
+    matches!(letters, b"" | b"h" | b"l")
+}
+
+/// The integer size of a conversion.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Size {
+    Char,
+    Short,
+    Int,
+    Long,
+    LongLong,
+    /// `size_t` and `ptrdiff_t`.
+    Word,
+}
+
+impl Size {
+    /// Parses a length modifier.
+    pub(crate) fn of(letters: &[u8]) -> Option<Size> {
+        Some(match letters {
+            b"hh" => Size::Char,
+            b"h" => Size::Short,
+            b"" => Size::Int,
+            b"z" | b"t" => Size::Word,
+            b"l" => Size::Long,
+            b"ll" | b"j" | b"q" => Size::LongLong,
+            _ => return None,
+        })
+    }
+
+    pub(crate) fn bits(self, machine: MachineModel) -> u32 {
+        match self {
+            Size::Char => 8,
+            Size::Short => 16,
+            Size::Int => machine.int_bits,
+            Size::Word => machine.pointer_bits,
+            Size::Long => machine.long_bits,
+            Size::LongLong => 64,
+        }
+    }
+}
+
+/// Whether a call with its format at index `at` may write through `%n`: the format contains it,
+/// or is unknown and followed by a pointer argument.
+pub fn may_use_percent_n(
+    ast: &Ast<'_>,
+    exprs: &Exprs,
+    at: usize,
+    args: &[ExprRef],
+    values: &[Val],
+) -> bool {
+    let Some(format) = args.get(at) else { return false };
+    if let Expr::Str(literal) = ast.expr(*format)
+        && let Some((units, _)) = strings::string(literal, IntTy::INT)
+    {
+        // Zeros are the upper halves of wide characters that are spelled as bytes.
+        let text: String = units
+            .into_iter()
+            .filter(|unit| *unit != 0)
+            .map(|unit| char::from(unit as u8))
+            .collect();
+        let mut rest = text.as_str();
+        while let Some((_, specification)) = rest.split_once('%') {
+            let is_modifier = |c: char| c.is_ascii_digit() || "-+ #'I*$.hlqjzZtL".contains(c);
+            let mut conversion = specification.trim_start_matches(is_modifier).chars();
+            if conversion.next() == Some('n') {
+                return true;
+            }
+            rest = conversion.as_str();
+        }
+        return false;
+    }
+    args.iter().zip(values).skip(at + 1).any(|(arg, value)| may_be_written(ast, exprs, *arg, value))
+}
+
+/// Whether an argument may give the callee access to writable memory.
+pub fn may_be_written(ast: &Ast<'_>, exprs: &Exprs, arg: ExprRef, value: &Val) -> bool {
+    match value {
+        _ if matches!(ast.expr(arg), Expr::Str(_)) => false,
+        Val::Int(expr, Type::Pointer(_)) => exprs.as_const(*expr) != Some(0),
+        Val::Int(_, Type::VaList) => true,
+        Val::Int(..) | Val::Void => false,
+        Val::Aggregate(_, ty) => !ty.is_multiword(),
+        Val::Opaque(ty, _) => !ty.is_float(),
+    }
+}

@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The C library and GCC's builtins: models, preconditions, and what is known about other functions.
+//!
+//! Most models are written in C, and [`source`] selects those that a program needs. Calls that depend
+//! on a format or on the types of their arguments, or that must fold to constants, are expanded in
+//! place through the trait [`Caller`], which the lowering implements.
+//!
+//! ```
+//! assert!(c_libc::names::is_function("strtok"));
+//! assert!(c_libc::modelled_functions().contains("strtok"));
+//! assert!(c_libc::names::is_side_effect_free("puts"));
+//! ```
+//!
+//! # Modules
+//!
+//! | Modules | Role |
+//! |---|---|
+//! | `selection`, `models/*.c` | the models in C, and their selection for a program |
+//! | `declared`, `environment`, `getopt` | models that depend on the types and on the literals of a program |
+//! | `streams` | the modes and descriptors of streams, which counterexamples must respect |
+//! | `stubs` | the models that a test harness puts in place of the system's functions |
+//! | [`names`], `usage`, `results` | facts about functions and variables; how a program uses results |
+//! | `locale` | the programs that may leave the locale "C" |
+//! | `macros` | the expansions of `errno` and of the macros of `<ctype.h>` |
+//! | `links` | aliases, weak symbols and functions that do not return |
+//! | `caller` | the interface to the lowering |
+//! | `printf`, `scanf`, `sscanf`, `format` | formatted output and input |
+//! | `math`, `builtins`, `bits`, `overflow`, `atomic` | `<math.h>`, `<stdbit.h>` and type-generic builtins |
+//! | `cprover`, `cprover_arrays` | CBMC's predicates, uninterpreted functions and functions on arrays |
+//! | `preconditions`, `format_checks`, `members` | checks of arguments |
+
+mod atomic;
+mod bits;
+mod builtins;
+mod caller;
+mod cprover;
+mod cprover_arrays;
+mod declared;
+mod environment;
+mod format;
+mod format_checks;
+mod getopt;
+mod links;
+mod locale;
+mod macros;
+mod math;
+mod members;
+pub mod names;
+mod overflow;
+mod preconditions;
+mod printf;
+mod results;
+mod scanf;
+mod selection;
+mod sscanf;
+mod streams;
+mod stubs;
+mod usage;
+
+use c_expand::Val;
+
+pub use atomic::atomic;
+pub use caller::{Call, Caller};
+pub use cprover::cprover;
+pub use declared::DeclaredTypes;
+pub use environment::{exposes_environment, uses_environment, variable};
+pub use format::{format_of, literal_format, may_be_written, may_use_percent_n};
+pub use getopt::OPTION_INVARIANT;
+pub use links::Links;
+pub use locale::changes_locale;
+pub use macros::{character_table, errno_escapes, is_errno};
+pub use math::{infinity, quiet_nan};
+pub use members::{check_extent, member_in};
+pub use preconditions::{check_preconditions, covers_accesses, has_preconditions, reads_argument};
+pub use printf::printing;
+pub use results::unspecified_result;
+pub use scanf::{places_read, reads_characters, restricts_characters};
+pub use selection::{called_name, forget_inline_copies, imports, is_redirected, source};
+pub use selection::{fits_declaration, modelled_functions, reads_inputs};
+pub use streams::{expect_open_stream, note_stream};
+pub use stubs::reading_functions;
+pub use usage::{Usage, usages};
+
+/// Expands a call of a function without a body; `None`, and no code, if it has no such model.
+pub fn expand(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
+    let models = [
+        overflow::overflow,
+        overflow::with_carry,
+        math::math,
+        builtins::builtin,
+        bits::bits,
+        scanf::scanning,
+        sscanf::parsing,
+        printing,
+    ];
+    models.into_iter().find_map(|model| model(out, call))
+}

@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The bounds of member arrays that are passed to the library, as with `_FORTIFY_SOURCE`.
+//!
+//! A model knows only the whole object behind a pointer, so these bounds are checked at the call.
+
+use c_expand::Val;
+use c_sema::types::Type;
+use c_syntax::ast::{Ast, Binary, Expr, ExprRef, Unary};
+use cfa::{CmpOp, ExprId, Fault, Operands, plain_name};
+
+use crate::preconditions::word_argument;
+use crate::selection::EXTENT;
+use crate::{Call, Caller};
+
+/// The member `s.m` that an argument points into, if it is an array: the argument is `s.m`,
+/// `s.m + i` or `&s.m[i]`, possibly with a cast.
+pub fn member_in(ast: &Ast<'_>, mut arg: ExprRef) -> Option<ExprRef> {
+    while let Expr::Cast(_, inner) = ast.expr(arg) {
+        arg = *inner;
+    }
+    loop {
+        arg = match *ast.expr(arg) {
+            Expr::Member { .. } => return Some(arg),
+            Expr::Binary(Binary::Add | Binary::Sub, left, _) => left,
+            Expr::Unary(Unary::AddrOf, element) => match *ast.expr(element) {
+                Expr::Index(array, _) => array,
+                _ => return None,
+            },
+            _ => return None,
+        };
+    }
+}
+
+/// Checks that `bytes` bytes fit into the `room` that is left in a member.
+pub(crate) fn check_room(out: &mut impl Caller, room: ExprId, bytes: ExprId, fault: Fault) {
+    let cond = out.exprs().cmp(CmpOp::Lt, room, bytes);
+    out.guard(fault, cond, Operands::Index { index: room, length: room });
+}
+
+/// Checks that a model in C stays within the member array that it writes to, if its preconditions do
+/// not say how much it writes. That number is computed by `models/extents.c`.
+pub fn check_extent(out: &mut impl Caller, call: &Call<'_>, values: &[Val]) -> Option<()> {
+    let name = plain_name(call.name);
+    // The `swprintf` of Windows has no size parameter.
+    let is_unbounded = name == "sprintf" || name == "swprintf" && values[1].pointee().is_some();
+    let helper = format!("{EXTENT}{name}");
+    if !is_unbounded && !out.is_linked(&helper) {
+        return None;
+    }
+    let at = usize::from(matches!(name, "bcopy" | "swab"));
+    let pointer = word_argument(out, values, at)?;
+    let room = out.room_in_member(call.args[at], pointer)?;
+    let bytes = if is_unbounded {
+        let size_type = Type::Int(out.machine().size_type());
+        out.unmodelled(&format!("length of the output of '{name}'"), &size_type)
+    } else {
+        out.call_model(&helper, values.to_vec())?
+    };
+    let bytes = out.promoted(bytes);
+    check_room(out, room, bytes, Fault::OutOfBoundsWrite);
+    Some(())
+}

@@ -1,0 +1,82 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Results that C specifies only in part.
+
+use c_expand::Assumption;
+use c_sema::types::Type;
+use cfa::{Architecture, CmpOp, ExprId, HavocOrigin};
+
+use crate::{Call, Caller, Usage};
+
+/// Functions of whose result C specifies only the sign.
+const COMPARISONS: [&str; 7] =
+    ["memcmp", "bcmp", "strcmp", "strncmp", "strcasecmp", "strncasecmp", "strcoll"];
+
+/// The classes of `<ctype.h>`, whose predicates return an unspecified non-zero value for true.
+const CLASSES: [&str; 12] = [
+    "alnum", "alpha", "blank", "cntrl", "digit", "graph", "lower", "print", "punct", "space",
+    "upper", "xdigit",
+];
+
+/// How much of the result of a function C specifies.
+fn specified_result(name: &str) -> Usage {
+    let class = name.strip_prefix("isw").or(name.strip_prefix("is"));
+    if class.is_some_and(|class| CLASSES.contains(&class)) {
+        Usage::Truth
+    } else if COMPARISONS.contains(&name) || matches!(name, "puts" | "fputs") {
+        Usage::Sign
+    } else {
+        Usage::Value
+    }
+}
+
+/// Whether GCC has a builtin for a function that returns only the sign of glibc's result.
+fn may_return_sign(name: &str) -> bool {
+    name == "isdigit" || COMPARISONS.contains(&name)
+}
+
+/// 0 if `result` is, and otherwise an unmodelled number with as much of it as C specifies.
+fn with_any_magnitude(out: &mut impl Caller, name: &str, result: ExprId) -> ExprId {
+    let ty = out.exprs().ty(result);
+    let (zero, non_zero) = (out.exprs().constant(ty, 0), out.exprs().truth(result));
+    let origin = HavocOrigin::Unmodelled { what: format!("result of '{name}'").into() };
+    let any = out.havoc_if(non_zero, result, origin);
+    let mut fits = out.exprs().truth(any);
+    if specified_result(name) == Usage::Sign {
+        let [one, other] = [any, result].map(|value| out.exprs().cmp(CmpOp::Lt, value, zero));
+        let has_same_sign = out.exprs().cmp(CmpOp::Eq, one, other);
+        fits = out.exprs().and(fits, has_same_sign);
+    }
+    out.exprs().ite(fits, any, result)
+}
+
+/// The result of a call, given glibc's. If the program observes more of it than C specifies,
+/// that is an assumption. GCC's builtins for `isdigit` and the comparisons return only the
+/// sign.
+pub fn unspecified_result(out: &mut impl Caller, call: &Call<'_>, glibc: ExprId) -> ExprId {
+    let name = call.name;
+    if !out.machine().has_glibc() && matches!(name, "puts" | "fputs") {
+        // Success is any number that is not negative.
+        let succeeds = out.exprs().outside(glibc, -1, -1);
+        let origin = HavocOrigin::Unmodelled { what: format!("result of '{name}'").into() };
+        return out.havoc_if(succeeds, glibc, origin);
+    }
+    if call.usage <= specified_result(name) {
+        return glibc;
+    }
+    // glibc's results depend on the byte order and on its assembly code for the processor.
+    if !out.machine().has_glibc() || out.machine().architecture != Architecture::X86 {
+        return with_any_magnitude(out, name, glibc);
+    }
+    out.rely_on(Assumption::GlibcResult(name.into()));
+    if call.usage < Usage::Value || !may_return_sign(name) {
+        return glibc;
+    }
+    let ty = out.exprs().ty(glibc);
+    let [zero, minus_one] = [0, -1].map(|value| out.exprs().constant(ty, value));
+    let (negative, non_zero) = (out.exprs().cmp(CmpOp::Lt, glibc, zero), out.exprs().truth(glibc));
+    let non_zero = out.exprs().cast(non_zero, ty);
+    let sign = out.exprs().ite(negative, minus_one, non_zero);
+    let is_builtin = out.implementation_choice(name, &Type::Bool);
+    let is_builtin = out.exprs().truth(is_builtin);
+    out.exprs().ite(is_builtin, sign, glibc)
+}

@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The calls of the helpers in `models/streams.c`, which reject counterexamples that use a stream
+//! against its mode or its descriptor.
+//!
+//! The models do not call these helpers, so that a program gets only those that it needs.
+
+use c_expand::Val;
+use c_sema::types::{Type, int};
+use c_syntax::ast::Ast;
+
+use crate::selection::mentions;
+use crate::{Call, Caller, Usage};
+
+const NOTE_STREAM: &str = "__note_stream";
+const HOLD_DESCRIPTOR: &str = "__hold_descriptor";
+const EXPECT_MODE: &str = "__expect_mode";
+const EXPECT_ACCESS: &str = "__expect_access";
+const EXPECT_ACCESS_THROUGH: &str = "__expect_access_through";
+
+/// What a function does with a stream. The numbers are those of the models.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Access {
+    Read = 1,
+    Write = 2,
+}
+
+/// The stream that a function uses.
+#[derive(Clone, Copy)]
+enum Stream {
+    /// The standard input or the standard output.
+    Standard,
+    /// The argument at this position.
+    Argument(usize),
+}
+
+/// How a modelled function reads or writes a stream, if it does.
+fn transfer(function: &str) -> Option<(Access, Stream)> {
+    Some(match cfa::plain_name(function) {
+        "getchar" | "getwchar" | "scanf" => (Access::Read, Stream::Standard),
+        "getc" | "fgetc" | "getwc" | "fgetwc" | "fscanf" => (Access::Read, Stream::Argument(0)),
+        "fgets" | "fgetws" | "getline" => (Access::Read, Stream::Argument(2)),
+        "fread" | "getdelim" => (Access::Read, Stream::Argument(3)),
+        "putchar" | "puts" | "printf" => (Access::Write, Stream::Standard),
+        "fprintf" => (Access::Write, Stream::Argument(0)),
+        "putc" | "fputc" | "fputs" => (Access::Write, Stream::Argument(1)),
+        "fwrite" => (Access::Write, Stream::Argument(3)),
+        _ => return None,
+    })
+}
+
+/// Whether a program may have a stream whose mode denies an access.
+fn may_be_denied(asts: &[Ast<'_>], access: Access) -> bool {
+    let sources: &[&str] = match access {
+        Access::Read => &["fopen", "fdopen", "stdout", "stderr"],
+        Access::Write => &["fopen", "fdopen", "stdin"],
+    };
+    mentions(asts, sources)
+}
+
+/// The helpers for a program that calls these functions.
+pub(crate) fn helpers(
+    asts: &[Ast<'_>],
+    called: &[&str],
+    has_descriptors: bool,
+) -> Vec<&'static str> {
+    let mut helpers = Vec::new();
+    for (access, stream) in called.iter().filter_map(|function| transfer(function)) {
+        if matches!(stream, Stream::Argument(_)) && may_be_denied(asts, access) {
+            helpers.extend([NOTE_STREAM, EXPECT_MODE]);
+        }
+        if has_descriptors {
+            helpers.push(EXPECT_ACCESS_THROUGH);
+        }
+    }
+    if has_descriptors && called.contains(&"fopen") {
+        helpers.extend([NOTE_STREAM, HOLD_DESCRIPTOR]);
+    }
+    helpers
+}
+
+/// Rejects a counterexample unless the stream of a call is open for what the call does with it.
+pub fn expect_open_stream(out: &mut impl Caller, call: &Call<'_>, values: &[Val]) {
+    let Some((access, stream)) = transfer(call.name) else { return };
+    if access == Access::Write && call.usage == Usage::Discarded {
+        return;
+    }
+    let machine = out.machine();
+    let number = out.constant(access as i128, int(machine.int_bits, false));
+    match stream {
+        Stream::Standard => {
+            let descriptor = match access {
+                Access::Read => 0,
+                Access::Write => 1,
+            };
+            let descriptor = out.constant(descriptor, Type::int(machine));
+            out.call_model(EXPECT_ACCESS, vec![descriptor, number]);
+        }
+        Stream::Argument(at) => {
+            let Some(stream @ Val::Int(_, Type::Pointer(_))) = values.get(at) else { return };
+            for helper in [EXPECT_MODE, EXPECT_ACCESS_THROUGH] {
+                out.call_model(helper, vec![stream.clone(), number.clone()]);
+            }
+        }
+    }
+}
+
+/// Records the stream that a call of `fopen` or `fdopen` has returned.
+pub fn note_stream(out: &mut impl Caller, call: &Call<'_>, values: &[Val], stream: &Val) {
+    if let ("fopen" | "fdopen", [_, mode], Val::Int(..)) = (call.name, values, stream) {
+        out.call_model(NOTE_STREAM, vec![stream.clone(), mode.clone()]);
+        if call.name == "fopen" {
+            out.call_model(HOLD_DESCRIPTOR, vec![stream.clone()]);
+        }
+    }
+}

@@ -1,0 +1,166 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Emission of run-time checks. Those that need only values become conditions here; a pass expands
+//! those that concern objects.
+
+mod arithmetic;
+mod lifetimes;
+mod pointers;
+mod preconditions;
+mod queries;
+mod subscripts;
+
+use c_expand::Assumption;
+use cfa::objects::Check;
+use cfa::{ExprId, Fault, Faults, IntTy, Operands, Roots, Scope, Span, VarId};
+use rustc_hash::{FxHashMap, FxHashSet};
+
+pub(super) use self::subscripts::Use;
+use super::{Lower, Val};
+use crate::ast::{Ast, Expr, ExprRef, Range, Unary};
+use crate::types::Type;
+
+/// What the lowering records for checks.
+#[derive(Default)]
+pub(super) struct Checks {
+    /// The faults that are checked anywhere, and those that need no pragma for it.
+    faults: Faults,
+    selected: Faults,
+    /// How subscript expressions are used, unless they are read.
+    uses: FxHashMap<Span, Use>,
+    /// The array that was last converted to a pointer, and its length.
+    decayed: Option<(Range, ExprId)>,
+    /// The statement that was last begun.
+    pub(super) statement: Range,
+    /// The source offset of the last label.
+    pub(super) last_label: u32,
+    /// The expressions whose values are discarded or only copied.
+    unread: FxHashSet<Span>,
+}
+
+impl Checks {
+    pub(super) fn new(selected: &Faults, asts: &[Ast<'_>]) -> Self {
+        let enabled = asts.iter().flat_map(|ast| ast.check_pragmas.enabled());
+        let faults = enabled.chain(selected.iter().copied()).collect();
+        Self { faults, selected: selected.clone(), ..Self::default() }
+    }
+
+    pub(super) fn has(&self, fault: Fault) -> bool {
+        self.faults.contains(&fault)
+    }
+
+    pub(super) fn has_any(&self) -> bool {
+        !self.faults.is_empty()
+    }
+
+    /// Whether accesses are checked.
+    pub(super) fn has_memory(&self) -> bool {
+        self.has(Fault::OutOfBoundsRead)
+    }
+
+    pub(super) fn has_leaks(&self) -> bool {
+        self.has(Fault::MemoryLeak) || self.has(Fault::UnfreedMemory)
+    }
+}
+
+impl Lower<'_> {
+    /// Whether the current code is executed at run time.
+    pub(super) fn is_evaluated(&self) -> bool {
+        self.unevaluated_at.is_none() && !self.before_start && !self.at_file_scope()
+    }
+
+    /// Whether the current operation is the user's and is checked for a fault.
+    pub(super) fn is_checked(&self, fault: Fault) -> bool {
+        self.checks.has(fault) && self.file < self.library && self.is_evaluated()
+    }
+
+    pub(super) fn ghost(&mut self, name: &str, ty: IntTy, scope: Scope) -> VarId {
+        let var = self.new_var(name, ty, scope, true);
+        self.vars[var.index()].ghost = true;
+        var
+    }
+
+    fn check(&mut self, check: Check, range: Range) {
+        let is_on = match check {
+            Check::Guard { fault, .. } => self.is_on(fault, range),
+            Check::InBounds(_) => self.is_on(Fault::PointerLeavesObject, range),
+            _ => true,
+        };
+        if is_on && self.is_evaluated() {
+            self.emit(check.into(), range);
+        }
+    }
+
+    /// Whether the options and the pragmas ask for a check at a place.
+    fn is_on(&mut self, fault: Fault, range: Range) -> bool {
+        let is_selected = self.checks.selected.contains(&fault);
+        let setting = self.ast().check_pragmas.setting(fault, range.0);
+        if is_selected && setting == Some(false) {
+            self.rely_on(Assumption::DisabledCheck(fault), range);
+        }
+        setting.unwrap_or(is_selected)
+    }
+
+    /// Emits a guard for a fault that occurs if `cond` is non-zero.
+    pub(super) fn guard(&mut self, fault: Fault, cond: ExprId, operands: Operands, range: Range) {
+        if self.checks.has(fault) {
+            let (span, is_fatal) = (self.span(range), fault.is_fatal());
+            self.check(Check::Guard { fault, span, cond, operands, is_fatal }, range);
+        }
+    }
+
+    /// Checks that `bytes` bytes at `address` may be read or written, without accessing them.
+    pub(super) fn check_range(
+        &mut self,
+        address: ExprId,
+        bytes: ExprId,
+        write: bool,
+        range: Range,
+    ) {
+        if self.checks.has_memory() {
+            self.check(Check::Access { pointer: address, bytes, write }, range);
+        }
+    }
+
+    /// Marks the end of the process, where leaks are checked.
+    pub(super) fn check_exit(&mut self, roots: Roots, range: Range) {
+        if self.checks.has_leaks() {
+            self.check(Check::NoLeaks(roots), range);
+        }
+    }
+
+    /// Permits an expression to have an indeterminate value.
+    pub(super) fn mark_unread(&mut self, at: ExprRef) {
+        if self.checks.has(Fault::UninitializedRead) {
+            self.checks.unread.insert(self.span(self.expr_range(at)));
+        }
+    }
+
+    /// Checks the value of an lvalue or call of the user's code, or a character in a string model.
+    pub(super) fn check_read(&mut self, at: ExprRef, value: &Val) {
+        use Expr::{Call, Ident, Index, Member};
+        let inspects_string = self.file >= self.library
+            && c_libc::names::inspects_string(&self.cx.name)
+            && matches!(self.ast().expr(at), Index(..) | Expr::Unary(..));
+        if (self.is_checked(Fault::UninitializedRead) || inspects_string)
+            && matches!(
+                value,
+                Val::Int(..) | Val::Aggregate(_, Type::Int128 { .. } | Type::Float(..))
+            )
+            && let Ident(_) | Index(..) | Member { .. } | Call(..) | Expr::Unary(Unary::Deref, _) =
+                self.ast().expr(at)
+            && !self.checks.unread.contains(&self.span(self.expr_range(at)))
+        {
+            let range = self.expr_range(at);
+            for word in self.words(value.clone(), range) {
+                self.check_initialised(word, range);
+            }
+        }
+    }
+
+    /// Checks that all bits of a value are initialised.
+    pub(super) fn check_initialised(&mut self, value: ExprId, range: Range) {
+        if self.checks.has(Fault::UninitializedRead) && !self.exprs.is_constant(value) {
+            self.check(Check::Initialised(value), range);
+        }
+    }
+}

@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The lowering as an [`Emitter`], for the crates that expand operators and library calls.
+
+use c_expand::{Assumption, Emitter, Val};
+use c_sema::types::Type;
+use c_syntax::annotations::Annotation;
+use c_syntax::ast::{Binary, Range};
+use cfa::{ExprId, Exprs, Fault, HavocOrigin, IntTy, MachineModel, NodeId, Op, Operands, VarId};
+
+use super::Lower;
+
+/// The lowering of the construct at a source range.
+pub(super) struct Construct<'l, 'a, Syntax = ()> {
+    pub(super) lower: &'l mut Lower<'a>,
+    pub(super) range: Range,
+    /// The construct itself, if an interface needs it.
+    pub(super) syntax: Syntax,
+}
+
+impl<'a> Lower<'a> {
+    pub(super) fn emitter(&mut self, range: Range) -> Construct<'_, 'a> {
+        Construct { lower: self, range, syntax: () }
+    }
+}
+
+/// Implements methods by those of [`Lower`] that also take the range.
+macro_rules! forward {
+    ($(fn $name:ident($($arg:ident: $ty:ty),*) $(-> $ret:ty)? = $target:ident;)*) => {$(
+        fn $name(&mut self, $($arg: $ty),*) $(-> $ret)? {
+            self.lower.$target($($arg,)* self.range)
+        }
+    )*};
+}
+pub(super) use forward;
+
+impl<Syntax> Emitter for Construct<'_, '_, Syntax> {
+    forward! {
+        fn emit(op: Op) = emit;
+        fn branch(cond: ExprId, yes: NodeId, no: NodeId) = assume;
+        fn flow_to(node: NodeId) = flow_to;
+        fn unsupported(construct: String) -> Val = unsupported_value;
+        fn guard(fault: Fault, cond: ExprId, operands: Operands) = guard_if_possible;
+        fn rely_on(assumption: Assumption) = rely_on;
+        fn arithmetic(op: Binary, left: Val, right: Val) -> Val = checked_arithmetic;
+        fn convert(value: Val, to: &Type) -> Val = convert;
+        fn condition(value: Val) -> ExprId = condition;
+        fn promoted(value: Val) -> ExprId = promoted;
+        fn words(value: Val) -> Vec<ExprId> = words;
+        fn assigned_words(value: Val, to: &Type) -> Vec<ExprId> = assigned_words;
+        fn value_of_words(words: &[ExprId], ty: &Type) -> Val = value_of_words;
+        fn reinterpret(value: Val, to: &Type) -> Option<Val> = reinterpret;
+    }
+
+    fn exprs(&mut self) -> &mut Exprs {
+        &mut self.lower.exprs
+    }
+
+    fn machine(&self) -> MachineModel {
+        self.lower.machine
+    }
+
+    fn is_static(&self) -> bool {
+        self.lower.before_start
+    }
+
+    fn folds_constants(&self) -> bool {
+        // gcc ignores the pragma. Outside of its scope, only the default mode is defined.
+        self.lower.options.dialect.compiler == cfa::Compiler::Gcc
+            || !self.lower.ast().links.iter().any(|(_, link)| *link == Annotation::FenvAccess)
+    }
+
+    fn rounding_mode(&mut self) -> Option<ExprId> {
+        let lower = &mut *self.lower;
+        // The arithmetic of library models is exact.
+        if lower.file >= lower.library || lower.before_start {
+            return None;
+        }
+        lower.library_function("fesetround")?;
+        let var = lower.rounding_variable(self.range);
+        Some(lower.exprs.var(var, IntTy::INT))
+    }
+
+    fn temporary(&mut self, ty: &Type) -> VarId {
+        self.lower.typed_temporary(ty)
+    }
+
+    fn fresh(&mut self) -> NodeId {
+        self.lower.fresh()
+    }
+
+    fn resume(&mut self, node: NodeId) {
+        self.lower.cur = node;
+    }
+
+    fn unmodelled(&mut self, what: &str, ty: &Type) -> Val {
+        if ty.is_multiword() {
+            return self.lower.unmodelled_words(what, ty, self.range);
+        }
+        self.lower.havoc(HavocOrigin::Unmodelled { what: what.into() }, ty, self.range)
+    }
+
+    fn is_checked(&self, fault: Fault) -> bool {
+        self.lower.is_checked(fault)
+    }
+}

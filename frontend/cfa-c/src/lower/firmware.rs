@@ -1,0 +1,150 @@
+// SPDX-License-Identifier: Apache-2.0
+//! What the lowering records about interrupt and signal handlers; a pass lets them run.
+
+use c_libc::names::DELIVER_SIGNAL;
+use c_sema::interrupt_masks::MaskAccess;
+use c_sema::qualification::Qualifications;
+use cfa::firmware::Handler;
+use cfa::{Architecture, Construct, NodeId, Op, Scope};
+
+use crate::ast::{Expr, ExprRef, Item, Range};
+use crate::error::LoadError;
+
+use super::{Binding, Init, Lower, Rank, Val};
+
+impl Lower<'_> {
+    /// Whether a handler may interrupt the program. Its static variables are then objects, so that
+    /// each access is a load or a store.
+    pub(super) fn is_preemptible(&self) -> bool {
+        let is_taken = |item: &Item<'_>| {
+            matches!(item, Item::Function { declarator, .. }
+                if declarator.name().is_some_and(|(name, _)| self.preanalysis.is_function_taken(name)))
+        };
+        let (own, library) = (&self.asts[..self.library], &self.sources[self.library..]);
+        own.iter().any(|ast| !ast.handlers.is_empty())
+            || library.iter().any(|source| source.text.contains(DELIVER_SIGNAL))
+                && own.iter().flat_map(|ast| &ast.items).any(is_taken)
+    }
+
+    /// Resolves the handlers, and the functions that the options name.
+    pub(super) fn find_handlers(&mut self) -> Result<(), LoadError> {
+        let (firmware, mut found) = (&self.options.firmware, Vec::new());
+        for (file, ast) in self.asts.iter().enumerate() {
+            for &(name, may_nest) in &ast.handlers {
+                let binding = self.symbol_binding(self.symbols.key(file, name));
+                let Some(&Binding::Func(func)) = binding else { continue };
+                let cfa::Function { body: Some(_), span, ref params, .. } =
+                    self.funcs[func.index()]
+                else {
+                    continue;
+                };
+                let named = firmware.handlers.iter().find(|handler| handler.name == name).cloned();
+                let nests = may_nest && self.machine.architecture == Architecture::Avr;
+                if nests || !params.is_empty() {
+                    let why = if nests { "unmasks interrupts" } else { "has parameters" };
+                    let what = format!("the interrupt handler '{name}', which {why}").into();
+                    let construct = Construct::Interfering(Box::new(what));
+                    let ops = vec![Op::Unsupported { construct }];
+                    self.inits.push(Init { ops, rank: Rank::Explicit, span });
+                }
+                found.push((
+                    func,
+                    named.unwrap_or(Handler { name: name.into(), ..Handler::default() }),
+                ));
+            }
+        }
+        let is_missing = |handler: &&Handler| found.iter().all(|(_, it)| it.name != handler.name);
+        if let Some(handler) = firmware.handlers.iter().find(is_missing) {
+            return Err(LoadError::NoEntry(handler.name.clone()));
+        }
+        let pairs = firmware.critical_sections.iter().chain(&firmware.mask_functions);
+        let mut names = pairs.flat_map(|pair| [&pair.mask, &pair.unmask]);
+        if let Some(name) = names.find(|name| self.funcs.iter().all(|it| *it.name != ***name)) {
+            return Err(LoadError::NoFunction(name.clone()));
+        }
+        found.sort_by_key(|(func, _)| *func);
+        found.dedup_by_key(|(func, _)| *func);
+        found.retain(|(func, _)| self.funcs[func.index()].params.is_empty());
+        self.annotations.interrupts.handlers = found;
+        self.annotations.interrupts.vectors = self.functions_in_tables();
+        self.annotations.interrupts.signals =
+            self.library_function(DELIVER_SIGNAL).filter(|_| self.preemptible);
+        Ok(())
+    }
+
+    /// The functions that the initialisers of objects with a section name, as a vector table does.
+    fn functions_in_tables(&self) -> Vec<cfa::FuncId> {
+        let mut found = Vec::new();
+        for (file, ast) in self.asts.iter().enumerate() {
+            for item in &ast.items {
+                let Item::Decl(decl) = item else { continue };
+                for (declarator, initialiser, _) in &decl.items {
+                    let (Some((name, _)), Some(initialiser)) = (declarator.name(), initialiser)
+                    else {
+                        continue;
+                    };
+                    if !ast.in_sections.contains(&name) {
+                        continue;
+                    }
+                    let (start, end) = ast.expr_range(*initialiser);
+                    for (expr, range) in &ast.exprs {
+                        if let Expr::Ident(name) = expr
+                            && (start..end).contains(&range.0)
+                            && let Some(&Binding::Func(func)) =
+                                self.symbol_binding(self.symbols.key(file, name))
+                        {
+                            found.push(func);
+                        }
+                    }
+                }
+            }
+        }
+        found
+    }
+
+    /// Performs accesses to the processor's interrupt mask; returns the values of their outputs.
+    pub(super) fn access_mask(
+        &mut self,
+        accesses: Result<Vec<MaskAccess>, &str>,
+        inputs: &[Val],
+        range: Range,
+    ) -> Vec<(usize, Val)> {
+        let accesses = accesses.unwrap_or_else(|word| {
+            let what = format!("inline assembly that may unmask interrupts by '{word}'").into();
+            self.unsupported(Construct::Interfering(Box::new(what)), range);
+            Vec::new()
+        });
+        if accesses.is_empty() {
+            return Vec::new();
+        }
+        let known = self.annotations.interrupts.mask;
+        let mask =
+            known.unwrap_or_else(|| self.ghost("(masked)", c_expand::MASK_TYPE, Scope::Global));
+        self.vars[mask.index()].role = cfa::Role::InterruptMask;
+        self.annotations.interrupts.mask = Some(mask);
+        c_expand::access_mask(&mut self.emitter(range), mask, &accesses, inputs)
+    }
+
+    /// Whether an lvalue is volatile and its reads are inputs.
+    pub(super) fn is_volatile_input(&self, lvalue: ExprRef) -> bool {
+        self.options.firmware.volatile_inputs
+            && !self.before_start
+            && self.qualification(lvalue).top().volatile
+    }
+
+    /// Ends the atomic operation that starts at `begin`, if there is one.
+    pub(super) fn end_atomic(&mut self, begin: Option<NodeId>, range: Range) {
+        if let Some(begin) = begin {
+            let end = self.node_of_its_own(range);
+            self.annotations.interrupts.atomic.push([begin, end]);
+        }
+    }
+
+    /// Passes through a new node that has no other edges, and returns it.
+    pub(super) fn node_of_its_own(&mut self, range: Range) -> NodeId {
+        self.emit(Op::Skip, range);
+        let node = self.cur;
+        self.emit(Op::Skip, range);
+        node
+    }
+}

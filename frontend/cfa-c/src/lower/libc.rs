@@ -1,0 +1,462 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Calls of the C library: dispatch to the models, results that C specifies only in part, `div`,
+//! the tables of `<ctype.h>`, and exit handlers.
+
+use std::collections::BTreeSet;
+
+use c_libc::names::{self, ERRNO_LOCATION, NORETURN};
+use c_libc::{Usage, format_of};
+use cfa::Choice;
+use cfa::ids::{ExprId, FuncId, NodeId};
+use cfa::ir::{HavocOrigin, Op, Scope as VarScope};
+use cfa::{Allocation, Options};
+use cfa::{ExprKind, PointerExpr, VarId};
+use cfa_passes::JumpCall;
+use rustc_hash::{FxHashMap, FxHashSet};
+
+use crate::ast::{Ast, Binary, ExprRef, Range};
+use crate::types::{FunctionType, Type};
+
+use super::assumptions::Assumption;
+use super::call::Call;
+use super::lvalue::{Lvalue, Place};
+use super::{Binding, Init, Lower, Rank, Val, heap};
+
+const DIVISIONS: [&str; 4] = ["div", "ldiv", "lldiv", "imaxdiv"];
+
+/// The state of the lowering that concerns the C library.
+pub(super) struct Libc {
+    pub(super) allocation: Allocation,
+    /// The result of [`c_libc::usages`] for each file.
+    pub(super) usages: Vec<Vec<Usage>>,
+    /// Where `errno` is, if the program uses it.
+    pub(super) errno: Option<Place>,
+    /// Whether the program uses a `scanf` format that constrains the next character of a stream.
+    pub(super) characters_restricted: bool,
+    /// Whether the program may change the environment without the functions for that.
+    exposes_environment: bool,
+    /// Whether the program may select a locale other than "C".
+    pub(super) changes_locale: bool,
+    /// The temporaries of models that point into the library's own state.
+    state_pointers: FxHashSet<VarId>,
+    /// The variables of [`Lower::implementation_choice`].
+    choices: FxHashMap<String, ExprId>,
+}
+
+impl Libc {
+    pub(super) fn new(asts: &[Ast<'_>], options: &Options) -> Self {
+        Libc {
+            allocation: options.allocation,
+            usages: asts.iter().map(c_libc::usages).collect(),
+            errno: None,
+            characters_restricted: c_libc::restricts_characters(asts),
+            exposes_environment: asts.iter().any(c_libc::exposes_environment),
+            changes_locale: asts.iter().any(c_libc::changes_locale),
+            state_pointers: FxHashSet::default(),
+            choices: FxHashMap::default(),
+        }
+    }
+}
+
+/// The names of all functions of the C library that have a model. Helpers are left out.
+pub fn modelled_functions() -> BTreeSet<String> {
+    let names = (DIVISIONS.into_iter().chain([ERRNO_LOCATION]))
+        .chain(heap::FUNCTIONS.map(|(name, _)| name))
+        .chain(
+            NORETURN
+                .iter()
+                .copied()
+                .filter(|name| !name.starts_with("__") && names::is_function(name)),
+        );
+    names.map(str::to_owned).chain(c_libc::modelled_functions()).collect()
+}
+
+impl<'a> Lower<'a> {
+    /// Whether the model of a function, if it has one, holds for this target and program.
+    fn model_holds(&self, name: &str) -> bool {
+        let needs_other_library = !self.machine.has_glibc() && names::needs_glibc(name);
+        let is_bypassed = self.libc.exposes_environment && c_libc::uses_environment(name);
+        !(needs_other_library || is_bypassed)
+    }
+
+    /// Records the pointers into the library's state. Models get them from helpers that are given no
+    /// pointer, such as `__open_descriptors()`, and use them at once.
+    pub(super) fn note_state_pointer(&mut self, op: &Op) {
+        let is_pointer = |ty: &Type| matches!(ty, Type::Pointer(_));
+        let var = match *op {
+            _ if self.file < self.library => return,
+            Op::Call { callee, result: Some(var), .. } => {
+                let signature = &self.signatures[callee.index()];
+                let is_model = self.funcs[callee.index()].span.file as usize >= self.library;
+                if !is_model
+                    || !is_pointer(&signature.ret)
+                    || signature.params.iter().any(is_pointer)
+                {
+                    return;
+                }
+                var
+            }
+            Op::Assign { var, value } if self.points_to_state(value) => var,
+            _ => return,
+        };
+        if self.vars[var.index()].temporary {
+            self.libc.state_pointers.insert(var);
+        }
+    }
+
+    /// Whether a pointer is one of those, with any offset.
+    pub(super) fn points_to_state(&self, pointer: ExprId) -> bool {
+        match self.exprs.get(pointer).kind {
+            ExprKind::Var(var) => self.libc.state_pointers.contains(&var),
+            ExprKind::Pointer(PointerExpr::Offset { base, .. }) => self.points_to_state(base),
+            _ => false,
+        }
+    }
+
+    /// Makes a call unsupported if the library would pass it on to a system call that the program
+    /// defines, as newlib does.
+    pub(super) fn refuse_own_system_call(&mut self, name: &str, range: Range) {
+        if self.machine.has_glibc() || self.file >= self.library {
+            return;
+        }
+        let mut calls = names::system_calls(cfa::plain_name(name)).iter();
+        if let Some(own) = calls.find(|own| self.symbols.defines(own)) {
+            let what = format!("call of '{name}', which may call the program's '{own}'");
+            self.unsupported(cfa::Construct::Interfering(Box::new(what.into())), range);
+        }
+    }
+
+    /// Lowers a call of a function that is modelled in C.
+    pub(super) fn call_model(&mut self, func: FuncId, call: &Call<'_, 'a>) -> Val {
+        let name = self.funcs[func.index()].name.clone();
+        let call = &Call { name: &name, ..*call };
+        let params = self.signatures[func.index()].params.clone();
+        if call.args.len() < params.len()
+            || !self.model_holds(&name)
+            // A test harness replaces a function that reads inputs in all its calls.
+            || (call.usage == Usage::Discarded && names::is_side_effect_free(&name) && !c_libc::reads_inputs(&name))
+        {
+            return self.call_external(call);
+        }
+        self.refuse_own_system_call(&name, call.range);
+        names::assumption(&name)
+            .into_iter()
+            .for_each(|text| self.rely_on(Assumption::Library(text), call.range));
+        let (mut out, description) = self.library_call(call);
+        if let Some(value) = c_libc::printing(&mut out, &description)
+            .or_else(|| c_libc::variable(&mut out, &description))
+            .or_else(|| self.sorting(func, call))
+        {
+            return value;
+        }
+        let values = self.values(call, &params);
+        // The position of the format differs between systems; it is the last named parameter.
+        if format_of(&name).is_some()
+            && c_libc::may_use_percent_n(
+                self.ast(),
+                &self.exprs,
+                params.len() - 1,
+                call.args,
+                &values,
+            )
+        {
+            return self.unsupported_value(
+                format!("call of '{name}' with a format that may contain %n"),
+                call.range,
+            );
+        }
+        // The program may have set the variable through `environ`.
+        if self.libc.exposes_environment && matches!(&*name, "getopt" | "getopt_long") {
+            let is_set = self.constant(1, Type::Bool);
+            self.call_if_linked(names::NOTE_POSIXLY_CORRECT, vec![is_set], call.range);
+        }
+        self.close_descriptor(call, &values);
+        self.check_preconditions(call, &values);
+        c_libc::check_extent(&mut self.library_call(call).0, &description, &values);
+        if self.file >= self.library {
+            return self.call_values(func, values, call.range);
+        }
+        c_libc::expect_open_stream(&mut self.library_call(call).0, &description, &values);
+        let returned = self.call_values(func, values.clone(), call.range);
+        c_libc::note_stream(&mut self.library_call(call).0, &description, &values, &returned);
+        match returned {
+            Val::Int(result, ty) => Val::Int(
+                c_libc::unspecified_result(&mut self.library_call(call).0, &description, result),
+                ty,
+            ),
+            value => value,
+        }
+    }
+
+    /// For a call of `fclose`, closes the descriptor of the stream. The stream must still be alive.
+    pub(super) fn close_descriptor(&mut self, call: &Call<'_, 'a>, values: &[Val]) {
+        if let ("fclose", [stream @ Val::Int(..), ..]) = (call.name, values) {
+            self.call_if_linked(names::CLOSE_DESCRIPTOR, vec![stream.clone()], call.range);
+        }
+    }
+
+    /// Lowers a call of a function that is modelled by the lowering; `None` for other functions.
+    pub(super) fn lowered_model(&mut self, call: &Call<'_, 'a>) -> Option<Val> {
+        if let (ERRNO_LOCATION, Some(Place::Memory(addr))) = (call.name, self.libc.errno.clone()) {
+            self.call_site(call.name, call.range);
+            return Some(Val::Int(addr, Type::Pointer(Type::int(self.machine).into())));
+        }
+        let models = [Self::intrinsic, Self::allocation, Self::division, Self::long_jump];
+        if let Some(value) = models.into_iter().find_map(|model| model(self, call)) {
+            return Some(value);
+        }
+        let (mut out, description) = self.library_call(call);
+        let Some(value) = c_libc::atomic(&mut out, &description) else {
+            return c_libc::expand(&mut out, &description);
+        };
+        self.atomic_writes.push(self.graph.edges.len());
+        // The operation begins at its call site.
+        let begin = self.calls.last().map(|&(_, node, _)| node).filter(|_| self.preemptible);
+        self.end_atomic(begin, call.range);
+        Some(value)
+    }
+
+    /// Whether a library model reads characters that a `scanf` format may have constrained.
+    pub(super) fn reads_restricted(&self) -> bool {
+        self.file >= self.library
+            && self.libc.characters_restricted
+            && c_libc::reads_characters(&self.cx.name)
+    }
+
+    /// The effects of a library function without a model that is given nothing to write to.
+    pub(super) fn unmodelled_effects(&mut self, name: &str, side_effect_free: bool, range: Range) {
+        if self.model_holds(name)
+            && let Some(text) = names::assumption(name)
+        {
+            self.rely_on(Assumption::Library(text), range);
+        }
+        self.clobber_errno(range);
+        if !side_effect_free {
+            self.call_if_linked("__globals_any", Vec::new(), range);
+            self.rely_on(Assumption::NoModel(name.into()), range);
+        }
+    }
+
+    /// Whether the type of a model is compatible with the program's declaration.
+    pub(super) fn can_define(&self, name: &str, ty: &FunctionType) -> bool {
+        let Some(Binding::Func(func)) = self.externals.get(name) else {
+            return !self.externals.contains_key(name);
+        };
+        if self.funcs[func.index()].body.is_some() {
+            return false;
+        }
+        c_libc::fits_declaration(ty, &self.signatures[func.index()].function_type())
+    }
+
+    /// A value of a scalar type that is chosen once per execution and `subject`.
+    pub(super) fn implementation_choice(
+        &mut self,
+        subject: &str,
+        ty: &Type,
+        range: Range,
+    ) -> ExprId {
+        if let Some(known) = self.libc.choices.get(subject) {
+            return *known;
+        }
+        let var = self
+            .typed_var(&format!("(variant of {subject})"), ty, VarScope::Global, false)
+            .expect("a scalar");
+        self.vars[var.index()].truth = *ty == Type::Bool;
+        let origin = HavocOrigin::Nondet { function: Choice::Implementation.function().into() };
+        self.inits.push(Init {
+            ops: vec![Op::Havoc { var, origin }],
+            rank: Rank::Explicit,
+            span: self.span(range),
+        });
+        let value = self.exprs.var(var, self.vars[var.index()].ty);
+        self.libc.choices.insert(subject.to_owned(), value);
+        value
+    }
+
+    /// Calls a helper of the library, which is linked only if the program can observe its effect.
+    pub(super) fn call_if_linked(
+        &mut self,
+        helper: &str,
+        values: Vec<Val>,
+        range: Range,
+    ) -> Option<Val> {
+        let func = self.library_function(helper).filter(|_| !self.at_file_scope())?;
+        Some(self.call_values(func, values, range))
+    }
+
+    /// Lowers `then` on the branch where `cond` holds.
+    pub(super) fn when(&mut self, cond: ExprId, range: Range, then: impl FnOnce(&mut Self)) {
+        let (yes, after) = (self.fresh(), self.fresh());
+        self.assume(cond, yes, after, range);
+        self.cur = yes;
+        then(self);
+        self.flow_to(after, range);
+    }
+
+    /// The library model of this name, if it is linked.
+    pub(super) fn library_function(&self, name: &str) -> Option<FuncId> {
+        match self.externals.get(name) {
+            Some(Binding::Func(func)) => {
+                let function = &self.funcs[func.index()];
+                (function.body.is_some() && function.span.file as usize >= self.library)
+                    .then_some(*func)
+            }
+            _ => None,
+        }
+    }
+
+    /// Leaves a call of `setjmp` or `longjmp` to a pass. Its loops are in no loop statement.
+    fn long_jump(&mut self, call: &Call<'_, 'a>) -> Option<Val> {
+        let (name, int) = (cfa::plain_name(call.name), Type::int(self.machine));
+        let is_jump = names::LONGJMP.contains(&name) && call.args.len() == 2;
+        let is_target = names::SETJMP.contains(&name) && !call.args.is_empty();
+        if !(is_jump || is_target) || self.options.loop_sites {
+            return None;
+        }
+        let params = [Type::Pointer(Type::Void.into()), int.clone()];
+        let values = self.values(call, &params).into_iter();
+        let values = Vec::from_iter(values.map(|value| self.integer(value, call.range).0));
+        self.call_site(call.name, call.range);
+        let (edge, buffer) = (self.graph.edges.len(), values[0]);
+        self.emit(Op::Skip, call.range);
+        if is_jump {
+            self.annotations.long_jumps.jumps.push(JumpCall { edge, buffer, value: values[1] });
+            self.cur = self.fresh();
+            return Some(Val::Void);
+        }
+        let value = self.typed_temporary(&int);
+        self.annotations.long_jumps.targets.push(JumpCall { edge, buffer, value });
+        let saves_mask = values.get(1).is_some_and(|&it| self.exprs.as_const(it) != Some(0));
+        if saves_mask && self.library_function("sigprocmask").is_some() {
+            let has_jumped = self.exprs.var(value, self.machine.int());
+            let after = c_expand::Emitter::enter_if(&mut self.emitter(call.range), has_jumped);
+            self.unsupported("'siglongjmp' that restores the signal mask", call.range);
+            self.flow_to(after, call.range);
+        }
+        Some(self.read(value, &int))
+    }
+
+    /// `div` and its relatives: a structure with quotient and remainder.
+    fn division(&mut self, call: &Call<'_, 'a>) -> Option<Val> {
+        let Call { name, func, args, range, .. } = *call;
+        if !DIVISIONS.contains(&name) || args.len() != 2 {
+            return None;
+        }
+        let signature = self.signatures[func?.index()].clone();
+        let (ret @ Type::Record(_), [Type::Int(_), Type::Int(_)]) =
+            (&signature.ret, signature.params.as_slice())
+        else {
+            return None;
+        };
+        let place = self.temporary_place(ret);
+        let whole = Lvalue::new(place.clone(), ret.clone());
+        let (quot, rem) = (self.member_of(&whole, "quot")?, self.member_of(&whole, "rem")?);
+        let values = self.values(call, &signature.params);
+        self.call_site(name, range);
+        let [left, right] = values.try_into().ok()?;
+        for (op, target) in [(Binary::Div, quot), (Binary::Rem, rem)] {
+            let value = self.checked_arithmetic(op, left.clone(), right.clone(), range);
+            let value = self.convert_int(value, &target.ty, range);
+            self.write(&target, value, range);
+        }
+        Some(Val::Aggregate(place, ret.clone()))
+    }
+
+    /// The model that computes the elements of the table in `(*__ctype_b_loc())[c]`, to which
+    /// macros of `<ctype.h>` expand.
+    fn character_table(&self, table: ExprRef) -> Option<FuncId> {
+        let (accessor, model) = c_libc::character_table(self.ast(), table)?;
+        match self.lookup(accessor)? {
+            Binding::Func(func) if self.funcs[func.index()].body.is_none() => {
+                self.library_function(model)
+            }
+            _ => None,
+        }
+    }
+
+    /// Lowers a `<ctype.h>` table lookup; `None` for other subscripts.
+    pub(super) fn character(
+        &mut self,
+        table: ExprRef,
+        index: &'a ExprRef,
+        range: Range,
+    ) -> Option<Val> {
+        let func = self.character_table(table)?;
+        let params = self.signatures[func.index()].params.clone();
+        let values = self.arguments(std::slice::from_ref(index), &params, range);
+        if let [Val::Int(index, _)] = values[..] {
+            self.check_character(index, range);
+        }
+        Some(self.call_values(func, values, range))
+    }
+
+    /// Whether the program may register exit handlers.
+    pub(super) fn has_exit_handlers(&self) -> bool {
+        self.library_function("__run_exit_handlers").is_some() || self.has_destructors()
+    }
+
+    /// Runs the handlers that a call of the non-returning function `name` runs.
+    pub(super) fn run_exit_handlers(&mut self, name: &str, range: Range) {
+        const RUNNERS: [&str; 2] = ["__run_exit_handlers", "__run_quick_exit_handlers"];
+        match cfa::plain_name(name) {
+            "exit" | "pthread_exit" | "thrd_exit" => {
+                self.call_if_linked(RUNNERS[0], Vec::new(), range);
+                self.run_hooks(true, range);
+            }
+            "quick_exit" => drop(self.call_if_linked(RUNNERS[1], Vec::new(), range)),
+            _ if NORETURN.contains(name) => {}
+            // It may end the process by either function, or by neither.
+            _ => {
+                if self.has_destructors() {
+                    self.unsupported(
+                        format!("call of '{name}', which may run the destructors"),
+                        range,
+                    );
+                }
+                for runner in RUNNERS {
+                    let Some(func) = self.library_function(runner) else { continue };
+                    let what = format!("whether '{name}' runs the exit handlers").into();
+                    let runs = self.havoc(HavocOrigin::Unmodelled { what }, &Type::Bool, range);
+                    let runs = self.condition(runs, range);
+                    self.when(runs, range, |lower| {
+                        drop(lower.call_values(func, Vec::new(), range))
+                    });
+                }
+            }
+        }
+    }
+
+    /// A return from `main` is a call of `exit` (C17 5.1.2.2.3).
+    pub(super) fn end_of_main(&mut self, exit: NodeId, range: Range) {
+        if self.cur == exit {
+            return;
+        }
+        if &*self.cx.name == "main" {
+            if self.preanalysis.is_recursive("main", self.file) {
+                self.unsupported(
+                    "an exit handler or leak check in a program that calls 'main'",
+                    range,
+                );
+            }
+            self.run_exit_handlers("exit", range);
+        } else if self.checks.has_leaks() {
+            self.hand_over_result(range);
+        }
+        self.check_exit(cfa::Roots::Static, range);
+        self.edge(self.cur, exit, Op::Skip, range);
+    }
+
+    /// Keeps the result of the entry function in globals: its objects belong to the caller.
+    fn hand_over_result(&mut self, range: Range) {
+        let parts = self.signatures[self.cx.func.index()].ret_parts.clone().unwrap_or_default();
+        for part in self.cx.ret_var.into_iter().chain(parts.iter().map(|slot| slot.var)) {
+            let ty = self.vars[part.index()].ty;
+            let var = self.new_var("(result)", ty, VarScope::Global, false);
+            self.vars[var.index()].role = cfa::Role::LeakRoot;
+            let ops = vec![Op::Assign { var, value: self.exprs.constant(ty, 0) }];
+            self.inits.push(Init { ops, rank: Rank::Explicit, span: self.span(range) });
+            let value = self.exprs.var(part, ty);
+            self.emit(Op::Assign { var, value }, range);
+        }
+    }
+}

@@ -1,0 +1,134 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Records loop statements and the names in scope there, if [`cfa::Options::loop_sites`] is set.
+
+use std::collections::BTreeSet;
+
+pub(super) use c_expand::{Header, Sites};
+use c_sema::parts::{parts, scalar};
+use cfa::sites::{FileFunction, FileVariable, LoopSite, Visible, VisibleStorage};
+use rustc_hash::FxHashMap;
+
+use crate::ast::{Declarator, Item};
+use crate::types::Type;
+
+use super::lvalue::{Place, Slot};
+use super::{Binding, Lower};
+
+impl<'a> Lower<'a> {
+    /// Opens a loop statement. Its head must be the first node that was created for it.
+    pub(super) fn begin_site(&mut self, header: Header) {
+        if !self.sites.wanted() || self.file >= self.library {
+            return;
+        }
+        let mut locals: Vec<Visible> = Vec::new();
+        let mut seen: BTreeSet<&str> = BTreeSet::new();
+        let mut hidden = BTreeSet::new();
+        for scope in self.scopes[1..].iter().rev() {
+            let mut names: Vec<_> = scope.names.iter().collect();
+            names.sort_unstable_by_key(|(name, _)| **name);
+            for (name, binding) in names {
+                if !seen.insert(name) {
+                    continue;
+                }
+                match self.visible(name, binding) {
+                    Some(visible) => locals.push(visible),
+                    None => {
+                        hidden.insert((*name).to_owned());
+                    }
+                }
+            }
+        }
+        let site = LoopSite {
+            kind: header.kind,
+            span: self.span(header.range),
+            func: self.cx.func,
+            parent: self.sites.innermost(),
+            graph: None,
+            syntax: header.syntax(self.ast()),
+            inner_vars: self.vars.len()..self.vars.len(),
+            inner_objects: self.memory.objects.len()..self.memory.objects.len(),
+            locals,
+            hidden,
+        };
+        self.sites.open(site, header);
+    }
+
+    /// Closes the innermost open loop statement.
+    pub(super) fn end_site(&mut self) {
+        if let Some(site) = self.sites.close(self.graph.len()) {
+            site.inner_vars.end = self.vars.len();
+            site.inner_objects.end = self.memory.objects.len();
+        }
+    }
+
+    /// Records the variables and functions of the current file.
+    pub(super) fn record_file(&mut self) {
+        if !self.sites.wanted() {
+            return;
+        }
+        let weak = self.symbols.externals().filter(|(_, symbol)| symbol.weak);
+        self.sites.result.weak = weak.map(|(name, _)| name.to_owned()).collect();
+        let slots =
+            self.signatures.iter().filter_map(|signature| signature.ret_parts.as_deref()).flatten();
+        self.sites.result.return_slots.extend(slots.map(|slot| slot.var));
+        let mut declared: FxHashMap<&str, u32> = FxHashMap::default();
+        for item in &self.ast().items {
+            let declarators: Vec<_> = match item {
+                Item::Decl(decl) => decl.items.iter().map(|(declarator, ..)| declarator).collect(),
+                Item::Function { declarator, .. } => vec![declarator],
+            };
+            for (name, range) in declarators.into_iter().filter_map(Declarator::name) {
+                declared.entry(name).or_insert(range.1);
+            }
+        }
+        let mut names: Vec<_> = self.scopes[0].names.iter().collect();
+        names.sort_unstable_by_key(|(name, _)| **name);
+        let file = u32::try_from(self.file).expect("few files");
+        let (mut variables, mut functions) = (Vec::new(), Vec::new());
+        for (name, binding) in names {
+            let Some(&declared) = declared.get(name) else { continue };
+            if let Some(variable) = self.visible(name, binding) {
+                variables.push(FileVariable { file, declared, variable });
+            }
+            if let Binding::Func(func) = binding {
+                let signature = &self.signatures[func.index()];
+                let returns = match &signature.ret {
+                    Type::Void => Some(None),
+                    ty => scalar(ty).map(Some),
+                };
+                functions.push(FileFunction {
+                    file,
+                    declared,
+                    name: (*name).to_owned(),
+                    returns,
+                    plain: signature.unspecified
+                        || (signature.params.is_empty() && !signature.variadic),
+                });
+            }
+        }
+        self.sites.result.variables.extend(variables);
+        self.sites.result.functions.extend(functions);
+    }
+
+    fn visible(&self, name: &str, binding: &Binding) -> Option<Visible> {
+        let (storage, ty) = match binding {
+            Binding::Var(var, ty) => (VisibleStorage::Vars(vec![(0, *var)]), ty),
+            Binding::Place(Place::Vars(slots, 0), ty) => (
+                VisibleStorage::Vars(
+                    slots.iter().map(|slot: &Slot| (slot.offset, slot.var)).collect(),
+                ),
+                ty,
+            ),
+            Binding::Place(Place::Memory(addr), ty) => {
+                let object = self.exprs.as_address(*addr).map(|(object, _)| object);
+                (object.map_or(VisibleStorage::Elsewhere, VisibleStorage::Object), ty)
+            }
+            Binding::Place(..) => (VisibleStorage::Elsewhere, &Type::Void),
+            Binding::Opaque(ty) => (VisibleStorage::Elsewhere, ty),
+            Binding::Typedef(_) | Binding::Func(_) | Binding::Const(..) => return None,
+        };
+        let in_memory = !matches!(storage, VisibleStorage::Vars(_));
+        let parts = parts(name, ty, in_memory, &self.records, self.machine);
+        Some(Visible { name: name.to_owned(), storage, parts })
+    }
+}

@@ -1,0 +1,556 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Lowering of C to control-flow automata: the driver and its shared state.
+//!
+//! Floating-point values are represented by their bits and pointers by addresses. Objects
+//! that need no address live in variables, all others in memory (`lvalue`, `object`). A value of an
+//! unmodelled type such as `_Float128` is *opaque*: it may be declared and copied, but any other
+//! use becomes an [`Op::Unsupported`] edge.
+
+mod addresses;
+mod aggregates;
+mod agreement;
+mod alignment;
+mod assembly;
+mod assertion;
+mod assign;
+mod assumptions;
+mod builtin;
+mod call;
+mod caller;
+mod checks;
+mod context;
+mod contracts;
+mod control;
+mod copy;
+mod cprover;
+mod decl;
+mod emitter;
+mod evaluator;
+mod expr;
+mod finish;
+mod firmware;
+mod function;
+mod globals;
+mod heap;
+mod implicit_calls;
+mod init;
+mod intrinsic;
+mod labels;
+pub(crate) mod libc;
+mod linkage;
+mod linker_symbols;
+mod loop_sites;
+mod lvalue;
+mod multiword;
+mod object;
+mod ops;
+mod qualifiers;
+mod restrictions;
+mod scope;
+mod side_effects;
+mod sorting;
+mod special_symbols;
+mod startup;
+mod stmt;
+mod undefined;
+mod unsequenced;
+mod unwinding;
+mod variables;
+mod variadic;
+
+use c_sema::declarations::Declarations;
+use std::collections::BTreeSet;
+use std::rc::Rc;
+use std::sync::Arc;
+
+use c_expand::Val;
+use c_libc::Links;
+use c_sema::declared::Declared;
+use c_sema::environment::{Position, Tables};
+use c_sema::preanalysis::Preanalysis;
+use c_syntax::tokens::tokenize;
+use cfa::MachineModel;
+use cfa::builder::RawGraph;
+use cfa::exprs::Exprs;
+use cfa::ids::{ExprId, FuncId, NodeId, VarId};
+use cfa::ir::{Function, Op, Span, Var};
+use cfa::names::{Declaration, LoopStatement};
+use cfa::objects::UniqueNames;
+use cfa::{Options, Program, Source};
+use cfa_passes::{Annotations, NeedsExternalsInMemory};
+use rustc_hash::FxHashMap;
+
+use crate::ast::{Ast, ExprRef, Item, Param, Range, StmtRef};
+use crate::error::{LoadError, ParseError};
+use crate::layout::Record;
+use crate::symbols::{SymbolKey, Symbols};
+use crate::types::{FunctionType, Type};
+
+use context::{Alive, Cx, Feedback, Label, Switch};
+use linkage::Extents;
+use lvalue::{Place, Slot};
+use object::Memory;
+use scope::Scope;
+
+/// Deeper expressions are spilled to temporaries, so that recursive traversals are safe.
+const DEPTH_LIMIT: u32 = 200;
+
+/// The entity that an identifier denotes.
+#[derive(Clone, Debug)]
+enum Binding {
+    Typedef(Type),
+    /// A variable of scalar type.
+    Var(VarId, Type),
+    /// An object that is in memory or in several variables.
+    Place(Place, Type),
+    /// A variable of an unmodelled type.
+    Opaque(Type),
+    Func(FuncId),
+    /// An enumeration constant.
+    Const(i128, Type),
+}
+
+impl Binding {
+    /// The variables that hold it; none if it is in memory, or is no object.
+    fn vars(&self) -> Vec<VarId> {
+        match self {
+            Self::Var(var, _) => vec![*var],
+            Self::Place(Place::Vars(slots, _), _) => slots.iter().map(|slot| slot.var).collect(),
+            _ => Vec::new(),
+        }
+    }
+}
+
+/// The C-level information that supplements a [`Function`].
+#[derive(Clone)]
+struct Signature {
+    ret: Type,
+    params: Vec<Type>,
+    /// The variables of each parameter: one per scalar leaf, none for an opaque parameter.
+    vars: Vec<Rc<[Slot]>>,
+    /// The global variables that pass the parts of a returned structure.
+    ret_parts: Option<Rc<[Slot]>>,
+    /// The hidden parameter for a large result.
+    ret_address: Option<VarId>,
+    variadic: bool,
+    /// The hidden parameter of a definition that reads its variadic arguments.
+    arguments: Option<VarId>,
+    unspecified: bool,
+}
+
+impl Signature {
+    fn function_type(&self) -> FunctionType {
+        FunctionType {
+            ret: self.ret.clone(),
+            params: self.params.clone(),
+            unspecified: self.unspecified,
+            variadic: self.variadic,
+        }
+    }
+}
+
+/// A function body that is still to be lowered.
+struct Pending<'a> {
+    func: FuncId,
+    file: usize,
+    params: &'a [Param<'a>],
+    body: StmtRef,
+    range: Range,
+}
+
+/// The initialisation of an object with static storage duration.
+struct Init {
+    ops: Vec<Op>,
+    rank: Rank,
+    span: Span,
+}
+
+/// The precedence of an object's declarations; the greatest determines its initial value.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Rank {
+    /// `extern` without a definition.
+    Declared,
+    /// A definition without initialiser.
+    Tentative,
+    Explicit,
+}
+
+struct Lower<'a> {
+    machine: MachineModel,
+    sources: &'a [Source],
+    asts: &'a [Ast<'a>],
+    file: usize,
+    exprs: Exprs,
+    vars: Vec<Var>,
+    funcs: Vec<Function>,
+    signatures: Vec<Signature>,
+    records: Vec<Record>,
+    tables: Tables,
+    /// The scope stack, starting with file scope.
+    scopes: Vec<Scope<'a>>,
+    /// The scopes of parameter lists that declare tags or constants, by first parameter.
+    prototypes: FxHashMap<Position, Scope<'a>>,
+    /// Objects and functions with external linkage.
+    externals: FxHashMap<&'a str, Binding>,
+    /// Objects and functions with internal linkage.
+    internals: FxHashMap<SymbolKey<'a>, Binding>,
+    symbols: &'a Symbols<'a>,
+    extents: Extents<'a>,
+    declared: Declared<'a>,
+    /// Whether each file mentions `volatile`, `_Atomic` or `_Generic`.
+    has_qualifiers: Vec<bool>,
+    assumption_uses: c_expand::Assumptions,
+    /// Within an unevaluated operand, the node of the enclosing evaluated code.
+    unevaluated_at: Option<NodeId>,
+    graph: RawGraph,
+    cur: NodeId,
+    cx: Cx<'a>,
+    preanalysis: Preanalysis<'a>,
+    links: Links<'a>,
+    /// Whether the code being lowered runs before the entry function.
+    before_start: bool,
+    /// The result of [`Lower::is_preemptible`].
+    preemptible: bool,
+    memory: Memory,
+    multiword: multiword::Multiword,
+    inits: Vec<Init>,
+    /// The initialiser of each static object, keyed by its first variable or its address.
+    init_of: FxHashMap<ExprId, usize>,
+    names: UniqueNames,
+    calls: Vec<(Arc<str>, NodeId, Span)>,
+    labels: Vec<(Arc<str>, NodeId)>,
+    marks: Vec<(cfa::Mark, NodeId, Span)>,
+    assumptions: Vec<String>,
+    evaluation_order: Option<Span>,
+    /// What the passes must know about the source.
+    annotations: Annotations,
+    /// The number of operand groups so far.
+    groups: usize,
+    /// The feedback of earlier passes.
+    feedback: Feedback,
+    /// The edge count after each `va_arg`.
+    lists_read: Vec<usize>,
+    /// The edge count after each atomic access.
+    atomic_writes: Vec<usize>,
+    /// The edges of `scanf` calls.
+    scans: Vec<std::ops::Range<usize>>,
+    /// The first file that defines library functions.
+    library: usize,
+    checks: checks::Checks,
+    /// The state of each uninterpreted function, by name and signature.
+    applications: FxHashMap<(String, Vec<cfa::IntTy>), Vec<VarId>>,
+    saved_frames: contracts::SavedFrames,
+    open_loops: Vec<contracts::OpenLoop>,
+    libc: libc::Libc,
+    options: &'a Options,
+    /// The representation of plain `char`.
+    plain_char: cfa::ir::IntTy,
+    sites: loop_sites::Sites,
+    /// The bodyless functions whose behaviour is assumed.
+    undefined: BTreeSet<String>,
+    environment: undefined::Environment,
+    declarations: Vec<Declaration>,
+    loop_statements: Vec<LoopStatement>,
+}
+
+/// Lowers all translation units. Those from index `library` on contain library models, over which
+/// the program's declarations take precedence.
+pub(crate) fn lower<'a>(
+    sources: &'a [Source],
+    asts: &'a [Ast<'a>],
+    symbols: &'a Symbols<'a>,
+    library: usize,
+    options: &'a Options,
+) -> Result<Program, LoadError> {
+    let new = || lowering(sources, asts, symbols, library, options);
+    // An object is allocated at its first declaration, but a later unit may determine its size.
+    let mut extents = Extents::default();
+    if library > 1 && symbols.externals().any(|(_, symbol)| !symbol.is_function) {
+        let mut probe = new();
+        probe.file_scopes()?;
+        extents = probe.extents;
+    }
+    let mut feedback = Feedback::default();
+    loop {
+        let pass = Lower { extents: extents.clone(), feedback: feedback.clone(), ..new() };
+        match pass.program(options)? {
+            Ok(program) => return Ok(program),
+            Err(wanted) => feedback = wanted,
+        }
+    }
+}
+
+/// The types that translation units declare at file scope; none if they have an error.
+pub(crate) fn declared_types<'a>(
+    sources: &'a [Source],
+    asts: &'a [Ast<'a>],
+    symbols: &'a Symbols<'a>,
+    options: &'a Options,
+) -> c_libc::DeclaredTypes {
+    let mut probe = lowering(sources, asts, symbols, asts.len(), options);
+    let (_, scopes) = probe.file_scopes().unwrap_or_default();
+    let mut found = c_libc::DeclaredTypes { records: probe.records, ..Default::default() };
+    for scope in scopes.into_iter().flatten() {
+        for (name, tag) in scope.tags {
+            if let c_sema::environment::Tag::Record(record) = tag {
+                found.tags.push((name.to_owned(), Type::Record(record)));
+            }
+        }
+        for (name, binding) in scope.names {
+            if let Binding::Typedef(ty) = binding {
+                found.typedefs.push((name.to_owned(), ty));
+            }
+        }
+    }
+    found
+}
+
+/// The initial state of a lowering.
+fn lowering<'a>(
+    sources: &'a [Source],
+    asts: &'a [Ast<'a>],
+    symbols: &'a Symbols<'a>,
+    library: usize,
+    options: &'a Options,
+) -> Lower<'a> {
+    let mut graph = RawGraph::default();
+    // An unreachable node for file-scope expressions: array sizes and initialisers.
+    let nowhere = graph.node(FuncId::new(0), false);
+    let cx = Cx::new(FuncId::new(0), "".into(), Type::Void, None, nowhere);
+    // Frame conditions are checked for writes to memory, so then `scanf` assigns no variable directly.
+    let places_read = match options.frame_slots {
+        Some(_) => |_: &Ast<'_>, _: &str, _: &[ExprRef]| Vec::new(),
+        None => c_libc::places_read,
+    };
+    Lower {
+        machine: options.machine,
+        sources,
+        asts,
+        file: 0,
+        exprs: Exprs::new(),
+        vars: Vec::new(),
+        funcs: Vec::new(),
+        signatures: Vec::new(),
+        records: Vec::new(),
+        tables: Tables::default(),
+        scopes: Vec::new(),
+        prototypes: FxHashMap::default(),
+        externals: FxHashMap::default(),
+        internals: FxHashMap::default(),
+        symbols,
+        extents: Extents::default(),
+        declared: Declared::new(asts.len()),
+        has_qualifiers: sources
+            .iter()
+            .map(|s| ["volatile", "_Atomic", "_Generic"].iter().any(|word| s.text.contains(word)))
+            .collect(),
+        assumption_uses: c_expand::Assumptions::default(),
+        unevaluated_at: None,
+        graph,
+        cur: nowhere,
+        cx,
+        preanalysis: Preanalysis::new(asts, symbols, options, places_read),
+        links: Links(symbols),
+        before_start: false,
+        preemptible: false,
+        memory: Memory::default(),
+        multiword: multiword::Multiword::default(),
+        inits: Vec::new(),
+        init_of: FxHashMap::default(),
+        names: UniqueNames::default(),
+        calls: Vec::new(),
+        labels: Vec::new(),
+        marks: Vec::new(),
+        assumptions: Vec::new(),
+        evaluation_order: None,
+        annotations: Annotations::default(),
+        groups: 0,
+        feedback: Feedback::default(),
+        lists_read: Vec::new(),
+        atomic_writes: Vec::new(),
+        scans: Vec::new(),
+        library,
+        checks: checks::Checks::new(&options.faults, asts),
+        applications: FxHashMap::default(),
+        saved_frames: FxHashMap::default(),
+        open_loops: Vec::new(),
+        libc: libc::Libc::new(asts, options),
+        options,
+        plain_char: options.machine.plain_char(),
+        sites: loop_sites::Sites::new(options.loop_sites),
+        undefined: BTreeSet::new(),
+        environment: undefined::Environment::default(),
+        declarations: Vec::new(),
+        loop_statements: Vec::new(),
+    }
+}
+
+impl<'a> Lower<'a> {
+    /// Lowers the file-scope declarations; returns the function bodies and the scopes of each file.
+    fn file_scopes(&mut self) -> Result<(Vec<Pending<'a>>, Vec<Vec<Scope<'a>>>), LoadError> {
+        let mut pending = Vec::new();
+        let mut file_scopes = Vec::new();
+        for file in 0..self.asts.len() {
+            self.file = file;
+            self.scopes = vec![Scope::of((0, u32::MAX))];
+            let found = self.collect().map_err(|error| self.locate(error))?;
+            pending.extend(found);
+            self.record_file();
+            file_scopes.push(std::mem::take(&mut self.scopes));
+        }
+        Ok((pending, file_scopes))
+    }
+
+    /// One pass of the lowering: the program, or the feedback with which it must be repeated.
+    fn program(mut self, options: &Options) -> Result<Result<Program, Feedback>, LoadError> {
+        self.tables.forward_enums = self.feedback.forward_enums.clone();
+        self.preemptible = self.is_preemptible();
+        let (pending, mut file_scopes) = self.file_scopes()?;
+        let entry = self.symbols.entry();
+        let is_entry = |f: &&Pending<'_>| {
+            f.file == entry.file as usize && (f.range.0..f.range.1).contains(&entry.start)
+        };
+        let main = pending
+            .iter()
+            .find(is_entry)
+            .ok_or_else(|| LoadError::NoEntry(options.entry.clone()))?
+            .func;
+        self.define_errno();
+        for (at, function) in pending.iter().enumerate() {
+            self.file = function.file;
+            if at == 0 || pending[at - 1].file != function.file {
+                self.view_results();
+            }
+            self.scopes = std::mem::take(&mut file_scopes[function.file]);
+            self.function(function, function.func == main).map_err(|error| self.locate(error))?;
+            file_scopes[function.file] = std::mem::take(&mut self.scopes);
+        }
+        if let Some((file, error)) = self.tables.invalid {
+            return Err(error.locate(&self.sources[file], options.line_markers));
+        }
+        if self.feedback.forward_enums.is_empty() && !self.tables.forward_enums.is_empty() {
+            return Ok(Err(Feedback { forward_enums: self.tables.forward_enums, ..self.feedback }));
+        }
+        self.find_handlers()?;
+        let (start, feedback) = (self.initialisation(main), self.feedback.clone());
+        let repeat = |NeedsExternalsInMemory| Feedback { externals_in_memory: true, ..feedback };
+        Ok(self.finish(start, main, options).map_err(repeat))
+    }
+
+    fn locate(&self, error: ParseError) -> LoadError {
+        error.locate(&self.sources[self.file], self.options.line_markers)
+    }
+
+    fn ast(&self) -> &'a Ast<'a> {
+        &self.asts[self.file]
+    }
+
+    fn span(&self, range: Range) -> Span {
+        let file = u32::try_from(self.file).expect("few files");
+        Span { file, start: range.0, end: range.1 }
+    }
+
+    /// Lowers the declarations of the current file; returns its function bodies.
+    fn collect(&mut self) -> Result<Vec<Pending<'a>>, ParseError> {
+        let mut pending = Vec::new();
+        for item in &self.ast().items {
+            match item {
+                Item::Decl(decl) => self.file_declaration(decl),
+                Item::Function { storage, spec, declarator, body, range } => {
+                    let base = self.spec_type(spec);
+                    let Some((name, name_range)) = declarator.name() else {
+                        return Err(ParseError::new(
+                            range.0,
+                            "a function without a name",
+                            "name it",
+                        ));
+                    };
+                    let ty = self.declarator_type(base, declarator);
+                    let (Type::Function(ty), Some(params)) = (ty, declarator.params()) else {
+                        return Err(ParseError::new(
+                            range.0,
+                            format!("'{name}' is not a function"),
+                            "add its parameters",
+                        ));
+                    };
+                    if self.file >= self.library && !self.can_define(name, &ty) {
+                        continue;
+                    }
+                    let func = self.declare_function(name, &ty, *storage, name_range);
+                    self.qualify(spec, declarator, None);
+                    let prevailing =
+                        self.symbols.definition(self.file, name).map(|definition| definition.span);
+                    if self.file < self.library && prevailing != Some(self.span(name_range)) {
+                        continue;
+                    }
+                    let head = name_range.1 as usize..self.ast().stmt_range(*body).0 as usize;
+                    let head = tokenize(&self.sources[self.file].text[head]);
+                    if ty.unspecified || head.iter().any(|token| token.text == ";") {
+                        self.declared.old_style.insert(func);
+                    }
+                    self.define_function(func, &ty, params, (range.0, range.1));
+                    pending.push(Pending {
+                        func,
+                        file: self.file,
+                        params,
+                        body: *body,
+                        range: *range,
+                    });
+                }
+            }
+        }
+        Ok(pending)
+    }
+
+    /// Whether the current scope is file scope.
+    fn at_file_scope(&self) -> bool {
+        self.cx.name.is_empty()
+    }
+
+    fn edge(&mut self, src: NodeId, dst: NodeId, op: Op, range: Range) {
+        let span = self.span(range);
+        self.graph.edge(src, dst, op, span);
+    }
+
+    fn fresh(&mut self) -> NodeId {
+        self.graph.node(self.cx.func, false)
+    }
+
+    /// Appends an operation at the current node.
+    fn emit(&mut self, op: Op, range: Range) {
+        self.check_frame(&op, range);
+        self.emit_unchecked(op, range);
+    }
+
+    /// Appends an operation that no frame condition restricts.
+    fn emit_unchecked(&mut self, op: Op, range: Range) {
+        let next = self.fresh();
+        self.edge(self.cur, next, op, range);
+        self.cur = next;
+    }
+
+    /// Continues at `node`.
+    fn flow_to(&mut self, node: NodeId, range: Range) {
+        self.edge(self.cur, node, Op::Skip, range);
+        self.cur = node;
+    }
+
+    /// Jumps to `node`, without falling through to the following code.
+    fn jump(&mut self, node: NodeId, range: Range) {
+        self.edge(self.cur, node, Op::Skip, range);
+        self.cur = self.fresh();
+    }
+
+    fn unsupported(&mut self, construct: impl Into<cfa::Construct>, range: Range) {
+        self.emit(Op::Unsupported { construct: construct.into() }, range);
+    }
+
+    /// Emits an unsupported edge guarded by `cond`.
+    fn unsupported_if(&mut self, cond: ExprId, what: &str, range: Range) {
+        self.when(cond, range, |lower| lower.unsupported(what, range));
+    }
+
+    fn expr_range(&self, at: ExprRef) -> Range {
+        self.ast().expr_range(at)
+    }
+}
