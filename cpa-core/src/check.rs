@@ -144,26 +144,34 @@ impl Check {
 
 /// The branches of the condition that leads to a location, or else the entry of its function.
 fn branches_before(program: &Program, target: NodeId) -> Vec<NodeId> {
-    let (mut found, mut next) = (vec![(target, false)], 0);
-    while let Some(&(node, has_branched)) = found.get(next) {
+    let line = |span: Span| (span.file, program.lines[span.file as usize].place(span.start).1);
+    let contains = |outer: Span, inner: Span| outer.start <= inner.start && inner.end <= outer.end;
+    // Each node has the operand of the condition whose evaluation starts at or before it.
+    let (mut found, mut next) = (vec![(target, None::<Span>)], 0);
+    let mut tests = vec![target];
+    while let Some(&(node, operand)) = found.get(next) {
         next += 1;
         for edge in program.node(node).entering.iter().map(|&edge| program.edge(edge)) {
             let is_branch = matches!(edge.op, Op::Assume { .. });
-            // The parts of one condition are on one line.
-            let line =
-                |span: Span| (span.file, program.lines[span.file as usize].place(span.start).1);
-            let continues =
-                || line(program.edge(program.node(node).leaving[0]).span) == line(edge.span);
-            if found.len() < 32
-                && !is_never_taken(program, edge)
-                && (!has_branched || continues())
-                && found.iter().all(|known| known.0 != edge.src)
+            let is_inside = operand.is_some_and(|operand| contains(operand, edge.span));
+            // The operands of one condition are on one line, with no statement between them.
+            let continues = operand.is_none_or(|operand| {
+                line(operand) == line(edge.span) && (is_branch || is_inside || edge.op == Op::Skip)
+            });
+            if found.len() >= 32
+                || !continues
+                || is_never_taken(program, edge)
+                || found.iter().any(|known| known.0 == edge.src)
             {
-                found.push((edge.src, has_branched || is_branch));
+                continue;
+            }
+            found.push((edge.src, if is_branch && !is_inside { Some(edge.span) } else { operand }));
+            if is_branch || operand.is_none() {
+                tests.push(edge.src);
             }
         }
     }
-    found.into_iter().map(|(node, _)| node).collect()
+    tests
 }
 
 /// Whether a branch only keeps code in the graph: it tests a ghost variable that was just set to the

@@ -52,6 +52,17 @@ pub fn has_global_effects(name: &str) -> bool {
     NAMES.contains(plain_name(name))
 }
 
+/// The position of an argument that a function keeps, so that later calls of the library write or
+/// call through it.
+pub fn kept_argument(name: &str) -> Option<usize> {
+    match name {
+        "open_memstream" | "open_wmemstream" | "fmemopen" | "setstate" => Some(0),
+        "initstate" | "setbuf" | "setbuffer" | "setvbuf" => Some(1),
+        "fopencookie" => Some(2),
+        _ => None,
+    }
+}
+
 /// Whether a function starts a thread, or has a function called later that it finds in a structure.
 pub fn starts_concurrency(name: &str) -> bool {
     static NAMES: Names = LazyLock::new(|| {
@@ -76,25 +87,49 @@ pub fn needs_glibc(name: &str) -> bool {
     NAMES.contains(name)
 }
 
-/// The system calls to which the libraries for small systems may pass a call of a function. A program
-/// for such a system defines them itself.
-pub fn system_calls(function: &str) -> &'static [&'static str] {
-    static WRITING: Names = LazyLock::new(|| {
+/// Whether a function of `<stdio.h>` works on a stream.
+pub fn uses_streams(function: &str) -> bool {
+    static NAMES: Names = LazyLock::new(|| {
         names(
-            "printf fprintf dprintf iprintf vprintf vfprintf puts fputs putchar putc fputc fwrite
-             fflush fclose perror write",
+            "printf fprintf dprintf iprintf fiprintf vprintf vfprintf vdprintf viprintf vfiprintf
+             printf_P fprintf_P vfprintf_P puts fputs puts_P fputs_P putchar putc fputc fwrite perror
+             wprintf fwprintf putwchar putwc fputwc fputws
+             scanf fscanf iscanf fiscanf vscanf vfscanf scanf_P fscanf_P getchar getc fgetc gets
+             fgets fread getline getdelim getwchar getwc fgetwc fgetws
+             fopen fdopen freopen tmpfile fflush fclose fseek fseeko ftell ftello rewind fgetpos
+             fsetpos setbuf setvbuf",
         )
     });
-    static READING: Names =
-        LazyLock::new(|| names("scanf fscanf getchar getc fgetc fgets fread getline read"));
-    match function {
-        "malloc" | "calloc" | "realloc" | "aligned_alloc" | "strdup" | "strndup" => {
-            &["_sbrk", "_sbrk_r"]
+    NAMES.contains(function)
+}
+
+/// The system calls of newlib. A program for a small system defines them itself.
+pub const SYSTEM_CALLS: &str = "_close _close_r _execve _execve_r _exit _fcntl _fcntl_r _fork _fork_r
+    _fstat _fstat_r _getentropy _getentropy_r _getpid _getpid_r _gettimeofday _gettimeofday_r _isatty
+    _isatty_r _kill _kill_r _link _link_r _lseek _lseek_r _mkdir _mkdir_r _open _open_r _read _read_r
+    _rename _rename_r _sbrk _sbrk_r _stat _stat_r _times _times_r _unlink _unlink_r _wait _wait_r
+    _write _write_r";
+
+/// The [`SYSTEM_CALLS`] to which newlib may pass a call of a function, such as `_write` and
+/// `_write_r` for `write`.
+pub fn system_calls(function: &str) -> Vec<String> {
+    let calls: &[&str] = match function {
+        "malloc" | "calloc" | "realloc" | "aligned_alloc" | "strdup" | "strndup" => &["sbrk"],
+        "exit" | "_Exit" | "quick_exit" => &["exit"],
+        "abort" | "raise" => &["exit", "kill", "getpid"],
+        "time" | "gettimeofday" => &["gettimeofday"],
+        "clock" | "times" => &["times"],
+        "remove" | "rename" | "unlink" | "link" => &["unlink", "link", "rename"],
+        "open" | "close" | "read" | "write" | "lseek" | "stat" | "fstat" | "isatty" | "fcntl"
+        | "sbrk" | "kill" | "getpid" | "fork" | "execve" | "wait" | "mkdir" | "getentropy" => {
+            &[function]
         }
-        _ if WRITING.contains(function) => &["_write", "_write_r"],
-        _ if READING.contains(function) => &["_read", "_read_r"],
+        _ if uses_streams(function) => {
+            &["write", "read", "open", "close", "lseek", "fstat", "isatty", "sbrk"]
+        }
         _ => &[],
-    }
+    };
+    calls.iter().flat_map(|call| [format!("_{call}"), format!("_{call}_r")]).collect()
 }
 
 /// Whether the characters that a model reads must be initialised.
@@ -111,6 +146,9 @@ pub fn inspects_string(model: &str) -> bool {
 
 /// The model that runs the handler of a signal that arrives.
 pub const DELIVER_SIGNAL: &str = "__deliver_signal";
+
+/// The model that runs the handler of `SIGABRT`, before `abort` ends the process.
+pub const HANDLE_ABORT: &str = "__handle_abort";
 
 /// The model that closes the descriptor of a stream.
 pub const CLOSE_DESCRIPTOR: &str = "__close_descriptor_of";

@@ -77,8 +77,8 @@ const NEEDS: &[(&str, &[&str])] = &[
     ("swprintf", &WIDE_PRINTING),
     ("__errno_location", &["__errno_any", "__errno_set"]),
     ("atexit", &["__run_exit_handlers"]),
-    ("signal", &[names::DELIVER_SIGNAL]),
-    ("sigaction", &[names::DELIVER_SIGNAL]),
+    ("signal", &[names::DELIVER_SIGNAL, names::HANDLE_ABORT]),
+    ("sigaction", &[names::DELIVER_SIGNAL, names::HANDLE_ABORT]),
     ("qsort", &["__qsort_1", "__qsort_2", "__qsort_4", "__qsort_8"]),
     ("__ctype_b_loc", &["__ctype_b_of"]),
     ("__ctype_tolower_loc", &["__ctype_tolower_of"]),
@@ -169,7 +169,10 @@ pub(crate) fn callees(text: &str) -> impl Iterator<Item = &str> {
 pub fn imports() -> impl Iterator<Item = &'static str> {
     let known = definitions();
     let called = CHUNKS.iter().flat_map(|text| callees(text));
-    called.filter(move |name| !known.contains_key(name)).chain(names::GLOBALS.map(|(name, _)| name))
+    called
+        .filter(move |name| !known.contains_key(name))
+        .chain(names::GLOBALS.map(|(name, _)| name))
+        .chain(names::SYSTEM_CALLS.split_whitespace())
 }
 
 fn is_separator(c: char) -> bool {

@@ -28,9 +28,12 @@ pub enum LoadError {
         /// A suggested fix.
         advice: &'static str,
     },
-    /// The entry function or an interrupt handler is not defined.
+    /// The entry function is not defined.
     #[error("there is no function '{0}' with a body; pass all source files of the program")]
     NoEntry(String),
+    /// A function that is named as an interrupt handler is not defined.
+    #[error("the program defines no function '{0}'; correct the name after --interrupt")]
+    NoHandler(String),
     /// A function that an option names is not declared.
     #[error(
         "the program declares no function '{0}'; if it is a macro, name the function that it calls"

@@ -146,7 +146,7 @@ fn parse<'a>(
         c_libc::forget_inline_copies(&mut ast, &source.text);
         ast.handlers.extend(options.firmware.handlers.iter().map(|it| (&*it.name, false)));
         // Only a program without an operating system has a vector table.
-        if options.machine.has_glibc() {
+        if options.machine.has_glibc() && options.firmware.device_memory.is_empty() {
             ast.in_sections.clear();
         }
         parsed.push(ast);

@@ -39,12 +39,17 @@ pub(crate) fn keep(module: &mut Module, callbacks: &Callbacks, mut environment: 
             return;
         }
         for (at, callee) in found {
-            Builder::after(module, at, |code| {
-                let never = code.never();
-                code.when(never, |code| call_with_any_arguments(code, callee));
-            });
+            keep_after(module, at, callee);
         }
     }
+}
+
+/// Adds a call that no execution makes after the edge with the index `at`.
+pub(crate) fn keep_after(module: &mut Module, at: usize, callee: FuncId) {
+    Builder::after(module, at, |code| {
+        let never = code.never();
+        code.when(never, |code| call_with_any_arguments(code, callee));
+    });
 }
 
 /// The functions that the program does not call and an opaque call can reach, each after the index of

@@ -216,6 +216,11 @@ void __deliver_signal(int number) {
   __take_pending_signal();
 }
 
+// `abort` overrides the blocking of SIGABRT (POSIX.1-2024).
+void __handle_abort(void) {
+  if (*__handled_signals() & __signal_bit(6)) __handle_signal(6);
+}
+
 int raise(int number) {
   if (number == 0) return 0;
   if (!__is_signal(number)) return -1;

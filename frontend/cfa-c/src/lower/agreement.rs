@@ -56,7 +56,13 @@ impl<'a> Lower<'a> {
                 format!("call of '{name}' that disagrees with the type of its definition");
             return self.unsupported_value(construct, range);
         }
-        self.call_values(func, values, range)
+        let result = self.call_values(func, values, range);
+        // The caller reads the result with the type that it has declared.
+        let is_scalar = ty.ret.storage(self.machine).is_some() || ty.ret.is_multiword();
+        if uses_result && is_scalar && result.ty() != ty.ret {
+            return self.convert(result, &ty.ret, range);
+        }
+        result
     }
 
     /// Checks the use of an object that another unit defines. Weak objects are exempt: they are

@@ -5,12 +5,44 @@ use c_libc::names::DELIVER_SIGNAL;
 use c_sema::interrupt_masks::MaskAccess;
 use c_sema::qualification::Qualifications;
 use cfa::firmware::Handler;
-use cfa::{Architecture, Construct, NodeId, Op, Scope};
+use cfa::{Architecture, Construct, FuncId, NodeId, Op, Scope};
 
-use crate::ast::{Expr, ExprRef, Item, Range};
+use crate::ast::{Ast, Expr, ExprRef, Item, Range, Stmt};
 use crate::error::LoadError;
+use crate::types::Type;
 
 use super::{Binding, Init, Lower, Rank, Val};
+
+/// The initialisers of the objects that have a section, and the values that are assigned to them.
+fn values_in_sections(ast: &Ast<'_>) -> Vec<ExprRef> {
+    let mut values = Vec::new();
+    if ast.in_sections.is_empty() {
+        return values;
+    }
+    let globals = ast.items.iter().filter_map(|item| match item {
+        Item::Decl(decl) => Some(decl),
+        _ => None,
+    });
+    let locals = ast.stmts.iter().filter_map(|(stmt, _)| match stmt {
+        Stmt::Decl(decl) => Some(&**decl),
+        _ => None,
+    });
+    for (declarator, initialiser, _) in globals.chain(locals).flat_map(|decl| &decl.items) {
+        if declarator.name().is_some_and(|(name, _)| ast.in_sections.contains(&name)) {
+            values.extend(initialiser);
+        }
+    }
+    for (expr, _) in &ast.exprs {
+        let Expr::Assign(None, mut target, value) = *expr else { continue };
+        while let Expr::Index(object, _) | Expr::Member { object, .. } = *ast.expr(target) {
+            target = object;
+        }
+        if matches!(ast.expr(target), Expr::Ident(name) if ast.in_sections.contains(name)) {
+            values.push(value);
+        }
+    }
+    values
+}
 
 impl Lower<'_> {
     /// Whether a handler may interrupt the program. Its static variables are then objects, so that
@@ -55,7 +87,7 @@ impl Lower<'_> {
         }
         let is_missing = |handler: &&Handler| found.iter().all(|(_, it)| it.name != handler.name);
         if let Some(handler) = firmware.handlers.iter().find(is_missing) {
-            return Err(LoadError::NoEntry(handler.name.clone()));
+            return Err(LoadError::NoHandler(handler.name.clone()));
         }
         let pairs = firmware.critical_sections.iter().chain(&firmware.mask_functions);
         let mut names = pairs.flat_map(|pair| [&pair.mask, &pair.unmask]);
@@ -67,39 +99,61 @@ impl Lower<'_> {
         found.retain(|(func, _)| self.funcs[func.index()].params.is_empty());
         self.annotations.interrupts.handlers = found;
         self.annotations.interrupts.vectors = self.functions_in_tables();
+        self.annotations.interrupts.installable = self.installable_functions();
         self.annotations.interrupts.signals =
             self.library_function(DELIVER_SIGNAL).filter(|_| self.preemptible);
         Ok(())
     }
 
-    /// The functions that the initialisers of objects with a section name, as a vector table does.
-    fn functions_in_tables(&self) -> Vec<cfa::FuncId> {
+    /// The functions that are put into objects with a section, as into a vector table.
+    fn functions_in_tables(&self) -> Vec<FuncId> {
         let mut found = Vec::new();
         for (file, ast) in self.asts.iter().enumerate() {
-            for item in &ast.items {
-                let Item::Decl(decl) = item else { continue };
-                for (declarator, initialiser, _) in &decl.items {
-                    let (Some((name, _)), Some(initialiser)) = (declarator.name(), initialiser)
-                    else {
-                        continue;
-                    };
-                    if !ast.in_sections.contains(&name) {
-                        continue;
-                    }
-                    let (start, end) = ast.expr_range(*initialiser);
-                    for (expr, range) in &ast.exprs {
-                        if let Expr::Ident(name) = expr
-                            && (start..end).contains(&range.0)
-                            && let Some(&Binding::Func(func)) =
-                                self.symbol_binding(self.symbols.key(file, name))
-                        {
-                            found.push(func);
-                        }
+            for value in values_in_sections(ast) {
+                let (start, end) = ast.expr_range(value);
+                for (expr, range) in &ast.exprs {
+                    if let Expr::Ident(name) = expr
+                        && (start..end).contains(&range.0)
+                        && let Some(&Binding::Func(func)) =
+                            self.symbol_binding(self.symbols.key(file, name))
+                    {
+                        found.push(func);
                     }
                 }
             }
         }
         found
+    }
+
+    /// In a program that has access to the hardware, the functions whose address is taken and that
+    /// have the type of a handler.
+    fn installable_functions(&self) -> Vec<FuncId> {
+        let own = &self.asts[..self.library];
+        let has_assembly =
+            |ast: &Ast<'_>| ast.exprs.iter().any(|(expr, _)| matches!(expr, Expr::Assembly(_)));
+        let has_access = !self.options.firmware.device_memory.is_empty()
+            || !self.machine.has_glibc()
+                && own.iter().any(|ast| !ast.in_sections.is_empty() || has_assembly(ast));
+        if !has_access {
+            return Vec::new();
+        }
+        let mut found = self.taken_functions();
+        found.retain(|func| {
+            let signature = &self.signatures[func.index()];
+            signature.params.is_empty() && signature.ret == Type::Void
+        });
+        found
+    }
+
+    /// The functions that the program defines and whose address may be taken.
+    pub(super) fn taken_functions(&self) -> Vec<FuncId> {
+        let is_taken = |func: &FuncId| {
+            let cfa::Function { name, body, span, .. } = &self.funcs[func.index()];
+            body.is_some()
+                && (span.file as usize) < self.library
+                && self.preanalysis.is_function_taken(name)
+        };
+        (0..self.funcs.len()).map(FuncId::new).filter(is_taken).collect()
     }
 
     /// Performs accesses to the processor's interrupt mask; returns the values of their outputs.

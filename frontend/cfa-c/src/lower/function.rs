@@ -171,11 +171,13 @@ impl<'a> Lower<'a> {
             let base = self.spec_type(&param.spec);
             ty = self.declarator_type(base, &param.declarator).decayed();
         } else if param.declarator.has_length() {
+            let mark = self.graph.edges.len();
             let effects = self.has_effects(|lower| {
                 let base = lower.spec_type(&param.spec);
                 lower.declarator_type(base, &param.declarator);
             });
-            if effects {
+            let reads = self.graph.edges[mark..].iter().any(|edge| edge.op.accessed().is_some());
+            if effects || reads {
                 let base = self.spec_type(&param.spec);
                 self.declarator_type(base, &param.declarator);
             }

@@ -113,17 +113,49 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// Makes a call unsupported if the library would pass it on to a system call that the program
-    /// defines, as newlib does.
+    /// Makes a call unsupported if the library would pass it on to a function of the program: to a
+    /// system call, as newlib does, or to a stream's functions, as avr-libc and picolibc do.
     pub(super) fn refuse_own_system_call(&mut self, name: &str, range: Range) {
         if self.machine.has_glibc() || self.file >= self.library {
             return;
         }
-        let mut calls = names::system_calls(cfa::plain_name(name)).iter();
-        if let Some(own) = calls.find(|own| self.symbols.defines(own)) {
-            let what = format!("call of '{name}', which may call the program's '{own}'");
-            self.unsupported(cfa::Construct::Interfering(Box::new(what.into())), range);
+        let plain = cfa::plain_name(name);
+        let mut own = Vec::new();
+        for call in names::system_calls(plain) {
+            if let Some(&Binding::Func(func)) = self.externals.get(call.as_str())
+                && self.symbols.defines(&call)
+            {
+                own.push(func);
+            }
         }
+        if names::uses_streams(plain) {
+            own.extend(self.stream_functions());
+        }
+        let Some(first) = own.first() else { return };
+        let first = &self.funcs[first.index()].name;
+        let what = format!("call of '{name}', which may call the program's '{first}'");
+        self.unsupported(cfa::Construct::Interfering(Box::new(what.into())), range);
+        // Their checks are listed, as blocked.
+        let always = self.exprs.truth_const(true);
+        for func in own {
+            self.call_back_if(always, func, range);
+        }
+    }
+
+    /// The functions that may read or write the characters of a stream. Their last parameter is a
+    /// `FILE` that has a member for them.
+    fn stream_functions(&self) -> Vec<FuncId> {
+        let mut found = self.taken_functions();
+        found.retain(|func| {
+            if let Some(Type::Pointer(pointee)) = self.signatures[func.index()].params.last()
+                && let Type::Record(record) = **pointee
+                && let Some(members) = &self.records[record].members
+            {
+                return members.iter().any(|member| member.name.as_deref() == Some("put"));
+            }
+            false
+        });
+        found
     }
 
     /// Lowers a call of a function that is modelled in C.
@@ -404,6 +436,7 @@ impl<'a> Lower<'a> {
                 self.run_hooks(true, range);
             }
             "quick_exit" => drop(self.call_if_linked(RUNNERS[1], Vec::new(), range)),
+            "abort" => drop(self.call_if_linked(names::HANDLE_ABORT, Vec::new(), range)),
             _ if NORETURN.contains(name) => {}
             // It may end the process by either function, or by neither.
             _ => {

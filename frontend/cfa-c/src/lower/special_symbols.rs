@@ -43,7 +43,7 @@ impl Lower<'_> {
         }
     }
 
-    /// The unsupported constructs that stop the program before it starts.
+    /// The unsupported constructs that stop the program before it starts. All checks depend on them.
     pub(super) fn implicit_code(&self) -> impl Iterator<Item = (Op, Span)> {
         let has_sites = self.sites.wanted();
         (0..).zip(self.asts).flat_map(move |(file, ast)| {
@@ -54,10 +54,8 @@ impl Lower<'_> {
                     Annotation::Cleanup(_) if has_sites => "the attribute 'cleanup'",
                     _ => return None,
                 };
-                Some((
-                    Op::Unsupported { construct: what.into() },
-                    Span { file, start: *at, end: *at },
-                ))
+                let construct = cfa::Construct::Interfering(Box::new(what.into()));
+                Some((Op::Unsupported { construct }, Span { file, start: *at, end: *at }))
             })
         })
     }

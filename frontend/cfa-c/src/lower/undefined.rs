@@ -99,7 +99,10 @@ impl<'a> Lower<'a> {
                 if in_library { Construct::UnmodelledCall } else { Construct::UndefinedCall };
             let is_function = |value: &Val| matches!(value.pointee(), Some(Type::Function(_)));
             let mut construct = call(name.into());
-            if names::starts_concurrency(name) || values.iter().any(is_function) {
+            let keeps_pointer = names::kept_argument(name).is_some_and(|at| {
+                !matches!(values.get(at), Some(Val::Int(pointer, _)) if self.exprs.as_const(*pointer) == Some(0))
+            });
+            if names::starts_concurrency(name) || keeps_pointer || values.iter().any(is_function) {
                 construct = Construct::Interfering(construct.into());
             }
             self.unsupported(construct, range);
@@ -210,14 +213,14 @@ impl<'a> Lower<'a> {
         if self.exprs.as_const(is_equal) == Some(0) {
             return;
         }
-        let choice = self.any_integer(callback_origin(), cfa::IntTy::INT, range);
-        let is_chosen = self.exprs.equals(choice, 0);
-        let cond = self.exprs.and(is_equal, is_chosen);
-        self.call_back_if(cond, func, range);
+        self.call_back_if(is_equal, func, range);
     }
 
-    /// Calls `func` with any arguments if `cond` holds.
-    fn call_back_if(&mut self, cond: ExprId, func: FuncId, range: Range) {
+    /// May call `func` with any arguments if `cond` holds.
+    pub(super) fn call_back_if(&mut self, cond: ExprId, func: FuncId, range: Range) {
+        let choice = self.any_integer(callback_origin(), cfa::IntTy::INT, range);
+        let is_chosen = self.exprs.equals(choice, 0);
+        let cond = self.exprs.and(cond, is_chosen);
         let params = self.signatures[func.index()].params.clone();
         self.when(cond, range, |lower| {
             let values = params.iter().map(|ty| lower.any_value(callback_origin(), ty, range));

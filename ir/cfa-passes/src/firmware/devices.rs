@@ -85,13 +85,25 @@ fn numbers(module: &Module) -> FxHashSet<Carrier> {
     taint(module, &edges, seeds.collect(), |id, operand| carries_address(exprs, id, operand))
 }
 
-/// What may hold the address of an object that is not constant.
+/// What may hold the address of an object through which a device can affect the program: one that is
+/// writable, a function, or a constant that holds an address, such as a descriptor.
 fn addresses(module: &Module) -> FxHashSet<Carrier> {
     let (exprs, edges) = (&module.exprs, module.reachable_edges());
-    let is_writable = |&id: &ExprId| {
-        exprs.as_address(id).is_some_and(|(object, _)| !module.objects[object.index()].constant)
+    let mut hold_addresses = FxHashSet::default();
+    for &at in &edges {
+        if let Op::Store { addr, value, .. } = module.graph.edges[at].op
+            && exprs.as_const(value).is_none()
+        {
+            hold_addresses.extend(exprs.as_address(addr).map(|(object, _)| object));
+        }
+    }
+    let has_effect = |&id: &ExprId| {
+        exprs.as_address(id).is_some_and(|(id, _)| {
+            let object = &module.objects[id.index()];
+            !object.constant || object.size == 0 || hold_addresses.contains(&id)
+        })
     };
-    let mut seeds = Vec::from_iter(exprs.ids().filter(is_writable).map(Carrier::Expr));
+    let mut seeds = Vec::from_iter(exprs.ids().filter(has_effect).map(Carrier::Expr));
     for &at in &edges {
         if let Op::Alloc { var, .. } = module.graph.edges[at].op {
             seeds.push(Carrier::Var(var));
@@ -113,7 +125,7 @@ fn carries_address(exprs: &cfa::Exprs, id: ExprId, operand: ExprId) -> bool {
 }
 
 /// The pointer to which the offsets and indices of an address are added.
-fn root(module: &Module, mut address: ExprId) -> ExprId {
+pub(super) fn root(module: &Module, mut address: ExprId) -> ExprId {
     loop {
         address = match module.exprs.get(address).kind {
             ExprKind::Pointer(PointerExpr::Offset { base, .. }) => base,

@@ -31,7 +31,7 @@ use itertools::Itertools;
 use self::contexts::Context;
 use self::masks::Masks;
 use crate::builder::Builder;
-use crate::{Annotations, NeedsExternalsInMemory, Sites, addresses};
+use crate::{Annotations, NeedsExternalsInMemory, Sites, addresses, callbacks};
 
 /// What the front end knows about handlers. Each variable that they may share with other code must
 /// be an object, so that its accesses are loads and stores.
@@ -41,6 +41,8 @@ pub struct Interrupts {
     pub handlers: Vec<(FuncId, Handler)>,
     /// The functions in the tables that may be vector tables.
     pub vectors: Vec<FuncId>,
+    /// The functions whose address the program may give to the hardware in some other way.
+    pub installable: Vec<FuncId>,
     /// The model that runs the handler of the signal whose number it is given.
     pub signals: Option<FuncId>,
     /// The ghost variable for the processor's interrupt mask, if inline assembly accesses it.
@@ -63,11 +65,12 @@ pub(crate) fn add_handlers(
     sites: &mut Sites,
     options: &Options,
 ) -> Option<Preemption> {
-    if let Some(func) = unmodelled::unknown_handler(module, &annotations.interrupts) {
-        let cfa::Function { name, span, .. } = module.funcs[func.index()].clone();
-        let what =
-            format!("'{name}', which a vector table may make a handler; add --interrupt {name}");
-        refuse(module, &what, span);
+    if let Some(code) = unmodelled::unknown_code(module, &annotations.interrupts, sites) {
+        let at = module.graph.edges.len();
+        refuse(module, &code.description, code.span);
+        for handler in code.handlers {
+            callbacks::keep_after(module, at, handler);
+        }
     }
     let Interrupts { handlers, signals, .. } = &annotations.interrupts;
     if handlers.is_empty() && signals.is_none() {
@@ -106,6 +109,13 @@ pub(crate) fn interleave(
     options: &Options,
 ) -> Result<Vec<String>, NeedsExternalsInMemory> {
     let mut assumptions = Vec::from_iter(about_devices(&options.firmware));
+    let Interrupts { vectors, .. } = &annotations.interrupts;
+    if !vectors.is_empty() && !vectors.contains(&module.main) {
+        assumptions.push(
+            "the start-up code only initialises static objects, and calls the entry function once"
+                .into(),
+        );
+    }
     if !module.device_memory.is_empty() {
         if addresses::overlap_devices(module) {
             let span = module.funcs[module.main.index()].span;
@@ -114,6 +124,9 @@ pub(crate) fn interleave(
                 "device memory that leaves no room for the objects of the program",
                 span,
             );
+        }
+        if annotations.interrupts.handlers.is_empty() {
+            assumptions.push("no interrupt handler runs; --interrupt names one".into());
         }
         let bits = preemption.map_or(&[][..], |preemption| &preemption.masks.register_bits);
         devices::redirect(module, annotations, bits, options)?;
@@ -156,8 +169,7 @@ fn about_handlers(module: &Module, interrupts: &Interrupts, firmware: &Firmware)
     if interrupts.signals.is_some() {
         assumptions.push(
             "a signal that has a handler and is not blocked may arrive at any time, except while \
-             another one that has arrived is handled; 'abort' runs no blocked handler, and the \
-             context that a handler gets is zeros"
+             another one that has arrived is handled; the context that a handler gets is zeros"
                 .into(),
         );
     }

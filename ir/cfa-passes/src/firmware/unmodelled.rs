@@ -2,12 +2,18 @@
 //! Finds the programs that rely on more of the hardware than is modelled, so that they get no wrong
 //! verdict: handlers in a vector table, priorities that the program sets, and SysTick's enable bit.
 
+use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
-use cfa::{Architecture, Construct, ExprId, FuncId, HavocOrigin, IntTy, Module, Op, Scope};
+use cfa::{
+    Architecture, Construct, Edge, ExprId, FuncId, HavocOrigin, IntTy, Module, NodeId, Op, Role,
+    Scope, Span,
+};
+use cfa_analysis::CallGraph;
 use itertools::Itertools;
 
-use super::{Interrupts, contexts};
+use super::{Interrupts, contexts, devices};
+use crate::Sites;
 use crate::builder::Builder;
 
 /// The priority registers of a Cortex-M: those of the NVIC, and those of the system handlers.
@@ -16,24 +22,94 @@ const PRIORITIES: [RangeInclusive<i128>; 2] =
 /// SysTick's control register.
 const SYST_CSR: i128 = 0xe000_e010;
 
-/// A function in a vector table that is no known handler, and that may have an effect or a check.
-/// One that calls the entry function is the reset handler.
-pub(super) fn unknown_handler(module: &Module, interrupts: &Interrupts) -> Option<FuncId> {
-    if interrupts.vectors.is_empty() {
+/// Code that the hardware may run and that is not analysed.
+pub(super) struct UnknownCode {
+    /// A noun phrase for the first such function, with what to do.
+    pub(super) description: String,
+    /// The place of that function.
+    pub(super) span: Span,
+    /// The functions that may be handlers.
+    pub(super) handlers: Vec<FuncId>,
+}
+
+/// Finds such code in vector tables, and among the functions whose address is taken.
+pub(super) fn unknown_code(
+    module: &Module,
+    interrupts: &Interrupts,
+    sites: &Sites,
+) -> Option<UnknownCode> {
+    if interrupts.vectors.is_empty() && interrupts.installable.is_empty() {
         return None;
     }
     let graph = contexts::call_graph(module);
-    let acts = |func: FuncId| {
-        let mut edges = module.graph.edges.iter();
-        edges.any(|edge| {
-            module.graph.func(edge.src) == func && !matches!(edge.op, Op::Skip | Op::Assume { .. })
-        })
-    };
-    interrupts.vectors.iter().copied().find(|&func| {
-        interrupts.handlers.iter().all(|(handler, _)| *handler != func)
-            && !graph.reachable([func]).contains(&module.main)
-            && acts(func)
+    let handlers = Vec::from_iter(interrupts.handlers.iter().map(|(handler, _)| *handler));
+    let called = graph.reachable(handlers.iter().copied().chain([module.main]));
+    let uncalled = interrupts.installable.iter().filter(|func| !called.contains(func));
+    let mut candidates =
+        Vec::from_iter(interrupts.vectors.iter().chain(uncalled).copied().unique());
+    candidates.retain(|func| !handlers.contains(func) && *func != module.main);
+
+    let mut problem = None;
+    // The first function that leads to the entry function is the reset handler.
+    let starts = |func: &FuncId| graph.reachable([*func]).contains(&module.main);
+    if let Some(position) = candidates.iter().position(starts) {
+        let reset = candidates.remove(position);
+        let cfa::Function { name, span, .. } = &module.funcs[reset.index()];
+        let before = callees_before_entry(module, &graph, reset);
+        if let Some(global) = written_global(module, &before) {
+            let what = format!(
+                "'{name}', which may set '{global}' before the entry function; use --function {name}"
+            );
+            problem = Some((what, *span));
+        }
+        candidates.retain(|func| interrupts.vectors.contains(func) || !before.contains(func));
+    }
+    candidates.retain(|&func| acts(module, sites, func));
+    if let Some(handler) = candidates.first() {
+        let cfa::Function { name, span, .. } = &module.funcs[handler.index()];
+        let what = format!("'{name}', which may be installed as a handler; add --interrupt {name}");
+        problem = Some((what, *span));
+    }
+    let (description, span) = problem?;
+    Some(UnknownCode { description, span, handlers: candidates })
+}
+
+/// A function and all that it may call other than through the entry function.
+fn callees_before_entry(module: &Module, graph: &CallGraph, func: FuncId) -> BTreeSet<FuncId> {
+    let (mut found, mut todo) = (BTreeSet::new(), vec![func]);
+    while let Some(func) = todo.pop() {
+        if func != module.main && found.insert(func) {
+            todo.extend(graph.callees(func));
+        }
+    }
+    found
+}
+
+/// The name of a global that one of the functions assigns to.
+fn written_global<'m>(module: &'m Module, functions: &BTreeSet<FuncId>) -> Option<&'m str> {
+    let mut edges = module.graph.edges.iter();
+    edges.find_map(|edge| {
+        if !functions.contains(&module.graph.func(edge.src)) {
+            return None;
+        }
+        if let Op::Store { addr, .. } = edge.op {
+            let (object, _) = module.exprs.as_address(devices::root(module, addr))?;
+            let object = &module.objects[object.index()];
+            return (object.scope == Scope::Global).then_some(&*object.name);
+        }
+        let var = &module.vars[edge.op.written()?.index()];
+        let is_named = !var.temporary && var.role == Role::Ordinary;
+        (var.scope == Scope::Global && is_named).then_some(&*var.name)
     })
+}
+
+/// Whether a function may have an effect or a check.
+fn acts(module: &Module, sites: &Sites, func: FuncId) -> bool {
+    let is_own = |node: NodeId| module.graph.func(node) == func;
+    let has_effect =
+        |edge: &Edge| is_own(edge.src) && !matches!(edge.op, Op::Skip | Op::Assume { .. });
+    module.graph.edges.iter().any(has_effect)
+        || sites.calls.iter().any(|&(_, node, _)| is_own(node))
 }
 
 /// Whether two maskable handlers of a Cortex-M are taken not to interrupt each other.

@@ -1,0 +1,13 @@
+// expect: UNKNOWN
+// output: use of a pointer whose object is unknown
+// no-output: internal error
+int __VERIFIER_nondet_int(void);
+char *external(void);
+int main(void) {
+  char buffer[4], *to = buffer;
+  if (__VERIFIER_nondet_int() == 77) to = external();
+  for (const char *format = "i "; *format; format++) {
+    if (*format == 'i') to[0] = 1;
+    else to[0] = 2;
+  }
+}
