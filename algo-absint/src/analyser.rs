@@ -6,14 +6,13 @@ use std::path::Path;
 use std::sync::Arc;
 
 use cfa::objects::Uninstrumented;
-use cfa::{Fault, FuncId, NodeId, Program, Span};
+use cfa::{Fault, NodeId, Program, Span};
 use cpa_core::{Cx, Invariants, Stop};
 use fixedbitset::FixedBitSet;
 use itertools::Itertools;
-use rustc_hash::{FxHashMap, FxHashSet};
+use rustc_hash::FxHashSet;
 
 use crate::blocks::{Body, Functions};
-use crate::bounds::{Bounds, Point};
 use crate::context::{Context, Hints, Tables};
 use crate::findings::{Alarm, Feasible, Findings, Log};
 use crate::iterator::{Pass, Watched};
@@ -126,7 +125,6 @@ pub const PRECISIONS: [Precision; 9] = [
 #[derive(Default)]
 struct Exports {
     invariants: Invariants,
-    bounds: FxHashMap<Point, Bounds>,
     /// The states at the described nodes, each as its facts.
     described: Vec<Vec<String>>,
 }
@@ -136,8 +134,6 @@ struct Exports {
 struct Request {
     /// Whether invariants are exported for the loop heads.
     invariants: bool,
-    /// The functions whose bounds are exported.
-    functions: FxHashSet<FuncId>,
     /// Some nodes whose states are described, and their place in the source.
     described: Option<(FxHashSet<NodeId>, Span)>,
 }
@@ -207,16 +203,9 @@ impl Analyser {
     /// # Errors
     /// If the budget of `cx` or the steps are exhausted. The results of earlier passes remain.
     pub fn refine(&mut self, cx: &Cx, precision: Precision) -> Result<(), Stop> {
-        let mut request = Request::default();
-        // Exports are tested even if nobody asks for them.
-        if let Some(check) = &self.self_check
-            && precision == WHOLE
-        {
-            request.invariants = true;
-            request
-                .functions
-                .extend(check.points.iter().map(|&node| self.ir.module.graph.func(node)));
-        }
+        // Invariants are tested even if nobody asks for them.
+        let invariants = self.self_check.is_some() && precision == WHOLE;
+        let request = Request { invariants, ..Request::default() };
         self.pass(cx, precision, &request).map(drop)
     }
 
@@ -274,26 +263,6 @@ impl Analyser {
         self.functions.is_join(node) && image.is_some_and(|image| self.program.loops.is_head(image))
     }
 
-    /// What the passes so far have found out about the program's data structures.
-    pub fn hints(&self) -> &Hints {
-        &self.hints
-    }
-
-    /// Runs a pass with the `hints` of another analyser of the same program, and returns what it
-    /// finds at the points of some functions.
-    ///
-    /// # Errors
-    /// As for [`Analyser::refine`].
-    pub fn bounds(
-        &mut self,
-        cx: &Cx,
-        hints: Hints,
-        functions: FxHashSet<FuncId>,
-    ) -> Result<FxHashMap<Point, Bounds>, Stop> {
-        self.hints = hints;
-        Ok(self.pass(cx, WHOLE, &Request { functions, ..Request::default() })?.bounds)
-    }
-
     /// What a pass must record for a request and for the self-check.
     fn watched(&self, request: &Request) -> Watched {
         let mut nodes = FxHashSet::default();
@@ -304,11 +273,7 @@ impl Analyser {
         }
         nodes.extend(request.described.iter().flat_map(|(nodes, _)| nodes));
         nodes.extend(self.self_check.iter().flat_map(|check| &check.points));
-        Watched {
-            nodes,
-            functions: request.functions.clone(),
-            induction: self.self_check.is_some(),
-        }
+        Watched { nodes, induction: self.self_check.is_some() }
     }
 
     /// The results so far with those of a completed pass, and its exports.
@@ -321,13 +286,7 @@ impl Analyser {
     ) -> Result<(Findings, Exports), Stop> {
         log.flatten();
         let (module, unanalysed) = (&self.ir.module, Findings::unanalysed(&self.functions, &log));
-        let mut exports = Exports { bounds: std::mem::take(&mut log.bounds), ..Exports::default() };
-        exports.bounds.retain(|point, _| {
-            !unanalysed.contains(&match *point {
-                Point::At(node) => module.graph.func(node),
-                Point::After(edge) => module.func_of(edge),
-            })
-        });
+        let mut exports = Exports::default();
         for &(node, ref state) in &log.states {
             let func = module.graph.func(node);
             if let Some(head) = self.ir.nodes[node.index()]
@@ -356,11 +315,11 @@ impl Analyser {
         let mut findings = self.findings.clone();
         findings.add(&self.program, &self.ir, &self.functions, hints, &log);
         if let Some(check) = &self.self_check {
-            let Exports { invariants, bounds, .. } = &exports;
+            let invariants = &exports.invariants;
             let (program, unanalysed) = (&*self.program, &unanalysed);
             check.test(
                 cx,
-                &Claims { program, log: &log, unanalysed, findings: &findings, invariants, bounds },
+                &Claims { program, log: &log, unanalysed, findings: &findings, invariants },
             )?;
         }
         Ok((findings, exports))

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Export of abstract states as bounds on local variables and on their differences.
+//! Bounds on the differences of local variables, for describing a state.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::cmp::Reverse;
+use std::collections::BTreeMap;
 
-use cfa::{NodeId, VarId};
+use cfa::VarId;
 use itertools::Itertools;
 use numeric::Interval;
 
@@ -17,18 +18,9 @@ const MAX_RELATED: usize = 24;
 const MAX_FACTOR: i128 = 1 << 12;
 const MAX_DIFFERENCE: i128 = 1 << 32;
 
-/// A place in the object-level IR.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
-pub enum Point {
-    /// The entry of a function, or a loop head.
-    At(NodeId),
-    /// The end of a load or call, by the index of its edge.
-    After(usize),
-}
-
 /// An integer that a state determines.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
-pub enum Quantity {
+pub(crate) enum Quantity {
     /// The value of an integer variable.
     Value(VarId),
     /// The signed offset of a pointer in its object, in bytes.
@@ -38,44 +30,7 @@ pub enum Quantity {
 }
 
 /// A positive multiple of a quantity.
-pub type Term = (i128, Quantity);
-
-/// What holds at a [`Point`] whenever an execution without a fault gets there.
-#[derive(Clone, Default, Debug)]
-pub struct Bounds {
-    /// The range of each quantity about which something is known. A pointer whose offset is listed
-    /// has an object.
-    pub ranges: BTreeMap<Quantity, Interval>,
-    /// An upper bound of the first term minus the second. Both quantities have a range.
-    pub differences: BTreeMap<[Term; 2], i128>,
-    /// The pairs of pointers that have the same object.
-    pub aliases: BTreeSet<[VarId; 2]>,
-}
-
-impl Bounds {
-    /// The upper bound of a difference that follows from the ranges.
-    fn by_ranges(&self, terms: &[Term; 2]) -> Option<i128> {
-        let [left, right] =
-            terms.map(|(factor, it)| Some(*self.ranges.get(&it)? * Interval::constant(factor)));
-        Some((left? - right?).high)
-    }
-
-    /// Weakens the bounds so that they hold in the states of `other` too.
-    pub(crate) fn join(&mut self, other: &Self) {
-        let upper = |bounds: &Self, terms| {
-            bounds.differences.get(terms).copied().or_else(|| bounds.by_ranges(terms))
-        };
-        let differences = self.differences.keys().chain(other.differences.keys());
-        self.differences = differences
-            .filter_map(|terms| Some((*terms, upper(self, terms)?.max(upper(other, terms)?))))
-            .filter(|(_, most)| most.abs() <= MAX_DIFFERENCE)
-            .collect();
-        self.ranges.retain(|quantity, range| {
-            other.ranges.get(quantity).map(|&theirs| *range = range.join(theirs)).is_some()
-        });
-        self.aliases.retain(|pair| other.aliases.contains(pair));
-    }
-}
+pub(crate) type Term = (i128, Quantity);
 
 impl State<'_> {
     /// The quantities of a variable whose forms are exact.
@@ -96,33 +51,16 @@ impl State<'_> {
         [offset].into_iter().chain(room).collect()
     }
 
-    /// The bounds of the variables of the innermost function; with a `focus`, only those that
-    /// concern that variable.
-    pub(crate) fn bounds(&self, focus: Option<VarId>) -> Bounds {
-        let is_wanted = |var| focus.is_none_or(|focus| focus == var);
-        let mut values =
-            Vec::from_iter(self.frame().iter().map(|&(var, value)| (var, self.resolved(value))));
-        values.sort_by_key(|&(var, _)| (!is_wanted(var), std::cmp::Reverse(var)));
-        let (mut bounds, mut related) = (Bounds::default(), Vec::new());
-        for (var, value) in &values {
-            if is_wanted(*var) || related.len() < MAX_RELATED {
-                for (quantity, form, range) in self.quantities(*var, value) {
-                    bounds.ranges.insert(quantity, range);
-                    related.push((*var, quantity, form));
-                }
-            }
+    /// Upper bounds of one term minus another, over the variables of the innermost function. Those
+    /// that follow from the ranges of the two are left out.
+    pub(crate) fn differences(&self) -> BTreeMap<[Term; 2], i128> {
+        let mut related = Vec::new();
+        for &(var, value) in self.frame().iter().sorted_by_key(|(var, _)| Reverse(*var)) {
+            related.extend(self.quantities(var, &self.resolved(value)));
         }
         related.truncate(MAX_RELATED);
-        for ((x, left, a), (y, right, b)) in related.iter().tuple_combinations() {
-            if !is_wanted(*x) {
-                break;
-            }
-            if let (Quantity::Offset(_), Quantity::Offset(_)) = (left, right)
-                && let [Some(p), Some(q)] = [x, y].map(|var| self.frame().get(*var))
-                && self.have_same_object(&self.resolved(*p), &self.resolved(*q))
-            {
-                bounds.aliases.insert([*x.min(y), *x.max(y)]);
-            }
+        let mut differences = BTreeMap::new();
+        for ((left, a, of_left), (right, b, of_right)) in related.iter().tuple_combinations() {
             // A count of elements is compared with bytes.
             let ratio = |a: &Form, b: &Form| {
                 let ratio = a.content().checked_div(b.content());
@@ -133,13 +71,15 @@ impl State<'_> {
                 continue;
             };
             let Interval { low, high } = self.constraints.bounds(&difference);
-            for (terms, most) in [([left, right], high), ([right, left], -low)] {
-                if most.abs() <= MAX_DIFFERENCE && bounds.by_ranges(&terms) > Some(most) {
-                    bounds.differences.insert(terms, most);
-                }
+            let implied =
+                *of_left * Interval::constant(left.0) - *of_right * Interval::constant(right.0);
+            if high.abs() <= MAX_DIFFERENCE && high < implied.high {
+                differences.insert([left, right], high);
+            }
+            if low.abs() <= MAX_DIFFERENCE && low > implied.low {
+                differences.insert([right, left], -low);
             }
         }
-        self.context.charge(related.len());
-        bounds
+        differences
     }
 }

@@ -55,7 +55,7 @@ pub(crate) struct Selector {
 
 /// What one pass finds out for the next. It affects precision, but not soundness.
 #[derive(Clone, Default, Debug)]
-pub struct Hints {
+pub(crate) struct Hints {
     pub(crate) sites: IndexMap<Site, Kind, FxBuildHasher>,
     /// The grids of each object that are written at a variable index.
     pub(crate) grids: FxHashMap<Object, Vec<Grid>>,

@@ -96,7 +96,7 @@ impl Description<'_, '_> {
             };
             Some(if factor == 1 { text } else { format!("{factor} * {text}") })
         };
-        let (differences, mut lines) = (self.state.bounds(None).differences, Vec::new());
+        let (differences, mut lines) = (self.state.differences(), Vec::new());
         for (&[left, right], &most) in &differences {
             let is_equality = differences.get(&[right, left]) == Some(&-most);
             if let Some((one, other)) = term(left).zip(term(right))

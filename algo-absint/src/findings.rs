@@ -11,7 +11,6 @@ use numeric::Interval;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::blocks::Functions;
-use crate::bounds::{Bounds, Point};
 use crate::checks::Alarms;
 use crate::context::Hints;
 use crate::modular::Arguments;
@@ -157,8 +156,6 @@ pub(crate) struct Log<'c> {
     pub(crate) incomplete: BTreeSet<FuncId>,
     /// The states at the nodes that are watched.
     pub(crate) states: Vec<(NodeId, State<'c>)>,
-    /// What holds at the points of the functions whose bounds are exported.
-    pub(crate) bounds: FxHashMap<Point, Bounds>,
     /// The results of a self-check, as far as they are known without runs.
     pub(crate) induction: Induction,
     /// The logs of the summaries that were used, by their numbers.
@@ -174,13 +171,6 @@ impl<'c> Log<'c> {
     fn raise(&mut self, obligation: Obligation, cause: Cause, known: Known) {
         let joined = |old: &mut (Cause, Known)| *old = (old.0.max(cause), old.1.join(known));
         self.alarms.entry(obligation).and_modify(joined).or_insert((cause, known));
-    }
-
-    pub(crate) fn add_bounds(&mut self, point: Point, bounds: &Bounds) {
-        self.bounds
-            .entry(point)
-            .and_modify(|old| old.join(bounds))
-            .or_insert_with(|| bounds.clone());
     }
 
     /// Records a call that is not followed.
@@ -201,7 +191,6 @@ impl<'c> Log<'c> {
         self.skipped.extend(&other.skipped);
         self.incomplete.extend(&other.incomplete);
         other.calls.iter().for_each(|(&func, arguments)| self.add_call(func, arguments.clone()));
-        other.bounds.iter().for_each(|(&point, bounds)| self.add_bounds(point, bounds));
         self.states.extend(other.states.iter().cloned());
         self.summaries
             .extend(other.summaries.iter().map(|(&number, log)| (number, Rc::clone(log))));

@@ -15,7 +15,6 @@ use rustc_hash::{FxBuildHasher, FxHashSet};
 use crate::Precision;
 use crate::assume::Branches;
 use crate::blocks::{Body, Functions, Position, Role};
-use crate::bounds::Point;
 use crate::calls::Summaries;
 use crate::contents::{Contents, Places};
 use crate::context::{Context, Owner, Selector};
@@ -53,8 +52,6 @@ pub(crate) enum Level {
 pub(crate) struct Watched {
     /// The nodes whose states are logged.
     pub(crate) nodes: FxHashSet<NodeId>,
-    /// The functions whose bounds are logged.
-    pub(crate) functions: FxHashSet<FuncId>,
     /// Whether final invariants and summaries are tested.
     pub(crate) induction: bool,
 }
@@ -357,15 +354,6 @@ impl<'c> Pass<'c> {
         let (block, module) = (&body.blocks[position], self.context.module);
         self.poll()?;
         self.watch(block.node, &states);
-        let func = module.graph.func(block.node);
-        let logs_bounds = self.watched.functions.contains(&func);
-        // The entry function's first block follows those that initialise the program.
-        let is_entry = module.funcs[func.index()].body.is_some_and(|body| body.entry == block.node);
-        if logs_bounds && (is_entry || block.loop_end.is_some()) {
-            for state in &states {
-                self.log.add_bounds(Point::At(block.node), &state.bounds(None));
-            }
-        }
         let (mut next, mut taken) = (Vec::new(), 0);
         for &edge in &block.edges {
             self.context.charge(states.len());
@@ -384,14 +372,6 @@ impl<'c> Pass<'c> {
             }
             if states.is_empty() {
                 break;
-            }
-            if let Op::Load { var, .. } | Op::Call { result: Some(var), .. } =
-                module.graph.edges[edge].op
-                && logs_bounds
-            {
-                for state in &states {
-                    self.log.add_bounds(Point::After(edge), &state.bounds(Some(var)));
-                }
             }
             taken += 1;
             // The end of the last edge is the start of another block, unless this one branches there.

@@ -32,8 +32,8 @@
 //! | `join`, `generalisation`, `templates`, `inclusion`, `candidate` | anti-unification; its constraints; the order; widening |
 //! | `blocks`, `iterator`, `fixpoint` | control flow; trace partitioning; loops and state machines |
 //! | `calls`, `summary`, `modular` | inlining and recursion; function summaries; the first pass |
-//! | `analyser`, `findings`, `invariants`, `bounds` | the passes; their results; states as conditions, for witnesses and for solvers |
-//! | `describe`, `self_check` | states in terms of the source; [`SelfCheck`], which tests each pass |
+//! | `analyser`, `findings`, `invariants` | the passes; their results; states as conditions, for witnesses |
+//! | `describe`, `bounds`, `self_check` | states in terms of the source; [`SelfCheck`], which tests each pass |
 //! | `engine` | [`AbstractInterpreter`], the analysis as a stage of a portfolio |
 
 mod analyser;
@@ -69,8 +69,6 @@ mod transfer;
 mod value;
 
 pub use analyser::{Analyser, PRECISIONS, Precision};
-pub use bounds::{Bounds, Point, Quantity, Term};
-pub use context::Hints;
 pub use engine::AbstractInterpreter;
 pub use findings::{Alarm, Cause, Feasible};
 pub use self_check::{SelfCheck, Tested};

@@ -4,7 +4,7 @@
 //! | Module | Test |
 //! |---|---|
 //! | `induction` | loop invariants are inductive; summaries cover their calls and respect their frames |
-//! | `runs` | concrete runs stay within the states, bounds and alarms of the pass |
+//! | `runs` | concrete runs stay within the states and alarms of the pass |
 //! | `membership` | whether one concrete state lies within one abstract state |
 //!
 //! These tests can refute an analysis, but do not prove it right.

@@ -41,7 +41,6 @@ entity!(/** A loop of the control-flow graph. */ LoopId, "l");
 entity!(/** A declared object. */ ObjectId, "o");
 entity!(/** A part of memory. */ RegionId, "r");
 entity!(/** A block of a partitioning. */ BlockId, "b");
-entity!(/** A goal of a generated program. */ GoalId, "g");
 
 impl RegionId {
     /// The region of the environment's memory and of all that may alias it. It is also the region of

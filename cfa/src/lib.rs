@@ -57,7 +57,7 @@ pub use construct::Construct;
 pub use eval::{Undefined, eval};
 pub use exprs::Exprs;
 pub use function_key::FunctionKey;
-pub use ids::{BlockId, EdgeId, ExprId, FuncId, GoalId, LoopId, NodeId, ObjectId, RegionId, VarId};
+pub use ids::{BlockId, EdgeId, ExprId, FuncId, LoopId, NodeId, ObjectId, RegionId, VarId};
 pub use ir::{
     AllocKind, BinOp, Body, CmpOp, Edge, Expr, ExprKind, FloatFn, FloatOp, FloatTy, Function,
     HavocOrigin, IntTy, Linkage, Node, Object, Op, Region, Roots, Scope, Span, UnOp, Var,

@@ -6,7 +6,7 @@
 
 use std::fmt;
 
-use crate::{GoalId, NodeId, Program, Span};
+use crate::{NodeId, Program, Span};
 
 /// What it means to reach a location.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -25,8 +25,6 @@ pub enum Mark {
     Satisfied,
     /// A proof obligation of the summary of a loop fails.
     Obligation,
-    /// A goal of a generated program fails.
-    Goal(GoalId),
 }
 
 impl Mark {
@@ -51,7 +49,6 @@ impl fmt::Display for Mark {
             Self::Cover => f.write_str("cover"),
             Self::Satisfied => f.write_str("satisfied"),
             Self::Obligation => f.write_str("proof obligation"),
-            Self::Goal(goal) => write!(f, "goal {goal}"),
         }
     }
 }

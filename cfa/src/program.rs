@@ -3,14 +3,11 @@
 
 use std::sync::Arc;
 
-use crate::builder::{Finished, RawGraph};
 use crate::checks::{Faults, Guard};
 use crate::exprs::Exprs;
 use crate::firmware::Firmware;
 use crate::ids::{EdgeId, ExprId, FuncId, NodeId, RegionId, VarId};
-use crate::ir::{
-    Body, Edge, Function, HavocOrigin, Linkage, Node, Object, Op, Region, Scope, Span, Var,
-};
+use crate::ir::{Edge, Function, HavocOrigin, Linkage, Node, Object, Op, Region, Scope, Span, Var};
 use crate::location::{LineTable, Location};
 use crate::loops::Loops;
 use crate::machine_model::{Dialect, MachineModel};
@@ -215,63 +212,6 @@ pub struct Program {
 pub const MAX_ARGC: usize = 1000;
 
 impl Program {
-    /// A program without memory and without source text. All nodes of `graph` belong to function 0,
-    /// which has the given `body`; those of `marks` must be pinned.
-    pub fn of_function(
-        machine: MachineModel,
-        exprs: Exprs,
-        vars: Vec<Var>,
-        graph: RawGraph,
-        body: Body,
-        marks: Vec<(Mark, NodeId)>,
-    ) -> Self {
-        let mut funcs = vec![Function {
-            name: "main".into(),
-            linkage: Linkage::External,
-            params: Vec::new(),
-            ret: None,
-            body: Some(body),
-            span: Span::default(),
-            role: FunctionRole::Ordinary,
-        }];
-        let Finished { nodes, edges, map, .. } = graph.finish(body.entry, &mut funcs, true);
-        let image =
-            |(mark, node): (Mark, NodeId)| Some((mark, map[node.index()]?, Span::default()));
-        let mut program = Self {
-            machine,
-            options: Options { machine, ..Options::default() },
-            sources: vec![Source { name: "<generated>".into(), text: String::new() }],
-            user_sources: 1,
-            lines: vec![LineTable::new("", false)],
-            vars,
-            objects: Vec::new(),
-            regions: Vec::new(),
-            exprs,
-            funcs,
-            nodes,
-            edges,
-            entry: map[body.entry.index()].expect("the entry is reachable"),
-            main: FuncId::new(0),
-            loops: Loops::default(),
-            calls: Vec::new(),
-            mentions: Vec::new(),
-            labels: Vec::new(),
-            marks: marks.into_iter().filter_map(image).collect(),
-            guards: Vec::new(),
-            heap_counter: None,
-            loop_sites: LoopSites::default(),
-            assumptions: Vec::new(),
-            undefined: Vec::new(),
-            declarations: Vec::new(),
-            loop_statements: Vec::new(),
-            origin: None,
-            uninstrumented: None,
-        };
-        program.loops = Loops::find(&program);
-        debug_assert_eq!(crate::verify::verify(&program), Ok(()));
-        program
-    }
-
     /// Whether the program may observe the bits of a NaN result.
     pub fn sees_nans(&self) -> bool {
         self.edges

@@ -25,7 +25,6 @@ impl Phase {
             Phase::Preprocessing => "preprocessing",
             Phase::Loading => "loading",
             Phase::Verifier(Activity::AbstractInterpretation) => "abstract interpretation",
-            Phase::Verifier(Activity::LocalProofs) => "local proofs",
             Phase::Verifier(Activity::Slicing) => "slicing",
             Phase::Verifier(Activity::Search) => "starting and stopping stages",
             Phase::Validation => "validation",

@@ -60,7 +60,7 @@ impl<'a> Run<'a> {
         };
         let cut_off = paths.following_within(continuations, |node| !self.may_reach(node));
         let after_access = self.after_unknown_accesses(&paths, &open);
-        // Abstract interpretation and local proofs have no stages, and allow for such accesses.
+        // Abstract interpretation has no stages, and allows for such accesses.
         let unstaged = self.searches.iter().filter(|search| search.stages.is_empty());
         let proofs = unstaged.filter(|search| search.found_by.is_some());
         let unaffected: BTreeSet<NodeId> =

@@ -2,31 +2,28 @@
 //! Abstract interpretation of all checks at once, in turns with the searches for those that it leaves.
 //!
 //! Its passes run on a thread of their own, which is suspended when its time is up and continues
-//! after a search, so no work is lost. Each pass that ends settles more checks. A solver then takes
-//! the rest function by function, before the last search of the whole program.
+//! after a search, so no work is lost. Each pass that ends settles more checks.
 
 use std::cell::Cell;
-use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::collections::{BTreeMap, HashSet};
 use std::rc::Rc;
 use std::sync::Arc;
 use std::sync::mpsc::{Receiver, Sender, channel};
 use std::thread;
 use std::time::Duration;
 
-use algo_absint::{Analyser, Feasible, Hints, PRECISIONS, SelfCheck};
-use algo_local::Prover;
+use algo_absint::{Analyser, Feasible, PRECISIONS, SelfCheck};
 use cfa::{NodeId, Program};
-use cpa_core::{Budget, CancelToken, Check, CheckKind, Cx, Engine, Outcome, Reason, Stop, Verdict};
+use cpa_core::{Budget, CancelToken, Check, CheckKind, Cx, Outcome, Reason, Stop, Verdict};
 
 use crate::decisions::under_assumptions;
 use crate::resources::{Meter, RunBudget, stack_size, thread_time, trim_heap};
 use crate::run::targets;
 use crate::search::Run;
-use crate::{Activity, Alarm, AlarmCause, Config, Error, SearchReport, Task, Until, engines};
+use crate::{Activity, Alarm, AlarmCause, Error, SearchReport, Until};
 
 /// The name under which the passes are reported.
 const NAME: &str = "abstract interpretation";
-const LOCAL_NAME: &str = "local proofs";
 
 /// The number of precisions that run here. The portfolio has a stage for the others.
 const PASSES: usize = 7;
@@ -40,8 +37,6 @@ const SEARCH_PARTS: [f64; 2] = [0.12, 0.7];
 /// The part for the first three passes, which decide the most, and then for the others.
 const LATER_PARTS: [f64; 2] = [0.95, 0.6];
 const MAIN_PASSES: usize = 3;
-/// The part for local proofs, which follow the passes.
-const LOCAL_PART: f64 = 0.3;
 /// A search is not started with less time than this for each edge, which its set-up would take.
 const TIME_PER_EDGE: Duration = Duration::from_micros(30);
 /// That does not apply up to this many edges.
@@ -51,7 +46,6 @@ const SMALL_PROGRAM: usize = 100_000;
 struct Findings {
     feasible: Feasible,
     alarms: BTreeMap<NodeId, Alarm>,
-    hints: Hints,
 }
 
 /// The budget of the thread of the passes. It blocks when the granted time is used up.
@@ -110,11 +104,7 @@ fn run_passes(
         let result = analyser.refine(&cx, precision);
         if result.is_ok() || precision.is_modular {
             let alarms = analyser.alarms().into_iter().map(|(node, alarm)| (node, alarm.clone()));
-            let findings = Findings {
-                feasible: analyser.feasible(),
-                alarms: alarms.collect(),
-                hints: analyser.hints().clone(),
-            };
+            let findings = Findings { feasible: analyser.feasible(), alarms: alarms.collect() };
             _ = budget.answers.send(Some(findings));
         }
         if result.is_err() {
@@ -130,8 +120,6 @@ struct Passes<'c> {
     completed: usize,
     is_over: bool,
     feasible: Option<Feasible>,
-    /// The hints of the last pass, if it was one of the main passes or later.
-    hints: Option<Hints>,
     /// The checks that are not settled.
     open: Vec<&'c Check>,
 }
@@ -155,7 +143,6 @@ impl Run<'_> {
             completed: 0,
             is_over: false,
             feasible: None,
-            hints: None,
             open: checks.to_vec(),
         };
         let (meter, cancel): (Arc<Meter>, _) = (Arc::clone(&self.meter), cx.cancel_token().clone());
@@ -225,56 +212,20 @@ impl Run<'_> {
         if passes.completed >= MAIN_PASSES {
             self.interpret(cx, program, passes, part(cx, LATER_PARTS[1]), PASSES);
         }
-        if decides_all && !self.is_finished(&passes.open) {
-            self.prove_locally(&cx.share(part(cx, LOCAL_PART)), program, passes)?;
-        }
         Ok(())
     }
 
-    /// Settles the checks that a solver proves within their functions.
-    fn prove_locally(
-        &mut self,
-        cx: &Cx,
-        program: &Arc<Program>,
-        passes: &mut Passes<'_>,
-    ) -> Result<(), Error> {
-        let Some(feasible) = &passes.feasible else { return Ok(()) };
-        self.verifier.observer.begins(Activity::LocalProofs);
-        let mut open = targets(&passes.open);
-        open.retain(|&target| feasible.reaches(program, target));
-        let induction = Config::single_analysis("kinduction")?;
-        let engine = |local: Arc<Program>, targets: BTreeSet<NodeId>| -> Box<dyn Engine> {
-            let task = Task::new(local, targets, induction.clone());
-            let inductive = (!task.program.loops.loops.is_empty()).then(|| engines::build(&task));
-            match inductive {
-                Some(Ok(engine)) => engine,
-                _ => Box::new(algo_bmc_sat::SatBmc::new(task.program, task.targets)),
-            }
-        };
-        let (hints, self_check) = (passes.hints.as_ref(), self.verifier.self_check.as_ref());
-        let prover = Prover { program, feasible, hints, self_check, engine: &engine };
-        let open = &open - &prover.prove(cx, &open);
-        let is_proved = |check: &mut &Check| !check.targets.iter().any(|it| open.contains(it));
-        let proved = Vec::from_iter(passes.open.extract_if(.., is_proved));
-        self.meter.poll();
-        if !proved.is_empty() {
-            self.report_proofs(program, &proved, LOCAL_NAME);
-        }
-        self.log(&format!("Local proofs leave {} checks open", passes.open.len()));
-        Ok(())
-    }
-
-    /// Reports checks as proved by the technique with the given name.
-    fn report_proofs(&mut self, program: &Program, proved: &[&Check], name: &str) {
+    /// Reports checks as proved.
+    fn report_proofs(&mut self, program: &Program, proved: &[&Check]) {
         let proof = under_assumptions(program, Outcome::proof());
         self.decisions.proved(proved, &proof);
         if self
             .searches
             .last()
-            .is_none_or(|last| last.found_by.as_deref() != Some(name) || !last.stages.is_empty())
+            .is_none_or(|last| last.found_by.as_deref() != Some(NAME) || !last.stages.is_empty())
         {
             let report = SearchReport::new(Default::default(), proof);
-            self.searches.push(SearchReport { found_by: Some(name.into()), ..report });
+            self.searches.push(SearchReport { found_by: Some(NAME.into()), ..report });
         }
         let report = self.searches.last_mut().expect("there is one for the technique");
         report.targets.extend(targets(proved));
@@ -315,7 +266,6 @@ impl Run<'_> {
         self.feasible = Some(findings.feasible.clone());
         self.block();
         passes.feasible = Some(findings.feasible);
-        passes.hints = Some(findings.hints).filter(|_| passes.completed >= MAIN_PASSES);
         true
     }
 
@@ -324,7 +274,7 @@ impl Run<'_> {
         let reaches = |node: &NodeId| findings.feasible.reaches(program, *node);
         let proved =
             Vec::from_iter(open.extract_if(.., |check| !check.targets.iter().any(reaches)));
-        self.report_proofs(program, &proved, NAME);
+        self.report_proofs(program, &proved);
         self.discharged.extend(proved.iter().map(|check| (*check).clone()));
         // An operation may be executed on a path that bypasses its guard.
         let taken = program.edge_ids().filter(|&edge| findings.feasible.contains(edge));

@@ -17,8 +17,6 @@ pub type QueryLog = std::rc::Rc<dyn Fn(&str) -> Box<dyn FnMut(&str)>>;
 pub enum Activity {
     /// Abstract interpretation of all checks at once.
     AbstractInterpretation,
-    /// Solving the checks that it leaves, function by function.
-    LocalProofs,
     /// Reducing the program to what a group of checks depends on.
     Slicing,
     /// Running the stages of a portfolio.

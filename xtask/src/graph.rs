@@ -61,7 +61,6 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("cpa-octagon", &["numeric", "cfa", "cfa-analysis", "cpa-core"]),
     ("cpa-shape", &["numeric", "cfa", "cpa-core"]),
     ("algo-absint", &["numeric", "cfa", "cfa-analysis", "cpa-core", "cfa-interp"]),
-    ("algo-local", &["numeric", "cfa", "cfa-analysis", "cpa-core", "algo-absint"]),
     ("algo-cegar", &["cfa", "cpa-core", "cfa-interp"]),
     ("algo-bam", &["cfa", "cfa-analysis", "cpa-core", "cfa-interp"]),
     (
@@ -123,7 +122,6 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "cpa-octagon",
             "cpa-shape",
             "algo-absint",
-            "algo-local",
             "algo-cegar",
             "algo-bam",
             "algo-bmc",

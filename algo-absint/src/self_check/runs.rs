@@ -6,14 +6,13 @@ use std::sync::atomic::Ordering;
 
 use cfa::objects::Check;
 use cfa::{FuncId, NodeId, ObjectOp, Op, Program, Span};
-use cfa_interp::{Advance, Execution, Pointing};
+use cfa_interp::{Advance, Execution};
 use cpa_core::{Cx, Invariants, Stop};
 use itertools::Itertools;
 use rustc_hash::FxHashMap;
 
 use super::membership::Mismatch;
 use super::{STEPS_PER_RUN, SelfCheck};
-use crate::bounds::{Bounds, Point, Quantity};
 use crate::findings::{Findings, Log};
 use crate::state::State;
 
@@ -33,7 +32,6 @@ pub(crate) struct Claims<'a, 'c> {
     pub(crate) findings: &'a Findings,
     /// What it exports.
     pub(crate) invariants: &'a Invariants,
-    pub(crate) bounds: &'a FxHashMap<Point, Bounds>,
 }
 
 /// The comparison of the runs with one pass.
@@ -99,21 +97,19 @@ impl SelfCheck {
 
 impl Comparison<'_, '_> {
     fn follow(&mut self, execution: &mut Execution<'_>) -> Result<(), Mismatch> {
-        let mut completed = None;
         for _ in 0..STEPS_PER_RUN {
             if !self.claims.findings.reached.contains(execution.node().index()) {
                 return Err("a run reaches code that is taken to be dead".into());
             }
             if self.is_due(execution.node()) {
                 self.compare_states(execution)?;
-                self.compare_exports(execution, completed)?;
+                self.compare_invariants(execution)?;
             }
-            completed = match execution.step() {
-                Advance::Completed(edge) => Some(edge),
-                Advance::Entered => None,
+            match execution.step() {
+                Advance::Completed(_) | Advance::Entered => {}
                 Advance::Failed(edge) => return self.require_alarm(edge),
                 Advance::Ended => break,
-            };
+            }
         }
         Ok(())
     }
@@ -154,17 +150,8 @@ impl Comparison<'_, '_> {
         Err(format!("a run lies in none of the {} abstract states: {reasons}", states.len()))
     }
 
-    fn compare_exports(
-        &self,
-        execution: &Execution<'_>,
-        completed: Option<usize>,
-    ) -> Result<(), Mismatch> {
-        let (Claims { invariants, bounds, .. }, node) = (self.claims, execution.node());
-        for point in completed.map(Point::After).into_iter().chain([Point::At(node)]) {
-            if bounds.get(&point).is_some_and(|bounds| !hold(bounds, execution)) {
-                return Err("a run violates the bounds that local proofs assume".into());
-            }
-        }
+    fn compare_invariants(&self, execution: &Execution<'_>) -> Result<(), Mismatch> {
+        let (invariants, node) = (self.claims.invariants, execution.node());
         // Other nodes with the same image have no operation between them and the head.
         let cases = self.check.ir.nodes[node.index()].map_or(&[][..], |head| invariants.at(head));
         let holds = |&fact: &cfa::ExprId| {
@@ -194,36 +181,4 @@ impl Comparison<'_, '_> {
         }
         Ok(())
     }
-}
-
-/// Whether the current state of an execution is within some bounds.
-fn hold(bounds: &Bounds, execution: &Execution<'_>) -> bool {
-    let mut values = FxHashMap::default();
-    for (&quantity, range) in &bounds.ranges {
-        let (Quantity::Value(var) | Quantity::Offset(var) | Quantity::Room(var)) = quantity;
-        let concrete = execution.variable(var);
-        let value = match (quantity, concrete.pointing) {
-            (Quantity::Value(_), _) => concrete.number,
-            (_, Pointing::ByAddress) => continue,
-            (_, Pointing::Nowhere) => return false,
-            (Quantity::Offset(_), Pointing::Into(_, offset)) => offset,
-            (Quantity::Room(_), Pointing::Into(instance, offset)) => {
-                execution.size(instance) - offset
-            }
-        };
-        if !range.contains(value) {
-            return false;
-        }
-        values.insert(quantity, value);
-    }
-    let is_near = |(terms, &most): (&[crate::Term; 2], &i128)| {
-        let [left, right] = terms.map(|(factor, quantity)| Some(factor * values.get(&quantity)?));
-        left.zip(right).is_none_or(|(left, right)| left - right <= most)
-    };
-    let are_aliases =
-        |pair: &[cfa::VarId; 2]| match pair.map(|var| execution.variable(var).pointing) {
-            [Pointing::Into(one, _), Pointing::Into(other, _)] => one == other,
-            _ => true,
-        };
-    bounds.differences.iter().all(is_near) && bounds.aliases.iter().all(are_aliases)
 }
