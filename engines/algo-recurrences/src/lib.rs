@@ -22,8 +22,8 @@
 //! | `term` | the term store: polynomials, arrays, conditions, substitution, summation |
 //! | `prover` | entailment by intervals and by SMT over the integers |
 //! | `state`, `executor` | symbolic execution |
-//! | `loops` | recurrence solving, induction, relations between scattered writes |
-//! | `totals` | case splitting and bounds for sums over arrays |
+//! | `loops` | recurrence solving, induction, exits |
+//! | `totals` | case splitting for sums over arrays |
 
 mod engine;
 mod error;

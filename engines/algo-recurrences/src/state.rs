@@ -37,8 +37,6 @@ pub(crate) struct State {
     pub(crate) objects: BTreeMap<ObjectId, Extent>,
     /// The loops whose peeled first iteration is being executed.
     pub(crate) peeled: Vec<NodeId>,
-    /// The array relations among the facts.
-    pub(crate) relations: Vec<Relation<ArrayId>>,
 }
 
 impl State {
@@ -70,8 +68,6 @@ pub(crate) enum Origin {
     VariableAt(NodeId, VarId),
     /// An array at the start of an iteration.
     ContentsAt(NodeId, Cells),
-    /// An array at a loop exit, by exit path.
-    ContentsAfter(NodeId, usize, Cells),
     /// An element with an invariant index at the start of an iteration.
     ElementAt(NodeId, Cells, usize),
 }
@@ -92,18 +88,6 @@ impl Names {
         let next = self.names.len() as Name;
         *self.names.entry((origin, context)).or_insert(next)
     }
-}
-
-/// The exclusive upper bound of quantified indices.
-pub(crate) const POSITIONS: i128 = 1 << 100;
-
-/// For every index [`TermStore::position`] in the domain, the members equal one of the tuples.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub(crate) struct Relation<A> {
-    pub(crate) domain: CondId,
-    /// Arrays, each with an index.
-    pub(crate) members: Vec<(A, Poly)>,
-    pub(crate) tuples: Vec<Vec<Poly>>,
 }
 
 /// The distance between rows in a flattened array: element `c` of row `r` has index `r * PITCH +

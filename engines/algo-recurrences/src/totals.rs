@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Lemmas about sums over arrays. Conditional summands are split into intervals, points and residue
-//! classes; array relations bound a sum by the sums of their extreme tuples.
+//! classes.
 
 use std::cell::Cell;
 use std::collections::BTreeSet;
@@ -9,77 +9,51 @@ use rustc_hash::FxHashMap;
 
 use crate::error::Result;
 use crate::executor::Executor;
-use crate::loops::relations::Coordinates;
-use crate::state::{PITCH, POSITIONS, Relation, State};
+use crate::state::State;
 use crate::term::polynomial::{Atom, Poly};
-use crate::term::store::{ArrayId, AtomKind, CondId, CondKind, TermStore};
+use crate::term::store::{AtomKind, CondId, CondKind, TermStore};
 use crate::term::substitution::Substitution;
 
 /// The maximum number of case splits per sum.
 const CASES: usize = 400;
-/// The maximum number of sums, and of combinations, considered.
+/// The maximum number of sums considered.
 const SUMS: usize = 24;
 
-/// The sums in a set of conditions, and their linear combinations.
+/// The sums in a set of conditions.
 #[derive(Default)]
 struct Occurrences {
     sums: BTreeSet<Atom>,
-    combinations: BTreeSet<Poly>,
 }
 
 impl Occurrences {
-    fn cond(&mut self, terms: &TermStore, cond: CondId) -> Result<()> {
+    fn cond(&mut self, terms: &TermStore, cond: CondId) {
         match terms.cond(cond) {
-            CondKind::True | CondKind::False | CondKind::Exists(..) => Ok(()),
+            CondKind::True | CondKind::False | CondKind::Exists(..) => {}
             CondKind::AtMostZero(value) | CondKind::Zero(value) => self.poly(terms, value),
             CondKind::Not(inner) => self.cond(terms, *inner),
             CondKind::And(parts) | CondKind::Or(parts) => {
-                parts.iter().try_for_each(|part| self.cond(terms, *part))
+                parts.iter().for_each(|part| self.cond(terms, *part));
             }
         }
     }
 
-    fn poly(&mut self, terms: &TermStore, poly: &Poly) -> Result<()> {
-        let is_sum = |atom: Atom| matches!(terms.kind(atom), AtomKind::Sum(..));
-        let whole = poly.scale(poly.parts().1)?;
-        let combination =
-            whole.map(|monomial, c| if matches!(*monomial, [x] if is_sum(x)) { c } else { 0 })?;
-        if !combination.atoms().is_empty() {
-            self.combinations.insert(combination);
-        }
+    fn poly(&mut self, terms: &TermStore, poly: &Poly) {
         for atom in poly.atoms() {
             match terms.kind(atom) {
                 AtomKind::Sum(..) => {
                     self.sums.insert(atom);
                 }
                 AtomKind::Ite(cond, yes, no) => {
-                    self.cond(terms, *cond)?;
-                    self.poly(terms, yes)?;
-                    self.poly(terms, no)?;
+                    self.cond(terms, *cond);
+                    self.poly(terms, yes);
+                    self.poly(terms, no);
                 }
                 kind @ (AtomKind::Wrap(..) | AtomKind::Mod(..) | AtomKind::Opaque(..)) => {
-                    kind.operands().try_for_each(|operand| self.poly(terms, operand))?
+                    kind.operands().for_each(|operand| self.poly(terms, operand));
                 }
                 _ => {}
             }
         }
-        Ok(())
-    }
-}
-
-/// A single or double sum; the inner bound may depend on the outer variable.
-struct Nest {
-    /// Variables and their bounds.
-    variables: Vec<(Atom, Poly)>,
-    body: Poly,
-    /// The facts, followed by the bounds of the variables.
-    facts: Vec<CondId>,
-}
-
-impl Nest {
-    /// The number of facts that precede the bounds.
-    fn known(&self) -> usize {
-        self.facts.len() - self.variables.len()
     }
 }
 
@@ -97,11 +71,11 @@ struct Summation<'a> {
 }
 
 impl Executor<'_> {
-    /// The facts of a state, strengthened by lemmas about their sums; `None` if there are none.
+    /// The facts of a state, with their sums split into cases; `None` if no sum changes.
     pub(crate) fn totals(&mut self, state: &State) -> Result<Option<Vec<CondId>>> {
         let mut found = Occurrences::default();
         for fact in &state.facts {
-            found.cond(&self.terms, *fact)?;
+            found.cond(&self.terms, *fact);
         }
         let mut totals = FxHashMap::default();
         for atom in found.sums.into_iter().take(SUMS) {
@@ -110,24 +84,15 @@ impl Executor<'_> {
                 totals.insert(atom, total);
             }
         }
-        let mut more = !totals.is_empty();
+        if totals.is_empty() {
+            return Ok(None);
+        }
         let mut subst = Substitution::new(totals);
         let mut facts = Vec::new();
         for fact in &state.facts {
             facts.push(subst.cond(&mut self.terms, *fact)?);
         }
-        let mut found = Occurrences::default();
-        for fact in &facts {
-            found.cond(&self.terms, *fact)?;
-        }
-        for combination in found.combinations.into_iter().take(SUMS) {
-            for relation in &state.relations {
-                let bounds = self.bounded_by(&facts, &combination, relation)?;
-                more |= !bounds.is_empty();
-                facts.extend(bounds);
-            }
-        }
-        Ok(more.then_some(facts))
+        Ok(Some(facts))
     }
 
     /// Eliminates conditionals from a sum where possible.
@@ -333,196 +298,5 @@ impl Executor<'_> {
             factor if factor == step - 1 => Some(((start - wanted).rem_euclid(step), step)),
             _ => None,
         })
-    }
-
-    /// Fuses a combination of sums with equal, non-negative bounds.
-    fn nest(&mut self, facts: &[CondId], combination: &Poly) -> Result<Option<Nest>> {
-        let mut nest =
-            Nest { variables: Vec::new(), body: combination.clone(), facts: facts.to_vec() };
-        while nest.variables.len() < 2 {
-            let (summands, divisor) = nest.body.parts();
-            let mut parts = Vec::new();
-            for (monomial, coefficient) in summands.iter() {
-                if let [atom] = monomial[..]
-                    && let AtomKind::Sum(number, body, upper) = self.terms.kind(atom).clone()
-                {
-                    parts.push((*coefficient, number, body, upper));
-                }
-            }
-            let all = parts.len() == summands.len();
-            let Some((.., upper)) = parts.first().cloned().filter(|_| all) else { break };
-            let natural = self.terms.at_most(&Poly::constant(0), &upper)?;
-            let fits = parts.iter().all(|(.., other)| *other == upper);
-            if !fits || !self.follows(&nest.facts, natural)? {
-                break;
-            }
-            let hole = self.terms.hole();
-            let mut body = Poly::constant(0);
-            for (coefficient, number, part, _) in parts {
-                let part = self.terms.open(&part, number, hole)?;
-                body = body.plus(&part.scale(coefficient)?)?;
-            }
-            nest.body = body.over(divisor)?;
-            let within = self.terms.less(&Poly::atom(hole), &upper)?;
-            nest.facts.push(within);
-            nest.variables.push((hole, upper));
-        }
-        Ok((!nest.variables.is_empty()).then_some(nest))
-    }
-
-    /// The bounds that a relation implies for a combination of sums.
-    fn bounded_by(
-        &mut self,
-        facts: &[CondId],
-        combination: &Poly,
-        relation: &Relation<ArrayId>,
-    ) -> Result<Vec<CondId>> {
-        let Some(mut nest) = self.nest(facts, combination)? else { return Ok(Vec::new()) };
-        let holes: Vec<Poly> = nest.variables.iter().map(|(hole, _)| Poly::atom(*hole)).collect();
-        let index = match &holes[..] {
-            [column] => column.clone(),
-            [row, column] => row.scale(PITCH)?.plus(column)?,
-            _ => return Ok(Vec::new()),
-        };
-        // Instantiate the relation at the summation index.
-        let position = self.terms.position();
-        let mut here = Substitution::new([(position, index.clone())]);
-        let domain = here.cond(&mut self.terms, relation.domain)?;
-        let small = self.terms.less(&index, &Poly::constant(POSITIONS))?;
-        let within = self.terms.and(vec![domain, small]);
-        if !self.follows(&nest.facts, within)? {
-            return Ok(Vec::new());
-        }
-        let mut members = Vec::new();
-        for (array, at) in &relation.members {
-            let at = here.poly(&mut self.terms, at)?;
-            members.push((*array, self.simplify_deep(&nest.facts, &at)?));
-        }
-        let mut whole = combination.clone();
-        if let Some((_, other)) = members.iter().find(|(_, at)| *at != index) {
-            let Some(permuted) = self.permuted(&nest, other)? else { return Ok(Vec::new()) };
-            nest.body = nest.body.plus(&permuted)?;
-            whole = whole.scale(2)?;
-        }
-        let body = self.simplify_deep(&nest.facts, &nest.body)?;
-        let mut values: Vec<Poly> = Vec::new();
-        for tuple in &relation.tuples {
-            let mut map = FxHashMap::default();
-            for ((array, at), value) in members.iter().zip(tuple) {
-                let element = self.terms.atom(AtomKind::Element(*array, at.clone()));
-                map.insert(element, here.poly(&mut self.terms, value)?);
-            }
-            let value = Substitution::new(map).poly(&mut self.terms, &body)?;
-            let value = self.simplify_deep(&nest.facts, &value)?;
-            let remains = |atom: Atom| match self.terms.kind(atom) {
-                AtomKind::Element(array, _) => members.iter().any(|(other, _)| other == array),
-                _ => false,
-            };
-            if self.terms.mentions(&value, &remains) {
-                return Ok(Vec::new());
-            }
-            let mut new = true;
-            for other in &values {
-                let same = self.terms.equal(other, &value)?;
-                new = new && !self.follows(&nest.facts, same)?;
-            }
-            if new {
-                values.push(value);
-            }
-        }
-        let mut facts = Vec::new();
-        facts.extend(self.single_deviation(&nest, &whole, &values)?);
-        let (mut least, mut greatest) = (values[0].clone(), values[0].clone());
-        for value in &values[1..] {
-            let below = self.terms.at_most(value, &least)?;
-            let low = self.terms.ite(below, value.clone(), least);
-            least = self.simplify_deep(&nest.facts, &low)?;
-            let above = self.terms.at_most(&greatest, value)?;
-            let high = self.terms.ite(above, value.clone(), greatest);
-            greatest = self.simplify_deep(&nest.facts, &high)?;
-        }
-        let (low, high) = (self.nest_total(&nest, &least)?, self.nest_total(&nest, &greatest)?);
-        facts.push(self.terms.at_most(&low, &whole)?);
-        facts.push(self.terms.at_most(&whole, &high)?);
-        Ok(facts)
-    }
-
-    /// The sum of a body over the variables of a nest.
-    fn nest_total(&mut self, nest: &Nest, body: &Poly) -> Result<Poly> {
-        let mut total = body.clone();
-        let fuel = &Cell::new(CASES);
-        for (at, (hole, upper)) in nest.variables.iter().enumerate().rev() {
-            let facts = &nest.facts[..nest.known() + at];
-            total = self.total(Summation { facts, hole: *hole, upper, fuel }, &total)?;
-        }
-        Ok(total)
-    }
-
-    /// The body reindexed by `other`, if that is an involution of the summation range.
-    fn permuted(&mut self, nest: &Nest, other: &Poly) -> Result<Option<Poly>> {
-        let matrix = nest.variables.len() == 2;
-        let offset = Coordinates::of(other, matrix)?;
-        let to: Vec<Poly> = offset.row.into_iter().chain([offset.column]).collect();
-        let map: FxHashMap<Atom, Poly> =
-            nest.variables.iter().map(|(hole, _)| *hole).zip(to.iter().cloned()).collect();
-        let mut permutation = Substitution::new(map);
-        for ((hole, upper), to) in nest.variables.iter().zip(&to) {
-            let upper = permutation.poly(&mut self.terms, upper)?;
-            let inside = self.terms.in_range(to, &upper)?;
-            let back = permutation.poly(&mut self.terms, to)?;
-            if back != Poly::atom(*hole) || !self.follows(&nest.facts, inside)? {
-                return Ok(None);
-            }
-        }
-        Ok(Some(permutation.poly(&mut self.terms, &nest.body)?))
-    }
-
-    /// The possible values of a sum whose summands deviate from a base value at no more than one
-    /// index.
-    fn single_deviation(
-        &mut self,
-        nest: &Nest,
-        whole: &Poly,
-        values: &[Poly],
-    ) -> Result<Option<CondId>> {
-        let mut elsewhere = FxHashMap::default();
-        for (hole, _) in &nest.variables {
-            elsewhere.insert(*hole, Poly::atom(self.terms.hole()));
-        }
-        for base in values {
-            let mut differences = Vec::new();
-            let mut differs = Vec::new();
-            for value in values.iter().filter(|value| *value != base) {
-                let difference = value.minus(base)?;
-                let same = self.terms.equal(&difference, &Poly::constant(0))?;
-                differs.push(self.terms.not(same)?);
-                differences.push(difference);
-            }
-            let differs = self.terms.or(differs);
-            let mut other = Substitution::new(elsewhere.clone());
-            let mut facts = nest.facts.clone();
-            facts.push(differs);
-            for fact in nest.facts[nest.known()..].iter().chain([&differs]) {
-                facts.push(other.cond(&mut self.terms, *fact)?);
-            }
-            let mut same = Vec::new();
-            for (hole, _) in &nest.variables {
-                same.push(self.terms.equal(&Poly::atom(*hole), &elsewhere[hole])?);
-            }
-            let same = self.terms.and(same);
-            if !self.follows(&facts, same)? {
-                continue;
-            }
-            let total = self.nest_total(nest, base)?;
-            let mut cases = vec![self.terms.equal(whole, &total)?];
-            for difference in differences {
-                // The summation variables serve as Skolem constants for that index.
-                let mut parts = nest.facts[nest.known()..].to_vec();
-                parts.push(self.terms.equal(whole, &total.plus(&difference)?)?);
-                cases.push(self.terms.and(parts));
-            }
-            return Ok(Some(self.terms.or(cases)));
-        }
-        Ok(None)
     }
 }

@@ -20,12 +20,10 @@
 //! | `bounds` | interval reasoning |
 //! | `product_abstraction`, `linearisation` | nonlinear terms as variables, and lemmas for them |
 //! | `int_blasting` | over-approximation in linear integer arithmetic ([`in_integers`]) |
-//! | [`finite_domain`] | a constraint solver for small domains |
 
 mod bounds;
 mod case_split;
 mod elimination;
-pub mod finite_domain;
 mod groebner;
 mod int_blasting;
 mod linearisation;

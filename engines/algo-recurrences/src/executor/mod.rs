@@ -19,7 +19,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::error::{Result, gave_up};
 use crate::prover::Prover;
-use crate::state::{Names, ObjectId, Origin, State};
+use crate::state::{Names, Origin, State};
 use crate::term::polynomial::{Atom, Poly};
 use crate::term::store::{AtomKind, TermStore};
 
@@ -63,8 +63,6 @@ pub(crate) struct Executor<'a> {
     row_lengths: BTreeSet<(RegionId, VarId)>,
     /// Whether the first iteration of each loop is peeled.
     pub(crate) peel: bool,
-    /// The multidimensional objects, including those allocated in a loop.
-    pub(crate) matrices: BTreeSet<ObjectId>,
     /// The cached mod sets, by loop head.
     pub(crate) changes: FxHashMap<NodeId, Rc<ModSet>>,
     /// The counters of the enclosing loops, outermost first.
@@ -93,7 +91,6 @@ impl<'a> Executor<'a> {
             signed: signed_regions(program),
             row_lengths: row_lengths(program),
             peel,
-            matrices: BTreeSet::new(),
             changes: FxHashMap::default(),
             iterations: Vec::new(),
             guess: false,
@@ -302,9 +299,6 @@ impl<'a> Executor<'a> {
                     }
                     _ => return gave_up("irregular allocation in a loop is not summarised"),
                 };
-                if !extent.rows.is_empty() || !self.iterations.is_empty() {
-                    self.matrices.insert(object);
-                }
                 state.objects.insert(object, extent);
                 let base = self.terms.atom(base);
                 state.vars.insert(*var, Poly::atom(base));

@@ -81,7 +81,6 @@ impl Executor<'_> {
                 let says_more = number <= lp.before.facts.len() || number > base;
                 says_more || !matches!(self.terms.cond(*fact), CondKind::AtMostZero(_))
             });
-            self.forget_last(lp, &summary, at, &mut state)?;
             let states = self.exit_states(lp, &summary, state, (node, at), (continues, stops))?;
             exits.extend(states.into_iter().map(|state| (node, state)));
         }
@@ -161,9 +160,6 @@ impl Executor<'_> {
         }
         for array in state.memory.values_mut() {
             *array = subst.array(&mut self.terms, *array)?;
-        }
-        for relation in &mut state.relations {
-            *relation = relation.substituted(&mut self.terms, subst)?;
         }
         for fact in std::mem::take(&mut state.facts) {
             let fact = subst.cond(&mut self.terms, fact)?;

@@ -54,13 +54,6 @@ impl Executor<'_> {
                 failed.cells.insert(cells);
             }
         }
-        for relation in std::mem::take(&mut summary.relations) {
-            if self.relation_holds(lp, back, &relation)? {
-                summary.relations.push(relation);
-            } else {
-                failed.relations = true;
-            }
-        }
         for limit in std::mem::take(&mut summary.limits) {
             if self.limit_holds(lp, back, &limit)? {
                 summary.limits.push(limit);

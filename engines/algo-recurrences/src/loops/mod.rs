@@ -6,6 +6,5 @@ mod induction;
 mod iteration_bounds;
 mod multidimensional;
 mod recurrences;
-pub(crate) mod relations;
 mod solve;
 mod summary;

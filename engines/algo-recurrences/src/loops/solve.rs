@@ -195,7 +195,6 @@ impl Executor<'_> {
                 if exact {
                     self.prover.coarse = false;
                     self.guess_limits(lp, &pass.explored.back, &guess, summary)?;
-                    self.guess_relations(lp, &pass.explored.back, guess.base, failed, summary)?;
                 }
                 return Ok(Ok(Some(pass)));
             }
@@ -253,9 +252,6 @@ impl Executor<'_> {
                 }
             };
             state.memory.insert(*cells, array);
-        }
-        for relation in &summary.relations {
-            self.relate(&mut state, relation)?;
         }
         self.assume_limits(lp, summary, &mut state)?;
         Ok((state, unsolved))

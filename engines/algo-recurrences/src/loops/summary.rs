@@ -7,7 +7,7 @@ use cfa::ids::{NodeId, VarId};
 use rustc_hash::FxHashSet;
 
 use crate::executor::{Explored, LoopBody};
-use crate::state::{Cells, Relation, State};
+use crate::state::{Cells, State};
 use crate::term::arrays::Write;
 use crate::term::polynomial::{Atom, Poly};
 use crate::term::store::{ArrayId, AtomKind, CondId, TermStore};
@@ -40,8 +40,6 @@ pub(crate) enum ArrayForm {
 pub(crate) struct Summary {
     pub(crate) vars: BTreeMap<VarId, Poly>,
     pub(crate) cells: BTreeMap<Cells, ArrayForm>,
-    /// Invariants of arrays without a closed form.
-    pub(crate) relations: Vec<Relation<Cells>>,
     /// Increasing functions of `t` that are at most 0 at the start of every iteration.
     pub(crate) limits: Vec<Poly>,
 }
@@ -70,14 +68,12 @@ pub(crate) struct Failed {
     pub(crate) vars: BTreeSet<VarId>,
     pub(crate) cells: BTreeSet<Cells>,
     pub(crate) elements: BTreeSet<(Cells, usize)>,
-    pub(crate) relations: bool,
     pub(crate) limits: Vec<Poly>,
 }
 
 impl Failed {
     pub(crate) fn count(&self) -> usize {
-        let forms = self.vars.len() + self.cells.len() + self.elements.len();
-        forms + usize::from(self.relations) + self.limits.len()
+        self.vars.len() + self.cells.len() + self.elements.len() + self.limits.len()
     }
 
     pub(crate) fn add(&mut self, other: Failed) {

@@ -13,7 +13,6 @@ use rustc_hash::FxHashMap;
 use smt::{Sort, TermId, Terms};
 
 use crate::error::Result;
-use crate::state::POSITIONS;
 use crate::term::polynomial::{Atom, Poly};
 use crate::term::store::{ArrayId, AtomKind, CondId, CondKind, Name, TermStore};
 use crate::term::substitution::Substitution;
@@ -225,9 +224,7 @@ impl Query<'_> {
                     self.axioms.push(self.smt.implies(holds, instance));
                 }
                 let mut values = matches(self.terms, body, bound, &ground)?;
-                if upper.as_constant() != Some(POSITIONS) {
-                    values.push(upper.offset(-1)?);
-                }
+                values.push(upper.offset(-1)?);
                 for at in values {
                     if done.len() < limit && done.insert((cond, at.clone())) {
                         let inside = self.terms.in_range(&at, &upper)?;

@@ -17,7 +17,7 @@ use crate::error::Result;
 use crate::prover::encoding::Encoder;
 use crate::term::store::{CondId, CondKind, TermStore};
 
-/// The default timeout of a query.
+/// The timeout of a query.
 const QUERY: Duration = Duration::from_millis(300);
 
 /// A caching entailment checker.
@@ -30,8 +30,6 @@ pub(crate) struct Prover<'a> {
     /// Whether to use the cheaper, weaker encoding; set while guessing.
     pub(crate) coarse: bool,
     cx: &'a Cx,
-    /// The timeout of a query.
-    pub(crate) limit: Duration,
 }
 
 impl<'a> Prover<'a> {
@@ -48,7 +46,6 @@ impl<'a> Prover<'a> {
             queries: 0,
             coarse: false,
             cx,
-            limit: QUERY,
         }
     }
 
@@ -118,7 +115,7 @@ impl<'a> Prover<'a> {
             self.solver.assert(&self.encoder.smt, formula);
         }
         let interrupt = Limits { interrupt: Some(self.cx.cancel_token().flag()), ..Limits::none() };
-        let limits = interrupt.at_most(self.limit);
+        let limits = interrupt.at_most(QUERY);
         let answer = self.solver.check(&mut self.encoder.smt, &[], &limits).is_unsat();
         self.solver.pop();
 

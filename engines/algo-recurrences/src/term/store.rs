@@ -323,11 +323,6 @@ impl TermStore {
         self.atom(AtomKind::Hole(self.holes))
     }
 
-    /// The reserved variable that array relations quantify over.
-    pub(crate) fn position(&mut self) -> Atom {
-        self.atom(AtomKind::Hole(0))
-    }
-
     /// Binds `variable` in `value` and `guard`. Returns the binder's number and both bodies.
     pub(crate) fn close(
         &mut self,

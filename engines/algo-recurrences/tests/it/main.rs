@@ -5,7 +5,6 @@ mod mixed;
 mod multidimensional;
 mod proofs;
 mod random;
-mod scattered;
 
 use std::sync::Arc;
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Multidimensional arrays, nested or manually flattened, with unsafe mutants.
 
-use crate::proofs::{CELLS, HEAD, TABLE, VISIT, right_and_wrong};
+use crate::proofs::{HEAD, right_and_wrong};
 use crate::proved;
 
 #[test]
@@ -44,19 +44,6 @@ fn matrices_may_be_transposed() {
         for (int i = 0; i < 60; i++) for (int j = 0; j < 60; j++) check(t[i][j] == s[j][i]);";
     right_and_wrong(body, "== s[j][i]", "== s[i][j]");
     right_and_wrong(body, "t[j][i]", "t[j][59 - i]");
-}
-
-#[test]
-fn cells_of_tables_that_satisfy_conditions_are_counted() {
-    let body = |test: &str, bound: &str| {
-        format!(
-            "{TABLE} {VISIT} t[r][k] = ({test}) ? 1 : t[r][k]; {CELLS} check(s >= 0 && s <= {bound});"
-        )
-    };
-    right_and_wrong(&body("r > k", "n * (n - 1) / 2"), "n - 1)", "n - 2)");
-    right_and_wrong(&body("r + k == n - 1", "n"), "<= n)", "<= n - 1)");
-    right_and_wrong(&body("r == k || r + k == n - 1", "2 * n"), "<= 2 * n", "<= 2 * n - 2");
-    right_and_wrong(&body("r == 0 || k == n - 1", "2 * n - 1"), "2 * n - 1", "2 * n - 2");
 }
 
 #[test]

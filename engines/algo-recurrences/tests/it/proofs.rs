@@ -185,61 +185,11 @@ fn mod_sets_include_callees() {
     assert!(!proved(&text("8")));
 }
 
-/// The prologue of programs with arrays of symbolic length `n`.
-const LENGTH: &str =
-    "long long n = __VERIFIER_nondet_short(); if (n < 1) return 0; short k, r; long long s = 0; int i, j;
-        int *p = malloc(sizeof(int) * n); int *q = malloc(sizeof(int) * n);
-        for (i = 0; i < n; i++) { p[i] = 0; q[i] = 0; }
-        while (1) { k = __VERIFIER_nondet_short(); if (k < 0 || k >= n) return 0;";
-
-/// The matching epilogue.
-const TOTAL: &str =
-    "if (__VERIFIER_nondet_int()) break; } for (i = 0; i < n; i++) s += p[i] + q[i];";
-
-#[test]
-fn writes_at_unknown_positions_bound_sums() {
-    let last = format!(
-        "{LENGTH} p[k] = k; q[k] = (k == n - 1) ? k : -k; {TOTAL} check(s == 0 || s + 2 == 2 * n);"
-    );
-    right_and_wrong(&last, "k == n - 1", "k >= n - 2");
-    right_and_wrong(&last, "s == 0 || ", "");
-    let even = format!(
-        "{LENGTH} p[k] = 1; q[k] = (k % 2 == 0) ? q[k] : -1; {TOTAL} check(2 * s <= n + 1 && s >= 0);"
-    );
-    right_and_wrong(&even, "n + 1", "n");
-    right_and_wrong(&even, "k % 2 == 0", "k % 2 != 2");
-    let rest =
-        format!("{LENGTH} if (k % 3 != 1) p[k] = 2; {TOTAL} check(3 * s <= 4 * n + 4 && s >= 0);");
-    right_and_wrong(&rest, "4 * n + 4", "4 * n");
-    let below = format!("{LENGTH} if (2 * k < n) p[k] = 3; {TOTAL} check(s >= 0 && s <= 3 * n);");
-    right_and_wrong(&below, "s <= 3 * n", "s < 3 * n");
-}
-
-#[test]
-fn elements_that_depend_on_how_often_they_were_written_have_no_relation() {
-    let body =
-        format!("{LENGTH} p[k] = p[k] + 1; q[n - 1 - k] = 0; {TOTAL} check(s <= 100000000);");
-    assert!(!proved(&format!("{HEAD} int main(void) {{ {body} return 0; }}")));
-    // The sum is 0 unless an element wraps around.
-    let body = format!(
-        "{LENGTH} p[k] = p[k] + k; q[n - 1 - k] = q[n - 1 - k] - k; {TOTAL} check(s == 0);"
-    );
-    assert!(!proved(&format!("{HEAD} int main(void) {{ {body} return 0; }}")));
-}
-
 /// The prologue of programs with a matrix of `n` rows.
-pub(crate) const TABLE: &str =
-    "long long n = __VERIFIER_nondet_short(); if (n < 2) return 0; short k, r; long long s = 0; int i, j;
+const TABLE: &str =
+    "long long n = __VERIFIER_nondet_short(); if (n < 2) return 0; long long s = 0; int i, j;
         int **t = malloc(sizeof(int *) * n); for (i = 0; i < n; i++) t[i] = malloc(sizeof(int) * n);
         for (i = 0; i < n; i++) for (j = 0; j < n; j++) t[i][j] = 0;";
-
-/// The head of a loop that writes to it.
-pub(crate) const VISIT: &str =
-    "while (1) { r = __VERIFIER_nondet_short(); k = __VERIFIER_nondet_short();
-        if (r < 0 || r >= n || k < 0 || k >= n) return 0;";
-
-/// The matching epilogue.
-pub(crate) const CELLS: &str = "if (__VERIFIER_nondet_int()) break; } for (i = 0; i < n; i++) for (j = 0; j < n; j++) s += t[i][j];";
 
 #[test]
 fn rows_allocated_in_a_loop() {
@@ -292,21 +242,6 @@ fn offsets_do_not_separate_rows() {
     assert!(proved(&text("40", "9")));
     assert!(!proved(&text("40", "10")));
     assert!(!proved(&text("40", "-1")));
-}
-
-#[test]
-fn opposite_updates_cancel() {
-    let rows = format!(
-        "{TABLE} {VISIT} t[r][k] = (r == k) ? -1 : t[r][k];
-        t[n - 1 - r][k] = (r == k) ? 1 : t[n - 1 - r][k]; {CELLS} check(s == 0 || s == 1);"
-    );
-    right_and_wrong(&rows, "s == 0 || s == 1", "s == 0");
-    right_and_wrong(&rows, "(r == k) ? 1", "(r == k) ? 2");
-    let edge = format!(
-        "{TABLE} {VISIT} t[r][k] = (k == 0) ? 1 : t[r][k];
-        t[r][n - 1 - k] = (k == 0) ? -1 : t[r][n - 1 - k]; {CELLS} check(s == 0);"
-    );
-    right_and_wrong(&edge, "t[r][n - 1 - k] = (k == 0)", "t[r][n - 1 - k] = (k == 0 && r > 0)");
 }
 
 #[test]

@@ -200,9 +200,6 @@ impl Terms {
         if self.implies_equal(c, t, e) {
             return e;
         }
-        if let Some(chain) = self.extremum(c, t, e) {
-            return chain;
-        }
         // Merge conditions that lead to the same leaf.
         if let Term::Ite(d, x, y) = *self.get(e) {
             if x == t {

@@ -17,7 +17,6 @@ mod compare;
 mod concat;
 mod display;
 mod eval;
-mod extremum;
 mod float;
 mod identity;
 mod ids;

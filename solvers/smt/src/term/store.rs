@@ -5,7 +5,6 @@ use indexmap::IndexSet;
 use rustc_hash::{FxBuildHasher, FxHashMap};
 use std::sync::Arc;
 
-use super::extremum::Extremum;
 use super::identity::StoreId;
 use super::ids::{Sort, SymId, TermId, Value};
 use super::ite_lifting::{Comparison, LeafOp, Leaves};
@@ -50,7 +49,6 @@ pub struct Terms {
     pub(super) polynomials: FxHashMap<TermId, Arc<Polynomial>>,
     /// The sides of equations before normalisation.
     pub(super) written: FxHashMap<TermId, (TermId, TermId)>,
-    pub(super) extrema: FxHashMap<TermId, Extremum>,
     /// The current recursion depth of constructors; see `ite_lifting`.
     pub(super) depth: u32,
 }
@@ -77,7 +75,6 @@ impl Terms {
             selections: FxHashMap::default(),
             polynomials: FxHashMap::default(),
             written: FxHashMap::default(),
-            extrema: FxHashMap::default(),
             depth: 0,
         };
         let (t, f) = (terms.intern(Term::True), terms.intern(Term::False));
