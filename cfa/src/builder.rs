@@ -181,7 +181,7 @@ impl RawGraph {
             let exit = classes.nodes.find_mut(body.exit.index());
             let first = if self.nodes[start.index()].0 == func { start_class } else { entry };
             let order = reverse_postorder(first, exit, |node| {
-                out.of(node).iter().map(|edge| ends[*edge as usize].1).collect::<Vec<_>>()
+                out.of(node).iter().map(|edge| ends[*edge as usize].1)
             });
             for (rpo, class) in order.into_iter().enumerate() {
                 new_of_class[class] = Some(NodeId::new(nodes.len()));
@@ -280,7 +280,8 @@ impl Adjacency {
         Self::with_items(count, sources.enumerate().map(|(at, src)| (src, at)))
     }
 
-    fn with_items(count: usize, pairs: impl Iterator<Item = (usize, usize)> + Clone) -> Self {
+    /// The lists of `count` nodes, from pairs of a node and an item. Items keep their order.
+    pub fn with_items(count: usize, pairs: impl Iterator<Item = (usize, usize)> + Clone) -> Self {
         let number = |at: usize| u32::try_from(at).expect("fewer than 2^32 edges");
         let mut first = vec![0u32; count + 1];
         for (src, _) in pairs.clone() {
@@ -296,6 +297,12 @@ impl Adjacency {
             next[src] += 1;
         }
         Self { first, items }
+    }
+
+    /// Exchanges the first two items of a node.
+    pub(crate) fn swap_first_two(&mut self, node: usize) {
+        let first = self.first[node] as usize;
+        self.items.swap(first, first + 1);
     }
 
     /// The items of a node.

@@ -12,6 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use petgraph::unionfind::UnionFind;
 use rustc_hash::FxHashMap;
 
+use crate::builder::Adjacency;
 use crate::ids::{EdgeId, LoopId, NodeId};
 use crate::program::Program;
 use crate::scc::components;
@@ -152,55 +153,56 @@ fn body(
 /// The nodes that are reachable from `entry` in reverse post-order; `exit` is appended if it is not
 /// reachable. Where a node of a loop has two successors, the one that stays in the loop gets the
 /// smaller number.
-pub(crate) fn reverse_postorder(
+pub(crate) fn reverse_postorder<I: Iterator<Item = usize>>(
     entry: usize,
     exit: usize,
-    successors: impl Fn(usize) -> Vec<usize>,
+    successors: impl Fn(usize) -> I,
 ) -> Vec<usize> {
     let mut number: FxHashMap<usize, usize> = FxHashMap::default();
     let mut names = vec![entry];
     number.insert(entry, 0);
-    let mut lists: Vec<Vec<usize>> = Vec::new();
-    while lists.len() < names.len() {
-        let list = successors(names[lists.len()]);
-        let list = list.into_iter().map(|to| {
-            *number.entry(to).or_insert_with(|| {
+    let (mut arcs, mut count) = (Vec::new(), 0);
+    while count < names.len() {
+        for to in successors(names[count]) {
+            let to = *number.entry(to).or_insert_with(|| {
                 names.push(to);
                 names.len() - 1
-            })
-        });
-        let list = list.collect();
-        lists.push(list);
+            });
+            arcs.push((count, to));
+        }
+        count += 1;
     }
+    let mut leaving = Adjacency::with_items(count, arcs.iter().copied());
+    let entering = Adjacency::with_items(count, arcs.iter().map(|&(from, to)| (to, from)));
     // The first search finds the loops in its own order, the second one knows which successors
     // leave them.
-    let first = postorder(&lists);
-    let innermost = innermost_heads(&lists, &first);
-    for (node, list) in lists.iter_mut().enumerate() {
-        if list.len() == 2 && leaves(&innermost, node, list[0]) <= leaves(&innermost, node, list[1])
+    let innermost = innermost_heads(&entering, &postorder(&leaving, count));
+    for node in 0..count {
+        if let [first, second] = *leaving.of(node)
+            && leaves(&innermost, node, first as usize) <= leaves(&innermost, node, second as usize)
         {
-            list.swap(0, 1);
+            leaving.swap_first_two(node);
         }
     }
     let mut order: Vec<usize> =
-        postorder(&lists).into_iter().rev().map(|node| names[node]).collect();
+        postorder(&leaving, count).into_iter().rev().map(|node| names[node]).collect();
     if !number.contains_key(&exit) {
         order.push(exit);
     }
     order
 }
 
-/// Post-order of a depth-first search from node 0.
-fn postorder(lists: &[Vec<usize>]) -> Vec<usize> {
-    let mut seen = vec![false; lists.len()];
-    let mut order = Vec::with_capacity(lists.len());
+/// Post-order of a depth-first search from the first of `count` nodes.
+fn postorder(leaving: &Adjacency, count: usize) -> Vec<usize> {
+    let mut seen = vec![false; count];
+    let mut order = Vec::with_capacity(count);
     let mut work = vec![(0usize, 0usize)];
     seen[0] = true;
     while let Some((node, at)) = work.pop() {
-        if let Some(to) = lists[node].get(at) {
+        if let Some(&to) = leaving.of(node).get(at) {
             work.push((node, at + 1));
-            if !std::mem::replace(&mut seen[*to], true) {
-                work.push((*to, 0));
+            if !std::mem::replace(&mut seen[to as usize], true) {
+                work.push((to as usize, 0));
             }
         } else {
             order.push(node);
@@ -217,17 +219,11 @@ struct Heads {
 }
 
 /// Loop nesting by union-find (Havlak, 1997), without splitting irreducible loops.
-fn innermost_heads(lists: &[Vec<usize>], postorder: &[usize]) -> Heads {
-    let count = lists.len();
+fn innermost_heads(entering: &Adjacency, postorder: &[usize]) -> Heads {
+    let count = postorder.len();
     let mut rank = vec![0; count];
     for (at, node) in postorder.iter().rev().enumerate() {
         rank[*node] = at;
-    }
-    let mut entering: Vec<Vec<usize>> = vec![Vec::new(); count];
-    for (node, list) in lists.iter().enumerate() {
-        for to in list {
-            entering[*to].push(node);
-        }
     }
     // Everything below is in ranks.
     let by_rank: Vec<usize> = postorder.iter().rev().copied().collect();
@@ -238,10 +234,10 @@ fn innermost_heads(lists: &[Vec<usize>], postorder: &[usize]) -> Heads {
     let mut is_head = vec![false; count];
     for head in (0..count).rev() {
         let mut todo = Vec::new();
-        for from in &entering[by_rank[head]] {
-            if rank[*from] >= head {
+        for from in entering.of(by_rank[head]) {
+            if rank[*from as usize] >= head {
                 is_head[head] = true;
-                let root = outermost[collapsed.find_mut(rank[*from])];
+                let root = outermost[collapsed.find_mut(rank[*from as usize])];
                 if root != head {
                     todo.push(root);
                 }
@@ -253,8 +249,8 @@ fn innermost_heads(lists: &[Vec<usize>], postorder: &[usize]) -> Heads {
             }
             outermost[collapsed.find_mut(head)] = head;
             header[node] = head;
-            for from in &entering[by_rank[node]] {
-                let root = outermost[collapsed.find_mut(rank[*from])];
+            for from in entering.of(by_rank[node]) {
+                let root = outermost[collapsed.find_mut(rank[*from as usize])];
                 // Smaller ranks enter an irreducible loop from the side.
                 if root > head {
                     todo.push(root);

@@ -6,10 +6,11 @@
 
 use cfa::{ExprId, FuncId, HavocOrigin, Module, ObjectId, Op};
 use cfa_analysis::memory::{self, Environment, Escape};
+use itertools::Itertools;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::builder::Builder;
-use crate::{addresses, copies};
+use crate::copies;
 
 /// How functions may get to code outside the program.
 #[derive(Default)]
@@ -32,7 +33,6 @@ pub struct OpaqueCall {
 pub(crate) fn keep(module: &mut Module, callbacks: &Callbacks, mut environment: Environment) {
     let pointers = callbacks.calls.iter().flat_map(|call| &call.pointers);
     environment.escaping.extend(pointers.map(|&pointer| Escape { pointer, writable: false }));
-    environment.externals_in_memory = true;
     loop {
         let found = uncalled(module, callbacks, &environment);
         if found.is_empty() {
@@ -74,16 +74,22 @@ fn uncalled(
     if candidates.is_empty() {
         return found;
     }
-    // The analysis needs the results of later passes.
-    let mut prepared = module.clone();
-    addresses::place(&mut prepared);
-    copies::expand_units(&mut prepared);
-    let Some(partition) = memory::partition(&prepared, environment) else { return found };
+    let (mut edges, mut pointers) = (Vec::new(), Vec::new());
     for call in callbacks.calls.iter().filter(|call| reachable.binary_search(&call.edge).is_ok()) {
-        let classes = call.pointers.iter().flat_map(|pointer| &partition.reach[pointer].targets);
-        for object in classes.flat_map(|targets| &targets.declared) {
-            if let Some(func) = candidates.remove(object) {
-                found.push((call.edge, func));
+        edges.extend(std::iter::repeat_n(call.edge, call.pointers.len()));
+        pointers.extend(&call.pointers);
+    }
+    if pointers.is_empty() {
+        return found;
+    }
+    let mut expanded = module.clone();
+    copies::expand_units(&mut expanded);
+    let objects = Vec::from_iter(candidates.keys().copied().sorted());
+    let reached = memory::reachable_objects(&expanded, environment, &pointers, &objects);
+    for (edge, objects) in edges.into_iter().zip(reached) {
+        for object in objects {
+            if let Some(func) = candidates.remove(&object) {
+                found.push((edge, func));
             }
         }
     }

@@ -2,7 +2,7 @@
 //! Rewriting of expressions into ones that read havocked variables. Proofs cover all their values;
 //! counterexamples may not depend on them.
 
-use cfa::{ExprId, FuncId, HavocOrigin, IntTy, Module, Op, Scope, VarId};
+use cfa::{ExprId, Exprs, FuncId, HavocOrigin, IntTy, Module, Op, Scope, VarId};
 use fixedbitset::FixedBitSet;
 use rustc_hash::FxHashMap;
 
@@ -29,17 +29,27 @@ impl Rewrite<'_> {
     }
 }
 
-/// Rewrites the operations of `edges`, and inserts the required havocs before them.
+/// Rewrites the operations of `edges`, and inserts the required havocs before them. `rewrite` must
+/// change only expressions that contain one for which `is_affected` holds; it need not see others.
 pub(crate) fn rewrite_with_havocs(
     module: &mut Module,
     edges: &[usize],
+    is_affected: impl Fn(&Exprs, ExprId) -> bool,
     mut rewrite: impl FnMut(&mut Rewrite<'_>, &mut Op),
 ) {
+    let mut affected = FixedBitSet::with_capacity(module.exprs.len());
+    for id in module.exprs.ids() {
+        let inherits = module.exprs.operands(id).any(|operand| affected.contains(operand.index()));
+        affected.set(id.index(), inherits || is_affected(&module.exprs, id));
+    }
     let leaving = module.graph.leaving();
     let mut done = FixedBitSet::new();
     for &at in edges {
         let cfa::Edge { src, span, .. } = module.graph.edges[at];
-        if done.contains(src.index()) {
+        let is_affected = |operand: &ExprId| affected.contains(operand.index());
+        if done.contains(src.index())
+            || !module.graph.edges[at].op.operands().iter().any(is_affected)
+        {
             continue;
         }
         let func = module.graph.func(src);

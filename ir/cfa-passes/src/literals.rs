@@ -33,11 +33,34 @@ impl Literal {
         start < first.len() && first[start..].iter().zip(second).all(|(a, b)| a == b)
     }
 
+    /// Its contents, if they have a null character at the end and nowhere else.
+    fn as_string(&self) -> Option<&[u8]> {
+        let bytes = self.bytes.as_deref()?;
+        let (last, others) = bytes.split_last()?;
+        (*last == 0 && !others.contains(&0)).then_some(bytes)
+    }
+}
+
+/// A literal that a pointer may point into.
+struct Target<'l> {
+    object: ObjectId,
+    literal: &'l Literal,
+    /// The result of [`Literal::as_string`].
+    string: Option<&'l [u8]>,
+}
+
+impl Target<'_> {
     /// Whether it may overlap `other` at any distance. Linkers merge a string into the end of another.
     fn may_overlap_anywhere(&self, other: &Self) -> bool {
-        let (Some(own), Some(others)) = (&self.bytes, &other.bytes) else { return true };
+        if let (Some(own), Some(others)) = (self.string, other.string) {
+            // The null character of the one that ends first must be that of the other.
+            return own.iter().rev().zip(others.iter().rev()).all(|(a, b)| a == b);
+        }
+        let (Some(own), Some(others)) = (&self.literal.bytes, &other.literal.bytes) else {
+            return true;
+        };
         let mut distances = 1 - others.len() as i128..own.len() as i128;
-        distances.any(|distance| self.may_overlap(other, distance))
+        distances.any(|distance| self.literal.may_overlap(other.literal, distance))
     }
 }
 
@@ -67,11 +90,16 @@ pub(crate) fn over_approximate(
     if overlaps.is_empty() {
         return;
     }
-    rewrite_with_havocs(module, &edges, |rewrite, op| {
-        for expr in op.operands_mut() {
-            *expr = rewrite.with_overlaps(&overlaps, *expr);
-        }
-    });
+    rewrite_with_havocs(
+        module,
+        &edges,
+        |_, id| overlaps.contains_key(&id),
+        |rewrite, op| {
+            for expr in op.operands_mut() {
+                *expr = rewrite.with_overlaps(&overlaps, *expr);
+            }
+        },
+    );
 }
 
 /// For each comparison, the literals of each operand that may overlap one of the other operand.
@@ -85,20 +113,23 @@ fn overlapping(
 ) -> [Vec<ObjectId>; 2] {
     let targets = |pointer: &Pointer| {
         let declared = pointer.objects().filter_map(|object| provenance.objects[object].declared);
-        Vec::from_iter(declared.filter(|object| literals.contains_key(object)))
+        Vec::from_iter(declared.filter_map(|object| {
+            let literal = literals.get(&object)?;
+            Some(Target { object, literal, string: literal.as_string() })
+        }))
     };
     let signed = cfa::IntTy { signed: true, ..module.machine.size_type() };
-    let may_coincide = |one: &ObjectId, other: &ObjectId| match (left.offset, right.offset) {
-        _ if one == other => false,
+    let may_coincide = |one: &Target<'_>, other: &Target<'_>| match (left.offset, right.offset) {
+        _ if one.object == other.object => false,
         (Offset::Constant(a), Offset::Constant(b)) => {
-            literals[one].may_overlap(&literals[other], signed.wrap(a - b))
+            one.literal.may_overlap(other.literal, signed.wrap(a - b))
         }
-        _ => literals[one].may_overlap_anywhere(&literals[other]),
+        _ => one.may_overlap_anywhere(other),
     };
     let (mut ones, mut others) = (targets(left), targets(right));
     ones.retain(|one| others.iter().any(|other| may_coincide(one, other)));
     others.retain(|other| ones.iter().any(|one| may_coincide(one, other)));
-    [ones, others]
+    [ones, others].map(|targets| targets.iter().map(|target| target.object).collect())
 }
 
 impl Rewrite<'_> {

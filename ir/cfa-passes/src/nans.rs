@@ -7,7 +7,7 @@
 //! into one of them becomes an arbitrary quiet NaN; operations never yield signalling NaNs.
 
 use cfa::ir::{BinOp, CmpOp, ExprKind, FloatTy, HavocOrigin, IntTy, Op, Region};
-use cfa::{ExprId, Module};
+use cfa::{ExprId, Exprs, Module};
 use fixedbitset::FixedBitSet;
 
 use crate::havoc::{Rewrite, rewrite_with_havocs};
@@ -62,7 +62,8 @@ pub(crate) fn havoc_observed_nans(module: &mut Module, regions: &[Region]) {
             break;
         }
     }
-    rewrite_with_havocs(module, &live, |rewrite, op| {
+    let is_float = |exprs: &Exprs, id| exprs.get(id).kind.is_float();
+    rewrite_with_havocs(module, &live, is_float, |rewrite, op| {
         let uses = uses(rewrite.module, &observed, op);
         for (expr, used) in op.operands_mut().into_iter().zip(uses) {
             *expr = with_nondet_nans(rewrite, *expr, used);

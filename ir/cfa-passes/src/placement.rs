@@ -5,6 +5,7 @@
 use cfa::objects::Query;
 use cfa::{BinOp, ExprId, ExprKind, HavocOrigin, IntTy, Module, ObjectOp, Op, UnOp};
 use cfa_analysis::memory::{Dependence, Dependences, Observation};
+use rustc_hash::FxHashSet;
 
 use crate::havoc::{Rewrite, rewrite_with_havocs};
 
@@ -17,14 +18,20 @@ pub(crate) fn over_approximate(
     if dependences.exprs.is_empty() {
         return;
     }
-    rewrite_with_havocs(module, edges, |rewrite, op| {
-        for expr in op.operands_mut() {
-            *expr = rewrite.abstracted(dependences, *expr);
-        }
-        for (&(original, _), &image) in &rewrite.rewritten {
-            dependences.extend_to(original, image);
-        }
-    });
+    let dependent = FxHashSet::from_iter(dependences.exprs.keys().copied());
+    rewrite_with_havocs(
+        module,
+        edges,
+        |_, id| dependent.contains(&id),
+        |rewrite, op| {
+            for expr in op.operands_mut() {
+                *expr = rewrite.abstracted(dependences, *expr);
+            }
+            for (&(original, _), &image) in &rewrite.rewritten {
+                dependences.extend_to(original, image);
+            }
+        },
+    );
 }
 
 impl Rewrite<'_> {

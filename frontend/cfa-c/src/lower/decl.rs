@@ -4,9 +4,9 @@
 use c_sema::declarations::Declarations;
 use c_sema::initialisers::{completed_by, flexible_room};
 use c_sema::qualification::Qualifications;
-use cfa::ids::ExprId;
+use cfa::builder::Adjacency;
+use cfa::ids::{ExprId, NodeId};
 use cfa::ir::{HavocOrigin, Op, Scope as VarScope};
-use rustc_hash::FxHashMap;
 
 use crate::ast::{Decl, Expr, ExprRef, Range, Storage, TypeName};
 use crate::types::Type;
@@ -138,13 +138,20 @@ impl<'a> Lower<'a> {
         let mut ops = Vec::new();
         let edges: Vec<_> = self.graph.edges.drain(mark..).collect();
         // Unevaluated operands, such as that of `sizeof`, leave edges that are not connected.
-        let mut successors: FxHashMap<_, Vec<_>> = FxHashMap::default();
-        edges.iter().for_each(|edge| successors.entry(edge.src).or_default().push(edge.dst));
-        let mut worklist = vec![start];
+        let first = edges.iter().map(|edge| edge.src.min(edge.dst)).fold(start, NodeId::min);
+        let index = |node: NodeId| node.index() - first.index();
+        let count = self.graph.len() - first.index();
+        let successors = Adjacency::with_items(
+            count,
+            edges.iter().map(|edge| (index(edge.src), index(edge.dst))),
+        );
+        let (mut is_reached, mut worklist) = (vec![false; count], vec![index(start)]);
         while let Some(node) = worklist.pop() {
-            worklist.extend(successors.remove(&node).unwrap_or_default());
+            if !std::mem::replace(&mut is_reached[node], true) {
+                worklist.extend(successors.of(node).iter().map(|&next| next as usize));
+            }
         }
-        for edge in edges.into_iter().filter(|edge| !successors.contains_key(&edge.src)) {
+        for edge in edges.into_iter().filter(|edge| is_reached[index(edge.src)]) {
             match edge.op {
                 Op::Skip => {}
                 Op::Assign { value, .. } | Op::Store { value, .. } if !self.is_static(value) => {

@@ -6,6 +6,7 @@
 //! origin: a fixed object, a parameter, or an edge executed once per activation. A pair of
 //! parameters is checked at all call sites.
 
+use cfa::builder::Adjacency;
 use cfa::ids::{ExprId, FuncId, NodeId, ObjectId, VarId};
 use cfa::ir::{BinOp, Edge, ExprKind, Function, HavocOrigin, Op, Scope};
 use cfa::{PointerExpr, components};
@@ -35,23 +36,26 @@ enum Base {
     Other,
 }
 
-pub(super) struct Bases {
+pub(super) struct Bases<'m> {
     groups: UnionFind<usize>,
     origins: FxHashMap<usize, Origin>,
     /// The groups with an origin other than a fresh allocation.
     old: FxHashSet<usize>,
     /// The function and the position of each parameter.
     params: FxHashMap<VarId, (FuncId, usize)>,
+    /// The arguments of each call of each function.
+    calls: Vec<Vec<&'m [ExprId]>>,
 }
 
-impl Bases {
-    pub(super) fn new(input: &Input<'_>, found: &mut PointsTo<'_>) -> Self {
+impl<'m> Bases<'m> {
+    pub(super) fn new(input: &Input<'m>, found: &mut PointsTo<'_>) -> Self {
         let edges = &input.edges;
         let mut bases = Bases {
             groups: UnionFind::new(input.module.vars.len()),
             origins: FxHashMap::default(),
             old: FxHashSet::default(),
             params: FxHashMap::default(),
+            calls: vec![Vec::new(); input.module.funcs.len()],
         };
         for (func, function) in input.module.funcs.iter().enumerate() {
             for (at, var) in function.params.iter().enumerate() {
@@ -61,6 +65,11 @@ impl Bases {
         let repeated = repeated(edges, None);
         let mut origins: Vec<(VarId, Origin, Option<usize>)> =
             bases.params.keys().map(|var| (*var, Origin::Parameter(*var), None)).collect();
+        for &(_, edge) in edges {
+            if let Op::Call { callee, args, .. } = &edge.op {
+                bases.calls[callee.index()].push(args);
+            }
+        }
         for (at, edge) in edges {
             let of_edge = if repeated.contains(at) { Origin::Several } else { Origin::Edge(*at) };
             match &edge.op {
@@ -135,12 +144,8 @@ impl Bases {
                         return false;
                     }
                     if assumed.insert((a, b)) {
-                        todo.extend(input.edges.iter().filter_map(|(_, edge)| match &edge.op {
-                            Op::Call { callee, args, .. } if callee == func => {
-                                Some((args[*first], args[*second]))
-                            }
-                            _ => None,
-                        }));
+                        let calls = self.calls[func.index()].iter();
+                        todo.extend(calls.map(|args| (args[*first], args[*second])));
                     }
                 }
                 _ => return false,
@@ -236,11 +241,9 @@ pub(super) fn repeated(edges: &[(usize, &Edge)], calls: Option<&[Function]>) -> 
         arcs.push((body.exit, if let [call] = calls_of_it[..] { call.dst } else { body.entry }));
     }
     let count = arcs.iter().map(|(from, to)| from.index().max(to.index()) + 1).max().unwrap_or(0);
-    let mut successors: Vec<Vec<usize>> = vec![Vec::new(); count];
-    for (from, to) in arcs {
-        successors[from.index()].push(to.index());
-    }
-    let component = components(count, |node, at| successors[node].get(at).copied());
+    let successors =
+        Adjacency::with_items(count, arcs.iter().map(|(from, to)| (from.index(), to.index())));
+    let component = components(count, |node, at| Some(*successors.of(node).get(at)? as usize));
     let on_cycle = |edge: &Edge| component[edge.src.index()] == component[edge.dst.index()];
     edges.iter().filter(|(_, edge)| on_cycle(edge)).map(|(at, _)| *at).collect()
 }

@@ -96,14 +96,14 @@ pub(super) struct Classes {
     inspected: Vec<usize>,
     /// Pending flows into fields: class, offset and value.
     deferred: Vec<(usize, i64, Value)>,
-    /// Whether anything has grown since this was reset.
-    pub(super) changed: bool,
+    /// The classes that have grown or were unified since this was emptied.
+    pub(super) changed: Vec<usize>,
 }
 
 impl Classes {
     pub(super) fn new(classes: Vec<Class>) -> Self {
         let sets = UnionFind::new(classes.len());
-        Self { sets, classes, inspected: Vec::new(), deferred: Vec::new(), changed: true }
+        Self { sets, classes, inspected: Vec::new(), deferred: Vec::new(), changed: Vec::new() }
     }
 
     /// The representative of a class.
@@ -123,7 +123,9 @@ impl Classes {
     /// Sets a flag of a class.
     pub(super) fn set(&mut self, class: usize, flag: impl FnOnce(&mut Class) -> &mut bool) {
         let class = self.find(class);
-        self.changed |= !std::mem::replace(flag(&mut self.classes[class]), true);
+        if !std::mem::replace(flag(&mut self.classes[class]), true) {
+            self.changed.push(class);
+        }
     }
 
     /// Records that the program inspects the bits of the addresses of a class.
@@ -146,6 +148,7 @@ impl Classes {
         let (at, input) = match (a.class, b.class) {
             (Some(_), None) => (a.at, a.input),
             (None, Some(_)) => (b.at, b.input),
+            _ if a.at == b.at => (a.at, a.input || b.input),
             _ => {
                 (a.at.into_iter().chain(b.at).reduce(|a, b| bounded(a.join(b))), a.input || b.input)
             }
@@ -170,7 +173,7 @@ impl Classes {
         if !self.sets.union(a, b) {
             return Some(a);
         }
-        self.changed = true;
+        self.changed.extend([a, b]);
         let root = self.find(a);
         let other = std::mem::take(&mut self.classes[if root == a { b } else { a }]);
         let class = &mut self.classes[root];
@@ -207,7 +210,7 @@ impl Classes {
 
     fn set_stride(&mut self, class: usize, stride: u64) {
         if self.classes[class].stride != stride {
-            self.changed = true;
+            self.changed.push(class);
             self.classes[class].stride = stride;
             for field in std::mem::take(&mut self.classes[class].fields).into_values() {
                 self.insert(class, field);
@@ -237,7 +240,9 @@ impl Classes {
             overlapped.extend(fields.remove(&start));
         }
         let shape = |field: &Field| (field.start, field.end, field.uniform, field.loaded);
-        self.changed |= !matches!(&overlapped[..], [only] if shape(only) == shape(&field));
+        if !matches!(&overlapped[..], [only] if shape(only) == shape(&field)) {
+            self.changed.push(class);
+        }
         let start = field.start;
         if let Some(kept) = overlapped.pop() {
             let own = std::mem::replace(&mut field.content, kept.content);
@@ -264,7 +269,9 @@ impl Classes {
     pub(super) fn load(&mut self, class: usize, offset: i64) -> Value {
         let field = self.field_mut(class, offset);
         let (was_loaded, content) = (std::mem::replace(&mut field.loaded, true), field.content);
-        self.changed |= !was_loaded;
+        if !was_loaded {
+            self.changed.push(self.find(class));
+        }
         content
     }
 
@@ -283,8 +290,9 @@ impl Classes {
         };
         // Repeated shifts must not create fields without end.
         let may_shift = to != from && (size.is_none() || self.find(target) == self.find(source));
-        let Class { stride, fields, .. } = self.get(source).clone();
-        for field in fields.into_values().filter(|field| field.content != Value::default()) {
+        let Class { stride, ref fields, .. } = *self.get(source);
+        let filled = fields.values().filter(|field| field.content != Value::default());
+        for field in Vec::from_iter(filled.cloned()) {
             let mut distance = Congruence::new(stride.into(), field.start.into()) + -from;
             let mut length = i128::from(field.end - field.start);
             if distance.modulus() == 0 {
@@ -306,7 +314,7 @@ impl Classes {
             let old = self.field(class, offset).content;
             let new = self.join(old, value);
             if new != old {
-                self.changed = true;
+                self.changed.push(self.find(class));
                 // The join may have merged the field with another.
                 let field = self.field_mut(class, offset);
                 if field.content == old {

@@ -15,14 +15,15 @@ mod punning;
 mod reach;
 mod regions;
 mod taint;
+mod worklist;
 
 use cfa::{ExprId, Module, ObjectId};
 
 pub use placement::{Assumption, Dependence, Dependences, Observation};
 pub use provenance::{AbstractObject, Offset, Pointer, Provenance, Source, Tag};
-pub use reach::{Reach, Targets};
-pub use regions::{Partition, UnknownAccess, partition};
-pub use taint::{Carrier, taint};
+pub use reach::{Reach, Targets, reachable_objects};
+pub use regions::{Partition, UnknownAccess, partition, regions};
+pub use taint::{Carrier, Tainted, taint};
 
 /// What the analysis must know beyond the module.
 #[derive(Default)]
@@ -57,4 +58,17 @@ struct Input<'m> {
     /// The indices of the edges that execute before the entry function.
     startup: rustc_hash::FxHashSet<usize>,
     pointer_bits: u32,
+}
+
+impl<'m> Input<'m> {
+    fn new(module: &'m Module, environment: &'m Environment) -> Self {
+        let edges = module.reachable_edges().into_iter().map(|at| (at, &module.graph.edges[at]));
+        Self {
+            module,
+            environment,
+            edges: edges.collect(),
+            startup: module.startup_edges().into_iter().collect(),
+            pointer_bits: module.machine.pointer_bits,
+        }
+    }
 }

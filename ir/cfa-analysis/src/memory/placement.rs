@@ -127,7 +127,7 @@ impl Dependences {
 pub(super) fn dependences(
     input: &Input<'_>,
     found: &mut PointsTo<'_>,
-    bases: &Bases,
+    bases: &Bases<'_>,
 ) -> Dependences {
     let exact_comparison = punning::exact_comparison(input, found);
     let mut finder = DependenceFinder {
@@ -213,7 +213,7 @@ struct DependenceFinder<'s, 'i, 'p> {
     exact_comparison: Option<FuncId>,
     /// The operands of the current operator that may be numbers or bytes of addresses.
     punned_operands: Vec<ExprId>,
-    bases: &'s Bases,
+    bases: &'s Bases<'s>,
     /// The location of the current edge.
     span: Span,
     /// Whether the current edge checks an alignment, for which the reference placement is a witness.

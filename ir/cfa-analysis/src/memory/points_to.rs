@@ -17,6 +17,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::Input;
 use super::classes::{Class, Classes, Value, bounded};
+use super::worklist::Worklist;
 
 /// The iteration limit, after which the analysis gives up. A few iterations usually suffice.
 const MAX_ITERATIONS: usize = 1000;
@@ -42,6 +43,11 @@ pub(super) struct PointsTo<'p> {
     /// The class of the object that an edge allocates.
     sites: FxHashMap<usize, usize>,
     phase: Phase,
+    /// The parts of its memory are the classes. An edge reads a class only if its effect depends on
+    /// more than which class it is, since what it has done to one also holds after a unification.
+    worklist: Worklist,
+    /// Whether a variable or a class has grown in this iteration.
+    has_grown: bool,
     pub(super) converged: bool,
     /// Whether an input is used as an address, and so may point anywhere.
     pub(super) wild: bool,
@@ -89,6 +95,8 @@ impl<'p> PointsTo<'p> {
         let mut analysis = PointsTo {
             input,
             copiers,
+            worklist: Worklist::new(input.edges.len(), module.vars.len(), classes.len()),
+            has_grown: false,
             classes: Classes::new(classes),
             values: vec![Value::default(); module.vars.len()],
             pointer_vars: module.pointers.iter().filter_map(variable).collect(),
@@ -105,19 +113,46 @@ impl<'p> PointsTo<'p> {
     /// Iterates to a fixpoint; returns whether it is reached.
     fn solve(&mut self) -> bool {
         for _ in 0..MAX_ITERATIONS {
-            if !std::mem::take(&mut self.classes.changed) {
+            while let Some(position) = self.worklist.next_in_round() {
+                let (at, edge) = self.input.edges[position];
+                self.edge(at, &edge.op);
+                self.propagate_changes();
+            }
+            self.escape();
+            self.propagate_changes();
+            if !std::mem::take(&mut self.has_grown) {
                 self.phase = match self.phase {
                     Phase::Initial => Phase::MinuendsKnown,
                     Phase::MinuendsKnown => Phase::Settled,
                     Phase::Settled => return true,
                 };
             }
-            for &(at, edge) in &self.input.edges {
-                self.edge(at, &edge.op);
-            }
-            self.escape();
         }
         false
+    }
+
+    /// Puts the edges that have read a changed class on the worklist.
+    fn propagate_changes(&mut self) {
+        self.classes.propagate();
+        while let Some(class) = self.classes.changed.pop() {
+            self.worklist.memory_changed(class);
+            self.has_grown = true;
+        }
+    }
+
+    /// Evaluates the current edge again when a class changes.
+    fn depend_on(&mut self, class: Option<usize>) {
+        if let Some(class) = class {
+            self.worklist.read_memory(self.classes.find(class));
+        }
+    }
+
+    /// Whether a phase has begun. Until then, the current edge stays on the worklist.
+    fn has_reached(&mut self, phase: Phase) -> bool {
+        if self.phase < phase {
+            self.worklist.repeat();
+        }
+        self.phase >= phase
     }
 
     /// Lets the environment supply the contents of all objects that it may write to.
@@ -127,13 +162,17 @@ impl<'p> PointsTo<'p> {
             // Stores through unknown pointers are not tracked.
             written = self.classes.roots();
         }
+        let mut escaped = Vec::new();
         for escape in &self.input.environment.escaping {
             let direct = self.target(escape.pointer).class;
-            written.extend(super::reach::successors(&self.classes, direct));
+            escaped.extend(direct);
             if escape.writable {
                 written.extend(direct);
             }
         }
+        escaped.sort_unstable();
+        escaped.dedup();
+        written.extend(super::reach::successors(&self.classes, escaped));
         for class in written {
             self.classes.set(class, |class| &mut class.external);
         }
@@ -151,6 +190,8 @@ impl<'p> PointsTo<'p> {
         let value = self.value(pointer);
         let mut others = value.derived;
         if value.forged {
+            // Further classes may be inspected later.
+            self.worklist.repeat();
             others = self.classes.unify_with_inspected(others);
         }
         let class = self.classes.unify(value.class, others);
@@ -161,13 +202,17 @@ impl<'p> PointsTo<'p> {
 
     /// The class and field offset of an access; `None` if the address has no object.
     pub(super) fn access(&mut self, addr: ExprId, bytes: u32) -> Option<(usize, i64)> {
-        let (value, settled) = (self.target(addr), self.phase == Phase::Settled);
+        let value = self.target(addr);
         self.wild |= value.unknown;
         let Some(class) = value.class else {
-            self.wild |= (value.input || self.input.environment.isolated) && settled;
+            if (value.input || self.input.environment.isolated) && self.has_reached(Phase::Settled)
+            {
+                self.wild = true;
+            }
             return None;
         };
-        let at = value.at.or(settled.then_some(Congruence::TOP))?;
+        let at =
+            value.at.or_else(|| self.has_reached(Phase::Settled).then_some(Congruence::TOP))?;
         let start = self.classes.ensure_field(class, at, bytes);
         Some((self.classes.find(class), start))
     }
@@ -237,6 +282,8 @@ impl<'p> PointsTo<'p> {
                 let to = self.target(args[0]);
                 if module.exprs.ty(args[1]) == module.machine.size_type() {
                     let from = self.target(args[1]);
+                    self.depend_on(to.class);
+                    self.depend_on(from.class);
                     self.classes.copy(to, from, module.exprs.as_const(args[2]));
                 }
                 self.divide_words(to, args[2]);
@@ -249,7 +296,8 @@ impl<'p> PointsTo<'p> {
                     self.assign(*param, value);
                 }
                 if let (Some(result), Some(ret)) = (result, callee.ret) {
-                    self.assign(result, self.values[ret.index()]);
+                    let value = self.read(ret);
+                    self.assign(result, value);
                 }
             }
             Op::Load { var, addr, .. } => self.load(var, addr),
@@ -257,8 +305,12 @@ impl<'p> PointsTo<'p> {
                 let mut value = self.value(stored);
                 if let Some((class, start)) = self.access(addr, module.exprs.ty(stored).bits / 8) {
                     // A counter that starts at 0 may share its field with another object's pointer.
-                    let may_share = self.classes.get(class).unified || !self.copiers.is_empty();
-                    value.number |= may_share && self.is_integer(stored, value);
+                    if !value.number && self.is_integer(stored, value) {
+                        value.number = self.classes.get(class).unified || !self.copiers.is_empty();
+                        if !value.number {
+                            self.depend_on(Some(class));
+                        }
+                    }
                     self.classes.store(class, start, value);
                 }
             }
@@ -294,6 +346,7 @@ impl<'p> PointsTo<'p> {
 
     fn load(&mut self, var: VarId, addr: ExprId) {
         let (bits, pointer) = (self.input.module.vars[var.index()].ty.bits, self.target(addr));
+        self.depend_on(pointer.class);
         if pointer.unknown || pointer.class.is_some_and(|class| self.classes.get(class).external) {
             self.assign(var, self.input_for(var));
         }
@@ -340,12 +393,18 @@ impl<'p> PointsTo<'p> {
         }
     }
 
+    fn read(&mut self, var: VarId) -> Value {
+        self.worklist.read_var(var);
+        self.values[var.index()]
+    }
+
     fn assign(&mut self, var: VarId, value: Value) {
         let old = self.values[var.index()];
         let new = self.classes.join(old, value);
         if new != old {
             self.values[var.index()] = new;
-            self.classes.changed = true;
+            self.worklist.var_changed(var);
+            self.has_grown = true;
         }
         self.classes.propagate();
     }
@@ -353,12 +412,14 @@ impl<'p> PointsTo<'p> {
     /// Abstractly evaluates an expression. The lowering bounds the recursion depth.
     pub(super) fn value(&mut self, id: ExprId) -> Value {
         let mut value = self.evaluate(id);
+        let is_computed = value.number && value.at.is_some_and(|at| at.modulus() != 0);
         if value.class.is_none()
-            && self.phase == Phase::Settled
+            && (value.input || is_computed)
             && self.input.module.pointers.contains(&id)
+            && self.has_reached(Phase::Settled)
         {
             value.unknown |= value.input;
-            value.forged |= value.number && value.at.is_some_and(|at| at.modulus() != 0);
+            value.forged |= is_computed;
         }
         value
     }
@@ -368,7 +429,7 @@ impl<'p> PointsTo<'p> {
         let (expr, any) = (exprs.get(id), Value::number(Congruence::TOP));
         match expr.kind {
             ExprKind::Const(value) => Value::number(wrap(Congruence::constant(value), expr.ty)),
-            ExprKind::Var(var) => self.values[var.index()],
+            ExprKind::Var(var) => self.read(var),
             ExprKind::Pointer(pointer) => self.pointer(pointer, expr.ty),
             ExprKind::Unary(op, arg) => {
                 let value = self.value(arg);
@@ -443,7 +504,7 @@ impl<'p> PointsTo<'p> {
             }
             PointerExpr::Offset { base, index, scale } => {
                 let (mut base, index) = (self.value(base), self.value(index));
-                if base.class.is_none() && index.exposed && self.phase == Phase::Settled {
+                if base.class.is_none() && index.exposed && self.has_reached(Phase::Settled) {
                     base.derived = self.classes.unify(base.derived, index.class);
                 }
                 // The index is read as signed, and its product with the scale does not wrap around.
@@ -484,8 +545,10 @@ impl<'p> PointsTo<'p> {
             matches!(op, BinOp::BitAnd | BinOp::Rem) && matches!(constant, Some(0..MARGIN));
         let (Some(x), Some(y)) = (a.at, b.at) else {
             // An operand without a value yet may turn a subtraction into a difference of addresses.
-            let may_be_difference = op == BinOp::Sub && (both || self.phase < Phase::Settled);
-            if result.class.is_none() || may_be_difference || is_residue {
+            if result.class.is_none()
+                || is_residue
+                || op == BinOp::Sub && (both || !self.has_reached(Phase::Settled))
+            {
                 return Value::default();
             }
             return Value { at: None, bits: u64::MAX, ..result };
@@ -511,7 +574,7 @@ impl<'p> PointsTo<'p> {
                 Congruence::TOP
             }
             BinOp::Sub if both => return self.derived_number(result),
-            BinOp::Sub if self.phase == Phase::Initial => return Value::default(),
+            BinOp::Sub if !self.has_reached(Phase::MinuendsKnown) => return Value::default(),
             BinOp::Mul if !is_address => x * y,
             BinOp::Shl if !is_address && matches!(constant, Some(0..32)) => {
                 x * Congruence::constant(1 << constant.unwrap_or(0))
@@ -519,6 +582,7 @@ impl<'p> PointsTo<'p> {
             _ if is_address && is_residue => return self.derived_number(result),
             // A mask aligns the offset only as far as the object itself is aligned.
             BinOp::BitAnd if constant.is_some_and(|mask| mask != 0) => {
+                self.depend_on(result.class);
                 let align = result.class.map_or(16, |class| self.classes.get(class).align.min(16));
                 let zeros = constant.unwrap_or(1).trailing_zeros().min(align.trailing_zeros());
                 Congruence::new(1 << zeros, 0)

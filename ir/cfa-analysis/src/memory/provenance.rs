@@ -12,7 +12,8 @@ use cfa::{
 use fixedbitset::FixedBitSet;
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use super::taint::{Carrier, taint};
+use super::taint::{Carrier, Tainted, taint};
+use super::worklist::Worklist;
 
 /// The kind of a pointer's object, as it is represented at run time.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -149,7 +150,7 @@ pub struct Provenance {
     pub members: Vec<FixedBitSet>,
     /// The expressions that may contain an address; it selects the pointer operand of integer
     /// arithmetic.
-    addresses: FixedBitSet,
+    addresses: Tainted,
     /// The objects whose initial contents come from the environment.
     external: FixedBitSet,
 }
@@ -207,10 +208,11 @@ impl Provenance {
                 _ => {}
             }
         }
-        let mut has_grown = true;
-        while std::mem::take(&mut has_grown) {
-            for &at in edges {
-                has_grown |= this.flow(module, at, startup.contains(&at));
+        let mut worklist = Worklist::new(edges.len(), module.vars.len(), regions);
+        while !worklist.is_empty() {
+            while let Some(position) = worklist.next_in_round() {
+                let at = edges[position];
+                this.flow(module, &mut worklist, at, startup);
             }
         }
         this
@@ -221,72 +223,121 @@ impl Provenance {
         FIRST_OBJECT + object.index()
     }
 
-    /// Applies the constraints of an edge; returns whether anything has grown.
-    fn flow(&mut self, module: &Module, at: usize, is_startup: bool) -> bool {
+    /// Applies the constraints of an edge. The parts of memory in `worklist` are the regions.
+    fn flow(
+        &mut self,
+        module: &Module,
+        worklist: &mut Worklist,
+        at: usize,
+        startup: &FxHashSet<usize>,
+    ) {
         let op = &module.graph.edges[at].op;
         let value = match *op {
-            Op::Assign { value, .. } => self.value(module, value),
+            Op::Assign { value, .. } => self.read(module, worklist, value),
             Op::Alloc { .. } => Pointer::to(self.sites[&at], Offset::Constant(0)),
             Op::Havoc { origin: HavocOrigin::Uninitialised | HavocOrigin::Padding, .. }
-                if !is_startup =>
+                if !startup.contains(&at) =>
             {
                 Pointer::default().or(Tag::Invalid)
             }
             Op::Havoc { .. } | Op::Object(_) => Pointer::default().or(Tag::Unknown).or(Tag::Null),
             Op::Call { callee, ref args, result } => {
-                let (callee, mut grown) = (&module.funcs[callee.index()], false);
-                for (param, &arg) in callee.params.iter().zip(args) {
-                    let value = self.value(module, arg);
-                    grown |= self.vars[param.index()].join(&value);
+                let callee = &module.funcs[callee.index()];
+                for (&param, &arg) in callee.params.iter().zip(args) {
+                    let value = self.read(module, worklist, arg);
+                    self.assign(worklist, param, &value);
                 }
-                let Some((result, ret)) = result.zip(callee.ret) else { return grown };
-                let value = self.vars[ret.index()].clone();
-                return grown | self.vars[result.index()].join(&value);
+                if let Some((result, ret)) = result.zip(callee.ret) {
+                    worklist.read_var(ret);
+                    let value = self.vars[ret.index()].clone();
+                    self.assign(worklist, result, &value);
+                }
+                return;
             }
             Op::Load { var, addr, region } => {
                 let mut value = self.regions[region.index()].clone().or(Tag::Null).or(Tag::Invalid);
                 if module.vars[var.index()].ty.bits != module.machine.pointer_bits {
                     value = value.resized();
                 }
-                if !self.access(module, addr, region).is_disjoint(&self.external) {
+                if !self.access(module, worklist, addr, region).is_disjoint(&self.external) {
                     value = value.or(Tag::Unknown);
                 }
-                return self.regions[region.index()].join(&value)
-                    | self.vars[var.index()].join(&value);
+                worklist.read_memory(region.index());
+                self.store(worklist, region, &value);
+                value
             }
             Op::Store { addr, value, region } => {
-                self.access(module, addr, region);
-                let value = self.value(module, value);
-                return self.regions[region.index()].join(&value);
+                self.access(module, worklist, addr, region);
+                let value = self.read(module, worklist, value);
+                return self.store(worklist, region, &value);
             }
-            _ => return false,
+            _ => return,
         };
-        op.written().is_some_and(|var| self.vars[var.index()].join(&value))
+        if let Some(var) = op.written() {
+            self.assign(worklist, var, &value);
+        }
     }
 
-    fn access(&mut self, module: &Module, addr: ExprId, region: RegionId) -> FixedBitSet {
-        let targets = self.value(module, addr).targets;
+    fn assign(&mut self, worklist: &mut Worklist, var: VarId, value: &Pointer) {
+        if self.vars[var.index()].join(value) {
+            worklist.var_changed(var);
+        }
+    }
+
+    fn store(&mut self, worklist: &mut Worklist, region: RegionId, value: &Pointer) {
+        if self.regions[region.index()].join(value) {
+            worklist.memory_changed(region.index());
+        }
+    }
+
+    fn access(
+        &mut self,
+        module: &Module,
+        worklist: &mut Worklist,
+        addr: ExprId,
+        region: RegionId,
+    ) -> FixedBitSet {
+        let targets = self.read(module, worklist, addr).targets;
         self.members[region.index()].union_with(&targets);
         targets
     }
 
+    /// The value of an expression on the current edge of `worklist`.
+    fn read(&self, module: &Module, worklist: &mut Worklist, id: ExprId) -> Pointer {
+        self.evaluate(module, id, &mut |var| worklist.read_var(var))
+    }
+
     /// The abstract value of an expression of the module as it was analysed.
     pub fn value(&self, module: &Module, id: ExprId) -> Pointer {
+        self.evaluate(module, id, &mut |_| {})
+    }
+
+    /// Tells `on_read` the variables on which the result depends.
+    fn evaluate(&self, module: &Module, id: ExprId, on_read: &mut dyn FnMut(VarId)) -> Pointer {
         let number = || Pointer::default().or(Tag::Null).or(Tag::Unknown);
         match self.source(module, id) {
             Source::Object(object, offset) => Pointer::to(object, offset),
-            Source::Var(var) => self.vars[var.index()].clone(),
+            Source::Var(var) => {
+                on_read(var);
+                self.vars[var.index()].clone()
+            }
             Source::Number => number(),
-            Source::Displaced(operand, by) => self.displaced(module, operand, by),
+            Source::Displaced(operand, by) => {
+                Self::displaced(module, self.evaluate(module, operand, on_read), by)
+            }
             Source::Either(operands) => {
                 let mut value = number();
                 for operand in operands {
-                    value.join(&self.displaced(module, operand, None));
+                    value.join(&Self::displaced(
+                        module,
+                        self.evaluate(module, operand, on_read),
+                        None,
+                    ));
                 }
                 value
             }
             Source::Cast(operand) => {
-                let value = self.value(module, operand).resized();
+                let value = self.evaluate(module, operand, on_read).resized();
                 let [from, to] = [operand, id].map(|id| module.exprs.ty(id).bits);
                 if (from + 1..=to).contains(&module.machine.pointer_bits) {
                     value.or(Tag::Null).or(Tag::Unknown)
@@ -295,15 +346,14 @@ impl Provenance {
                 }
             }
             Source::Ite(_, yes, no) => {
-                let mut value = self.value(module, yes);
-                value.join(&self.value(module, no));
+                let mut value = self.evaluate(module, yes, on_read);
+                value.join(&self.evaluate(module, no, on_read));
                 value
             }
         }
     }
 
-    fn displaced(&self, module: &Module, pointer: ExprId, by: Option<i128>) -> Pointer {
-        let value = self.value(module, pointer);
+    fn displaced(module: &Module, value: Pointer, by: Option<i128>) -> Pointer {
         let offset = match (value.offset, by) {
             (Offset::Bottom, _) => Offset::Bottom,
             (Offset::Constant(offset), Some(by)) => {
@@ -317,7 +367,7 @@ impl Provenance {
     /// Where the outermost operator of an expression gets its provenance from.
     pub fn source(&self, module: &Module, id: ExprId) -> Source {
         let (exprs, word) = (&module.exprs, module.machine.size_type());
-        let has_address = |id: ExprId| self.addresses.contains(id.index());
+        let has_address = |id: ExprId| self.addresses.contains(&Carrier::Expr(id));
         match exprs.get(id).kind {
             ExprKind::Const(0..MARGIN) => Source::Object(Tag::Null as usize, Offset::Bottom),
             ExprKind::Const(value) => {
@@ -360,7 +410,7 @@ impl Provenance {
 }
 
 /// The expressions into which an address flows other than as a distance or an alignment residue.
-fn addresses(module: &Module, edges: &[usize]) -> FixedBitSet {
+fn addresses(module: &Module, edges: &[usize]) -> Tainted {
     let exprs = &module.exprs;
     let declared = exprs.ids().filter(|&id| exprs.as_address(id).is_some()).map(Carrier::Expr);
     let dynamic = edges.iter().filter_map(|&at| match module.graph.edges[at].op {
@@ -385,6 +435,5 @@ fn addresses(module: &Module, edges: &[usize]) -> FixedBitSet {
         ExprKind::Ite(_, yes, no) => operand == yes || operand == no,
         _ => false,
     };
-    let tainted = taint(module, edges, declared.chain(dynamic).collect(), propagates);
-    exprs.ids().filter(|&id| tainted.contains(&Carrier::Expr(id))).map(ExprId::index).collect()
+    taint(module, edges, declared.chain(dynamic).collect(), propagates)
 }

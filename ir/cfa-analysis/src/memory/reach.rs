@@ -3,12 +3,12 @@
 
 use std::collections::BTreeSet;
 
-use cfa::{ExprId, ObjectId, Op, RegionId};
+use cfa::{ExprId, Module, ObjectId, Op, RegionId};
 
-use super::Input;
 use super::classes::Classes;
 use super::points_to::PointsTo;
 use super::regions::accessed_pointer;
+use super::{Environment, Input};
 
 /// The objects of one points-to class.
 pub struct Targets {
@@ -28,6 +28,27 @@ pub struct Reach {
     pub targets: Vec<Targets>,
     /// Whether it includes memory of the environment, and the program accesses such memory.
     pub foreign: bool,
+}
+
+/// For each of `pointers`, those of the `objects` that it points into, or to which a chain of stored
+/// pointers leads from there. Fills and copies of units must be expanded into loads and stores.
+pub fn reachable_objects(
+    module: &Module,
+    environment: &Environment,
+    pointers: &[ExprId],
+    objects: &[ObjectId],
+) -> Vec<Vec<ObjectId>> {
+    let input = &Input::new(module, environment);
+    let found = &mut PointsTo::new(input);
+    let mut reached = Vec::new();
+    for &pointer in pointers {
+        let direct = found.target(pointer).class;
+        let mut classes = successors(&found.classes, direct);
+        classes.extend(direct);
+        let is_reached = |object: &ObjectId| classes.contains(&found.classes.find(object.index()));
+        reached.push(objects.iter().copied().filter(is_reached).collect());
+    }
+    reached
 }
 
 /// `regions` gives the regions of a class that are read.
@@ -57,9 +78,12 @@ pub(super) fn reach(
     Reach { targets, foreign: foreign && found.wild }
 }
 
-/// The classes to which a non-empty chain of stored pointers leads.
-pub(super) fn successors(classes: &Classes, class: Option<usize>) -> BTreeSet<usize> {
-    let (mut reached, mut open) = (BTreeSet::new(), Vec::from_iter(class));
+/// The classes to which a non-empty chain of stored pointers leads from one of `starts`.
+pub(super) fn successors(
+    classes: &Classes,
+    starts: impl IntoIterator<Item = usize>,
+) -> BTreeSet<usize> {
+    let (mut reached, mut open) = (BTreeSet::new(), Vec::from_iter(starts));
     while let Some(class) = open.pop() {
         let next = classes.get(class).fields.values().filter_map(|field| field.content.class);
         open.extend(next.map(|class| classes.find(class)).filter(|&class| reached.insert(class)));

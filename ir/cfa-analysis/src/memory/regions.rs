@@ -54,37 +54,12 @@ pub struct Partition {
 ///
 /// `None` if a pointer from the environment is accessed without [`Environment::externals_in_memory`].
 pub fn partition(module: &Module, environment: &Environment) -> Option<Partition> {
-    let edges = module.reachable_edges().into_iter().map(|at| (at, &module.graph.edges[at]));
-    let input = &Input {
-        module,
-        environment,
-        edges: edges.collect(),
-        startup: module.startup_edges().into_iter().collect(),
-        pointer_bits: module.machine.pointer_bits,
-    };
+    let input = &Input::new(module, environment);
     let found = &mut PointsTo::new(input);
-    let unknown = unknown_accesses(input, found);
-    if !unknown.is_empty() && !environment.externals_in_memory {
-        return None;
-    }
+    let mut result = Partition::undivided(input, found)?;
     let bases = Bases::new(input, found);
-    let shared = Region {
-        width: None,
-        zeroed: false,
-        objects: Vec::new(),
-        others: true,
-        offsets: Offsets::ALL,
-        shadow: false,
-    };
-    let mut result = Partition {
-        regions: vec![shared],
-        of_objects: vec![RegionId::SHARED; module.objects.len()],
-        placement: placement::dependences(input, found, &bases),
-        unobserved_padding: padding::unobserved(input, found),
-        fresh: bases.fresh(input, found),
-        unknown,
-        ..Partition::default()
-    };
+    result.placement = placement::dependences(input, found, &bases);
+    result.fresh = bases.fresh(input, found);
     for &(at, edge) in &input.edges {
         if let Some(&ObjectOp::Check(Check::SameObject([left, right]))) = edge.op.as_object()
             && bases.same_object(input, found, left, right)
@@ -92,14 +67,17 @@ pub fn partition(module: &Module, environment: &Environment) -> Option<Partition
             result.same_object.insert(at);
         }
     }
-    if found.wild && !(environment.isolated && found.converged) {
-        result.use_one_region(input, found);
-    } else {
-        result.divide(input, found);
-    }
-    for at in &result.unobserved_padding {
-        result.of_edges.remove(at);
-    }
+    result.assign_regions(input, found);
+    Some(result)
+}
+
+/// Like [`partition`], but leaves `placement`, `fresh` and `same_object` empty, which saves more
+/// than half of the time.
+pub fn regions(module: &Module, environment: &Environment) -> Option<Partition> {
+    let input = &Input::new(module, environment);
+    let found = &mut PointsTo::new(input);
+    let mut result = Partition::undivided(input, found)?;
+    result.assign_regions(input, found);
     Some(result)
 }
 
@@ -203,6 +181,40 @@ impl Fields<'_> {
 }
 
 impl Partition {
+    /// A partition with the shared region alone; `None` as for [`partition`].
+    fn undivided(input: &Input<'_>, found: &mut PointsTo<'_>) -> Option<Self> {
+        let unknown = unknown_accesses(input, found);
+        if !unknown.is_empty() && !input.environment.externals_in_memory {
+            return None;
+        }
+        let shared = Region {
+            width: None,
+            zeroed: false,
+            objects: Vec::new(),
+            others: true,
+            offsets: Offsets::ALL,
+            shadow: false,
+        };
+        Some(Self {
+            regions: vec![shared],
+            of_objects: vec![RegionId::SHARED; input.module.objects.len()],
+            unknown,
+            ..Self::default()
+        })
+    }
+
+    fn assign_regions(&mut self, input: &Input<'_>, found: &mut PointsTo<'_>) {
+        self.unobserved_padding = padding::unobserved(input, found);
+        if found.wild && !(input.environment.isolated && found.converged) {
+            self.use_one_region(input, found);
+        } else {
+            self.divide(input, found);
+        }
+        for at in &self.unobserved_padding {
+            self.of_edges.remove(at);
+        }
+    }
+
     fn use_one_region(&mut self, input: &Input<'_>, found: &mut PointsTo<'_>) {
         self.regions[0].objects = input.module.objects.iter().map(|object| object.addr).collect();
         for &(at, edge) in &input.edges {

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Flow-insensitive reachability in the value-flow graph of a module with regions.
 
+use cfa::builder::Adjacency;
 use cfa::{ExprId, ExprKind, Module, Op, RegionId, VarId};
-use rustc_hash::{FxHashMap, FxHashSet};
+use fixedbitset::FixedBitSet;
 
 /// A node of a value-flow graph.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
@@ -15,17 +16,39 @@ pub enum Carrier {
     Region(RegionId),
 }
 
+impl Carrier {
+    /// A small number that no other carrier has.
+    fn index(self) -> usize {
+        match self {
+            Self::Expr(id) => 3 * id.index(),
+            Self::Var(var) => 3 * var.index() + 1,
+            Self::Region(region) => 3 * region.index() + 2,
+        }
+    }
+}
+
+/// A set of carriers.
+#[derive(Default)]
+pub struct Tainted(FixedBitSet);
+
+impl Tainted {
+    /// Whether it has a carrier.
+    pub fn contains(&self, carrier: &Carrier) -> bool {
+        self.0.contains(carrier.index())
+    }
+}
+
 /// What the values of `seeds` flow into along `edges`. `propagates` says whether an expression
 /// inherits from an operand.
 pub fn taint(
     module: &Module,
     edges: &[usize],
-    mut seeds: Vec<Carrier>,
+    seeds: Vec<Carrier>,
     propagates: impl Fn(ExprId, ExprId) -> bool,
-) -> FxHashSet<Carrier> {
+) -> Tainted {
     use Carrier::{Expr, Region, Var};
-    let mut successors: FxHashMap<Carrier, Vec<Carrier>> = FxHashMap::default();
-    let mut flow = |from, to| successors.entry(from).or_default().push(to);
+    let mut flows = Vec::new();
+    let mut flow = |from: Carrier, to: Carrier| flows.push((from.index(), to.index()));
     for id in module.exprs.ids() {
         if let ExprKind::Var(var) = module.exprs.get(id).kind {
             flow(Var(var), Expr(id));
@@ -52,10 +75,15 @@ pub fn taint(
             _ => {}
         }
     }
-    let mut tainted = FxHashSet::default();
-    while let Some(next) = seeds.pop() {
-        tainted.insert(next);
-        seeds.extend(successors.remove(&next).unwrap_or_default());
+    let mut open = Vec::from_iter(seeds.into_iter().map(Carrier::index));
+    let indices = flows.iter().map(|&(from, to)| from.max(to)).chain(open.iter().copied());
+    let count = indices.max().map_or(0, |last| last + 1);
+    let successors = Adjacency::with_items(count, flows.iter().copied());
+    let mut tainted = FixedBitSet::with_capacity(count);
+    while let Some(next) = open.pop() {
+        if !tainted.put(next) {
+            open.extend(successors.of(next).iter().map(|&to| to as usize));
+        }
     }
-    tainted
+    Tainted(tainted)
 }

@@ -7,7 +7,7 @@
 //! gets no masks: all bits are taken to belong to an address.
 
 use cfa::{BinOp, CmpOp, ExprId, ExprKind, HavocOrigin, ObjectOp, Op, PointerExpr, Scope, VarId};
-use cfa_analysis::memory::{Carrier, taint};
+use cfa_analysis::memory::{Carrier, Tainted, taint};
 use rustc_hash::FxHashSet;
 
 use super::Instrumenter;
@@ -77,7 +77,7 @@ impl Instrumenter<'_> {
     }
 
     /// Everything into which bits of an address may flow.
-    fn carriers_of_addresses(&self) -> FxHashSet<Carrier> {
+    fn carriers_of_addresses(&self) -> Tainted {
         let exprs = &self.module.exprs;
         let declared = exprs.ids().filter(|&id| exprs.as_address(id).is_some());
         let mut seeds = Vec::from_iter(declared.map(Carrier::Expr));

@@ -118,10 +118,10 @@ impl Instrumenter<'_> {
 
     /// Guards against an object of the `live` kind whose table entry has become `dead`.
     fn fail_if_dead(&mut self, access: &Access, [live, dead]: [Tag; 2], fault: Fault) {
-        let may_die = |&object: &usize| {
-            self.may_die.contains(object) && self.provenance.objects[object].tag == live
+        let mut dying = self.may_die.intersection(&access.pointer.targets);
+        let Some(object) = dying.find(|&object| self.provenance.objects[object].tag == live) else {
+            return;
         };
-        let Some(object) = access.pointer.objects().find(may_die) else { return };
         let table = self.table(object, Field::Tag);
         let (load, state) = self.load(access.edge, table, access.base, TAG);
         self.before(access.edge, load);

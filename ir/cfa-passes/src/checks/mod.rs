@@ -24,7 +24,7 @@ use cfa::{
     ExprId, Fault, Faults, IntTy, Module, NodeId, ObjectId, ObjectOp, Op, Operands, Region,
     RegionId, Scope, Span, VarId,
 };
-use cfa_analysis::memory::{Carrier, Partition, Pointer, Provenance};
+use cfa_analysis::memory::{Partition, Pointer, Provenance, Tainted};
 use fixedbitset::FixedBitSet;
 use rustc_hash::{FxHashMap, FxHashSet};
 
@@ -68,9 +68,9 @@ struct Instrumenter<'m> {
     /// The abstract objects that start uninitialised.
     poisoned: FixedBitSet,
     /// What may hold uninitialised bits.
-    indeterminate: FxHashSet<Carrier>,
+    indeterminate: Tainted,
     /// What may hold bits of an address.
-    addresses: FxHashSet<Carrier>,
+    addresses: Tainted,
     insertions: BTreeMap<usize, Insertions>,
     /// What is inserted at a node, before all its leaving edges.
     at_nodes: BTreeMap<NodeId, Vec<Op>>,
@@ -129,8 +129,8 @@ pub(crate) fn instrument(
         provenance,
         may_die: FixedBitSet::new(),
         poisoned: FixedBitSet::new(),
-        indeterminate: FxHashSet::default(),
-        addresses: FxHashSet::default(),
+        indeterminate: Tainted::default(),
+        addresses: Tainted::default(),
         insertions: BTreeMap::new(),
         at_nodes: BTreeMap::new(),
         prologue: Vec::new(),

@@ -12,7 +12,7 @@ use cfa::{
 use cfa_analysis::memory::{Carrier, Offset, Pointer, Provenance, Source, Tag};
 use fixedbitset::FixedBitSet;
 use indexmap::IndexMap;
-use itertools::Itertools;
+use itertools::{Either, Itertools};
 use petgraph::unionfind::UnionFind;
 use rustc_hash::{FxHashMap, FxHashSet};
 
@@ -171,20 +171,16 @@ impl Instrumenter<'_> {
         let ty = self.field_type(field, self.module.exprs.ty(value));
         let is_word = ty.bits == self.module.machine.pointer_bits;
         let candidates = match (field, pointer.offset) {
-            (Field::Tag, _) => Vec::from_iter(pointer.targets.ones()),
+            (Field::Tag, _) => Either::Left(pointer.targets.ones()),
             (_, Offset::Bottom) => return Some(self.module.exprs.constant(ty, 0)),
             (Field::Base, Offset::Constant(offset)) => {
                 let offset = self.module.exprs.constant(ty, offset);
                 return Some(self.module.exprs.binary(BinOp::Sub, value, offset));
             }
             (Field::Base, _) if pointer.may_be(Tag::Unknown) || !is_word => return None,
-            _ => Vec::from_iter(pointer.objects()),
+            _ => Either::Right(pointer.objects()),
         };
-        candidates
-            .into_iter()
-            .map(|object| self.field_of(object, field, ty))
-            .all_equal_value()
-            .ok()?
+        candidates.map(|object| self.field_of(object, field, ty)).all_equal_value().ok()?
     }
 
     /// The distance of a pointer from its base. It mentions no address where that can be avoided.

@@ -11,7 +11,8 @@ use cfa::{
     BinOp, CmpOp, ExprId, ExprKind, Fault, HavocOrigin, MARGIN, Module, ObjectOp, Op, Operands,
     Options, PointerExpr, VarId,
 };
-use cfa_analysis::memory::{Carrier, taint};
+use cfa_analysis::memory::{Carrier, Tainted, taint};
+
 use rustc_hash::FxHashSet;
 
 use super::masks::{OnWrite, RegisterBit};
@@ -24,7 +25,7 @@ use crate::{Annotations, NeedsExternalsInMemory};
 struct Registers<'b> {
     bits: &'b [RegisterBit],
     /// The result of [`addresses`]. A device that is given one may write there.
-    addresses: FxHashSet<Carrier>,
+    addresses: Tainted,
     /// Whether the model of the handlers relies on priorities that the program may change.
     has_equal_priorities: bool,
 }
@@ -64,7 +65,7 @@ fn pointer_of(op: &Op) -> Option<ExprId> {
 
 /// What may hold a numeric address: whatever an input, or a constant that is large or in device
 /// memory, flows into other than as an index or a condition.
-fn numbers(module: &Module) -> FxHashSet<Carrier> {
+fn numbers(module: &Module) -> Tainted {
     let (exprs, edges) = (&module.exprs, module.reachable_edges());
     let word = module.machine.size_type();
     let is_address = |&id: &ExprId| {
@@ -87,7 +88,7 @@ fn numbers(module: &Module) -> FxHashSet<Carrier> {
 
 /// What may hold the address of an object through which a device can affect the program: one that is
 /// writable, a function, or a constant that holds an address, such as a descriptor.
-fn addresses(module: &Module) -> FxHashSet<Carrier> {
+fn addresses(module: &Module) -> Tainted {
     let (exprs, edges) = (&module.exprs, module.reachable_edges());
     let mut hold_addresses = FxHashSet::default();
     for &at in &edges {

@@ -11,6 +11,7 @@ pub(super) struct Survey {
     /// A copy of the module with regions and with the bodies of stubs, but without dead stores. Its
     /// copies and fills are expanded. It has the edges of the original at the same indices.
     pub(super) module: Module,
+    /// The result of [`memory::regions`].
     pub(super) partition: Partition,
     /// The reachable edges of the original.
     edges: Vec<usize>,
@@ -25,7 +26,7 @@ impl Survey {
     ) -> Result<Self, NeedsExternalsInMemory> {
         let mut module = original.clone();
         let expansions = copies::expand_units(&mut module);
-        let partition = memory::partition(&module, &annotations.environment(options))
+        let partition = memory::regions(&module, &annotations.environment(options))
             .ok_or(NeedsExternalsInMemory)?;
         stubs::define(&mut module, &annotations.stubs, &partition);
         regions::assign(&mut module, &partition);

@@ -1,0 +1,121 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Round-robin iteration that skips the edges whose inputs have not changed.
+//!
+//! An edge says what it reads while it is evaluated, and is evaluated again only after one of those
+//! has changed (compare Fecht and Seidl, *A Faster Solver for General Systems of Equations*, 1999).
+//! The edges of a round keep their order, so the result is that of evaluating them all.
+
+use cfa::VarId;
+use fixedbitset::FixedBitSet;
+
+/// The edges that are to be evaluated, by their positions in a list.
+pub(super) struct Worklist {
+    pending: FixedBitSet,
+    /// The edge that is being evaluated; `None` between rounds.
+    current: Option<usize>,
+    is_first_round: bool,
+    /// For each variable, the index of the latest of its `reads`.
+    latest_read: Vec<Option<u32>>,
+    reads: Vec<Read>,
+    /// For each part of memory, the edges that have read it since its last change.
+    memory_readers: Vec<Vec<usize>>,
+}
+
+/// An element of the linked list of the edges that read one variable.
+struct Read {
+    edge: u32,
+    previous: Option<u32>,
+}
+
+impl Worklist {
+    /// A worklist in which all edges are pending. Memory has `parts` that change independently.
+    pub(super) fn new(edges: usize, vars: usize, parts: usize) -> Self {
+        let mut pending = FixedBitSet::with_capacity(edges);
+        pending.insert_range(..);
+        Self {
+            pending,
+            current: None,
+            is_first_round: true,
+            latest_read: vec![None; vars],
+            reads: Vec::new(),
+            memory_readers: vec![Vec::new(); parts],
+        }
+    }
+
+    /// Whether no edge is pending.
+    pub(super) fn is_empty(&self) -> bool {
+        self.pending.is_clear()
+    }
+
+    /// The next edge of this round. After `None`, the next round begins.
+    pub(super) fn next_in_round(&mut self) -> Option<usize> {
+        let first = self.current.map_or(0, |edge| edge + 1);
+        self.current = (first..self.pending.len()).find(|&edge| self.pending.contains(edge));
+        match self.current {
+            Some(edge) => self.pending.remove(edge),
+            None => self.is_first_round = false,
+        }
+        self.current
+    }
+
+    /// Evaluates the current edge again in the next round.
+    pub(super) fn repeat(&mut self) {
+        if let Some(edge) = self.current {
+            self.pending.insert(edge);
+        }
+    }
+
+    /// Records that the current edge reads a variable. It must read the same ones in each round.
+    pub(super) fn read_var(&mut self, var: VarId) {
+        if self.is_first_round
+            && let Some(edge) = self.current
+        {
+            let previous = self.latest_read[var.index()].replace(self.reads.len() as u32);
+            self.reads.push(Read { edge: edge as u32, previous });
+        }
+    }
+
+    /// Records that the current edge reads a part of memory.
+    pub(super) fn read_memory(&mut self, part: usize) {
+        self.memory_readers[part].extend(self.current);
+    }
+
+    pub(super) fn var_changed(&mut self, var: VarId) {
+        let mut next = self.latest_read[var.index()];
+        while let Some(index) = next {
+            let read = &self.reads[index as usize];
+            self.pending.insert(read.edge as usize);
+            next = read.previous;
+        }
+    }
+
+    pub(super) fn memory_changed(&mut self, part: usize) {
+        self.pending.extend(self.memory_readers[part].drain(..));
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn round(worklist: &mut Worklist) -> Vec<usize> {
+        std::iter::from_fn(|| worklist.next_in_round()).collect()
+    }
+
+    #[test]
+    fn only_the_readers_of_what_has_changed_are_evaluated_again() {
+        let (mut worklist, var) = (Worklist::new(4, 1, 1), VarId::new(0));
+        while let Some(edge) = worklist.next_in_round() {
+            match edge {
+                0 | 3 => worklist.read_var(var),
+                1 => worklist.read_memory(0),
+                _ => worklist.repeat(),
+            }
+        }
+        assert_eq!(round(&mut worklist), [2]);
+        assert!(worklist.is_empty());
+        worklist.var_changed(var);
+        worklist.memory_changed(0);
+        assert_eq!(round(&mut worklist), [0, 1, 3]);
+    }
+}
