@@ -13,10 +13,14 @@ pub fn decode(bytes: &[u8]) -> String {
     let escape = |byte: u8| char::from_u32(ESCAPES + u32::from(byte)).expect("a scalar value");
     let mut text = String::with_capacity(bytes.len());
     for chunk in bytes.utf8_chunks() {
-        for c in chunk.valid().chars() {
-            match escaped_byte(c) {
-                Some(_) => text.extend(c.encode_utf8(&mut [0; 4]).bytes().map(escape)),
-                None => text.push(c),
+        if chunk.valid().is_ascii() {
+            text.push_str(chunk.valid());
+        } else {
+            for c in chunk.valid().chars() {
+                match escaped_byte(c) {
+                    Some(_) => text.extend(c.encode_utf8(&mut [0; 4]).bytes().map(escape)),
+                    None => text.push(c),
+                }
             }
         }
         text.extend(chunk.invalid().iter().copied().map(escape));

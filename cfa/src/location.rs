@@ -52,7 +52,10 @@ impl LineTable {
         } else {
             Vec::new()
         };
-        let escapes = text.match_indices(|c| escaped_byte(c).is_some()).map(|(at, _)| at).collect();
+        let mut escapes = Vec::new();
+        if !text.is_ascii() {
+            escapes.extend(text.match_indices(|c| escaped_byte(c).is_some()).map(|(at, _)| at));
+        }
         Self { starts, escapes, markers }
     }
 

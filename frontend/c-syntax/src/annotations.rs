@@ -147,6 +147,9 @@ pub fn changes_layout(option: &str) -> bool {
 fn operands(rest: &str, end: usize) -> Vec<Range> {
     let start = end - rest.len();
     let mut strings = Vec::new();
+    if !rest.contains('"') {
+        return strings;
+    }
     for token in tokenize(rest).into_iter().skip_while(|token| token.text == "(") {
         if !token.text.starts_with('"') {
             break;

@@ -60,6 +60,7 @@ pub fn tokenize(text: &str) -> Vec<Token<'_>> {
             '#' => (unescaped(rest, b'\n'), true),
             '"' | '\'' => (rest.len().min(unescaped(rest, first as u8) + 1), true),
             _ if is_word(first) => (rest.find(|c| !is_word(c)).unwrap_or(rest.len()), true),
+            '(' | ')' | '[' | ']' | '{' | '}' | ',' | ';' => (1, true),
             _ if first.is_whitespace() || first == '\\' => (1, false),
             _ => (
                 PUNCTUATORS.iter().find(|one| rest.starts_with(**one)).map_or(1, |one| one.len()),

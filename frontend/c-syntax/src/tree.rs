@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! A compact pre-order copy of a tree-sitter tree, which is smaller and faster to traverse.
 
-use tree_sitter::TreeCursor;
+use std::num::NonZeroU16;
 
 use crate::grammar::Grammar;
 
@@ -51,11 +51,15 @@ impl<'g> Tree<'g> {
     pub(crate) fn new(tree: &tree_sitter::Tree, grammar: &'g Grammar) -> Self {
         let root = tree.root_node();
         let mut nodes: Vec<NodeData> = Vec::with_capacity(root.descendant_count());
-        let mut open = Vec::new();
+        let mut open: Vec<usize> = Vec::new();
         let mut cursor = root.walk();
         'all: loop {
             let at = nodes.len();
-            nodes.push(raw(&cursor));
+            // tree-sitter takes long to find the field of an element of a long list, which has none.
+            let is_element =
+                open.last().is_some_and(|&parent| is_list(grammar.kind(nodes[parent].kind)));
+            let field = if is_element { None } else { cursor.field_id() };
+            nodes.push(raw(cursor.node(), field));
             if cursor.goto_first_child() {
                 open.push(at);
                 continue;
@@ -90,11 +94,13 @@ fn position(at: usize) -> u32 {
     u32::try_from(at).expect("fewer nodes than bytes, but for a few")
 }
 
-fn raw(cursor: &TreeCursor<'_>) -> NodeData {
-    let node = cursor.node();
-    let field = cursor
-        .field_id()
-        .map_or(0, |field| u8::try_from(field.get()).expect("the grammar has few fields"));
+fn is_list(kind: &str) -> bool {
+    matches!(kind, "initializer_list" | "translation_unit")
+}
+
+fn raw(node: tree_sitter::Node<'_>, field: Option<NonZeroU16>) -> NodeData {
+    let field =
+        field.map_or(0, |field| u8::try_from(field.get()).expect("the grammar has few fields"));
     let (start, end) = (position(node.start_byte()), position(node.end_byte()));
     NodeData { kind: node.kind_id(), field, named: node.is_named(), start, end, next: 0 }
 }
