@@ -2,7 +2,6 @@
 //! The translation units of a program, each with its compiler options.
 
 use std::path::{Path, PathBuf};
-use std::thread;
 
 use super::{Remarks, database, flags, read};
 use crate::args::{InputArgs, Preprocess};
@@ -95,21 +94,16 @@ pub(super) struct Text {
 
 /// Replaces the texts that need it by the output of the preprocessor, in parallel.
 pub(super) fn preprocess(units: &[Unit], texts: &mut [Text]) -> Result<(), String> {
-    let cores = thread::available_parallelism().map_or(1, usize::from);
-    let run = |(units, texts): (&[Unit], &mut [Text])| {
-        for (unit, text) in units.iter().zip(texts).filter(|(_, text)| text.is_preprocessed) {
-            text.text = c_syntax::expand_embedded_data(unit.compiler.preprocess(&unit.path)?);
+    let outputs = c_syntax::parallel::map(units.len(), |index| {
+        let Unit { path, compiler } = &units[index];
+        texts[index].is_preprocessed.then(|| compiler.preprocess(path))
+    });
+    for (text, output) in texts.iter_mut().zip(outputs) {
+        if let Some(output) = output {
+            text.text = c_syntax::expand_embedded_data(output?);
         }
-        Ok(())
-    };
-    let size = units.len().div_ceil(cores);
-    let mut shares = units.chunks(size).zip(texts.chunks_mut(size));
-    thread::scope(|scope| {
-        let own = shares.next();
-        let workers = Vec::from_iter(shares.map(|share| scope.spawn(move || run(share))));
-        let rest = workers.into_iter().map(|worker| worker.join().expect("reading does not panic"));
-        own.map(run).into_iter().chain(rest).collect()
-    })
+    }
+    Ok(())
 }
 
 impl Unit {

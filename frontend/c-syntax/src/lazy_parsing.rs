@@ -9,7 +9,7 @@ use cfa::Source;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::ast::Range;
-use crate::prepass;
+use crate::{parallel, prepass};
 
 pub(crate) fn words(text: &[u8]) -> impl DoubleEndedIterator<Item = &[u8]> {
     text.split(|&c| !c.is_ascii_alphanumeric() && c != b'_').filter(|word| !word.is_empty())
@@ -40,7 +40,7 @@ fn outer_words(text: &[u8]) -> impl Iterator<Item = &[u8]> {
 }
 
 /// Whether a text starts with a word and another word or `*`, as no declarator does.
-fn starts_with_type(text: &[u8]) -> bool {
+pub(crate) fn starts_with_type(text: &[u8]) -> bool {
     let text = text.trim_ascii_start();
     let length = text.iter().take_while(|&&c| c.is_ascii_alphanumeric() || c == b'_').count();
     let next = text[length..].trim_ascii_start().first();
@@ -58,7 +58,7 @@ fn addressed_words(text: &[u8]) -> impl Iterator<Item = &[u8]> {
 
 /// For each source, the bodies of the functions that no chain of names connects to one of `roots`.
 pub fn unused_bodies(sources: &[Source], roots: &[&str]) -> Vec<Vec<Range>> {
-    let scans = Vec::from_iter(sources.iter().map(|source| prepass::scan(&source.text).ok()));
+    let scans = parallel::map(sources.len(), |unit| prepass::scan(&sources[unit].text).ok());
     let mut definitions: FxHashMap<&[u8], Vec<&[u8]>> = FxHashMap::default();
     let mut functions = vec![Vec::new(); sources.len()];
     let mut open = Vec::from_iter(roots.iter().map(|name| name.as_bytes()));

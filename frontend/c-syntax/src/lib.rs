@@ -21,6 +21,7 @@
 //! | [`strings`], `embed` | escape sequences and encodings; the data of `#embed` |
 //! | [`lazy_parsing`], [`unused_declarations`] | function bodies and prototypes that need not be parsed |
 //! | [`substitution`], [`tokens`] | removal and replacement of functions, source to source |
+//! | [`parallel`] | work on several translation units at once |
 //! | [`sites`] | statements, branches and calls, for instrumentation |
 //! | [`error`] | diagnostics of the whole front end |
 
@@ -33,6 +34,7 @@ mod embed;
 pub mod error;
 mod grammar;
 pub mod lazy_parsing;
+pub mod parallel;
 mod parse;
 mod prefix_notation;
 mod prepass;

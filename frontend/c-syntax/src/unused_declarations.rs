@@ -9,16 +9,32 @@ use std::ops::Range;
 use cfa::Source;
 use rustc_hash::FxHashMap;
 
-use crate::lazy_parsing::words;
+use crate::lazy_parsing::{starts_with_type, words};
 use crate::prepass::{self, Prepass};
 use crate::substitution::MANGLED;
 
 /// The keywords without a leading underscore that a parenthesis may follow in a declaration.
 const KEYWORDS: &str = "alignas asm bool char const double extern float inline int long restrict \
     short signed static static_assert typeof typeof_unqual unsigned void volatile";
-/// The words with which a declaration matters although its name is not used.
-const EFFECTS: &str = "alias copy ifunc weakref constructor destructor section \
-    used interrupt signal Static_assert static_assert";
+
+/// Whether a declaration with this word, without its underscores, matters although its name is not used.
+fn has_effect(word: &[u8]) -> bool {
+    matches!(
+        word,
+        b"alias"
+            | b"copy"
+            | b"ifunc"
+            | b"weakref"
+            | b"constructor"
+            | b"destructor"
+            | b"section"
+            | b"used"
+            | b"interrupt"
+            | b"signal"
+            | b"Static_assert"
+            | b"static_assert"
+    )
+}
 
 fn is_among(list: &str, word: &[u8]) -> bool {
     list.split(' ').any(|known| known.as_bytes() == word)
@@ -56,24 +72,38 @@ fn items(Prepass { base, bodies, .. }: &Prepass) -> Vec<Item> {
     items
 }
 
-/// The name in a text of the form `SPECIFIERS NAME(PARAMETERS)` that declares no type or tag.
+/// The name in a text of the form `SPECIFIERS NAME(PARAMETERS)` or `SPECIFIERS (NAME)(PARAMETERS)`
+/// that declares no type or tag.
 fn function_name(head: &[u8]) -> Option<&[u8]> {
-    let open = head.iter().position(|&c| c == b'(')?;
-    let (before, parameters) = (head[..open].trim_ascii_end(), head[open..].trim_ascii_end());
+    let (before, group, rest) = split_at_group(head)?;
+    let mut specifiers = words(before);
+    let (name, parameters, may_be_misread) = if rest.is_empty() {
+        let name = specifiers.next_back().filter(|name| before.ends_with(name))?;
+        // `const __float128 (x)` declares a variable.
+        (name, group, name.starts_with(b"_") || is_among(KEYWORDS, name))
+    } else {
+        let ([], parameters, []) = split_at_group(rest)? else { return None };
+        let name = words(group).next().filter(|&name| name == group.trim_ascii())?;
+        // So does `_Atomic (T)(x)`.
+        (name, parameters, true)
+    };
+    let is_plain = specifiers.next().is_some()
+        && !words(before).any(|word| matches!(word, b"typedef" | b"struct" | b"union" | b"enum"))
+        && !before.iter().any(|c| b"{,=[$\\".contains(c) || !c.is_ascii())
+        && !parameters.iter().any(|c| b"{[".contains(c));
+    (is_plain && (!may_be_misread || starts_with_type(parameters))).then_some(name)
+}
+
+/// The text before, within and after the first pair of parentheses.
+fn split_at_group(text: &[u8]) -> Option<(&[u8], &[u8], &[u8])> {
+    let open = text.iter().position(|&c| c == b'(')?;
     let mut depth = 0;
-    let close = parameters.iter().position(|&c| {
+    let length = text[open..].iter().position(|&c| {
         depth += i32::from(c == b'(') - i32::from(c == b')');
         depth == 0
     })?;
-    let mut names = words(before);
-    let name = names.next_back().filter(|name| before.ends_with(name))?;
-    let is_plain = close + 1 == parameters.len()
-        && names.next().is_some()
-        && !words(before).any(|word| is_among("typedef struct union enum", word))
-        && !before.iter().any(|c| b"{,=[$\\".contains(c) || !c.is_ascii())
-        && !parameters.iter().any(|c| b"{[".contains(c));
-    let is_reserved = name.starts_with(b"_") || is_among(KEYWORDS, name);
-    (is_plain && !is_reserved).then_some(name)
+    let close = open + length;
+    Some((text[..open].trim_ascii(), &text[open + 1..close], text[close + 1..].trim_ascii()))
 }
 
 /// The parts of a text that are not needed, from the last to the first.
@@ -91,8 +121,8 @@ fn unused(text: &str, is_kept: impl Fn(&[u8]) -> bool) -> Vec<Range<usize>> {
         let code = || whole.split(|&c| c == b'\n').filter(|line| !line.starts_with(b"#"));
         let has = |wanted: &[u8]| code().flat_map(words).any(|word| bare(word) == wanted);
         let is_definition = scan.base[head_end] == b'{';
-        let has_effect = code().flat_map(words).any(|word| is_among(EFFECTS, bare(word)));
-        if has_effect || is_definition && !(has(b"static") && has(b"inline")) {
+        let matters = code().flat_map(words).any(|word| has_effect(bare(word)));
+        if matters || is_definition && !(has(b"static") && has(b"inline")) {
             continue;
         }
         code().flat_map(words).for_each(|word| _ = counts.entry(word).and_modify(|it| *it -= 1));
@@ -119,10 +149,11 @@ pub fn remove(sources: &mut [Source], roots: &[&str]) {
             starts.filter_map(|at| Some(words(&source.text.as_bytes()[at..]).next()?.into())),
         );
     }
-    for source in sources {
+    let is_kept = |name: &[u8]| kept.iter().any(|root| root.ends_with(name));
+    let unused = crate::parallel::map(sources.len(), |unit| unused(&sources[unit].text, is_kept));
+    for (source, ranges) in sources.iter_mut().zip(unused) {
         let (old, mut new, mut done) = (&source.text, String::new(), 0);
-        for range in unused(old, |name| kept.iter().any(|it| it.ends_with(name))).into_iter().rev()
-        {
+        for range in ranges.into_iter().rev() {
             new.push_str(&old[done..range.start]);
             for line in old[range.clone()].split_inclusive('\n') {
                 if line.starts_with('#') {
@@ -158,10 +189,19 @@ mod tests {
     }
 
     #[test]
+    fn reserved_and_parenthesised_names_are_removed() {
+        assert_eq!(rest("double __sin(double x);\nvoid (a)(T *p);\n"), "\n\n");
+    }
+
+    #[test]
     fn what_may_matter_is_kept() {
         for text in [
             "int root(void);",
             "unsigned int (x);",
+            "const __float128 (x);",
+            "const _Atomic (T)(x);",
+            "int (*p)(int x);",
+            "int (a)(int x), y;",
             "typedef int t(void);",
             "struct s *a(void);",
             "int a(void), x;",

@@ -133,9 +133,9 @@ fn parse<'a>(
     options: &'a Options,
     skipped: &[Vec<ast::Range>],
 ) -> Result<Vec<ast::Ast<'a>>, LoadError> {
-    let mut parsed = Vec::new();
     check_lengths(sources)?;
-    for (file, source) in sources.iter().enumerate() {
+    let parse_unit = |file: usize| {
+        let source = &sources[file];
         let mut ast = c_syntax::parse_with_recovery(
             &source.text,
             skipped.get(file).cloned().unwrap_or_default(),
@@ -149,9 +149,9 @@ fn parse<'a>(
         if options.machine.has_glibc() && options.firmware.device_memory.is_empty() {
             ast.in_sections.clear();
         }
-        parsed.push(ast);
-    }
-    Ok(parsed)
+        Ok(ast)
+    };
+    c_syntax::parallel::map(sources.len(), parse_unit).into_iter().collect()
 }
 
 fn resolve<'a>(

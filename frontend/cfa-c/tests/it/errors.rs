@@ -124,6 +124,19 @@ fn violated_constraints() {
 }
 
 #[test]
+fn the_first_error_is_that_of_the_first_unit() {
+    // The first unit fails last, and the third needs a large stack on its thread.
+    let long = format!("int x[] = {{ {} }};\nint y = ;", "1, ".repeat(2000));
+    let nested = format!("void f(int x) {{ {}x = 1; }}", "if (x) ".repeat(900));
+    let units = [("a.c", &*long), ("b.c", "int z = ;"), ("c.c", &*nested)];
+    let sources = units.map(|(name, text)| cfa::Source { name: name.into(), text: text.into() });
+    let load = move || cfa_c::load(&sources, &cfa::Options::default()).unwrap_err().to_string();
+    let thread = std::thread::Builder::new().stack_size(64 << 20);
+    let message = thread.spawn(load).unwrap().join().unwrap();
+    assert!(message.starts_with("a.c:2:"), "{message}");
+}
+
+#[test]
 fn deep_nesting() {
     // Unoptimised builds need more than the default stack of a test thread.
     let thread = std::thread::Builder::new().stack_size(64 << 20);
