@@ -166,6 +166,16 @@ impl Classes {
         }
     }
 
+    /// Whether two values differ in more than the names of their classes.
+    pub(super) fn differ(&self, a: Value, b: Value) -> bool {
+        let canonical = |value: Value| Value {
+            class: value.class.map(|class| self.find(class)),
+            derived: value.derived.map(|class| self.find(class)),
+            ..value
+        };
+        a != b && canonical(a) != canonical(b)
+    }
+
     /// Unifies two optional classes.
     pub(super) fn unify(&mut self, a: Option<usize>, b: Option<usize>) -> Option<usize> {
         let (Some(a), Some(b)) = (a, b) else { return a.or(b).map(|class| self.find(class)) };
@@ -313,7 +323,7 @@ impl Classes {
         while let Some((class, offset, value)) = self.deferred.pop() {
             let old = self.field(class, offset).content;
             let new = self.join(old, value);
-            if new != old {
+            if self.differ(old, new) {
                 self.changed.push(self.find(class));
                 // The join may have merged the field with another.
                 let field = self.field_mut(class, offset);

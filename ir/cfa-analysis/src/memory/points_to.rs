@@ -106,6 +106,10 @@ impl<'p> PointsTo<'p> {
             wild: false,
         };
         analysis.converged = analysis.solve();
+        debug_assert!(
+            !analysis.converged || analysis.is_fixpoint(),
+            "the worklist misses a dependency"
+        );
         analysis.wild |= !analysis.converged;
         analysis
     }
@@ -129,6 +133,16 @@ impl<'p> PointsTo<'p> {
             }
         }
         false
+    }
+
+    /// Whether no edge changes anything, whether or not it is on the worklist.
+    fn is_fixpoint(&mut self) -> bool {
+        let was_wild = self.wild;
+        for &(at, edge) in &self.input.edges {
+            self.edge(at, &edge.op);
+        }
+        self.propagate_changes();
+        !self.has_grown && self.wild == was_wild
     }
 
     /// Puts the edges that have read a changed class on the worklist.
@@ -401,7 +415,7 @@ impl<'p> PointsTo<'p> {
     fn assign(&mut self, var: VarId, value: Value) {
         let old = self.values[var.index()];
         let new = self.classes.join(old, value);
-        if new != old {
+        if self.classes.differ(old, new) {
             self.values[var.index()] = new;
             self.worklist.var_changed(var);
             self.has_grown = true;
