@@ -1,15 +1,29 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The analysis as a prover that raises its precision until all targets are unreachable.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use cfa::{NodeId, Op, Program};
-use cpa_core::{Assurance, Cx, Engine, Facts, Outcome, Reason, Statistics, Stop, Verdict};
+use cpa_core::{
+    Assurance, Cx, Engine, Facts, Outcome, Progress, Reason, Statistics, Stop, Verdict,
+};
 
-use crate::{Analyser, PRECISIONS, SelfCheck};
+use crate::{Alarm, Analyser, Feasible, PRECISIONS, Precision, SelfCheck};
+
+/// What is known after a pass. [`AbstractInterpreter`] publishes one for each in its [`Facts`].
+#[derive(Debug)]
+pub struct PassResult {
+    /// The number of the pass in [`PRECISIONS`], from 1.
+    pub passes: usize,
+    /// What executions can do.
+    pub feasible: Feasible,
+    /// The guards that are not proved, by their targets.
+    pub alarms: BTreeMap<NodeId, Alarm>,
+}
 
 /// Proves targets unreachable by abstract interpretation. It never reports a violation.
+/// It does not repeat a pass whose result is in its facts.
 pub struct AbstractInterpreter {
     program: Arc<Program>,
     /// It is made at the first run.
@@ -47,32 +61,51 @@ impl AbstractInterpreter {
         }
     }
 
-    fn prove(&mut self, cx: &Cx) -> Result<Verdict, Stop> {
-        loop {
-            let mut open = self.facts.open();
-            let Some(&first) = open.intersection(&self.alarms).chain(&self.unsupported).min()
-            else {
-                return Ok(Verdict::True);
-            };
-            if self.unsupported.is_empty() {
-                open.retain(|target| !self.alarms.contains(target));
-                self.facts.prove(open);
+    fn prove(&mut self, cx: &mut Cx) -> Result<Verdict, Stop> {
+        while let Some(&precision) = PRECISIONS.get(self.next) {
+            self.run_pass(cx, precision)?;
+            if self.first_alarm().is_none() {
+                break;
             }
-            let Some(&precision) = PRECISIONS.get(self.next) else {
-                let place = self.program.place(first);
-                return Err(Stop::GaveUp(format!("linear invariants do not exclude {place}")));
-            };
-            self.analyser = self.analyser.take().or_else(|| {
-                Some(Analyser::new(&self.program)?.checked_by(self.self_check.as_ref()))
-            });
-            let Some(analyser) = &mut self.analyser else {
-                return Err(Stop::GaveUp("the program has been transformed".into()));
-            };
-            analyser.refine(cx, precision)?;
-            let feasible = analyser.feasible();
-            self.alarms.retain(|&node| feasible.reaches(&self.program, node));
-            self.unsupported.retain(|&node| feasible.reaches(&self.program, node));
-            self.next += 1;
+        }
+        let Some(first) = self.first_alarm() else { return Ok(Verdict::True) };
+        let place = self.program.place(first);
+        Err(Stop::GaveUp(format!("linear invariants do not exclude {place}")))
+    }
+
+    /// The first open target or unsupported construct that no pass has excluded.
+    fn first_alarm(&self) -> Option<NodeId> {
+        let open = self.alarms.iter().find(|&&target| self.facts.is_open(target));
+        open.into_iter().chain(self.unsupported.first()).min().copied()
+    }
+
+    fn run_pass(&mut self, cx: &mut Cx, precision: Precision) -> Result<(), Stop> {
+        self.analyser = self
+            .analyser
+            .take()
+            .or_else(|| Some(Analyser::new(&self.program)?.checked_by(self.self_check.as_ref())));
+        let Some(analyser) = &mut self.analyser else {
+            return Err(Stop::GaveUp("the program has been transformed".into()));
+        };
+        let ended = analyser.refine(cx, precision);
+        if ended.is_ok() || precision.is_modular {
+            let alarms = analyser.alarms().into_iter().map(|(node, alarm)| (node, alarm.clone()));
+            let (passes, feasible) = (self.next + 1, analyser.feasible());
+            let result = Arc::new(PassResult { passes, feasible, alarms: alarms.collect() });
+            self.facts.publish(Arc::clone(&result));
+            self.learn(&result);
+            cx.report(&Progress::Interpreted { passes });
+        }
+        ended
+    }
+
+    /// Proves the targets that a pass has excluded, and goes on after that pass.
+    fn learn(&mut self, result: &PassResult) {
+        self.next = self.next.max(result.passes);
+        self.alarms.retain(|&node| result.feasible.reaches(&self.program, node));
+        self.unsupported.retain(|&node| result.feasible.reaches(&self.program, node));
+        if self.unsupported.is_empty() {
+            self.facts.prove(self.facts.open().difference(&self.alarms).copied());
         }
     }
 }
@@ -85,6 +118,7 @@ impl Engine for AbstractInterpreter {
 
     fn share(&mut self, facts: &Facts) {
         self.facts = facts.clone();
+        facts.results::<PassResult>().for_each(|result| self.learn(&result));
     }
 
     fn is_incremental(&self) -> bool {

@@ -69,6 +69,6 @@ mod transfer;
 mod value;
 
 pub use analyser::{Analyser, PRECISIONS, Precision};
-pub use engine::AbstractInterpreter;
+pub use engine::{AbstractInterpreter, PassResult};
 pub use findings::{Alarm, Cause, Feasible};
 pub use self_check::{SelfCheck, Tested};

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use cfa::{EdgeId, Program};
-use cpa_core::{Check, CheckId, CheckKind, Counterexample, Outcome, Reason, Stop, Verdict};
+use cpa_core::{Check, CheckId, CheckKind, Counterexample, Facts, Outcome, Reason, Stop, Verdict};
 use itertools::Itertools;
 use report::checks::{CheckResult, Doubt, Status};
 use report::source::{Excerpt, SourceMap};
@@ -33,6 +33,7 @@ pub(crate) struct Ledger {
     pub(crate) unreachable: BTreeSet<CheckId>,
     pub(crate) infeasible: BTreeSet<EdgeId>,
     pub(crate) alarms: BTreeMap<CheckId, Alarm>,
+    pub(crate) facts: Facts,
     /// The number of violated checks.
     pub(crate) violations: usize,
     /// Whether the analysis has ended or was abandoned. Later outcomes are not recorded.
@@ -55,6 +56,7 @@ impl Ledger {
             unreachable: BTreeSet::new(),
             infeasible: BTreeSet::new(),
             alarms: BTreeMap::new(),
+            facts: Facts::default(),
             violations: 0,
             is_closed: false,
         }

@@ -211,11 +211,14 @@ impl Session {
     pub(crate) fn close_ledger(&self, verification: Option<&mut Verification>) -> Option<Ledger> {
         let mut ledger = self.monitor.ledger();
         let ledger = ledger.as_mut().filter(|ledger| !ledger.is_closed)?;
-        if let Some(Verification { checks, unreachable, infeasible, alarms, .. }) = verification {
+        if let Some(Verification { checks, unreachable, infeasible, alarms, facts, .. }) =
+            verification
+        {
             ledger.record(checks.iter().map(|(&id, outcome)| (id, outcome)));
             ledger.unreachable = std::mem::take(unreachable);
             ledger.infeasible = std::mem::take(infeasible);
             ledger.alarms = std::mem::take(alarms);
+            ledger.facts = facts.clone();
         }
         self.limit_reached.get().inspect(|limit| ledger.explain_cancellation(limit));
         ledger.is_closed = true;
@@ -267,13 +270,14 @@ impl Session {
         args.output_path.as_deref().map_or(Ok(()), output::create_directory)?;
         let ledger = Ledger::new(program, Check::all(program, &input.property));
         let checks = ledger.checks.clone();
-        self.begin_phase(Phase::Verifier(Activity::AbstractInterpretation), "analysing");
         *self.monitor.ledger() = Some(ledger);
-        if args.self_check
-            && let Some(check) = self.verifier().prepare_self_check(program, &self.cancel)
-        {
-            self.self_check.get_or_init(|| check);
+        if args.self_check {
+            self.begin_phase(Phase::Validation, "finding runs for the self-check");
+            if let Some(check) = self.verifier().prepare_self_check(program, &self.cancel) {
+                self.self_check.get_or_init(|| check);
+            }
         }
+        self.begin_phase(Phase::Verifier(Activity::Search), "analysing");
         let mut verifier = self.verifier();
         verifier.skipped_functions = self.input.skipped_functions(program);
         if args.self_check {
@@ -330,7 +334,7 @@ impl Session {
         results.execute(&mut summary)?;
         if cfa::Mark::Cover.sites(program).next().is_some() {
             self.begin_phase(Phase::Validation, "searching for the coverage goals");
-            vacuity::cover(self, program, &mut summary)?;
+            vacuity::cover(self, program, &ledger.facts, &mut summary)?;
         }
         if summary.verdict == VerdictLine::True && args.input.spec.is_none() {
             self.begin_phase(Phase::Validation, "checking for vacuity");

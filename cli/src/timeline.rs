@@ -24,7 +24,6 @@ impl Phase {
         match self {
             Phase::Preprocessing => "preprocessing",
             Phase::Loading => "loading",
-            Phase::Verifier(Activity::AbstractInterpretation) => "abstract interpretation",
             Phase::Verifier(Activity::Slicing) => "slicing",
             Phase::Verifier(Activity::Search) => "starting and stopping stages",
             Phase::Validation => "validation",

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use cfa::{Mark, Op, Program};
+use cpa_core::Facts;
 use report::coverage::{Goal, GoalStatus};
 use report::source::SourceMap;
 use report::summary::Summary;
@@ -84,12 +85,13 @@ fn warning(program: &Program, sources: &SourceMap<'_>, condition: &Condition) ->
 pub(crate) fn cover(
     session: &Session,
     program: &Arc<Program>,
+    facts: &Facts,
     summary: &mut Summary,
 ) -> Result<(), Failure> {
     let mut verifier = session.verifier();
     verifier.config.time_cpu = verifier.config.time_cpu.map(|left| left.mul_f64(COVER_PART));
     let sources = SourceMap::new(program);
-    for (span, outcome) in verifier.cover(program, &session.cancel)? {
+    for (span, outcome) in verifier.cover(program, facts, &session.cancel)? {
         let goal = Goal::new(&sources, span, &outcome);
         if !matches!(goal.status, GoalStatus::Satisfied(_)) {
             summary.warnings.push(goal.headline());

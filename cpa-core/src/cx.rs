@@ -123,6 +123,11 @@ pub enum Progress {
         /// The new bound.
         bound: u32,
     },
+    /// A pass of abstract interpretation has ended, and its result is in the [`Facts`](crate::Facts).
+    Interpreted {
+        /// Its number, from 1.
+        passes: usize,
+    },
     /// The next solver query covers all executions and decides the verdict.
     FinalQuery,
     /// The engine has assessed its progress.

@@ -3,6 +3,7 @@
 //!
 //! Facts are only added, and reading never blocks, so an engine may be suspended at any time.
 
+use std::any::Any;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicUsize, Ordering::SeqCst};
 use std::sync::{Arc, OnceLock};
@@ -28,24 +29,36 @@ enum Closed {
     Dropped,
 }
 
+/// A list that only grows.
+#[derive(Debug, Default)]
+struct Results(OnceLock<(Arc<dyn Any + Send + Sync>, Box<Results>)>);
+
 #[derive(Debug, Default)]
 struct Store {
     targets: BTreeMap<NodeId, OnceLock<Closed>>,
     closed: AtomicUsize,
     bounds: OnceLock<LoopBounds>,
+    results: Arc<Results>,
 }
 
 /// What is known about one program and its targets. Clones share the store.
 ///
 /// A target is *open* until it is proved unreachable or dropped, whichever comes first.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Default)]
 pub struct Facts(Arc<Store>);
 
 impl Facts {
     /// A store in which all `targets` are open.
     pub fn new(targets: impl IntoIterator<Item = NodeId>) -> Self {
+        Self::default().with_targets(targets)
+    }
+
+    /// A store for other targets of the same program, all open. It shares the [results](Self::results).
+    #[must_use]
+    pub fn with_targets(&self, targets: impl IntoIterator<Item = NodeId>) -> Self {
+        let results = Arc::clone(&self.0.results);
         let targets = targets.into_iter().map(|target| (target, OnceLock::new())).collect();
-        Self(Arc::new(Store { targets, ..Store::default() }))
+        Self(Arc::new(Store { targets, results, ..Store::default() }))
     }
 
     /// The open targets.
@@ -69,8 +82,8 @@ impl Facts {
     }
 
     /// Records that no execution reaches `targets`, not even through other targets. The caller must
-    /// also have proved every unsupported construct unreachable, and may assume only what the
-    /// program does.
+    /// also have proved every unsupported construct unreachable, or have taken it to change any state.
+    /// It may assume only what the program does.
     pub fn prove(&self, targets: impl IntoIterator<Item = NodeId>) {
         self.close(targets, Closed::Unreachable);
     }
@@ -98,6 +111,22 @@ impl Facts {
     pub fn candidates(&self) -> Option<&LoopBounds> {
         self.0.bounds.get()
     }
+
+    /// Keeps a result that holds for the program whatever its targets are, such as its invariants.
+    /// Others find it by its type, so that they need not compute it again.
+    pub fn publish<T: Any + Send + Sync>(&self, result: Arc<T>) {
+        let (mut list, mut last) = (&*self.0.results, (result as _, Box::default()));
+        while let Err(rejected) = list.0.set(last) {
+            last = rejected;
+            list = &list.0.get().expect("it has rejected a value").1;
+        }
+    }
+
+    /// The published results of a type, oldest first.
+    pub fn results<T: Any + Send + Sync>(&self) -> impl Iterator<Item = Arc<T>> {
+        let all = std::iter::successors(self.0.results.0.get(), |(_, rest)| rest.0.get());
+        all.filter_map(|(result, _)| Arc::clone(result).downcast().ok())
+    }
 }
 
 #[cfg(test)]
@@ -112,5 +141,17 @@ mod tests {
         facts.prove([a, b, other]);
         assert_eq!([a, b, c, other].map(|n| facts.is_unreachable(n)), [false, true, false, false]);
         assert_eq!((facts.open(), facts.closed()), ([c].into(), 2));
+    }
+
+    #[test]
+    fn results_are_found_by_type_and_outlast_the_targets() {
+        let first = Facts::new([NodeId::new(1)]);
+        first.publish(Arc::new(1u8));
+        first.prove([NodeId::new(1)]);
+        let second = first.with_targets([NodeId::new(1)]);
+        second.publish(Arc::new("other"));
+        first.publish(Arc::new(2u8));
+        assert_eq!(Vec::from_iter(second.results::<u8>().map(|result| *result)), [1, 2]);
+        assert!(second.is_open(NodeId::new(1)));
     }
 }

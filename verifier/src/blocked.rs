@@ -11,6 +11,7 @@ use cfa::{Fault, NodeId, Op, Operands, Program, Span};
 use cpa_core::{Check, CheckId, CheckKind, Cx, Outcome, Reason, Verdict};
 
 use crate::paths::{Labels, Paths};
+use crate::run::targets;
 use crate::search::Run;
 use crate::vacuity::goal_kind;
 use crate::{AlarmCause, Error, Until, Verifier};
@@ -54,17 +55,14 @@ impl<'a> Run<'a> {
         let blockers = self.blockers(&open);
         let paths = Paths::new(program, |node| self.may_reach(node));
         let after_blocker = paths.following(blockers.iter().map(|blocker| (blocker.node, blocker)));
-        let continuations = match &self.feasible {
+        let continuations = match self.feasible() {
             Some(feasible) => continuations(program, feasible, &open),
             None => Vec::new(),
         };
         let cut_off = paths.following_within(continuations, |node| !self.may_reach(node));
         let after_access = self.after_unknown_accesses(&paths, &open);
-        // Abstract interpretation has no stages, and allows for such accesses.
-        let unstaged = self.searches.iter().filter(|search| search.stages.is_empty());
-        let proofs = unstaged.filter(|search| search.found_by.is_some());
-        let unaffected: BTreeSet<NodeId> =
-            proofs.flat_map(|search| &search.targets).copied().collect();
+        // Abstract interpretation allows for such accesses.
+        let unaffected = targets(&self.passes.proved);
         self.unreachable.clear();
         for check in proved {
             let blocked_at = if self.dead.contains(&check.id) {
@@ -112,10 +110,11 @@ impl<'a> Run<'a> {
         }
         let paths = Paths::new(program, |node| self.may_reach(node));
         let after_violation = paths.following(violations.iter().map(|blocker| (blocker.node, ())));
-        let discharged: BTreeSet<CheckId> = self.discharged.iter().map(|check| check.id).collect();
+        let interpreted: BTreeSet<CheckId> =
+            self.passes.proved.iter().map(|check| check.id).collect();
         searched.retain(|check| {
             !self.dead.contains(&check.id)
-                && !discharged.contains(&check.id)
+                && !interpreted.contains(&check.id)
                 && !check.targets.is_empty()
                 && check.kind.limitation().is_none()
                 && check.tests.iter().any(|&test| after_violation.of(test).is_some())
@@ -132,7 +131,7 @@ impl<'a> Run<'a> {
             verifier.config.time_wall = cx.remaining();
         }
         let goals = tests.iter().map(|&test| vec![test]).collect();
-        let outcomes = verifier.reach(program, goals, cx.cancel_token())?;
+        let outcomes = verifier.reach(program, goals, &self.facts, cx.cancel_token())?;
         let live: BTreeSet<NodeId> = std::iter::zip(tests, outcomes)
             .filter(|(_, outcome)| *outcome.verdict() != Verdict::True)
             .map(|(test, _)| test)
@@ -156,7 +155,7 @@ impl<'a> Run<'a> {
 
     /// Whether abstract interpretation has not excluded a location.
     fn may_reach(&self, node: NodeId) -> bool {
-        self.feasible.as_ref().is_none_or(|feasible| feasible.reaches(self.decisions.program, node))
+        self.feasible().is_none_or(|feasible| feasible.reaches(self.decisions.program, node))
     }
 
     /// The blockers among the `open` checks and the calls, in the order of their causes.

@@ -66,6 +66,11 @@ impl<'a> Decisions<'a> {
         self.settled.contains(&check.id)
     }
 
+    /// The checks that are not settled.
+    pub(crate) fn open(&self) -> impl Iterator<Item = &'a Check> {
+        self.checks.iter().filter(|check| !self.is_settled(check))
+    }
+
     /// Records an outcome as it is.
     pub(crate) fn report(&mut self, checks: &[&Check], outcome: &Outcome) {
         if !checks.is_empty() {

@@ -11,7 +11,7 @@ use cfa_analysis::CallGraph;
 use crate::config::choice;
 
 choice! {
-    /// A syntactic property of the code reachable from the entry function.
+    /// A syntactic property of the code reachable from the entry function, or a property of the run.
     Feature {
         /// Calls an input function such as `__VERIFIER_nondet_int`.
         Inputs = "inputs",
@@ -37,6 +37,12 @@ choice! {
         Large = "large",
         /// Is written for a bounded model checker: it has `--unwind`, or contracts are checked.
         Bounded = "bounded",
+        /// Has `--unwind`, a bound for all its loops.
+        Unwind = "unwind",
+        /// The run stops at the first violation.
+        FirstViolation = "first-violation",
+        /// Is checked for run-time errors, or has many edges and each of its checks is to be decided.
+        ManyChecks = "many-checks",
     }
 }
 
@@ -53,7 +59,10 @@ pub fn features(program: &Program) -> BTreeSet<Feature> {
     if program.checks_run_time_errors() {
         found.insert(Feature::Guards);
     }
-    if program.options.unwinding.default.is_some() || program.options.frame_slots.is_some() {
+    if program.options.unwinding.default.is_some() {
+        found.insert(Feature::Unwind);
+    }
+    if found.contains(&Feature::Unwind) || program.options.frame_slots.is_some() {
         found.insert(Feature::Bounded);
     }
     if !functions.is_disjoint(&CallGraph::new(program).recursive()) {

@@ -33,7 +33,7 @@
 //! | `run`, `search` | [`Verifier`]; groups of checks and their slices |
 //! | `decisions` | the outcome of each check; proofs that hold only up to an unwinding bound |
 //! | `blocked`, `paths` | dead code that only a failing check cuts off; what may follow a location |
-//! | `discharge` | abstract interpretation that proves most checks at once |
+//! | `opening` | the turns in which abstract interpretation proves most checks at once |
 //! | `inspection` | its self-check, and its states at a line |
 //! | `portfolio` | time slicing of stages, one thread each |
 //! | [`engines`] | builds the engine that a configuration describes |
@@ -45,7 +45,6 @@ mod blocked;
 mod concretise;
 pub mod config;
 mod decisions;
-mod discharge;
 pub mod domains;
 pub mod engines;
 mod error;
@@ -53,6 +52,7 @@ pub mod features;
 mod inspection;
 mod observer;
 mod obstacles;
+mod opening;
 mod paths;
 mod portfolio;
 pub mod resources;

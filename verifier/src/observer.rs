@@ -12,11 +12,9 @@ use crate::Alarm;
 /// Creates the sink for the SMT-LIB script of a solver, given the role of that solver.
 pub type QueryLog = std::rc::Rc<dyn Fn(&str) -> Box<dyn FnMut(&str)>>;
 
-/// What a run spends its time on. It begins with abstract interpretation.
+/// What a run spends its time on.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Activity {
-    /// Abstract interpretation of all checks at once.
-    AbstractInterpretation,
     /// Reducing the program to what a group of checks depends on.
     Slicing,
     /// Running the stages of a portfolio.

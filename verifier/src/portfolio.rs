@@ -7,16 +7,17 @@
 //!
 //! The stages share one store of [`Facts`](cpa_core::Facts). A violation drops the targets of its
 //! check from it: incremental engines go on, and each other stage starts again at its next turn.
+//! They end with the portfolio, except for the `resident` one.
 
 mod policy;
 mod preemption;
 mod problem;
+mod resident;
 mod worker;
 
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
-use std::sync::mpsc::{self, Receiver, Sender};
 use std::thread;
 use std::time::{Duration, Instant};
 
@@ -27,11 +28,13 @@ use self::policy::{Account, Status};
 pub use self::preemption::Preemption;
 use self::preemption::{Gate, Heartbeat, PATIENCE, Preemptible};
 pub(crate) use self::problem::Problem;
+pub(crate) use self::resident::Handover;
 use self::worker::{Event, Message, Signals, Worker};
-use crate::decisions::{Decisions, under_assumptions};
-use crate::resources::{Meter, memory_used, stack_size, trim_heap};
+use crate::decisions::under_assumptions;
+use crate::resources::{memory_used, stack_size, trim_heap};
 use crate::schedule::Stage;
-use crate::{Error, SearchReport, StageReport, Verifier};
+use crate::search::Run;
+use crate::{Error, SearchReport, StageReport};
 
 /// The percentage of the memory limit above which stages are dropped.
 const MEMORY_PRESSURE: u64 = 75;
@@ -81,19 +84,31 @@ struct Runner {
     dropped: Option<Stop>,
     /// Whether it starts again when its thread has ended.
     restart: Option<Restart>,
+    /// The problem of the resident stage, which is not that of the portfolio.
+    own_problem: Option<Arc<Problem>>,
+    /// The CPU time of its thread in earlier portfolios.
+    earlier: Duration,
+}
+
+impl Runner {
+    fn new(stage: Stage) -> Self {
+        let report = StageReport { name: stage.name.clone(), ..StageReport::default() };
+        Self { stage, report, ..Self::default() }
+    }
+
+    fn is_resident(&self) -> bool {
+        self.own_problem.is_some()
+    }
 }
 
 /// One run of a list of stages, which are identified by their index.
 pub(crate) struct Portfolio<'a, 'd> {
-    verifier: &'a Verifier,
-    meter: &'a Arc<Meter>,
-    decisions: &'a mut Decisions<'d>,
+    run: &'a mut Run<'d>,
     problem: Arc<Problem>,
     cores: usize,
     runners: Vec<Runner>,
     accounts: Vec<Account>,
     heartbeat: Heartbeat,
-    channel: (Sender<Message>, Receiver<Message>),
     errors: Vec<Error>,
     /// The wall time and the resident bytes of the last observation.
     observed: (Instant, u64),
@@ -101,44 +116,32 @@ pub(crate) struct Portfolio<'a, 'd> {
     closed: usize,
     /// When to slice for the open checks, as the sum of the stages' times.
     slice_at: Option<Duration>,
+    /// The number of passes after which it ends, if the resident stage runs alone.
+    goal: Option<usize>,
     /// Set as soon as no stage is to go on.
     ending: Option<Ending>,
     result: SearchReport,
 }
 
 impl<'a, 'd> Portfolio<'a, 'd> {
-    pub(crate) fn new(
-        verifier: &'a Verifier,
-        meter: &'a Arc<Meter>,
-        decisions: &'a mut Decisions<'d>,
-        problem: Problem,
-        stages: Vec<Stage>,
-    ) -> Self {
-        let cores = match verifier.config.cores {
+    pub(crate) fn new(run: &'a mut Run<'d>, problem: Problem, stages: Vec<Stage>) -> Self {
+        let cores = match run.verifier.config.cores {
             0 => thread::available_parallelism().map_or(1, usize::from),
             cores => cores as usize,
         };
-        // Earlier searches have left free memory in the arenas of their threads.
-        trim_heap();
         let accounts = Account::of(&stages);
-        let runner = |stage: Stage| {
-            let report = StageReport { name: stage.name.clone(), ..StageReport::default() };
-            Runner { stage, report, ..Runner::default() }
-        };
         let cancelled = Outcome::unknown(Reason::Stopped(Stop::Cancelled));
         Self {
-            verifier,
-            meter,
-            decisions,
             cores,
-            runners: stages.into_iter().map(runner).collect(),
+            runners: stages.into_iter().map(|stage| run.handover.runner(stage)).collect(),
+            run,
             accounts,
             heartbeat: Heartbeat::default(),
-            channel: mpsc::channel(),
             errors: Vec::new(),
             observed: (Instant::now(), memory_used().unwrap_or(0)),
             closed: 0,
             slice_at: None,
+            goal: None,
             ending: None,
             result: SearchReport::new(problem.facts.open(), cancelled),
             problem: Arc::new(problem),
@@ -148,7 +151,9 @@ impl<'a, 'd> Portfolio<'a, 'd> {
     /// Runs the stages, and records each violation and each proof as it is found.
     pub(crate) fn run(mut self, cx: &Cx) -> Result<(SearchReport, Ending), Error> {
         let scheduled = self.schedule(cx);
-        self.shut_down(cx.check().err().unwrap_or(Stop::Cancelled));
+        let stop = cx.check().err().unwrap_or(Stop::Cancelled);
+        self.shut_down(&stop);
+        self.hand_over(stop);
         scheduled?;
         self.collect_proofs();
         if self.ending != Some(Ending::Finished) {
@@ -168,7 +173,9 @@ impl<'a, 'd> Portfolio<'a, 'd> {
 
     fn schedule(&mut self, cx: &Cx) -> Result<(), Error> {
         // A single analysis runs to its end, and reports what it finds.
-        let awaits_obstacle = self.decisions.obstacle.is_none() && self.runners.len() > 1;
+        let awaits_obstacle = self.run.decisions.obstacle.is_none() && self.runners.len() > 1;
+        self.read_passes();
+        self.collect_proofs();
         while self.ending.is_none() && cx.check().is_ok() {
             self.end_slices();
             self.drop_stages(cx);
@@ -184,14 +191,14 @@ impl<'a, 'd> Portfolio<'a, 'd> {
             }
             let restarts = self.runners.iter().any(|runner| runner.restart.is_some());
             let Some(left) = self.running().min().or(restarts.then_some(MIN_WAIT)) else { break };
-            let event = self.channel.1.recv_timeout(left.clamp(MIN_WAIT, TICK));
+            let message = self.run.handover.receiver.recv_timeout(left.clamp(MIN_WAIT, TICK));
             self.observe();
-            if let Ok((index, event)) = event {
-                self.receive(index, event);
+            if let Ok(message) = message {
+                self.receive(message);
             }
             self.collect_proofs();
             self.consider_slicing();
-            if awaits_obstacle && self.decisions.obstacle.is_some() {
+            if awaits_obstacle && self.run.decisions.obstacle.is_some() {
                 self.ending.get_or_insert(Ending::Obstructed);
             }
         }
@@ -204,31 +211,35 @@ impl<'a, 'd> Portfolio<'a, 'd> {
     }
 
     pub(crate) fn log(&mut self, text: String) {
-        self.result.log.push((self.meter.start.elapsed(), text));
+        self.result.log.push((self.run.meter.start.elapsed(), text));
     }
 
     /// Updates the accounts. The change in resident memory is split among the running stages.
     fn observe(&mut self) {
-        self.meter.poll();
+        self.run.meter.poll();
         let now = (Instant::now(), memory_used().unwrap_or(0));
         let (then, before) = std::mem::replace(&mut self.observed, now);
         let is_freeing = self.is_freeing();
         let growth = (now.1 as i64 - before as i64) / self.running().count().max(1) as i64;
+        // The opening must not lose its passes to an eviction, so their memory is not charged.
+        let is_exempt = self.run.completed_passes() < self.run.passes.awaited;
         let mut is_blocked = false;
         for (runner, account) in self.runners.iter_mut().zip(&mut self.accounts) {
             let is_running = account.left_of_slice().is_some();
             if runner.is_pending {
                 let by_wall = account.time + (now.0 - then) * u32::from(is_running);
-                let time = runner.signals.cpu_time().map_or(by_wall, |time| account.lost + time);
+                let own = runner.signals.cpu_time().map(|time| time.saturating_sub(runner.earlier));
+                let time = own.map_or(by_wall, |time| account.lost + time);
                 is_blocked |= is_running && time == account.time;
                 account.observe(runner.signals.convergence());
-                self.verifier
+                self.run
+                    .verifier
                     .observer
                     .charged(&runner.stage.name, time.saturating_sub(account.time));
                 account.charge(time);
                 runner.report.cpu_time = time;
             }
-            if is_running && (growth > 0 || !is_freeing) {
+            if is_running && (growth > 0 || !is_freeing) && !(is_exempt && runner.is_resident()) {
                 account.memory = account.memory.saturating_add_signed(growth);
             }
         }
@@ -267,17 +278,22 @@ impl<'a, 'd> Portfolio<'a, 'd> {
         } else {
             runner.signals = Arc::default();
             runner.dropped = None;
-            let gate = Gate::new(self.verifier.preemption, &self.heartbeat);
+            runner.earlier = Duration::ZERO;
+            let gate = if runner.is_resident() {
+                Gate::without_heartbeat()
+            } else {
+                Gate::new(self.run.verifier.preemption, &self.heartbeat)
+            };
             let worker = Worker {
-                index,
+                is_resident: runner.is_resident(),
                 has_spare_core,
                 stage: runner.stage.clone(),
-                problem: Arc::clone(&self.problem),
-                verifier: self.verifier.clone(),
-                meter: Arc::clone(self.meter),
+                problem: Arc::clone(runner.own_problem.as_ref().unwrap_or(&self.problem)),
+                verifier: self.run.verifier.clone(),
+                meter: Arc::clone(&self.run.meter),
                 gate: Arc::clone(&gate),
                 signals: Arc::clone(&runner.signals),
-                events: self.channel.0.clone(),
+                events: self.run.handover.sender.clone(),
             };
             let builder = thread::Builder::new().name(runner.stage.name.clone()).stack_size(stack);
             let thread = Preemptible::spawn(builder, gate, || worker.run());
@@ -292,7 +308,18 @@ impl<'a, 'd> Portfolio<'a, 'd> {
         Ok(())
     }
 
-    fn receive(&mut self, index: usize, event: Event) {
+    fn receive(&mut self, (sender, event): Message) {
+        // The stages of earlier portfolios may still be ending.
+        let is_sender = |runner: &Runner| Arc::ptr_eq(&runner.signals, &sender);
+        let Some(index) = self.runners.iter().position(is_sender) else {
+            // So may the resident stage, if it does not take part in this search.
+            if let Event::Ended(_) = event
+                && self.run.handover.resident.as_ref().is_some_and(is_sender)
+            {
+                self.run.stop_resident();
+            }
+            return;
+        };
         // The target may have been proved while its violation was on the way.
         if let Some(run) = event.violation()
             && let target = run.end(&self.problem.original)
@@ -311,6 +338,13 @@ impl<'a, 'd> Portfolio<'a, 'd> {
                 self.slice_at = Some(time + time.max(SLICING_DELAY));
             }
             Event::Spurious => _ = self.ending.get_or_insert(Ending::Spurious),
+            Event::PassEnded => {
+                self.read_passes();
+                self.collect_proofs();
+                if self.ending.is_none() && self.accounts[index].status != Status::Waiting {
+                    self.runners[index].thread.iter().for_each(Preemptible::resume);
+                }
+            }
             Event::Ended(result) => self.end_stage(index, result),
         }
     }
@@ -329,8 +363,8 @@ impl<'a, 'd> Portfolio<'a, 'd> {
         let outcome = under_assumptions(original, outcome);
         let name = self.runners[index].stage.name.clone();
         for check in checks.iter().filter(|check| check.targets.contains(&target)) {
-            if !self.decisions.is_settled(check) {
-                self.decisions.reached(check, &outcome);
+            if !self.run.decisions.is_settled(check) {
+                self.run.decisions.reached(check, &outcome);
                 self.result.reached.insert(check.id, name.clone());
             }
         }
@@ -343,10 +377,10 @@ impl<'a, 'd> Portfolio<'a, 'd> {
         let Problem { original, checks, facts, .. } = &*self.problem;
         let proved = Vec::from_iter(checks.iter().filter(|check| {
             is_proved(check)
-                && !self.decisions.is_settled(check)
+                && !self.run.decisions.is_settled(check)
                 && check.targets.iter().all(|&target| facts.is_unreachable(target))
         }));
-        self.decisions.proved(&proved, &under_assumptions(original, proof));
+        self.run.decisions.proved(&proved, &under_assumptions(original, proof));
     }
 
     /// Records the checks that running stages have proved, and ends the search if none is left.
@@ -357,8 +391,8 @@ impl<'a, 'd> Portfolio<'a, 'd> {
         }
         self.record_proofs(Outcome::proof(), |check| !check.targets.is_empty());
         if closed == self.result.targets.len() {
-            while let Ok((index, event)) = self.channel.1.try_recv() {
-                self.receive(index, event);
+            while let Ok(message) = self.run.handover.receiver.try_recv() {
+                self.receive(message);
             }
             if self.ending != Some(Ending::Finished) && self.result.reached.is_empty() {
                 self.conclude(Outcome::proof());
@@ -387,7 +421,7 @@ impl<'a, 'd> Portfolio<'a, 'd> {
                 Status::Ended => restart.is_none(),
                 Status::Waiting | Status::Running(_) => *is_pending && !adapts,
             };
-            if is_stale && self.ending.is_none() {
+            if is_stale && self.ending.is_none() && !self.runners[index].is_resident() {
                 self.runners[index].restart = Some(Restart::TargetsDropped);
                 self.drop_stage(index, Stop::Cancelled);
             }
@@ -405,7 +439,7 @@ impl<'a, 'd> Portfolio<'a, 'd> {
             let live = program.nodes.iter().flat_map(|node| &node.leaving);
             live.filter(|&&edge| program.edge(edge).op != cfa::Op::Skip).count()
         };
-        if let Some(slice) = self.verifier.slice(original, &facts.open())
+        if let Some(slice) = self.run.verifier.slice(original, &facts.open())
             && size(&slice.program) * 100 < size(program) * SMALLER_SLICE
         {
             self.ending = Some(Ending::SmallerSlice);
@@ -426,10 +460,11 @@ impl<'a, 'd> Portfolio<'a, 'd> {
                 if let Error::Contradiction(_) = error {
                     self.ending = Some(Ending::Finished);
                     self.errors.push(error);
-                } else if !is_finished {
+                } else if !is_finished && !runner.is_resident() {
                     self.errors.push(error);
                 }
-                return self.log(format!("Stage {name} failed"));
+                let text = format!("Stage {name} failed");
+                return if self.goal.is_some() { self.run.log(&text) } else { self.log(text) };
             }
         };
         let outcome = report.outcome.as_mut().expect("workers report an outcome");
@@ -437,18 +472,21 @@ impl<'a, 'd> Portfolio<'a, 'd> {
         if is_cancelled && let Some(stop) = runner.dropped.clone() {
             *outcome = Outcome::unknown(Reason::Stopped(stop));
         }
-        report.cpu_time += self.accounts[index].lost;
+        report.cpu_time =
+            self.accounts[index].lost + report.cpu_time.saturating_sub(runner.earlier);
         let (outcome, cpu) = (outcome.clone(), report.cpu_time.as_secs_f64());
         let uncharged = report.cpu_time.saturating_sub(self.accounts[index].time);
-        self.verifier.observer.charged(&name, uncharged);
+        self.run.verifier.observer.charged(&name, uncharged);
         self.accounts[index].charge(report.cpu_time);
         runner.report = report;
         self.log(format!("Stage {name}: {}, after {cpu:.3} s of CPU time", outcome.verdict()));
         match outcome.verdict() {
             _ if is_finished => return,
+            // Its verdict is about the whole program, and its proofs are in the facts of the run.
+            _ if self.runners[index].is_resident() => return self.read_passes(),
             Verdict::Unknown(reason) => {
                 if self.runners.len() > 1 && self.is_obstacle(reason) {
-                    self.decisions.obstacle.get_or_insert_with(|| reason.clone());
+                    self.run.decisions.obstacle.get_or_insert_with(|| reason.clone());
                 }
                 return;
             }
@@ -485,8 +523,8 @@ impl<'a, 'd> Portfolio<'a, 'd> {
             trim_heap();
             self.observed.1 = memory_used().unwrap_or(0);
         }
-        let (used, limit) = (self.observed.1, self.verifier.config.memory.map(|limit| limit.0));
-        self.meter.memory_out.fetch_or(limit.is_some_and(|limit| used > limit), Relaxed);
+        let (used, limit) = (self.observed.1, self.run.verifier.config.memory.map(|limit| limit.0));
+        self.run.meter.memory_out.fetch_or(limit.is_some_and(|limit| used > limit), Relaxed);
         if limit.is_some_and(|limit| used > limit / 100 * MEMORY_PRESSURE)
             && !self.is_freeing()
             && let Some(index) = policy::largest(&self.accounts)
@@ -517,28 +555,39 @@ impl<'a, 'd> Portfolio<'a, 'd> {
         runner.thread.iter().for_each(Preemptible::resume);
     }
 
-    /// Cancels all stages and collects the reports that arrive within the grace period.
-    fn shut_down(&mut self, stop: Stop) {
-        self.runners.iter().for_each(|runner| runner.signals.cancel.cancel());
+    /// Suspends the resident stage, cancels the others, and collects the reports that arrive within
+    /// the grace period.
+    fn shut_down(&mut self, stop: &Stop) {
+        let (staying, ending): (Vec<usize>, Vec<usize>) =
+            (0..self.runners.len()).partition(|&index| self.outlives(index));
+        for index in staying {
+            self.accounts[index].status = Status::Waiting;
+            self.runners[index].thread.iter().for_each(Preemptible::suspend);
+        }
+        ending.iter().for_each(|&index| self.runners[index].signals.cancel.cancel());
         let least = SHUTDOWN_GRACE * u32::from(self.ending.is_none());
-        let grace = self.verifier.shutdown_grace.map_or(Duration::MAX, |grace| grace.max(least));
+        let grace =
+            self.run.verifier.shutdown_grace.map_or(Duration::MAX, |grace| grace.max(least));
         // Otherwise suspended threads end a little later, unless the process has exited by then.
         if !grace.is_zero() {
-            for index in 0..self.runners.len() {
+            for &index in &ending {
                 let why = self.runners[index].dropped.clone().unwrap_or_else(|| stop.clone());
                 self.drop_stage(index, why);
             }
             let start = Instant::now();
-            while self.runners.iter().any(|runner| runner.is_pending)
-                && let Ok((index, event)) =
-                    self.channel.1.recv_timeout(grace.saturating_sub(start.elapsed()))
+            while ending.iter().any(|&index| self.runners[index].is_pending)
+                && let Ok(message) =
+                    self.run.handover.receiver.recv_timeout(grace.saturating_sub(start.elapsed()))
             {
-                self.receive(index, event);
+                self.receive(message);
             }
         }
-        if self.verifier.shutdown_grace.is_none() {
-            let threads = self.runners.iter_mut().filter_map(|runner| runner.thread.take());
-            threads.for_each(|thread| thread.join().expect("workers catch panics"));
+        if self.run.verifier.shutdown_grace.is_none() {
+            for index in 0..self.runners.len() {
+                if !self.outlives(index) {
+                    self.runners[index].stop(true);
+                }
+            }
         }
         self.log("Stopping analysis".into());
     }

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use algo_absint::Alarm;
 use cfa::NodeId;
-use cpa_core::{CheckId, Invariants, Outcome, Statistics};
+use cpa_core::{CheckId, Facts, Invariants, Outcome, Statistics};
 
 /// The result of [`Verifier::verify`](crate::Verifier::verify).
 #[derive(Debug)]
@@ -27,6 +27,8 @@ pub struct Verification {
     pub outcome: Outcome,
     /// The searches in order; there is at least one.
     pub searches: Vec<SearchReport>,
+    /// What was found out about the program, for [`Verifier::cover`](crate::Verifier::cover).
+    pub facts: Facts,
     /// The CPU time of the run's own threads.
     pub cpu_time: Duration,
 }

@@ -1,22 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The entry point: discharges the easy checks and has the others searched.
+//! The entry point: follows the schedule, and collects the results.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use algo_absint::SelfCheck;
+use algo_absint::{Analyser, SelfCheck};
 use cfa::{NodeId, Program, Slice};
-use cpa_core::{CancelToken, Check, Cx, Invariants, Outcome, Verdict};
+use cpa_core::{CancelToken, Check, Cx, Facts, Invariants, Outcome, Verdict};
 
 use crate::decisions::Decisions;
-use crate::features::features;
+use crate::features::{Feature, features};
+use crate::opening::Passes;
+use crate::portfolio::Handover;
 use crate::resources::Meter;
 use crate::schedule::Schedule;
 use crate::search::Run;
 use crate::{Config, Error, Observer, Preemption, SearchReport, Verification};
 
-/// With more edges, abstract interpretation comes first even if only assertions are checked.
+/// With more edges, a program has [`Feature::ManyChecks`] even if only assertions are checked.
 const LARGE_PROGRAM: usize = 2_000;
 
 /// Timeout for finding invariants after a proof.
@@ -83,6 +85,18 @@ impl Verifier {
         checks: &[Check],
         cancel: &CancelToken,
     ) -> Result<Verification, Error> {
+        self.verify_with(program, checks, &Facts::default(), cancel)
+    }
+
+    /// The same with the facts of an earlier run on the same program.
+    pub(crate) fn verify_with(
+        &self,
+        program: &Arc<Program>,
+        checks: &[Check],
+        known: &Facts,
+        cancel: &CancelToken,
+    ) -> Result<Verification, Error> {
+        let all = Vec::from_iter(checks);
         let meter = Meter::new(&self.config);
         let cx = Cx::new(Box::new(meter.attach()), cancel.clone());
         let mut run = Run {
@@ -91,28 +105,25 @@ impl Verifier {
             meter,
             decisions: Decisions::new(program, checks, &*self.observer),
             searches: Vec::new(),
-            discharged: Vec::new(),
+            facts: known.with_targets(targets(&all)),
+            passes: Passes::default(),
+            handover: Handover::new(),
             dead: BTreeSet::new(),
             unreachable: BTreeSet::new(),
-            infeasible: BTreeSet::new(),
             alarms: Default::default(),
-            feasible: None,
             unobstructed: None,
         };
-        let all = Vec::from_iter(checks);
-        let is_large = self.until == Until::AllDecided && program.edges.len() > LARGE_PROGRAM;
-        if self.config.discharge && (program.checks_run_time_errors() || is_large) {
-            run.discharge(&cx, program, &all)?;
-        } else {
-            run.decide(&cx, program, &all)?;
-        }
+        let decided = run.follow_schedule(&cx, &all);
+        run.stop_resident();
+        decided?;
         run.find_dead_after_violations(&cx)?;
         run.block();
         let Run {
             decisions: Decisions { outcomes, blocked, .. },
             mut searches,
             unreachable,
-            mut infeasible,
+            facts,
+            passes,
             alarms,
             ..
         } = run;
@@ -123,8 +134,12 @@ impl Verifier {
                 outcomes.iter().map(|(id, outcome)| blocked.get(id).unwrap_or(outcome)),
             ),
         };
-        if *outcome.verdict() != Verdict::True || !blocked.is_empty() {
-            infeasible.clear();
+        let mut infeasible = BTreeSet::new();
+        if let Some(result) = passes.latest
+            && *outcome.verdict() == Verdict::True
+            && blocked.is_empty()
+        {
+            infeasible.extend(program.edge_ids().filter(|&edge| !result.feasible.contains(edge)));
         }
         if searches.is_empty() {
             searches.push(SearchReport::new(targets(&all), outcome.clone()));
@@ -136,6 +151,7 @@ impl Verifier {
             alarms,
             outcome,
             searches,
+            facts,
             cpu_time: cx.elapsed(),
         })
     }
@@ -148,25 +164,63 @@ impl Verifier {
         let schedule = Schedule::of(&self.config)?;
         let targets = targets(&Vec::from_iter(checks));
         let slice = self.slice(program, &targets);
-        Ok(schedule.explain(&features(slice.as_ref().map_or(program, |s| &s.program))))
+        let sliced = slice.as_ref().map_or(program, |slice| &slice.program);
+        let mut lines = schedule.explain(&self.features(sliced));
+        if let Some(opening) = &schedule.opening {
+            lines.splice(1..1, opening.explain(&self.features(program)));
+        }
+        Ok(lines)
     }
 
-    /// Loop invariants by abstract interpretation, for a proof that has none which C can express,
-    /// such as one by exhaustive execution or by shapes. Empty if none are wanted.
-    pub(crate) fn numerical_invariants(&self, cx: &Cx, program: &Arc<Program>) -> Invariants {
-        if !self.invariants || program.loops.heads.is_empty() {
-            return Invariants::new();
+    /// The features of a program, and those of a run on it.
+    pub(crate) fn features(&self, program: &Program) -> BTreeSet<Feature> {
+        let mut found = features(program);
+        if self.until == Until::FirstViolation {
+            found.insert(Feature::FirstViolation);
         }
-        let cx = cx.share(INVARIANT_TIMEOUT);
-        let analyser = algo_absint::Analyser::new(program)
-            .map(|analyser| analyser.checked_by(self.self_check.as_ref()));
-        analyser.and_then(|mut analyser| analyser.loop_invariants(&cx).ok()).unwrap_or_default()
+        let is_large = self.until == Until::AllDecided && program.edges.len() > LARGE_PROGRAM;
+        if found.contains(&Feature::Guards) || is_large {
+            found.insert(Feature::ManyChecks);
+        }
+        found
     }
 
     /// The slice to analyse, if slicing is enabled and removes something.
     pub(crate) fn slice(&self, program: &Program, targets: &BTreeSet<NodeId>) -> Option<Slice> {
         let slice = self.config.slice.then(|| program.slice(targets));
         slice.filter(|slice| slice.branches + slice.steps > 0)
+    }
+}
+
+impl Run<'_> {
+    fn follow_schedule(&mut self, cx: &Cx, checks: &[&Check]) -> Result<(), Error> {
+        let program = self.decisions.program;
+        if let Some(opening) = self.schedule.opening.clone() {
+            let features = self.verifier.features(program);
+            if opening.applies(&features) {
+                return self.open_and_search(cx, &opening, &features);
+            }
+        }
+        self.decide(cx, program, checks)
+    }
+
+    /// Loop invariants by abstract interpretation, for a proof that has none which C can express,
+    /// such as one by exhaustive execution or by shapes. Empty if none are wanted.
+    ///
+    /// They come from a pass of their own, so a witness does not depend on how far the others got.
+    pub(crate) fn numerical_invariants(&self, cx: &Cx) -> Invariants {
+        let program = self.decisions.program;
+        if !self.verifier.invariants || program.loops.heads.is_empty() {
+            return Invariants::new();
+        }
+        if self.facts.results::<Invariants>().next().is_none()
+            && let Some(analyser) = Analyser::new(program)
+            && let mut analyser = analyser.checked_by(self.verifier.self_check.as_ref())
+            && let Ok(invariants) = analyser.loop_invariants(&cx.share(INVARIANT_TIMEOUT))
+        {
+            self.facts.publish(Arc::new(invariants));
+        }
+        self.facts.results().next().map_or_else(Invariants::new, Arc::unwrap_or_clone)
     }
 }
 

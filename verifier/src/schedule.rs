@@ -7,9 +7,10 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::time::Duration;
 
+use algo_absint::PRECISIONS;
 use serde::{Deserialize, Deserializer, de::Error as _};
 
-use crate::config::{OptionValue, parse};
+use crate::config::{OptionValue, Technique, parse};
 use crate::error::require;
 use crate::features::Feature;
 use crate::{Config, Error};
@@ -40,9 +41,33 @@ pub struct Stage {
     /// Whether it gets only one regular time slice.
     #[serde(default)]
     pub once: bool,
-    /// The names of features that the program must have or, after `!`, must lack.
+    /// The programs on which it runs.
     #[serde(default)]
-    pub when: Vec<String>,
+    pub when: Conditions,
+}
+
+/// The names of features that a program must have or, after `!`, must lack.
+#[derive(Clone, Debug, Default, Deserialize)]
+#[serde(try_from = "Vec<String>")]
+pub struct Conditions(Vec<String>);
+
+impl TryFrom<Vec<String>> for Conditions {
+    type Error = Error;
+
+    fn try_from(names: Vec<String>) -> Result<Self, Error> {
+        for name in &names {
+            parse::<Feature>("when", name.strip_prefix('!').unwrap_or(name))?;
+        }
+        Ok(Self(names))
+    }
+}
+
+impl Conditions {
+    /// The first condition that a program with these features violates.
+    fn unmet(&self, features: &BTreeSet<Feature>) -> Option<&String> {
+        let has = |name: &str| Feature::parse(name).is_some_and(|f| features.contains(&f));
+        self.0.iter().find(|name| name.strip_prefix('!').map_or(!has(name), has))
+    }
 }
 
 fn duration<'de, D: Deserializer<'de>>(input: D) -> Result<Option<Duration>, D::Error> {
@@ -52,16 +77,12 @@ fn duration<'de, D: Deserializer<'de>>(input: D) -> Result<Option<Duration>, D::
 impl Stage {
     fn resolve(&mut self) -> Result<(), Error> {
         self.config = Config::single_analysis(&self.preset)?;
-        for condition in &self.when {
-            parse::<Feature>("when", condition.strip_prefix('!').unwrap_or(condition))?;
-        }
         self.options.iter().try_for_each(|option| self.config.assign(option))
     }
 
-    /// The first condition that a program with these features violates.
-    fn unmet(&self, features: &BTreeSet<Feature>) -> Option<&String> {
-        let has = |name: &str| Feature::parse(name).is_some_and(|f| features.contains(&f));
-        self.when.iter().find(|name| name.strip_prefix('!').map_or(!has(name), has))
+    /// The same stage without time slices.
+    pub(crate) fn to_completion(&self) -> Self {
+        Self { time_slice: None, ..self.clone() }
     }
 }
 
@@ -76,14 +97,95 @@ impl fmt::Display for Stage {
         if self.first_round > 0 {
             write!(f, ", from round {}", self.first_round)?;
         }
-        if self.when.is_empty() { Ok(()) } else { write!(f, ", because: {}", self.when.join(", ")) }
+        if !self.when.0.is_empty() {
+            write!(f, ", because: {}", self.when.0.join(", "))?;
+        }
+        Ok(())
     }
 }
 
-/// A non-empty list of stages.
+/// What precedes the last search: turns in which one stage of abstract interpretation runs alone,
+/// and early searches. It ends early once all its passes have ended.
+#[derive(Clone, Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Opening {
+    /// The name of that stage. It keeps its state from turn to turn and from search to search.
+    pub stage: String,
+    /// The programs that get the opening.
+    #[serde(default)]
+    pub when: Conditions,
+    /// The turns, in order.
+    pub turns: Vec<Turn>,
+}
+
+/// A part of an [`Opening`].
+#[derive(Clone, Debug, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct Turn {
+    /// The stage runs alone until so many passes have ended. `None` is a search by all stages.
+    pub passes: Option<usize>,
+    /// The most time, as a fraction of what is left.
+    pub share: f64,
+    /// Whether the opening and its remaining passes are given up if these passes do not end in time.
+    #[serde(default)]
+    pub required: bool,
+    /// The programs that get this turn.
+    #[serde(default)]
+    pub when: Conditions,
+}
+
+impl Opening {
+    fn validate(&self, stages: &[Stage]) -> Result<(), Error> {
+        let named = Vec::from_iter(stages.iter().filter(|stage| stage.name == self.stage));
+        require(
+            matches!(named[..], [Stage { config, once: false, .. }]
+                if config.algorithm == Technique::AbstractInterpretation && !config.loop_abstraction),
+            "it must name one stage, which has the preset absint and does not run only once",
+        )?;
+        let has_share = |turn: &Turn| (0.0..=1.0).contains(&turn.share);
+        require(self.turns.iter().all(has_share), "a share must lie between 0 and 1")?;
+        require(
+            (1..=PRECISIONS.len()).contains(&self.passes()),
+            "its turns must ask for a pass, and for no more than there are",
+        )
+    }
+
+    pub(crate) fn applies(&self, features: &BTreeSet<Feature>) -> bool {
+        self.when.unmet(features).is_none()
+    }
+
+    /// The turns for a program with these features.
+    pub(crate) fn turns(&self, features: &BTreeSet<Feature>) -> impl Iterator<Item = &Turn> {
+        self.turns.iter().filter(move |turn| turn.when.unmet(features).is_none())
+    }
+
+    /// The most passes that a turn asks for.
+    pub(crate) fn passes(&self) -> usize {
+        self.turns.iter().filter_map(|turn| turn.passes).max().unwrap_or(0)
+    }
+
+    /// A line for each turn, or why there is none.
+    pub(crate) fn explain(&self, features: &BTreeSet<Feature>) -> Vec<String> {
+        if let Some(unmet) = self.when.unmet(features) {
+            return vec![format!("There is no opening: it requires {unmet}")];
+        }
+        let line = |turn: &Turn| {
+            let what = match turn.passes {
+                Some(passes) => format!("{} up to pass {passes}", self.stage),
+                None => "all stages".into(),
+            };
+            format!("Opening: {what}, for at most {:.0} % of the time left", turn.share * 100.0)
+        };
+        self.turns(features).map(line).collect()
+    }
+}
+
+/// A non-empty list of stages, which may follow an opening.
 #[derive(Clone, Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Schedule {
+    /// What precedes the last search.
+    pub opening: Option<Opening>,
     /// The stages, in the order in which they get a core.
     #[serde(rename = "stage")]
     pub stages: Vec<Stage>,
@@ -105,7 +207,7 @@ impl Schedule {
             (_, Some(name)) => Err(Error::unknown("schedule", name, ["default"])),
             (None, None) => {
                 let (name, config) = ("analysis".into(), config.clone());
-                Ok(Self { stages: vec![Stage { name, config, ..Stage::default() }] })
+                Ok(Self { opening: None, stages: vec![Stage { name, config, ..Stage::default() }] })
             }
         }
     }
@@ -118,7 +220,10 @@ impl Schedule {
             let (config, once) = (Config::single_analysis(name)?, time_slice.is_some());
             Ok(Stage { name: name.into(), config, time_slice, once, ..Stage::default() })
         };
-        Ok(Self { stages: presets.split(',').map(stage).collect::<Result<_, Error>>()? })
+        Ok(Self {
+            opening: None,
+            stages: presets.split(',').map(stage).collect::<Result<_, Error>>()?,
+        })
     }
 
     fn parse(text: &str) -> Result<Self, Error> {
@@ -127,12 +232,15 @@ impl Schedule {
         for stage in &mut schedule.stages {
             stage.resolve().map_err(|error| error.within(format!("stage {}", stage.name)))?;
         }
+        if let Some(opening) = &schedule.opening {
+            opening.validate(&schedule.stages).map_err(|error| error.within("opening"))?;
+        }
         Ok(schedule)
     }
 
     /// The stages for a program with these features.
     pub fn applicable(&self, features: &BTreeSet<Feature>) -> Vec<Stage> {
-        self.stages.iter().filter(|stage| stage.unmet(features).is_none()).cloned().collect()
+        self.stages.iter().filter(|stage| stage.when.unmet(features).is_none()).cloned().collect()
     }
 
     /// The features, then a line for each stage: how it runs, or why it does not.
@@ -140,7 +248,7 @@ impl Schedule {
         let names = features.iter().map(Feature::show).collect::<Vec<_>>().join(", ");
         let mut lines =
             vec![format!("Features: {}", if names.is_empty() { "none" } else { &names })];
-        lines.extend(self.stages.iter().map(|stage| match stage.unmet(features) {
+        lines.extend(self.stages.iter().map(|stage| match stage.when.unmet(features) {
             Some(unmet) => format!("Stage {} does not run: it requires {unmet}", stage.name),
             None => format!("Stage {stage}"),
         }));
@@ -158,7 +266,7 @@ mod tests {
     fn every_preset_has_a_stage_for_every_program() {
         for (name, _) in crate::config::PRESETS {
             let schedule = Schedule::of(&Config::preset(name).unwrap()).unwrap();
-            assert!(schedule.stages.iter().any(|stage| stage.when.is_empty()), "{name}");
+            assert!(schedule.stages.iter().any(|stage| stage.when.0.is_empty()), "{name}");
         }
     }
 
@@ -184,6 +292,10 @@ mod tests {
 
     #[test]
     fn errors_name_their_cause() {
+        let opening = |preset: &str, turn: &str| {
+            format!("opening = {{ stage = 'a', turns = [{{ {turn} }}] }}\n")
+                + &STAGE.replace("value", preset)
+        };
         for (text, expected) in [
             ("stage = []".to_owned(), "there is no stage"),
             (format!("{STAGE}when = ['lops']"), "invalid value 'lops'"),
@@ -191,6 +303,9 @@ mod tests {
             (format!("{STAGE}slices = 1"), "line 4"),
             (STAGE.replace("value", "valve"), "stage a: there is no preset 'valve'"),
             (STAGE.replace("value", "default"), "single analysis"),
+            (opening("value", "passes = 1, share = 0.5"), "the preset absint"),
+            (opening("absint", "passes = 1, share = 2"), "between 0 and 1"),
+            (opening("absint", "share = 0.5"), "must ask for a pass"),
         ] {
             let error = Schedule::parse(&text).unwrap_err().to_string();
             assert!(error.contains(expected), "{error}");

@@ -10,15 +10,16 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
+use algo_absint::Feasible;
 use cfa::{Category, Program, Slice};
-use cpa_core::{Check, CheckId, Cx, Outcome, Reason, Stop, Verdict};
+use cpa_core::{Check, CheckId, Cx, Facts, Outcome, Reason, Stop, Verdict};
 use itertools::Itertools;
 
 use crate::decisions::{Decisions, under_assumptions};
-use crate::features::features;
 use crate::obstacles::Unobstructed;
-use crate::portfolio::{Ending, Portfolio, Problem};
-use crate::resources::Meter;
+use crate::opening::Passes;
+use crate::portfolio::{Ending, Handover, Portfolio, Problem};
+use crate::resources::{Meter, trim_heap};
 use crate::run::targets;
 use crate::schedule::Schedule;
 use crate::{Activity, Alarm, Error, SearchReport, Until, Verifier};
@@ -58,20 +59,32 @@ pub(crate) struct Run<'a> {
     pub(crate) meter: Arc<Meter>,
     pub(crate) decisions: Decisions<'a>,
     pub(crate) searches: Vec<SearchReport>,
-    /// The checks that abstract interpretation has proved: those that may be reached, and the others.
-    pub(crate) discharged: Vec<Check>,
+    /// What is known about the whole program: the results of passes, and its loop invariants.
+    pub(crate) facts: Facts,
+    pub(crate) passes: Passes<'a>,
+    pub(crate) handover: Handover,
+    /// The proved checks that no execution gets to.
     pub(crate) dead: BTreeSet<CheckId>,
     /// Those of them that follow no check which may fail.
     pub(crate) unreachable: BTreeSet<CheckId>,
-    pub(crate) infeasible: BTreeSet<cfa::EdgeId>,
-    /// What abstract interpretation has left of the program.
-    pub(crate) feasible: Option<algo_absint::Feasible>,
     pub(crate) alarms: BTreeMap<CheckId, Alarm>,
     /// Computed once an unsupported construct is known to be reachable.
     pub(crate) unobstructed: Option<Unobstructed>,
 }
 
 impl Run<'_> {
+    /// What abstract interpretation has left of the program.
+    pub(crate) fn feasible(&self) -> Option<&Feasible> {
+        self.passes.latest.as_ref().map(|result| &result.feasible)
+    }
+
+    /// Whether the run is to stop at the first violation, and has one.
+    pub(crate) fn is_refuted(&self) -> bool {
+        let is_violated = |outcome: &Outcome| matches!(outcome.verdict(), Verdict::False(_));
+        self.verifier.until == Until::FirstViolation
+            && self.decisions.outcomes.values().any(is_violated)
+    }
+
     /// Gives each check an outcome, unless the run is to stop at the first violation.
     pub(crate) fn decide(
         &mut self,
@@ -86,6 +99,11 @@ impl Run<'_> {
         let decides_all = self.verifier.until == Until::AllDecided;
         let mut open = Group::split(checks, |check| check.kind.category() == Some(Category::Leaks));
         while let Some(Group { mut checks, spent }) = open.pop_front() {
+            // A pass may have ended during the search of another group.
+            checks.retain(|check| !self.decisions.is_settled(check));
+            if checks.is_empty() {
+                continue;
+            }
             let size = checks.len();
             // No time is kept for a group that has already failed with as much as it would get.
             let fair = cx.remaining().unwrap_or(Duration::MAX) / (open.len() as u32 + 1);
@@ -103,9 +121,7 @@ impl Run<'_> {
                 Ok(()) if shares > 1 => self.search(&cx.share(time), program, &mut checks)?,
                 Ok(()) => self.search(cx, program, &mut checks)?,
             };
-            let outcomes = &self.decisions.outcomes;
-            let is_violated = |outcome: &Outcome| matches!(outcome.verdict(), Verdict::False(_));
-            if !decides_all && outcomes.values().any(is_violated) {
+            if self.is_refuted() {
                 break;
             }
             if checks.is_empty() {
@@ -123,7 +139,7 @@ impl Run<'_> {
             } else if cx.check().is_err() {
                 // An earlier reason says more than the limit.
                 checks.retain(|check| {
-                    let earlier = outcomes[&check.id].verdict();
+                    let earlier = self.decisions.outcomes[&check.id].verdict();
                     matches!(earlier, Verdict::Unknown(Reason::Skipped | Reason::Stopped(_)))
                 });
             } else if decides_all && size > 1 {
@@ -183,10 +199,11 @@ impl Run<'_> {
         let analysed = slice.map_or(program, |slice| &slice.program);
         let problem =
             Problem::new(cx, &self.decisions, program, analysed, checks, self.verifier.until);
-        let stages = self.schedule.applicable(&features(analysed));
+        let stages = self.schedule.applicable(&self.verifier.features(analysed));
         self.verifier.observer.begins(Activity::Search);
-        let mut portfolio =
-            Portfolio::new(self.verifier, &self.meter, &mut self.decisions, problem, stages);
+        // Earlier searches have left free memory in the arenas of their threads.
+        trim_heap();
+        let mut portfolio = Portfolio::new(self, problem, stages);
         if let Some(Slice { branches, steps, .. }) = slice {
             portfolio
                 .log(format!("The slice leaves out {branches} branches and {steps} other steps"));
@@ -202,7 +219,7 @@ impl Run<'_> {
         }
         let is_proof = *report.outcome.verdict() == Verdict::True && report.reached.is_empty();
         if is_proof && report.invariants.locations().next().is_none() {
-            report.invariants = self.verifier.numerical_invariants(cx, program);
+            report.invariants = self.numerical_invariants(cx);
         }
         report.outcome = under_assumptions(program, report.outcome);
         let outcome = report.outcome.clone();

@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use cfa::{FuncId, Mark, NodeId, Program, Span};
 use cfa_analysis::CallGraph;
-use cpa_core::{CancelToken, Check, CheckId, CheckKind, Outcome, Reason, Verdict};
+use cpa_core::{CancelToken, Check, CheckId, CheckKind, Facts, Outcome, Reason, Verdict};
 
 use crate::{Config, Error, Until, Verifier};
 
@@ -100,7 +100,8 @@ impl Verifier {
         let preset = Config::preset("bmc-sat")?;
         let mut verifier =
             Self { config: Config { time_cpu: self.config.time_cpu, ..preset }, ..self.clone() };
-        let end = verifier.reach(program, vec![ends(program)], cancel)?.remove(0);
+        let facts = &Facts::default();
+        let end = verifier.reach(program, vec![ends(program)], facts, cancel)?.remove(0);
         let is_total = is_unreachable(&end);
         if let Verdict::False(run) = end.verdict() {
             let visited = BTreeSet::from_iter(run.steps.iter().map(|it| it.destination(program)));
@@ -111,10 +112,10 @@ impl Verifier {
             verifier.config.time_cpu = Some(left.map_or(for_branches, |it| it.min(for_branches)));
         }
         let satisfied = open.iter().map(|it| it.satisfied.clone()).collect();
-        let mut outcomes = verifier.reach(program, satisfied, cancel)?.into_iter();
+        let mut outcomes = verifier.reach(program, satisfied, facts, cancel)?.into_iter();
         open.retain(|_| outcomes.next().is_some_and(|it| is_unreachable(&it)));
         let marked = open.iter().map(|it| it.marked.clone()).collect();
-        let mut outcomes = verifier.reach(program, marked, cancel)?.into_iter();
+        let mut outcomes = verifier.reach(program, marked, facts, cancel)?.into_iter();
         open.retain(|_| {
             outcomes.next().is_some_and(|it| matches!(it.verdict(), Verdict::False(_)))
         });
@@ -122,18 +123,19 @@ impl Verifier {
     }
 
     /// The coverage goals in source order. An outcome has a counterexample if that satisfies its goal,
-    /// and is a proof if no execution does.
+    /// and is a proof if no execution does. `facts` must be empty, or those of a run on the same program.
     ///
     /// # Errors
     /// As for [`Verifier::verify`].
     pub fn cover(
         &self,
         program: &Arc<Program>,
+        facts: &Facts,
         cancel: &CancelToken,
     ) -> Result<Vec<(Span, Outcome)>, Error> {
         let goals = conditions(program, &[Mark::Cover]);
         let satisfied = goals.iter().map(|goal| goal.satisfied.clone()).collect();
-        let outcomes = self.clone().reach(program, satisfied, cancel)?;
+        let outcomes = self.clone().reach(program, satisfied, facts, cancel)?;
         Ok(goals.iter().map(|goal| goal.span).zip(outcomes).collect())
     }
 
@@ -142,6 +144,7 @@ impl Verifier {
         &mut self,
         program: &Arc<Program>,
         goals: Vec<Vec<NodeId>>,
+        facts: &Facts,
         cancel: &CancelToken,
     ) -> Result<Vec<Outcome>, Error> {
         if goals.is_empty() {
@@ -157,7 +160,7 @@ impl Verifier {
         let checks = Vec::from_iter((0..).zip(goals).map(check));
         self.until = if checks.len() == 1 { Until::FirstViolation } else { Until::AllDecided };
         (self.invariants, self.observer) = (false, Arc::new(()));
-        let verification = self.verify(program, &checks, cancel)?;
+        let verification = self.verify_with(program, &checks, facts, cancel)?;
         self.config.time_cpu =
             self.config.time_cpu.map(|left| left.saturating_sub(verification.cpu_time));
         Ok(verification.checks.into_values().collect())

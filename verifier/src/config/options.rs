@@ -95,9 +95,6 @@ options! {
     "cfa.slice" slice: bool = "false";
     /// The first precision of relational abstract interpretation, from 0 to 8.
     "absint.precision" absint_precision: u32 = "0";
-    /// If run-time errors are checked, first prove as many checks as possible by abstract
-    /// interpretation, and analyse only the others.
-    "analysis.discharge" discharge: bool = "false";
     /// Replace loops by abstractions, and refine those that are too coarse.
     "loopabs.enabled" loop_abstraction: bool = "false";
     /// The allowed loop abstractions: h (havoc), n (naive), c (constant extrapolation), o (output

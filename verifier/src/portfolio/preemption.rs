@@ -51,12 +51,25 @@ pub(super) struct Gate {
     is_closed: AtomicBool,
     /// Whether the thread is in the handler.
     is_asleep: AtomicBool,
-    heartbeat: Heartbeat,
+    /// Without one, the thread sleeps for as long as the gate is closed.
+    heartbeat: Option<Heartbeat>,
 }
 
 impl Gate {
     pub(super) fn new(preemption: Preemption, heartbeat: &Heartbeat) -> Arc<Self> {
-        Arc::new(Self { preemption, heartbeat: heartbeat.clone(), ..Self::default() })
+        Arc::new(Self { preemption, heartbeat: Some(heartbeat.clone()), ..Self::default() })
+    }
+
+    /// The gate of a thread that stays suspended while no scheduler runs. It waits at its next budget
+    /// check, where it must hold no lock.
+    pub(super) fn without_heartbeat() -> Arc<Self> {
+        Arc::default()
+    }
+
+    /// Suspends the calling thread at its next checkpoint.
+    pub(super) fn close(&self) {
+        // Reading the flag makes a cancellation visible that preceded the last resumption.
+        self.is_closed.swap(true, SeqCst);
     }
 
     /// Waits while the gate is closed, unless that is left to a signal. Called by its own thread.
@@ -73,9 +86,10 @@ impl Gate {
     /// Sleeps while the gate is closed and the heartbeat continues. `sleep` returns whether it has
     /// lasted for all of [`PATIENCE`].
     fn wait(&self, sleep: impl Fn() -> bool) {
+        let beats = || self.heartbeat.as_ref().map(|heartbeat| heartbeat.0.load(SeqCst));
         while self.is_closed.load(SeqCst) {
-            let beats = self.heartbeat.0.load(SeqCst);
-            if sleep() && self.heartbeat.0.load(SeqCst) == beats {
+            let before = beats();
+            if sleep() && before.is_some() && beats() == before {
                 break;
             }
         }
@@ -134,7 +148,8 @@ fn unblock_signal() {
     }
 }
 
-/// A thread that can be suspended. If it is dropped, it continues within [`PATIENCE`], detached.
+/// A thread that can be suspended. If it is dropped, it is detached, and continues once its
+/// heartbeat has stopped for [`PATIENCE`].
 pub(super) struct Preemptible {
     handle: JoinHandle<()>,
     gate: Arc<Gate>,

@@ -53,6 +53,12 @@ impl Problem {
         }
     }
 
+    /// The whole program with the targets of `facts`, for a stage that finds no violations.
+    pub(super) fn whole(cx: &Cx, decisions: &Decisions<'_>, facts: Facts) -> Self {
+        let program = decisions.program;
+        Self { facts, ..Self::new(cx, decisions, program, program, &[], Until::AllDecided) }
+    }
+
     /// The execution of the original program for a counterexample that an engine has replayed on
     /// `analysed`; `None` if none is found in time. Every violation passes through here.
     pub(super) fn confirm(

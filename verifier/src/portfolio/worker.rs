@@ -27,8 +27,8 @@ use crate::{Error, StageReport, Task, Verifier};
 /// Minimum wall time between two readings of the CPU clock, each of which is a system call.
 const POLL_INTERVAL: Duration = Duration::from_micros(500);
 
-/// The index of a stage, and what has happened in it.
-pub(super) type Message = (usize, Event);
+/// The signals of a thread, which identify it, and what has happened in it.
+pub(super) type Message = (Arc<Signals>, Event);
 
 /// What a stage tells the scheduler.
 pub(super) enum Event {
@@ -36,6 +36,8 @@ pub(super) enum Event {
     Violation(Outcome),
     /// A counterexample of the slice could not be reproduced on the original program.
     Spurious,
+    /// The resident stage has published the result of a pass, and waits to be resumed.
+    PassEnded,
     /// The last event: the report, and the invariants of a proof. A violation in it is confirmed
     /// and leaves no target of interest.
     Ended(Result<(StageReport, Invariants), Error>),
@@ -47,7 +49,7 @@ impl Event {
         let outcome = match self {
             Event::Violation(outcome) => outcome,
             Event::Ended(Ok((report, _))) => report.outcome.as_ref()?,
-            Event::Spurious | Event::Ended(Err(_)) => return None,
+            Event::Spurious | Event::PassEnded | Event::Ended(Err(_)) => return None,
         };
         match outcome.verdict() {
             Verdict::False(run) => Some(run),
@@ -83,7 +85,7 @@ impl Signals {
 }
 
 pub(super) struct Worker {
-    pub(super) index: usize,
+    pub(super) is_resident: bool,
     /// Whether it is the only stage, on more than one core.
     pub(super) has_spare_core: bool,
     pub(super) stage: Stage,
@@ -118,7 +120,7 @@ impl Worker {
 
     fn send(&self, event: Event) {
         // The scheduler does not wait for cancelled stages.
-        _ = self.events.send((self.index, event));
+        _ = self.events.send((Arc::clone(&self.signals), event));
     }
 
     /// The program to analyse. Loop abstraction works on whole loop statements, so not on a slice.
@@ -171,11 +173,20 @@ impl Worker {
         let engine = engine.insert(self.build(&mut task)?);
         let (signals, observer) = (self.signals.clone(), verifier.observer.clone());
         let (stage, observed) = (name.clone(), program.clone());
-        cx.on_progress(move |progress| match *progress {
-            Progress::Convergence(convergence) => {
-                signals.convergence.store(convergence as u8, Relaxed)
+        let (is_resident, gate, events) =
+            (self.is_resident, self.gate.clone(), self.events.clone());
+        cx.on_progress(move |progress| {
+            if let Progress::Convergence(convergence) = *progress {
+                return signals.convergence.store(convergence as u8, Relaxed);
             }
-            _ => observer.progress(&stage, &observed, progress),
+            observer.progress(&stage, &observed, progress);
+            if is_resident && let Progress::Interpreted { .. } = progress {
+                gate.close();
+                _ = events.send((Arc::clone(&signals), Event::PassEnded));
+                if !signals.cancel.is_cancelled() {
+                    gate.checkpoint();
+                }
+            }
         });
         let outcome = loop {
             let outcome = engine.run(cx);

@@ -10,6 +10,7 @@ mod library;
 mod loop_abstraction;
 mod memory_abstraction;
 mod octagon;
+mod opening;
 mod predicate;
 mod random_programs;
 mod sign;

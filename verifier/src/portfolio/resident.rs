@@ -1,0 +1,142 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The resident stage: the one that an opening names.
+//!
+//! Any other stage works on the slice of one search, and ends with it. The resident stage works on
+//! the whole program and on the facts of the run, so each portfolio takes it over from the one before.
+//! It waits after each pass of abstract interpretation until the scheduler has read the result.
+
+use std::sync::Arc;
+use std::sync::mpsc::{self, Receiver, Sender};
+
+use cpa_core::{Cx, Outcome, Reason, Stop};
+
+use super::policy::Status;
+use super::worker::Message;
+use super::{Ending, Portfolio, Problem, Runner};
+use crate::resources::trim_heap;
+use crate::schedule::Stage;
+use crate::search::Run;
+use crate::{Activity, Error, StageReport};
+
+/// What one portfolio of a run leaves to the next.
+pub(crate) struct Handover {
+    /// The resident stage, while no portfolio has it.
+    pub(super) resident: Option<Runner>,
+    pub(super) sender: Sender<Message>,
+    pub(super) receiver: Receiver<Message>,
+}
+
+impl Handover {
+    pub(crate) fn new() -> Self {
+        let (sender, receiver) = mpsc::channel();
+        Self { resident: None, sender, receiver }
+    }
+
+    /// The runner of a stage: the resident one, or else a new one.
+    pub(super) fn runner(&mut self, stage: Stage) -> Runner {
+        let resident = self.resident.take_if(|runner| runner.stage.name == stage.name);
+        resident.unwrap_or_else(|| Runner::new(stage))
+    }
+}
+
+impl Runner {
+    /// The same stage before its first time slice.
+    fn unstarted(&self) -> Self {
+        Self { own_problem: self.own_problem.clone(), ..Self::new(self.stage.clone()) }
+    }
+
+    /// Cancels its thread, and waits for the end of that if `joins`.
+    pub(super) fn stop(&mut self, joins: bool) {
+        self.signals.cancel.cancel();
+        let Some(thread) = self.thread.take() else { return };
+        thread.resume();
+        if joins {
+            thread.join().expect("workers catch panics");
+        }
+    }
+}
+
+impl Run<'_> {
+    /// Makes the stage with this name the resident one. It starts with its first time slice.
+    pub(crate) fn make_resident(&mut self, cx: &Cx, name: &str) {
+        let stage = self.schedule.stages.iter().find(|stage| stage.name == name);
+        let stage = stage.expect("a schedule has the stage of its opening").clone();
+        let problem = Problem::whole(cx, &self.decisions, self.facts.clone());
+        self.handover.resident =
+            Some(Runner { own_problem: Some(Arc::new(problem)), ..Runner::new(stage) });
+    }
+
+    /// Runs the resident stage alone, until so many passes have ended or nothing is left to do.
+    pub(crate) fn run_resident(&mut self, cx: &Cx, passes: usize) -> Result<(), Error> {
+        self.verifier.observer.begins(Activity::Search);
+        let resident = self.handover.resident.iter();
+        let stages = resident.map(|runner| runner.stage.to_completion()).collect();
+        let problem = Problem::whole(cx, &self.decisions, self.facts.with_targets([]));
+        Portfolio { goal: Some(passes), ..Portfolio::new(self, problem, stages) }.run(cx).map(drop)
+    }
+
+    /// Gives up the current pass. The next time slice starts the pass with this index.
+    pub(crate) fn skip_to_pass(&mut self, pass: usize) {
+        let Some(runner) = &mut self.handover.resident else { return };
+        runner.stop(true);
+        runner.stage.config.absint_precision = pass as u32;
+        *runner = runner.unstarted();
+        trim_heap();
+    }
+
+    /// Ends the resident stage, if there is one.
+    pub(crate) fn stop_resident(&mut self) {
+        if let Some(mut runner) = self.handover.resident.take() {
+            runner.stop(self.verifier.shutdown_grace.is_none());
+        }
+    }
+}
+
+impl Portfolio<'_, '_> {
+    /// Takes over the proofs of the passes that have ended.
+    pub(super) fn read_passes(&mut self) {
+        if self.run.completed_passes() == 0 {
+            return;
+        }
+        self.run.read_passes();
+        let (run, facts) = (&*self.run, &self.problem.facts);
+        let mut proved = facts.open();
+        proved.retain(|&target| {
+            run.facts.is_unreachable(target) || run.decisions.proved_targets.contains(&target)
+        });
+        if !proved.is_empty() {
+            facts.prove(proved);
+            if facts.open().is_empty() && self.result.reached.is_empty() && self.ending.is_none() {
+                self.result.found_by =
+                    run.schedule.opening.as_ref().map(|opening| opening.stage.clone());
+            }
+        }
+        if self.goal.is_some_and(|goal| run.completed_passes() >= goal || run.is_finished()) {
+            self.ending = Some(Ending::Finished);
+        }
+    }
+
+    /// Whether a stage goes on after this portfolio.
+    pub(super) fn outlives(&self, index: usize) -> bool {
+        self.runners[index].is_resident() && self.accounts[index].status != Status::Ended
+    }
+
+    /// Leaves the resident stage to the next portfolio, or removes it from the schedule if it has
+    /// ended for good. Its report stays here.
+    pub(super) fn hand_over(&mut self, stop: Stop) {
+        let Some(index) = self.runners.iter().position(Runner::is_resident) else { return };
+        let (outlives, runner) = (self.outlives(index), &mut self.runners[index]);
+        if outlives {
+            let outcome = Some(Outcome::unknown(Reason::Stopped(stop)));
+            let report = StageReport { outcome, ..runner.report.clone() };
+            let rest = Runner { report, ..Runner::new(runner.stage.clone()) };
+            let mut resident = std::mem::replace(runner, rest);
+            resident.earlier += self.accounts[index].time - self.accounts[index].lost;
+            self.run.handover.resident = Some(resident);
+        } else if runner.restart.is_some() {
+            self.run.handover.resident = Some(runner.unstarted());
+        } else {
+            self.run.schedule.stages.retain(|stage| stage.name != runner.stage.name);
+        }
+    }
+}

@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The opening of a schedule: one stage of abstract interpretation serves a whole run.
+
+use std::sync::{Arc, Mutex};
+
+use cfa::{Category, Options, Program, Property};
+use cpa_core::{CancelToken, Check, Progress, Verdict};
+use verifier::{Observer, Verification, Verifier};
+
+use crate::{HEADER, config, load_with};
+
+/// Records the number of each pass that ends.
+#[derive(Default)]
+struct Passes(Mutex<Vec<usize>>);
+
+impl Observer for Passes {
+    fn progress(&self, _: &str, _: &Program, progress: &Progress) {
+        if let Progress::Interpreted { passes } = *progress {
+            self.0.lock().unwrap().push(passes);
+        }
+    }
+}
+
+/// The result and the passes of a run on one core.
+fn run(text: &str, schedule: &str) -> (Verification, Vec<usize>) {
+    let property = Property::of(&Category::DEFAULT);
+    let options = Options { faults: property.faults.clone(), ..Options::default() };
+    let program = Arc::new(load_with(&format!("{HEADER}{text}"), &options));
+    let config = config("default", &[("analysis.schedule", schedule), ("analysis.cores", "1")]);
+    let passes = Arc::new(Passes::default());
+    let verifier = Verifier { observer: passes.clone(), ..Verifier::new(config) };
+    let result = verifier.verify(&program, &Check::all(&program, &property), &CancelToken::new());
+    (result.unwrap(), passes.0.lock().unwrap().clone())
+}
+
+/// The path of a schedule with these turns, whose only stage is abstract interpretation.
+fn schedule(name: &str, turns: &str) -> String {
+    let path = format!("{}/opening-{name}.toml", env!("CARGO_TARGET_TMPDIR"));
+    let text = format!(
+        "opening = {{ stage = 'passes', turns = [{turns}] }}
+        stage = [{{ name = 'passes', preset = 'absint' }}]"
+    );
+    std::fs::write(&path, text).unwrap();
+    path
+}
+
+/// No pass proves the assertion, which holds.
+const BITS: &str = "int main(void) {
+    unsigned x = __VERIFIER_nondet_uint(), low = x & -x;
+    if (low & (low - 1)) reach_error();
+    return 100 / (x % 4 + 1);
+}";
+
+/// The modular pass leaves the division open.
+const CALL: &str = "int divisor;
+    void step(int n) { if (n > 0) step(n - 1); }
+    int main(void) { divisor = 4; step(__VERIFIER_nondet_int()); return 100 / divisor; }";
+
+#[test]
+fn no_pass_runs_after_the_one_that_proves_all_checks() {
+    let (result, passes) =
+        run("int main(void) { return 100 / (__VERIFIER_nondet_uint() % 4 + 1); }", "default");
+    assert_eq!((result.outcome.verdict(), &passes[..]), (&Verdict::True, &[1][..]));
+}
+
+#[test]
+fn no_pass_is_repeated_by_turns_or_searches() {
+    let turns = "{ passes = 1, share = 1 }, { share = 0 }, { passes = 3, share = 1 }";
+    let (result, passes) = run(BITS, &schedule("turns", turns));
+    assert_eq!(passes, Vec::from_iter(1..=9));
+    assert!(result.checks.values().any(|outcome| *outcome.verdict() == Verdict::True));
+    assert!(matches!(result.outcome.verdict(), Verdict::Unknown(_)));
+}
+
+#[test]
+fn no_pass_is_repeated_by_the_search_for_dead_code_after_a_violation() {
+    let text = BITS.replace("low = x & -x;", "low = x & -x, q = 7 / x;");
+    let (result, passes) = run(&text, "default");
+    assert!(matches!(result.outcome.verdict(), Verdict::False(_)));
+    assert!(passes.is_sorted_by(|earlier, later| earlier < later), "{passes:?}");
+}
+
+#[test]
+fn a_pass_that_ends_within_a_search_proves_its_checks() {
+    let (result, passes) = run(CALL, &schedule("search", "{ passes = 1, share = 1 }"));
+    assert!(passes.len() > 1, "{passes:?}");
+    assert_eq!(*result.outcome.verdict(), Verdict::True);
+    assert_eq!(result.into_decisive().found_by.as_deref(), Some("passes"));
+}
+
+#[test]
+fn required_passes_without_time_are_skipped() {
+    let turns = "{ passes = 1, share = 1 }, { passes = 7, share = 0, required = true }";
+    assert_eq!(run(BITS, &schedule("required", turns)).1, [1, 8, 9]);
+}
