@@ -60,6 +60,11 @@ impl Assume<'_> {
             }
             _ if !truth => self.equals(id, 0),
             _ if exprs.is_truth(id) => self.equals(id, 1),
+            ExprKind::Var(var) if self.transfer.tracks_non_zero => {
+                self.state.set_non_zero(var, exprs.ty(id));
+                self.learned.push(var);
+                Ok(())
+            }
             _ => Ok(()),
         }
     }
@@ -76,13 +81,20 @@ impl Assume<'_> {
         let exprs = &self.transfer.program.exprs;
         let top =
             |id| if exprs.is_truth(id) { Interval::BOOL } else { Interval::of_type(exprs.ty(id)) };
-        let (unknown, values) = match [left, right].map(|id| self.eval(id).map(Interval::constant))
-        {
-            [None, Some(known)] => (left, top(left).assume(op, known).ok_or(Contradiction)?.0),
-            [Some(known), None] => (right, known.assume(op, top(right)).ok_or(Contradiction)?.1),
+        let (unknown, known, assumed) = match (self.eval(left), self.eval(right)) {
+            (None, Some(known)) => {
+                (left, known, top(left).assume(op, Interval::constant(known)).map(|both| both.0))
+            }
+            (Some(known), None) => {
+                (right, known, Interval::constant(known).assume(op, top(right)).map(|both| both.1))
+            }
             _ => return Ok(()),
         };
-        values.as_constant().map_or(Ok(()), |value| self.equals(unknown, value))
+        match assumed.ok_or(Contradiction)?.as_constant() {
+            Some(value) => self.equals(unknown, value),
+            None if op == CmpOp::Ne && known == 0 => self.holds(unknown, true),
+            None => Ok(()),
+        }
     }
 
     /// Assumes that an expression of unknown value equals `value`.
@@ -95,6 +107,9 @@ impl Assume<'_> {
         }
         match expr.kind {
             ExprKind::Const(_) => self.unless_known(id, value),
+            ExprKind::Var(var) if value == 0 && self.state.is_non_zero(var, ty) => {
+                Err(Contradiction)
+            }
             ExprKind::Var(var) => {
                 self.state.set_var(var, value, ty);
                 self.learned.push(var);

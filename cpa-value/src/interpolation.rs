@@ -284,10 +284,11 @@ impl Slicer<'_> {
                 relevant
             }
             (Step::Edge(_), Op::Assume { cond, .. }) => {
-                // The assumption defines the variables that were unknown before it.
+                // The assumption defines the variables that had no value before it.
                 let mut relevant = self.assumed_cells(state, step.edge(), *cond);
-                for slot in program.exprs.vars(*cond).into_iter().map(var_slot) {
-                    relevant |= !state.knows(slot) && self.slots.remove(&slot);
+                for var in program.exprs.vars(*cond) {
+                    let has_value = state.var(var, program.var(var).ty).is_some();
+                    relevant |= !has_value && self.slots.remove(&var_slot(var));
                 }
                 if relevant {
                     self.read(state, *cond);

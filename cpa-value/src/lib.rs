@@ -37,7 +37,7 @@ pub use crate::lvalue::{Cell, Lvalue, Slot};
 pub use crate::precision::{Precision, SlotSet, Tracked};
 pub use crate::reducer::ValueReducer;
 pub use crate::refiner::{
-    Preference, RefinerStatistics, Sharing, Tracker, ValueRefiner, ValueTracker,
+    Preference, RefinerStatistics, Restart, Sharing, Tracker, ValueRefiner, ValueTracker,
 };
 pub use crate::state::ValueState;
 pub use crate::transfer::ValueTransfer;

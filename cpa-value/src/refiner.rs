@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Solver-free lazy refinement (Stieglmaier, 2014, section 2.4.2).
 //!
-//! An infeasible path yields lvalues to track, and the ARG is cut at the first node that lacks one.
-//! For any other path the refiner is inconclusive, so an exact one must follow it.
+//! An infeasible path yields lvalues to track, and the ARG is cut at the first node that lacks one,
+//! or at its root. For any other path the refiner is inconclusive, so an exact one must follow it.
 
 use std::cell::Cell;
 use std::collections::BTreeMap;
@@ -38,6 +38,18 @@ pub enum Preference {
     Shortest,
     /// The last one on the path.
     Longest,
+}
+
+/// Where the exploration continues after a refinement.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub enum Restart {
+    /// At the first node of the path that lacks a value (lazy abstraction). Other parts of the
+    /// graph keep their precision, and may need the same refinement again.
+    #[default]
+    Pivot,
+    /// At the entry of the program. Each lvalue is then discovered once, which suits state machines
+    /// whose branches all depend on the same few variables.
+    Root,
 }
 
 /// Counters of the refiner.
@@ -111,6 +123,7 @@ pub struct ValueRefiner {
     transfer: Rc<ValueTransfer>,
     tracker: Box<dyn Tracker>,
     preference: Preference,
+    restart: Restart,
     /// Variables that count loop iterations: tracking them unrolls the loop.
     counters: FxHashSet<Slot>,
     statistics: Rc<Cell<RefinerStatistics>>,
@@ -124,7 +137,15 @@ impl ValueRefiner {
         preference: Preference,
     ) -> Self {
         let counters = counters(&transfer);
-        Self { transfer, tracker, preference, counters, statistics: Rc::default() }
+        let restart = Restart::default();
+        Self { transfer, tracker, preference, restart, counters, statistics: Rc::default() }
+    }
+
+    /// Sets where the exploration continues after a refinement.
+    #[must_use]
+    pub fn restarting_at(mut self, restart: Restart) -> Self {
+        self.restart = restart;
+        self
     }
 
     /// A live view of the counters.
@@ -177,7 +198,7 @@ impl Refiner for ValueRefiner {
             refutation.needed[*position].iter().any(|&slot| self.tracker.lacks(arg, node, slot))
         };
         // At the root nothing is known.
-        let Some(pivot) = (1..refutation.needed.len()).find(lacking) else {
+        let Some(first_lacking) = (1..refutation.needed.len()).find(lacking) else {
             return Ok(Refinement::Inconclusive);
         };
         self.count(|statistics| {
@@ -191,7 +212,11 @@ impl Refiner for ValueRefiner {
         let needed: Vec<(NodeId, SlotSet)> =
             located.filter(|(_, slots)| !slots.is_empty()).collect();
         let precisions = self.tracker.track(arg, target, &refutation.slots, &needed);
-        Ok(Refinement::Spurious { cuts: vec![Cut { pivot: path.nodes[pivot], precisions }] })
+        let pivot = match self.restart {
+            Restart::Pivot => path.nodes[first_lacking],
+            Restart::Root => path.nodes[0],
+        };
+        Ok(Refinement::Spurious { cuts: vec![Cut { pivot, precisions }] })
     }
 }
 

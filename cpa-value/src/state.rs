@@ -10,6 +10,10 @@ use crate::lvalue::{Cell, Lvalue, Lvalues, Slot, var_slot};
 use crate::precision::Tracked;
 use crate::radix_map::RadixMap;
 
+/// The entry of a variable of which only `x != 0` is known. No value of a type narrower than 64 bits
+/// has these bits, and wider variables never get this entry.
+const NON_ZERO: u64 = u64::MAX;
+
 /// A zeroed block of memory.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 struct Zeros {
@@ -21,7 +25,7 @@ struct Zeros {
 /// A partial assignment. Its cells and zeroed blocks never overlap.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct ValueState {
-    /// Values as bits, without sign extension.
+    /// Values as bits, without sign extension, or [`NON_ZERO`].
     map: RadixMap,
     /// Ascending and disjoint.
     zeros: Rc<[Zeros]>,
@@ -42,17 +46,30 @@ impl ValueState {
     /// The variables with known values.
     pub fn known_vars(&self, program: &Program) -> Vec<(VarId, i128)> {
         let mut known = Vec::new();
-        self.map.visit(&mut |slot, bits| {
+        self.map.visit(&mut |slot, _| {
             if (slot as usize) < program.vars.len() {
                 let var = VarId::new(slot as usize);
-                known.push((var, program.var(var).ty.wrap(i128::from(bits))));
+                known.extend(self.var(var, program.var(var).ty).map(|value| (var, value)));
             }
         });
         known
     }
 
     pub(crate) fn var(&self, var: VarId, ty: IntTy) -> Option<i128> {
-        self.map.get(var_slot(var).0).map(|bits| ty.wrap(i128::from(bits)))
+        let bits = self.map.get(var_slot(var).0)?;
+        if means_non_zero(bits, ty) { None } else { Some(ty.wrap(i128::from(bits))) }
+    }
+
+    /// Whether the variable has no known value, but is known to differ from 0.
+    pub(crate) fn is_non_zero(&self, var: VarId, ty: IntTy) -> bool {
+        self.map.get(var_slot(var).0).is_some_and(|bits| means_non_zero(bits, ty))
+    }
+
+    /// Records that a variable of unknown value differs from 0, if its type is narrow enough.
+    pub(crate) fn set_non_zero(&mut self, var: VarId, ty: IntTy) {
+        if means_non_zero(NON_ZERO, ty) {
+            self.map.insert(var_slot(var).0, NON_ZERO);
+        }
     }
 
     pub(crate) fn set_var(&mut self, var: VarId, value: i128, ty: IntTy) {
@@ -334,6 +351,10 @@ impl ValueState {
         }
         self.zeros = rest.into();
     }
+}
+
+fn means_non_zero(entry: u64, ty: IntTy) -> bool {
+    entry == NON_ZERO && ty.bits < 64
 }
 
 /// The bits of a value in the range of a type.

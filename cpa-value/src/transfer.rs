@@ -34,6 +34,8 @@ pub struct ValueTransfer {
     /// The bytes of the local objects of each function.
     objects: Vec<Vec<(RegionId, u64, u64)>>,
     recursive: BTreeSet<FuncId>,
+    /// See [`Self::tracking_non_zero`].
+    pub(crate) tracks_non_zero: bool,
 }
 
 /// The active recursive calls on a path, each with the caller's state.
@@ -55,8 +57,18 @@ impl ValueTransfer {
             locals: program.locals(),
             objects,
             recursive: CallGraph::new(&program).recursive(),
+            tracks_non_zero: false,
             program,
         }
+    }
+
+    /// Lets a state remember the assumption `x != 0`, which gives `x` no value, so that a later
+    /// `x == 0` is infeasible. It applies to variables of fewer than 64 bits, and is not copied by
+    /// assignments. Beyer and Löwe's domain has no such element.
+    #[must_use]
+    pub fn tracking_non_zero(mut self) -> Self {
+        self.tracks_non_zero = true;
+        self
     }
 
     /// The analysed program.

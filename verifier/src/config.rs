@@ -23,7 +23,7 @@ macro_rules! presets {
 presets! {
     "absint" "bmc-sat"
     "bmc" "bmc-incremental" "bmc-la" "branch-and-bound" "contracts" "default" "execution"
-    "explicit-state" "explicit-state-cegar" "impact" "impact-abelf" "impact-sbe" "interval"
+    "impact" "impact-abelf" "impact-sbe" "interval"
     "kinduction" "kinduction-dfInvariants" "kinduction-la" "kinduction-octagon" "kinduction-plain"
     "numeric-box" "numeric-eq" "numeric-oct" "numeric-poly" "octagon" "octagon-bam" "octagon-box"
     "octagon-float" "octagon-join" "octagon-join-cex" "octagon-join-lh" "octagon-la"

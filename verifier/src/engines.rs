@@ -10,7 +10,7 @@ mod loop_phases;
 mod path_program;
 mod unrolling;
 
-use algo_exec::{Fuzzer, ModelChecker, ModelCheckerOptions};
+use algo_exec::Fuzzer;
 use algo_recurrences::Summaries;
 use algo_recursion::Contracts;
 use cpa_core::Engine;
@@ -19,7 +19,7 @@ pub use self::cegar::{CegarAnalysis, Strategies, bam};
 pub use self::loop_abstraction::LoopAbstraction;
 pub use self::loop_invariants::InductionProof;
 pub use self::unrolling::{bmc, k_induction};
-use crate::config::{InitialPrecision, Technique};
+use crate::config::Technique;
 use crate::error::require;
 use crate::{Error, Task};
 
@@ -65,15 +65,6 @@ pub fn build(task: &Task) -> Result<Box<dyn Engine>, Error> {
                 seed: config.execution_seed.into(),
             };
             Box::new(Fuzzer::new(program, targets, options))
-        }
-        Technique::ExplicitState => {
-            let options = ModelCheckerOptions {
-                values: config.states_values as usize,
-                max_bytes: usize::try_from(config.states_memory.0).unwrap_or(usize::MAX),
-                refine: config.states_precision == InitialPrecision::Empty,
-                ..ModelCheckerOptions::default()
-            };
-            Box::new(ModelChecker::new(program, &targets, options))
         }
     })
 }

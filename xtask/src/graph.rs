@@ -100,7 +100,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
         "algo-recursion",
         &["smt", "cfa", "cfa-analysis", "cpa-core", "cfa-smt", "cpa-predicate", "invgen"],
     ),
-    ("algo-exec", &["numeric", "sat-circuit", "cfa", "cfa-analysis", "cpa-core", "cfa-interp"]),
+    ("algo-exec", &["sat-circuit", "cfa", "cpa-core", "cfa-interp"]),
     ("algo-recurrences", &["numeric", "smt", "smt-z3", "cfa", "cfa-analysis", "cpa-core"]),
     ("algo-bmc-sat", &["numeric", "sat-circuit", "cfa", "cpa-core", "cfa-interp"]),
     ("loopabs", &["numeric", "cfa", "cfa-analysis", "cpa-core", "c-syntax", "c-libc"]),

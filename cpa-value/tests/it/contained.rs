@@ -46,6 +46,14 @@ const PROGRAMS: &[&str] = &[
        int *h = malloc(8); h[0] = a[2]; h[1] = t[0].i; sum = h[0] + h[1] + t[1].i;
        for (int k = 0; k < 4; k++) { sum += a[k]; if (k == 3 && a[k] == 3 && i < 3) sum++; }
        return sum; }",
+    // Flags that are tested, overwritten and tested again, and values with all bits set.
+    "int n, m = -1; long long w = -1;
+     int main(void) {
+       int f = __VERIFIER_nondet_int() & 1; signed char c = (signed char)(__VERIFIER_nondet_int() & 1) - 1;
+       long long l = __VERIFIER_nondet_int() & 2;
+       if (f) n++; if (c != 0) n++; if (l) n++; if (!f) n += 2; if (c == -1) n += 4; if (l == 2) n += 8;
+       if (f) { f = f - 1; if (f == 0) n += 16; } if (m && w) n += m + (int)w;
+       return n; }",
     // Floating point.
     "float f = 1.5f; double d; int k;
      int main(void) {
@@ -100,7 +108,7 @@ fn concrete_runs_are_contained() {
     let mut choices = Choices(Pcg64Mcg::seed_from_u64(1));
     for text in PROGRAMS {
         let program = program(text);
-        let transfer = ValueTransfer::new(Arc::clone(&program));
+        let transfer = ValueTransfer::new(Arc::clone(&program)).tracking_non_zero();
         let targets = BTreeSet::new();
         let setup = Setup { steps: true, ..Setup::new(&targets, Storage::Inputs) };
         let code = Rc::new(Code::new(&program, &setup).unwrap());

@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Throughput of fuzzing and explicit-state model checking, by number of runs or
-//! states.
+//! Throughput of fuzzing, by number of runs.
 
 use std::collections::BTreeSet;
-use std::fmt::Write;
 use std::sync::Arc;
 
-use algo_exec::{Fuzzer, FuzzerOptions, ModelChecker, ModelCheckerOptions};
+use algo_exec::{Fuzzer, FuzzerOptions};
 use cfa::{NodeId, Program, Property, Source};
-use cpa_core::{Cx, Engine, Verdict};
+use cpa_core::{Cx, Engine};
 use criterion::{BenchmarkId, Criterion};
 
 fn load(body: &str) -> (Arc<Program>, BTreeSet<NodeId>) {
@@ -26,22 +24,6 @@ fn load(body: &str) -> (Arc<Program>, BTreeSet<NodeId>) {
 const LOCK: &str = "int main(void) { int right = 0; for (int i = 0; i < 40; i++) {
     int x = input(); if (x == 3 * i + 1000) right++; else if (x < 0) break; } if (right == 40) reach_error(); return 0; }";
 
-/// A state machine that compares its inputs with constants.
-fn machine(states: usize) -> String {
-    let mut text = String::from("int s = 0, a = 0;\nvoid step(int i) {\n");
-    for at in 0..states {
-        let (one, other) = ((at + 1) % states, at * 7 % states);
-        writeln!(
-            text,
-            "  if (s == {at} && i == {}) {{ s = {one}; a = {}; return; }} if (s == {at} && i > 6) {{ s = {other}; return; }}",
-            at % 6,
-            at % 3
-        )
-        .expect("strings take everything");
-    }
-    text + "  if (a > 2) reach_error();\n}\nint main(void) { while (1) step(input()); }\n"
-}
-
 fn main() {
     let mut criterion = Criterion::default().configure_from_args();
     let mut group = criterion.benchmark_group("runs");
@@ -55,16 +37,6 @@ fn main() {
                 fuzzer.run(&mut Cx::unlimited());
                 assert_eq!(fuzzer.counters().runs, max_runs);
             });
-        });
-    }
-    for states in [20, 200] {
-        let (program, targets) = load(&machine(states));
-        let analysis =
-            || ModelChecker::new(Arc::clone(&program), &targets, ModelCheckerOptions::default());
-        let mut first = analysis();
-        assert_eq!(*first.run(&mut Cx::unlimited()).verdict(), Verdict::True);
-        group.bench_function(BenchmarkId::new("states", first.counters().states), |bench| {
-            bench.iter(|| analysis().run(&mut Cx::unlimited()));
         });
     }
     group.finish();

@@ -171,7 +171,7 @@ impl Fuzzer {
                     // An execution beyond the target needs another interpreter.
                     let taken = self.deterministic.take().map(|runs| runs.allocations.taken());
                     let values = taken.unwrap_or_default();
-                    return self.problem.confirm(cx, node, &values, BTreeMap::new(), u64::MAX);
+                    return self.problem.confirm(cx, node, &values, BTreeMap::new());
                 }
                 End::NeedsInput(_) | End::NeedsValue(..) if self.options.random => {
                     self.deterministic = None;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Engines that execute the program: fuzzing and explicit-state model checking.
+//! An engine that executes the program: once if it reads no inputs, otherwise by fuzzing.
 //! Every counterexample is confirmed by replay.
 //!
 //! ```
@@ -18,13 +18,10 @@
 //! | Module | Contents |
 //! |---|---|
 //! | `fuzzer` | [`Fuzzer`]: coverage-guided fuzzing; corpus, mutation, and solving for the frontier |
-//! | `explicit_state` | [`ModelChecker`]: state-space search with symbolic inputs and CEGAR |
 //! | `progress`, `verdicts` | reports about running and finished executions |
 
-mod explicit_state;
 mod fuzzer;
 mod progress;
 mod verdicts;
 
-pub use explicit_state::{ModelChecker, ModelCheckerCounters, ModelCheckerOptions};
 pub use fuzzer::{Fuzzer, FuzzerCounters, FuzzerOptions, sample_runs};

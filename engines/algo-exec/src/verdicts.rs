@@ -42,11 +42,10 @@ impl Problem {
         target: NodeId,
         values: &[(EdgeId, i128)],
         memory: BTreeMap<u64, u8>,
-        max_steps: u64,
     ) -> Result<Verdict, Stop> {
         let Problem { program, max_bytes, .. } = self;
         let reason =
-            match counterexample(cx, program, target, values, memory, *max_bytes, max_steps)? {
+            match counterexample(cx, program, target, values, memory, *max_bytes, u64::MAX)? {
                 None => "the inputs do not reproduce the error".to_string(),
                 Some(cex) => match replay(program, &cex, target) {
                     Ok(()) => return Ok(Verdict::False(cex)),

@@ -117,13 +117,6 @@ options! {
     "execution.memory" execution_memory: ByteSize = "1GB";
     /// The directory into which `cpa-verify` writes SMT queries, one file per solver.
     "solver.queryFolder" query_folder: Option<String> = "none";
-    /// Explicit-state model checking: how many values of a variable are distinguished at loop heads
-    /// before widening to thresholds. Refinement multiplies it by eight.
-    "states.values" states_values: u32 = "16";
-    /// Explicit-state model checking: which variables are tracked initially.
-    "states.initialPrecisionType" states_precision: InitialPrecision = "STATIC_FULL";
-    /// Explicit-state model checking: the approximate size limit of the state store.
-    "states.memory" states_memory: ByteSize = "1GB";
     /// The SMT encoding of machine integers. `integer` falls back to bit-vectors for programs that
     /// it cannot represent exactly.
     "cpa.predicate.encoding" encoding: cfa_smt::Encoding = "bitvector";
@@ -215,6 +208,11 @@ options! {
     "cpa.value.precision.sharing" value_sharing: cpa_value::Sharing = "SCOPE";
     /// Which infeasible prefix of a path the value analysis refutes.
     "cpa.value.refinement.prefixPreference" value_prefixes: cpa_value::Preference = "DOMAIN_MIN";
+    /// Let the value analysis remember that a variable of unknown value is not zero.
+    "cpa.value.trackNonZero" value_non_zero: bool = "false";
+    /// Where the value analysis continues after a refinement: at the first state of the path that
+    /// lacks a value, or at the entry of the program. BAM requires PIVOT.
+    "cpa.value.refinement.restartStrategy" value_restart: cpa_value::Restart = "PIVOT";
     /// The initial unrolling bound, for iterations per loop entry and for recursion depth.
     "cpa.loopbound.maxLoopIterations" max_iterations: u32 = "1";
     /// How the bound grows after an inconclusive unrolling.

@@ -135,8 +135,6 @@ choice! {
         BranchAndBound = "BRANCH_AND_BOUND",
         /// Abstract interpretation with intervals and affine forms.
         Intervals = "INTERVALS",
-        /// Explicit-state model checking.
-        ExplicitState = "EXPLICIT_STATE",
         /// Bounded model checking by symbolic execution with state merging.
         BmcSat = "BMC_SAT",
         /// Relational abstract interpretation.
@@ -222,4 +220,5 @@ choice!(cpa_predicate::Strategy: Predicate = "PREDICATE", Impact = "IMPACT", Bot
 choice!(cpa_value::MergeKind: Separate = "SEP", Join = "JOIN");
 choice!(cpa_value::Preference:
     Best = "DOMAIN_MIN", Shortest = "LENGTH_MIN", Longest = "LENGTH_MAX");
+choice!(cpa_value::Restart: Pivot = "PIVOT", Root = "ROOT");
 choice!(cpa_value::Sharing: Everywhere = "SCOPE", Location = "LOCATION");

@@ -5,17 +5,26 @@ use std::rc::Rc;
 
 use cpa_core::{Remerge, Statistics};
 use cpa_value::{
-    MergeKind, Precision, Sharing, ValueCpa, ValueReducer, ValueRefiner, ValueTracker,
+    MergeKind, Precision, Restart, Sharing, ValueCpa, ValueReducer, ValueRefiner, ValueTracker,
     ValueTransfer,
 };
 
 use super::Assembly;
 use crate::config::Technique;
+use crate::error::require;
 use crate::{Error, Task};
 
 pub(super) fn install(task: &Task, assembly: &mut Assembly) -> Result<(), Error> {
     let (program, config) = (task.program.clone(), &task.config);
-    let values = Rc::new(ValueTransfer::new(program.clone()));
+    require(
+        config.value_restart == Restart::Pivot || assembly.bam.is_none(),
+        "BAM requires cpa.value.refinement.restartStrategy = PIVOT",
+    )?;
+    let mut values = ValueTransfer::new(program.clone());
+    if config.value_non_zero {
+        values = values.tracking_non_zero();
+    }
+    let values = Rc::new(values);
     let initial = match config.value_sharing {
         _ if config.algorithm == Technique::Cpa => Precision::Full,
         Sharing::Everywhere => Precision::Everywhere(Rc::default()),
@@ -29,7 +38,8 @@ pub(super) fn install(task: &Task, assembly: &mut Assembly) -> Result<(), Error>
         reducers.add(handle, ValueReducer::new(values.clone(), blocks.clone()));
     }
     let tracker = ValueTracker::new(handle, values.clone(), config.value_sharing);
-    add_refiner(assembly, ValueRefiner::new(values, Box::new(tracker), config.value_prefixes));
+    let refiner = ValueRefiner::new(values, Box::new(tracker), config.value_prefixes);
+    add_refiner(assembly, refiner.restarting_at(config.value_restart));
     assembly.exporters.push(Box::new(move |state, _, facts| {
         facts.values.extend(state.get(handle).known_vars(&program));
     }));

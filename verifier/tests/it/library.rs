@@ -85,7 +85,7 @@ const CHAINED: &str = "int main(void) {
 
 #[test]
 fn violations_do_not_restart_the_search() {
-    for preset in ["default", "bmc-sat", "explicit-state", "kinduction", "predicate"] {
+    for preset in ["default", "bmc-sat", "kinduction", "predicate"] {
         let mut verifier = Verifier::new(config(preset, &[]));
         verifier.config.slice = false;
         let result = verify(&verifier, CHAINED, &CancelToken::new()).unwrap();

@@ -20,14 +20,13 @@ use crate::{number, system};
 use generator::Program;
 use oracle::Report;
 
-const PRESETS: [&str; 11] = [
+const PRESETS: [&str; 10] = [
     "bmc-incremental",
     "kinduction",
     "predicate",
     "value",
     "octagon-widening",
     "shape",
-    "explicit-state",
     "summaries",
     "interval",
     "predicate-bam",

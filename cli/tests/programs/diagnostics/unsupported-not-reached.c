@@ -1,7 +1,6 @@
 // expect: UNKNOWN
-// run: --checks assertions --preset explicit-state
+// run: --checks assertions --preset value
 // output: too imprecise
-// output: an unsupported construct may be reachable
 // no-output: not supported
 void reach_error(void);
 unsigned __VERIFIER_nondet_uint(void);

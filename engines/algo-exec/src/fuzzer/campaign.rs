@@ -328,7 +328,7 @@ impl Campaign {
                 if (*failures + 1).is_power_of_two() {
                     let InputGenerator { values, bytes, .. } = &run.inputs;
                     let memory = bytes.iter().copied().collect();
-                    let verdict = problem.confirm(cx, *node, values, memory, u64::MAX)?;
+                    let verdict = problem.confirm(cx, *node, values, memory)?;
                     if let Verdict::False(_) = verdict {
                         return Ok(Some(verdict));
                     }

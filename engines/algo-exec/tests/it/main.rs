@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! End-to-end tests of the engines.
+//! End-to-end tests of the engine.
 
-mod explicit_state;
 mod fuzzer;
 
 use std::cell::Cell;
