@@ -5,19 +5,30 @@ use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 
-use cfa::objects::Uninstrumented;
-use cfa::{Fault, NodeId, Program, Span};
+use cfa::{NodeId, Program, Span};
+use cfa_interp::Concretisation;
+use cpa_core::domain::{Cfg, Detail, Globals, Interpretable, Setting};
 use cpa_core::{Cx, Invariants, Stop};
-use fixedbitset::FixedBitSet;
+
 use itertools::Itertools;
 use rustc_hash::FxHashSet;
 
 use crate::blocks::{Body, Functions};
-use crate::context::{Context, Hints, Tables};
+
 use crate::findings::{Alarm, Feasible, Findings, Log};
 use crate::iterator::{Pass, Watched};
 use crate::self_check::{Claims, SelfCheck};
-use crate::state::State;
+
+/// How nested loops get their invariants.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Nesting {
+    /// In one fixpoint.
+    Flat,
+    /// An inner loop is analysed anew in each iteration of the outer one.
+    Nested,
+    /// The same, and an outermost loop gets an invariant for each case of its entry state.
+    Unswitched,
+}
 
 /// The effort of a pass.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -33,23 +44,16 @@ pub struct Precision {
     pub paths: usize,
     /// The most states at a location that differ in flags, results of calls or null pointers.
     pub partitions: usize,
-    /// Whether the states of state machines are kept apart.
-    pub has_modes: bool,
-    /// Whether states are kept apart by whether some cells are zero that the program tests.
-    pub has_conditions: bool,
+    /// How much the domain distinguishes.
+    pub detail: Detail,
     /// The iterations of each loop that are analysed one by one.
     pub peeled: u32,
     /// The most such iterations of a loop that does not exit in them.
     pub unrolled: u32,
     /// The steps after which a loop is not unrolled further.
     pub unrolling_steps: u64,
-    /// Whether an inner loop is analysed anew in each iteration of the outer one.
-    pub nests_loops: bool,
-    /// Whether convergence comes first: nothing is known about arrays and about the older objects of
-    /// an allocation site, no relations are guessed, and widening has few thresholds.
-    pub is_coarse: bool,
-    /// Whether an outermost loop gets two invariants, for the cases of a condition on its entry state.
-    pub unswitches: bool,
+    /// How nested loops are treated.
+    pub nesting: Nesting,
     /// The steps after which a pass over the whole program gives up.
     pub max_steps: u64,
     /// The joins before the first widening.
@@ -62,28 +66,25 @@ const MODULAR: Precision = Precision {
     contexts: 1,
     paths: 1,
     partitions: 2,
-    has_modes: false,
-    has_conditions: false,
+    detail: Detail::Full,
     peeled: 0,
     unrolled: 0,
     unrolling_steps: 0,
-    nests_loops: false,
-    is_coarse: false,
-    unswitches: false,
+    nesting: Nesting::Flat,
     max_steps: u64::MAX,
     delay: 1,
 };
 const COARSE: Precision =
-    Precision { is_modular: false, is_coarse: true, inlined: 200, partitions: 3, ..MODULAR };
+    Precision { is_modular: false, detail: Detail::Coarse, inlined: 200, partitions: 3, ..MODULAR };
 const WHOLE: Precision =
     Precision { is_modular: false, inlined: 400, contexts: 4, partitions: 4, ..MODULAR };
 const MODES: Precision =
-    Precision { inlined: 2_000, contexts: 8, partitions: 8, has_modes: true, ..WHOLE };
-const CASES: Precision = Precision { nests_loops: true, unswitches: true, paths: 2, ..MODES };
-const CONDITIONS: Precision = Precision { has_conditions: true, ..MODES };
+    Precision { inlined: 2_000, contexts: 8, partitions: 8, detail: Detail::Modes, ..WHOLE };
+const CASES: Precision = Precision { nesting: Nesting::Unswitched, paths: 2, ..MODES };
+const CONDITIONS: Precision = Precision { detail: Detail::Conditions, ..MODES };
 const PEELED: Precision = Precision {
     max_steps: 20_000_000,
-    nests_loops: true,
+    nesting: Nesting::Nested,
     peeled: 1,
     unrolled: 33,
     unrolling_steps: 20_000,
@@ -141,56 +142,77 @@ struct Request {
 /// More states at a place are described by their join.
 const MAX_CASES: usize = 4;
 
-/// The abstract interpretation of one program. At first nothing is proved.
-pub struct Analyser {
+/// A method of [`SelfCheck`] that tests a pass.
+type Test<D> = fn(&SelfCheck, &Cx, &Claims<'_, D>) -> Result<(), Stop>;
+
+/// The abstract interpretation of one program in the domain `D`. At first nothing is proved.
+pub struct Analyser<D: Interpretable> {
     program: Arc<Program>,
-    ir: Arc<Uninstrumented>,
-    tables: Tables,
+    domain: D,
+    /// The flow-insensitive unknowns, as the last pass over the whole program has left them.
+    globals: Globals,
     functions: Functions,
     /// The blocks of the entry function, after those that initialise the program.
     start: Body,
-    startup: FixedBitSet,
-    hints: Hints,
     findings: Findings,
     steps: u64,
-    self_check: Option<Arc<SelfCheck>>,
+    self_check: Option<(Arc<SelfCheck>, Test<D>)>,
 }
 
-impl Analyser {
-    /// `None` if the program is a transformed one, which has no object-level IR.
+impl<D: Interpretable> Analyser<D> {
+    /// Analyses the module of a program if there is one and the domain takes it, and otherwise the
+    /// program itself. `None` if the domain takes neither.
     pub fn new(program: &Arc<Program>) -> Option<Self> {
-        let ir = Arc::clone(program.uninstrumented.as_ref()?);
-        let (module, functions) = (&ir.module, Functions::new(&ir.module));
-        Some(Self {
+        let module = program.uninstrumented.clone().map(Cfg::Module);
+        let mut forms = module.into_iter().chain([Cfg::Program(Arc::clone(program))]);
+        Some(Self::with_domain(program, forms.find_map(|cfg| D::new(program, &cfg))?))
+    }
+
+    /// The same with a given domain, whose code must be the program or its module.
+    pub fn with_domain(program: &Arc<Program>, domain: D) -> Self {
+        let functions = Functions::new(domain.cfg().clone());
+        Self {
             program: Arc::clone(program),
-            tables: Tables::new(module),
-            start: functions.blocks_from(module, module.start),
-            startup: module.startup_edges().into_iter().collect(),
+            start: functions.blocks_from(functions.cfg.start()),
+            findings: Findings::new(&functions.cfg),
+            domain,
+            globals: Globals::default(),
             functions,
-            hints: Hints::default(),
-            findings: Findings::new(&ir),
             steps: 0,
             self_check: None,
-            ir,
-        })
+        }
     }
 
     /// Has each pass tested before its results are used, if the self-check is one of this program.
     /// A pass that fails ends with [`Stop::Internal`].
     #[must_use]
-    pub fn checked_by(mut self, self_check: Option<&Arc<SelfCheck>>) -> Self {
-        self.self_check = self_check.filter(|check| check.is_for(&self.ir)).cloned();
+    pub fn checked_by(self, self_check: Option<&Arc<SelfCheck>>) -> Self
+    where
+        D: Concretisation,
+    {
+        self.tested(self_check, SelfCheck::test)
+    }
+
+    /// The same without concrete runs: only invariants and summaries are tested.
+    #[must_use]
+    pub fn induction_checked_by(self, self_check: Option<&Arc<SelfCheck>>) -> Self {
+        self.tested(self_check, SelfCheck::test_induction)
+    }
+
+    fn tested(mut self, self_check: Option<&Arc<SelfCheck>>, test: Test<D>) -> Self {
+        let own = self_check.filter(|check| check.is_for(&self.program));
+        self.self_check = own.map(|check| (Arc::clone(check), test));
         self
     }
 
     /// What executions can do, by all passes so far.
     pub fn feasible(&self) -> Feasible {
-        self.findings.feasible(&self.program, &self.ir, &self.functions)
+        self.findings.feasible(&self.program, &self.functions)
     }
 
     /// The guards that are not proved, by their targets.
     pub fn alarms(&self) -> BTreeMap<NodeId, &Alarm> {
-        self.findings.alarms(&self.ir).into_iter().collect()
+        self.findings.alarms(&self.functions.cfg).into_iter().collect()
     }
 
     /// The abstract steps of all passes so far.
@@ -215,7 +237,7 @@ impl Analyser {
     /// As for [`Analyser::refine`].
     pub fn loop_invariants(&mut self, cx: &Cx) -> Result<Invariants, Stop> {
         let request = Request { invariants: true, ..Request::default() };
-        Ok(self.pass(cx, Precision { nests_loops: true, ..WHOLE }, &request)?.invariants)
+        Ok(self.pass(cx, Precision { nesting: Nesting::Nested, ..WHOLE }, &request)?.invariants)
     }
 
     /// The states in which executions start a line of the user's source, or at the head of a loop
@@ -242,24 +264,29 @@ impl Analyser {
 
     /// The node for a line in each function that has it, and the place of one of them.
     fn nodes_at(&self, file: &Path, line: u32) -> Option<(FxHashSet<NodeId>, Span)> {
-        let module = &self.ir.module;
-        let mut edges = module.reachable_edges();
-        edges.retain(|&at| {
-            let span = module.graph.edges[at].span;
-            let location = self.program.location(span);
-            self.program.is_users(span)
-                && !self.startup.contains(at)
+        let cfg = &self.functions.cfg;
+        // The initialisers of static objects lead to the entry function, and so are not in its body.
+        let main = self.functions.body(cfg.main()).blocks.iter();
+        let in_main: FxHashSet<NodeId> = main
+            .flat_map(|block| self.functions.straight_line(block.node).take(block.edges.len() + 1))
+            .collect();
+        let mut edges =
+            Vec::from_iter(cfg.reachable_edges().into_iter().map(|edge| cfg.edge(edge)));
+        edges.retain(|edge| {
+            let location = self.program.location(edge.span);
+            self.program.is_users(edge.span)
+                && (cfg.func_of(edge.src) != cfg.main() || in_main.contains(&edge.src))
                 && location.line == line
                 && Path::new(&location.file).ends_with(file)
         });
-        edges.sort_by_key(|&at| !self.is_loop_head(module.graph.edges[at].src));
-        let first = edges.iter().unique_by(|&&at| module.func_of(at));
-        let nodes = first.map(|&at| module.graph.edges[at].src).collect();
-        Some((nodes, module.graph.edges[*edges.first()?].span))
+        edges.sort_by_key(|edge| !self.is_loop_head(edge.src));
+        let nodes =
+            edges.iter().map(|edge| edge.src).unique_by(|&node| cfg.func_of(node)).collect();
+        Some((nodes, edges.first()?.span))
     }
 
     fn is_loop_head(&self, node: NodeId) -> bool {
-        let image = self.ir.nodes[node.index()];
+        let image = self.functions.cfg.image(node);
         self.functions.is_join(node) && image.is_some_and(|image| self.program.loops.is_head(image))
     }
 
@@ -268,80 +295,92 @@ impl Analyser {
         let mut nodes = FxHashSet::default();
         if request.invariants {
             nodes.extend(
-                (0..self.ir.nodes.len()).map(NodeId::new).filter(|&node| self.is_loop_head(node)),
+                (0..self.functions.cfg.node_count())
+                    .map(NodeId::new)
+                    .filter(|&node| self.is_loop_head(node)),
             );
         }
         nodes.extend(request.described.iter().flat_map(|(nodes, _)| nodes));
-        nodes.extend(self.self_check.iter().flat_map(|check| &check.points));
+        nodes.extend(self.self_check.iter().flat_map(|(check, _)| &check.points));
         Watched { nodes, induction: self.self_check.is_some() }
     }
 
     /// The results so far with those of a completed pass, and its exports.
     fn conclude(
-        &self,
+        &mut self,
         cx: &Cx,
-        mut log: Log<'_>,
-        hints: &Hints,
+        mut log: Log<D>,
+
         request: &Request,
     ) -> Result<(Findings, Exports), Stop> {
         log.flatten();
-        let (module, unanalysed) = (&self.ir.module, Findings::unanalysed(&self.functions, &log));
+        let (cfg, unanalysed) = (&self.functions.cfg, Findings::unanalysed(&self.functions, &log));
         let mut exports = Exports::default();
         for &(node, ref state) in &log.states {
-            let func = module.graph.func(node);
-            if let Some(head) = self.ir.nodes[node.index()]
+            let func = cfg.func_of(node);
+            if let Some(head) = cfg.image(node)
                 && request.invariants
                 && self.is_loop_head(node)
                 && !unanalysed.contains(&func)
             {
-                let facts = state.facts(func, &mut exports.invariants.exprs);
+                let facts = self.domain.conditions(state, func, &mut exports.invariants.exprs);
                 exports.invariants.add_case(head, facts);
             }
         }
         if let Some((nodes, place)) = &request.described {
             let mut states = Vec::new();
-            for (_, state) in log.states.iter().filter(|(node, _)| nodes.contains(node)) {
-                let scopes = vec![state.scopes[0].clone(), state.frame().clone()];
-                states.push(State { scopes, ..state.clone() });
+            for (node, state) in log.states.iter().filter(|(node, _)| nodes.contains(node)) {
+                states.push(self.domain.without_callers(cfg.func_of(*node), state));
             }
-            let states = State::at_most(states, MAX_CASES);
-            exports
-                .described
-                .extend(states.iter().map(|state| state.describe(&self.program, *place)).unique());
-            if nodes.iter().any(|&node| unanalysed.contains(&module.graph.func(node))) {
+            if states.len() > MAX_CASES {
+                states = Vec::from_iter(
+                    states.into_iter().reduce(|one, other| self.domain.join(one, other)),
+                );
+            }
+            let described =
+                states.iter().map(|state| self.domain.describe(state, &self.program, *place));
+            exports.described.extend(described.unique());
+            if nodes.iter().any(|&node| unanalysed.contains(&cfg.func_of(node))) {
                 exports.described = vec![Vec::new()];
             }
         }
         let mut findings = self.findings.clone();
-        findings.add(&self.program, &self.ir, &self.functions, hints, &log);
-        if let Some(check) = &self.self_check {
+        findings.add(&self.program, &self.functions, &self.domain, &log);
+        if let Some((check, test)) = &self.self_check {
+            let (domain, functions) = (&self.domain, &self.functions);
             let invariants = &exports.invariants;
             let (program, unanalysed) = (&*self.program, &unanalysed);
-            check.test(
+            test(
+                check,
                 cx,
-                &Claims { program, log: &log, unanalysed, findings: &findings, invariants },
+                &Claims {
+                    domain,
+                    functions,
+                    program,
+                    log: &log,
+                    unanalysed,
+                    findings: &findings,
+                    invariants,
+                },
             )?;
         }
         Ok((findings, exports))
     }
 
+    /// Runs a pass, and repeats it while an unknown grows after it has been read.
     fn pass(&mut self, cx: &Cx, precision: Precision, request: &Request) -> Result<Exports, Stop> {
         let watched = &self.watched(request);
-        let mut hints = self.hints.clone();
-        hints.closes_standard_stream |= precision.is_modular && self.functions.closes_streams;
-        let assumes_open_streams = !hints.closes_standard_stream;
-        let checks_accesses = self.program.options.faults.contains(&Fault::OutOfBoundsRead);
-        let context = Context {
-            is_coarse: precision.is_coarse,
-            ..Context::new(&self.ir.module, &self.tables, hints, checks_accesses)
-        };
+        let Precision { detail, partitions, is_modular, .. } = precision;
+        self.domain.begin_pass(Setting { detail, partitions, is_modular });
+        // A function that is not completed may extend any unknown.
+        let globals = if is_modular { &mut Globals::untracked() } else { &mut self.globals };
         let mut pass = Pass::new(
             cx,
-            &context,
+            &mut self.domain,
+            globals,
             &self.functions,
             &self.findings,
             precision,
-            &self.startup,
             watched,
         );
         let result = if precision.is_modular {
@@ -349,21 +388,16 @@ impl Analyser {
         } else {
             pass.program(&self.start)
         };
-        let (log, found) = (std::mem::take(&mut pass.log), context.hints.borrow().clone());
-        let closes_stream = assumes_open_streams && found.closes_standard_stream;
-        let is_valid =
-            (result.is_ok() || precision.is_modular) && !closes_stream && !pass.writes_constant;
+        self.steps += pass.steps();
+        let log = std::mem::take(&mut pass.log);
         drop(pass);
-        let conclusion = is_valid.then(|| self.conclude(cx, log, &found, request));
-        self.steps += context.steps.get();
-        if !precision.is_modular {
-            self.hints = found;
-        }
+        let is_stable = globals.end_round();
+        let is_valid = (result.is_ok() || is_modular) && is_stable && self.domain.is_valid();
         let mut exports = Exports { described: vec![Vec::new()], ..Exports::default() };
-        if let Some(conclusion) = conclusion {
-            (self.findings, exports) = conclusion?;
+        if is_valid {
+            (self.findings, exports) = self.conclude(cx, log, request)?;
         }
         result?;
-        if closes_stream { self.pass(cx, precision, request) } else { Ok(exports) }
+        if is_stable { Ok(exports) } else { self.pass(cx, precision, request) }
     }
 }

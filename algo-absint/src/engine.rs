@@ -5,9 +5,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use cfa::{NodeId, Op, Program};
-use cpa_core::{
-    Assurance, Cx, Engine, Facts, Outcome, Progress, Reason, Statistics, Stop, Verdict,
-};
+use cfa_interp::Concretisation;
+use cpa_core::domain::Interpretable;
+use cpa_core::{Assurance, Cx, Engine, Facts, Outcome, Progress, Reason, Statistics, Stop, Verdict};
 
 use crate::{Alarm, Analyser, Feasible, PRECISIONS, Precision, SelfCheck};
 
@@ -22,12 +22,15 @@ pub struct PassResult {
     pub alarms: BTreeMap<NodeId, Alarm>,
 }
 
+/// A method of [`Analyser`] that attaches a self-check.
+type Attach<D> = fn(Analyser<D>, Option<&Arc<SelfCheck>>) -> Analyser<D>;
+
 /// Proves targets unreachable by abstract interpretation. It never reports a violation.
 /// It does not repeat a pass whose result is in its facts.
-pub struct AbstractInterpreter {
+pub struct AbstractInterpreter<D: Interpretable> {
     program: Arc<Program>,
     /// It is made at the first run.
-    analyser: Option<Analyser>,
+    analyser: Option<Analyser<D>>,
     facts: Facts,
     /// The targets and the unsupported constructs that no precision has excluded.
     alarms: BTreeSet<NodeId>,
@@ -35,12 +38,29 @@ pub struct AbstractInterpreter {
     /// The index of the next precision.
     next: usize,
     self_check: Option<Arc<SelfCheck>>,
+    attach: Attach<D>,
 }
 
-impl AbstractInterpreter {
+impl<D: Interpretable> AbstractInterpreter<D> {
     /// A prover that starts at an index into [`PRECISIONS`].
     /// Its passes are tested as [`Analyser::checked_by`] says.
     pub fn new(
+        program: Arc<Program>,
+        targets: BTreeSet<NodeId>,
+        first: usize,
+        self_check: Option<Arc<SelfCheck>>,
+    ) -> Self
+    where
+        D: Concretisation,
+    {
+        Self {
+            attach: Analyser::checked_by,
+            ..Self::without_runs(program, targets, first, self_check)
+        }
+    }
+
+    /// The same for any domain; see [`Analyser::induction_checked_by`].
+    pub fn without_runs(
         program: Arc<Program>,
         targets: BTreeSet<NodeId>,
         first: usize,
@@ -58,6 +78,7 @@ impl AbstractInterpreter {
             unsupported,
             next: first,
             self_check,
+            attach: Analyser::induction_checked_by,
         }
     }
 
@@ -70,7 +91,7 @@ impl AbstractInterpreter {
         }
         let Some(first) = self.first_alarm() else { return Ok(Verdict::True) };
         let place = self.program.place(first);
-        Err(Stop::GaveUp(format!("linear invariants do not exclude {place}")))
+        Err(Stop::GaveUp(format!("the invariants do not exclude {place}")))
     }
 
     /// The first open target or unsupported construct that no pass has excluded.
@@ -80,10 +101,9 @@ impl AbstractInterpreter {
     }
 
     fn run_pass(&mut self, cx: &mut Cx, precision: Precision) -> Result<(), Stop> {
-        self.analyser = self
-            .analyser
-            .take()
-            .or_else(|| Some(Analyser::new(&self.program)?.checked_by(self.self_check.as_ref())));
+        self.analyser = self.analyser.take().or_else(|| {
+            Some((self.attach)(Analyser::new(&self.program)?, self.self_check.as_ref()))
+        });
         let Some(analyser) = &mut self.analyser else {
             return Err(Stop::GaveUp("the program has been transformed".into()));
         };
@@ -110,7 +130,7 @@ impl AbstractInterpreter {
     }
 }
 
-impl Engine for AbstractInterpreter {
+impl<D: Interpretable> Engine for AbstractInterpreter<D> {
     fn run(&mut self, cx: &mut Cx) -> Outcome {
         let verdict = self.prove(cx).unwrap_or_else(|stop| Verdict::Unknown(Reason::Stopped(stop)));
         Outcome::conclude(verdict, Assurance::full(), self.program.assumptions.clone())

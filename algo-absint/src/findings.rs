@@ -2,40 +2,17 @@
 //! What a pass records, and what that means for the program that engines analyse.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::rc::Rc;
+use std::sync::Arc;
 
 use cfa::objects::Uninstrumented;
 use cfa::{EdgeId, Fault, FuncId, Module, NodeId, Op, Program, Span};
+use cpa_core::domain::{Alarms, Cause, Cfg, Interpretable, Known};
 use fixedbitset::FixedBitSet;
 use numeric::Interval;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::blocks::Functions;
-use crate::checks::Alarms;
-use crate::context::Hints;
-use crate::modular::Arguments;
 use crate::self_check::Induction;
-use crate::state::State;
-use crate::value::Object;
-
-/// Why a check is not proved.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub enum Cause {
-    /// An index, offset or operand is not bounded tightly enough.
-    Range,
-    /// A pointer may be null or uninitialised.
-    Null,
-    /// The object may be freed or out of scope.
-    Lifetime,
-    /// The pointer, or the two pointers, may have different objects.
-    SeveralObjects,
-    /// The object of the pointer is not known.
-    UnknownObject,
-    /// An assertion or a call of an error function is not excluded.
-    Reachable,
-    /// The check was not analysed, for its kind or for lack of time.
-    NotAnalysed,
-}
 
 /// A check that is not proved.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -47,122 +24,75 @@ pub struct Alarm {
     pub known: String,
 }
 
-/// The values at a check that may fail.
-#[derive(Clone, Copy, Debug)]
-pub(crate) enum Known {
-    Nothing,
-    Value(Interval),
-    Operands(&'static str, [Interval; 2]),
-    Index { index: Interval, length: Interval },
-    Access { offset: Interval, bytes: Interval, size: Interval, object: Option<Object> },
-}
-
-impl Known {
-    fn join(self, other: Self) -> Self {
-        match (self, other) {
-            (Self::Value(a), Self::Value(b)) => Self::Value(a.join(b)),
-            (Self::Operands(op, a), Self::Operands(_, b)) => {
-                Self::Operands(op, [a[0].join(b[0]), a[1].join(b[1])])
-            }
-            (Self::Index { index, length }, Self::Index { index: i, length: l }) => {
-                Self::Index { index: index.join(i), length: length.join(l) }
-            }
-            (
-                Self::Access { offset, bytes, size, object },
-                Self::Access { offset: o, bytes: b, size: s, object: other },
-            ) => {
-                let object = object.filter(|_| object == other);
-                Self::Access {
-                    offset: offset.join(o),
-                    bytes: bytes.join(b),
-                    size: size.join(s),
-                    object,
-                }
-            }
-            _ => Self::Nothing,
-        }
-    }
-
-    fn describe(self, program: &Program, module: &Module, hints: &Hints) -> String {
-        let is = |range: Interval| {
-            range.as_constant().map_or_else(|| format!("in {range}"), |it| format!("is {it}"))
-        };
-        let count = |range: Interval| match range.as_constant() {
-            Some(1) => "1 byte".to_owned(),
-            Some(count) => format!("{count} bytes"),
-            None => format!(
-                "{} to {} bytes",
-                range.low.max(0),
-                range.high.min(module.machine.size_type().max())
-            ),
-        };
-        let name = |object: Object| object_name(program, module, hints, object);
-        match self {
-            Self::Nothing => String::new(),
-            Self::Value(value) => format!("operand {}", is(value)),
-            Self::Operands(op, [left, right]) => {
-                format!("left operand of `{op}` {}, right operand {}", is(left), is(right))
-            }
-            Self::Index { index, length } => format!("index {}, length {}", is(index), is(length)),
-            Self::Access { offset, bytes, size, object } => {
-                let bytes =
-                    if bytes.high == 0 { String::new() } else { format!("{}, ", count(bytes)) };
-                format!(
-                    "offset {}, {bytes}{} of {}",
-                    is(offset),
-                    object.map_or("object".into(), name),
-                    count(size)
-                )
-            }
-        }
-    }
-}
-
-/// An abstract object by its name in the source, or by the place of its allocation.
-pub(crate) fn object_name(
-    program: &Program,
-    module: &Module,
-    hints: &Hints,
-    object: Object,
-) -> String {
-    let Some(index) = (object as usize).checked_sub(module.objects.len()) else {
-        let name = &module.objects[object as usize].name;
-        return format!("object `{}`", name.rsplit("::").next().unwrap_or_default());
+/// The values at a check, as a phrase.
+fn describe(known: Known, program: &Program, module: &Module) -> String {
+    let is = |range: Interval| {
+        range.as_constant().map_or_else(|| format!("in {range}"), |it| format!("is {it}"))
     };
-    let (site, _) = hints.sites.get_index(index / 2).expect("the site exists");
-    let edge = site.calls.last().unwrap_or(&site.edge);
-    format!("object allocated at {}", program.location(module.graph.edges[*edge].span))
+    let count = |range: Interval| match range.as_constant() {
+        Some(1) => "1 byte".to_owned(),
+        Some(count) => format!("{count} bytes"),
+        None => format!(
+            "{} to {} bytes",
+            range.low.max(0),
+            range.high.min(module.machine.size_type().max())
+        ),
+    };
+    match known {
+        Known::Nothing => String::new(),
+        Known::Value(value) => format!("operand {}", is(value)),
+        Known::Operands(op, [left, right]) => {
+            format!("left operand of `{op}` {}, right operand {}", is(left), is(right))
+        }
+        Known::Index { index, length } => format!("index {}, length {}", is(index), is(length)),
+        Known::Access { offset, bytes, size, object } => {
+            let bytes = if bytes.high == 0 { String::new() } else { format!("{}, ", count(bytes)) };
+            format!(
+                "offset {}, {bytes}{} of {}",
+                is(offset),
+                object.map_or("object".into(), |origin| origin.describe(program, module)),
+                count(size)
+            )
+        }
+    }
 }
 
 /// The guards for one fault at an edge. Those in a library model are apart for each call of it.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub(crate) struct Obligation {
-    pub(crate) edge: usize,
+    pub(crate) edge: EdgeId,
     pub(crate) fault: Fault,
     pub(crate) call: Option<Span>,
 }
 
 /// The record of a part of a pass. That of an iteration which was not the last is discarded.
-#[derive(Default)]
-pub(crate) struct Log<'c> {
+pub(crate) struct Log<D: Interpretable> {
     /// The first node of each block that was reached, and how many of its edges were taken.
     pub(crate) blocks: FxHashMap<NodeId, usize>,
     pub(crate) alarms: FxHashMap<Obligation, (Cause, Known)>,
     /// The functions of which a call was not followed.
     pub(crate) skipped: BTreeSet<FuncId>,
     /// The arguments of those calls.
-    pub(crate) calls: BTreeMap<FuncId, Arguments>,
+    pub(crate) calls: BTreeMap<FuncId, D::Arguments>,
     /// The functions whose own code was not analysed, though their callees were.
     pub(crate) incomplete: BTreeSet<FuncId>,
     /// The states at the nodes that are watched.
-    pub(crate) states: Vec<(NodeId, State<'c>)>,
+    pub(crate) states: Vec<(NodeId, D::State)>,
     /// The results of a self-check, as far as they are known without runs.
     pub(crate) induction: Induction,
     /// The logs of the summaries that were used, by their numbers.
-    pub(crate) summaries: FxHashMap<usize, Rc<Log<'c>>>,
+    pub(crate) summaries: FxHashMap<usize, Arc<Log<D>>>,
 }
 
-impl<'c> Log<'c> {
+impl<D: Interpretable> Default for Log<D> {
+    fn default() -> Self {
+        let (blocks, alarms, skipped, calls, incomplete, states, induction, summaries) =
+            Default::default();
+        Self { blocks, alarms, skipped, calls, incomplete, states, induction, summaries }
+    }
+}
+
+impl<D: Interpretable> Log<D> {
     pub(crate) fn reach(&mut self, block: NodeId, edges: usize) {
         let taken = self.blocks.entry(block).or_default();
         *taken = edges.max(*taken);
@@ -174,11 +104,9 @@ impl<'c> Log<'c> {
     }
 
     /// Records a call that is not followed.
-    pub(crate) fn add_call(&mut self, func: FuncId, mut arguments: Arguments) {
-        for (new, old) in arguments.iter_mut().zip(self.calls.get(&func).into_iter().flatten()) {
-            *new = new.as_ref().zip(old.as_ref()).map(|(new, old)| old.join(new));
-        }
-        self.calls.insert(func, arguments);
+    pub(crate) fn add_call(&mut self, func: FuncId, arguments: &D::Arguments) {
+        let join = |known: &mut D::Arguments| _ = D::add_arguments(known, arguments, 0);
+        self.calls.entry(func).and_modify(join).or_insert_with(|| arguments.clone());
     }
 
     pub(crate) fn add(&mut self, other: &Self) {
@@ -190,10 +118,10 @@ impl<'c> Log<'c> {
         self.induction.add(&other.induction);
         self.skipped.extend(&other.skipped);
         self.incomplete.extend(&other.incomplete);
-        other.calls.iter().for_each(|(&func, arguments)| self.add_call(func, arguments.clone()));
+        other.calls.iter().for_each(|(&func, arguments)| self.add_call(func, arguments));
         self.states.extend(other.states.iter().cloned());
         self.summaries
-            .extend(other.summaries.iter().map(|(&number, log)| (number, Rc::clone(log))));
+            .extend(other.summaries.iter().map(|(&number, log)| (number, Arc::clone(log))));
     }
 
     /// Adds the logs of all summaries that were used, directly or not.
@@ -210,14 +138,14 @@ impl<'c> Log<'c> {
 }
 
 /// Records the alarms at an edge.
-pub(crate) struct Recorder<'l, 'c> {
-    pub(crate) log: &'l mut Log<'c>,
+pub(crate) struct Recorder<'l, D: Interpretable> {
+    pub(crate) log: &'l mut Log<D>,
     pub(crate) obligations: &'l FxHashMap<Obligation, Option<Alarm>>,
-    pub(crate) edge: usize,
+    pub(crate) edge: EdgeId,
     pub(crate) call: Option<Span>,
 }
 
-impl Alarms for Recorder<'_, '_> {
+impl<D: Interpretable> Alarms for Recorder<'_, D> {
     fn is_guarded(&self, fault: Fault) -> bool {
         self.obligations.contains_key(&Obligation { edge: self.edge, fault, call: self.call })
     }
@@ -233,7 +161,7 @@ impl Alarms for Recorder<'_, '_> {
 /// The intersection of the results of all passes so far.
 #[derive(Clone)]
 pub(crate) struct Findings {
-    /// The nodes of the module that may be reached.
+    /// The nodes that may be reached.
     pub(crate) reached: FixedBitSet,
     /// The alarm of each obligation that is not proved.
     pub(crate) obligations: FxHashMap<Obligation, Option<Alarm>>,
@@ -241,18 +169,25 @@ pub(crate) struct Findings {
 
 fn obligation(module: &Module, (guard, edge): &(cfa::Guard, usize)) -> Obligation {
     let is_in_model = *edge < module.graph.edges.len() && module.is_model(module.func_of(*edge));
-    Obligation { edge: *edge, fault: guard.fault, call: is_in_model.then_some(guard.span) }
+    Obligation {
+        edge: EdgeId::new(*edge),
+        fault: guard.fault,
+        call: is_in_model.then_some(guard.span),
+    }
 }
 
-/// Whether the analysis can prove that a fault does not occur at an edge that is reached.
-fn is_analysed(fault: Fault) -> bool {
-    !matches!(fault, Fault::MemoryLeak | Fault::UnfreedMemory | Fault::UninitializedRead)
+/// The targets of all guards.
+fn targets(ir: &Uninstrumented) -> BTreeSet<NodeId> {
+    ir.guards.iter().filter_map(|(guard, _)| guard.target).collect()
 }
 
 impl Findings {
-    pub(crate) fn new(ir: &Uninstrumented) -> Self {
-        let mut reached = FixedBitSet::with_capacity(ir.module.graph.len());
+    pub(crate) fn new(cfg: &Cfg) -> Self {
+        let mut reached = FixedBitSet::with_capacity(cfg.node_count());
         reached.insert_range(..);
+        let Cfg::Module(ir) = cfg else {
+            return Self { reached, obligations: FxHashMap::default() };
+        };
         let open = Alarm { cause: Cause::NotAnalysed, known: String::new() };
         let guards = ir.guards.iter().filter(|(guard, _)| guard.target.is_some());
         let obligations =
@@ -261,48 +196,47 @@ impl Findings {
     }
 
     /// The functions about which a log says nothing, since they may run within a skipped call.
-    pub(crate) fn unanalysed(functions: &Functions, log: &Log<'_>) -> BTreeSet<FuncId> {
+    pub(crate) fn unanalysed<D: Interpretable>(
+        functions: &Functions,
+        log: &Log<D>,
+    ) -> BTreeSet<FuncId> {
         &functions.calls.reachable(log.skipped.iter().copied()) | &log.incomplete
     }
 
     /// Intersects with the flattened log of a pass.
-    pub(crate) fn add(
+    pub(crate) fn add<D: Interpretable>(
         &mut self,
         program: &Program,
-        ir: &Uninstrumented,
         functions: &Functions,
-        hints: &Hints,
-        log: &Log<'_>,
+        domain: &D,
+        log: &Log<D>,
     ) {
-        let (module, unanalysed) = (&ir.module, Self::unanalysed(functions, log));
-        let mut reached = FixedBitSet::with_capacity(module.graph.len());
+        let (cfg, unanalysed) = (&functions.cfg, Self::unanalysed(functions, log));
+        let mut reached = FixedBitSet::with_capacity(cfg.node_count());
         for (&block, &edges) in &log.blocks {
-            reached
-                .extend(functions.straight_line(module, block).take(edges + 1).map(NodeId::index));
+            reached.extend(functions.straight_line(block).take(edges + 1).map(NodeId::index));
         }
         reached.extend(
-            (0..module.graph.len())
-                .filter(|&it| unanalysed.contains(&module.graph.func(NodeId::new(it)))),
+            (0..cfg.node_count())
+                .filter(|&node| unanalysed.contains(&cfg.func_of(NodeId::new(node)))),
         );
         self.reached &= reached;
+        let Cfg::Module(ir) = cfg else { return };
+        let module = &ir.module;
         let within_models = functions
             .calls
             .reachable(log.skipped.iter().copied().filter(|&it| module.is_model(it)));
         for entry @ (guard, edge) in ir.guards.iter().filter(|(guard, _)| guard.target.is_some()) {
             let obligation = obligation(module, entry);
             // An edge that only the program has belongs to an expanded copy or fill.
-            let Some(source) = module
-                .graph
-                .edges
-                .get(*edge)
-                .map(|it| it.src)
-                .filter(|&it| functions.has_node(module, it))
+            let Some(source) =
+                module.graph.edges.get(*edge).map(|it| it.src).filter(|&it| functions.has_node(it))
             else {
                 continue;
             };
             let func = module.graph.func(source);
             let user = guard.node.map_or(func, |node| program.node(node).func);
-            let is_known = is_analysed(guard.fault)
+            let is_known = domain.decides(guard.fault)
                 && !unanalysed.contains(&user)
                 && !within_models.contains(&func);
             let slot = self.obligations.get_mut(&obligation).expect("all obligations are listed");
@@ -310,7 +244,7 @@ impl Findings {
                 _ if !self.reached.contains(source.index()) => *slot = None,
                 _ if !is_known || slot.is_none() => {}
                 Some(&(cause, known)) => {
-                    *slot = Some(Alarm { cause, known: known.describe(program, module, hints) })
+                    *slot = Some(Alarm { cause, known: describe(known, program, module) })
                 }
                 None => *slot = None,
             }
@@ -318,34 +252,34 @@ impl Findings {
     }
 
     /// The alarms by the targets of their guards.
-    pub(crate) fn alarms<'f>(&'f self, ir: &Uninstrumented) -> FxHashMap<NodeId, &'f Alarm> {
+    pub(crate) fn alarms<'f>(&'f self, cfg: &Cfg) -> FxHashMap<NodeId, &'f Alarm> {
+        let Cfg::Module(ir) = cfg else { return FxHashMap::default() };
         let alarm = |entry: &(cfa::Guard, usize)| {
             Some((entry.0.target?, self.obligations[&obligation(&ir.module, entry)].as_ref()?))
         };
         ir.guards.iter().filter_map(alarm).collect()
     }
 
-    /// Translates to the program, whose other nodes are reached if a path leads there.
-    pub(crate) fn feasible(
+    /// The nodes of the program that the results about its module exclude.
+    fn blocked(
         &self,
         program: &Program,
         ir: &Uninstrumented,
         functions: &Functions,
-    ) -> Feasible {
+    ) -> FixedBitSet {
         let (mut blocked, alarms) =
-            (FixedBitSet::with_capacity(program.nodes.len()), self.alarms(ir));
+            (FixedBitSet::with_capacity(program.nodes.len()), self.alarms(&functions.cfg));
         let images = || {
             let nodes = ir
                 .nodes
                 .iter()
                 .enumerate()
-                .filter(|(node, _)| functions.has_node(&ir.module, NodeId::new(*node)));
+                .filter(|(node, _)| functions.has_node(NodeId::new(*node)));
             nodes.filter_map(|(node, image)| Some((node, (*image)?.index())))
         };
-        let targets = BTreeSet::from_iter(ir.guards.iter().filter_map(|(guard, _)| guard.target));
         blocked.extend(images().map(|(_, image)| image));
         blocked.extend(
-            targets
+            targets(ir)
                 .iter()
                 .filter(|target| !alarms.contains_key(target))
                 .map(|target| target.index()),
@@ -364,6 +298,15 @@ impl Findings {
                 blocked.insert(id.index());
             }
         }
+        blocked
+    }
+
+    /// Translates to the program, whose other nodes are reached if a path leads there.
+    pub(crate) fn feasible(&self, program: &Program, functions: &Functions) -> Feasible {
+        let (blocked, targets) = match &functions.cfg {
+            Cfg::Module(ir) => (self.blocked(program, ir, functions), targets(ir)),
+            Cfg::Program(_) => (self.reached.zeroes().collect(), BTreeSet::new()),
+        };
         let mut feasible =
             Feasible(FixedBitSet::with_capacity(program.edges.len() + program.nodes.len()));
         let mut open = vec![program.entry];

@@ -5,77 +5,82 @@
 //! in each iteration, which multiplies the cost, or get candidates in the same fixpoint. Those are
 //! widened only by their own back edges (Amato and Scozzari, *Localizing Widening and Narrowing*, 2013).
 
+use std::collections::BTreeMap;
 use std::ops::Range;
 
-use cpa_core::Stop;
+use cpa_core::domain::{Interpretable, Level};
+use cpa_core::{PartitionKey, Stop};
 use indexmap::IndexMap;
 use rustc_hash::FxBuildHasher;
 
+use crate::Nesting;
 use crate::blocks::{Body, Position};
 use crate::candidate::Candidate;
 use crate::findings::Log;
-use crate::form::Symbol;
-use crate::iterator::{Frontier, Key, Level, MAX_MODES, Pass, add_all};
-use crate::self_check::is_included;
-use crate::state::State;
+use crate::iterator::{Frontier, MAX_MODES, Pass, add_all};
 
 /// A state at a loop head.
-struct Arrival<'c> {
+struct Arrival<D: Interpretable> {
     head: Position,
-    state: State<'c>,
+    state: D::State,
     /// The partition that is known to include it.
     partition: Option<usize>,
 }
 
 /// What follows from a candidate up to the next loop heads.
-#[derive(Default)]
-struct Iteration<'c> {
-    arrivals: Vec<Arrival<'c>>,
+struct Iteration<D: Interpretable> {
+    arrivals: Vec<Arrival<D>>,
     /// The state from which the arrivals follow, if invariants are tested.
-    origin: Option<State<'c>>,
-    exits: Frontier<'c>,
-    log: Log<'c>,
+    origin: Option<D::State>,
+    exits: Frontier<D>,
+    log: Log<D>,
 }
 
-struct Partition<'c> {
-    candidate: Candidate<'c>,
+impl<D: Interpretable> Default for Iteration<D> {
+    fn default() -> Self {
+        Self { arrivals: Vec::new(), origin: None, exits: BTreeMap::new(), log: Log::default() }
+    }
+}
+
+struct Partition<D: Interpretable> {
+    candidate: Candidate<D>,
     /// Whether it has changed since its last iteration.
     is_stale: bool,
-    last: Iteration<'c>,
+    last: Iteration<D>,
 }
 
 /// The head and the key of a partition; there is no key for the states that exceed the limit.
-type Place = (Position, Option<Key>);
+type Place = (Position, Option<PartitionKey>);
 
-struct Fixpoint<'p, 'c> {
-    pass: &'p mut Pass<'c>,
-    body: &'p Body,
+struct Fixpoint<'f, 'p, D: Interpretable> {
+    pass: &'f mut Pass<'p, D>,
+    body: &'f Body,
     blocks: Range<Position>,
-    first_own: Symbol,
-    entries: Vec<Arrival<'c>>,
-    partitions: IndexMap<Place, Partition<'c>, FxBuildHasher>,
+    epoch: D::Epoch,
+    entries: Vec<Arrival<D>>,
+    partitions: IndexMap<Place, Partition<D>, FxBuildHasher>,
 }
 
-impl<'c> Pass<'c> {
+impl<D: Interpretable> Pass<'_, D> {
     /// Adds the states that leave a loop to the frontier, given those that enter its head.
     pub(crate) fn fixpoint(
         &mut self,
         body: &Body,
         blocks: &Range<Position>,
-        mut entries: Vec<State<'c>>,
-        frontier: &mut Frontier<'c>,
+        mut entries: Vec<D::State>,
+        frontier: &mut Frontier<D>,
     ) -> Result<(), Stop> {
-        entries.iter_mut().for_each(State::collect);
+        entries.iter_mut().for_each(|state| self.domain.collect(state));
         let entries = entries
             .into_iter()
             .map(|state| Arrival { head: blocks.start, state, partition: None })
             .collect();
-        let first_own = self.context.next_symbol.get();
+        let epoch = self.domain.epoch();
         let mut fixpoint = Fixpoint {
             pass: self,
             body,
             blocks: blocks.clone(),
-            first_own,
+            epoch,
             entries,
             partitions: IndexMap::default(),
         };
@@ -84,13 +89,8 @@ impl<'c> Pass<'c> {
         if fixpoint.pass.watched.induction {
             fixpoint.test_induction();
         }
-        for Partition { mut candidate, last, .. } in fixpoint.partitions.into_values() {
-            if self.context.pinned.get() > 0 {
-                candidate
-                    .first_comparisons()
-                    .iter()
-                    .for_each(|form| self.context.note_comparison(form));
-            }
+        for Partition { candidate, last, .. } in fixpoint.partitions.into_values() {
+            self.domain.end_loop(candidate.inner);
             self.log.add(&last.log);
             add_all(frontier, last.exits);
         }
@@ -98,9 +98,9 @@ impl<'c> Pass<'c> {
     }
 }
 
-impl<'c> Fixpoint<'_, 'c> {
-    fn place(&self, arrival: &Arrival<'c>) -> Place {
-        let place = (arrival.head, Some(self.pass.key(&arrival.state, Level::Modes)));
+impl<D: Interpretable> Fixpoint<'_, '_, D> {
+    fn place(&self, arrival: &Arrival<D>) -> Place {
+        let place = (arrival.head, Some(self.pass.domain.key(&arrival.state, Level::Modes)));
         if self.partitions.len() < 2 * MAX_MODES || self.partitions.contains_key(&place) {
             place
         } else {
@@ -108,7 +108,7 @@ impl<'c> Fixpoint<'_, 'c> {
         }
     }
 
-    fn arrivals_mut(&mut self, source: Option<usize>) -> &mut Vec<Arrival<'c>> {
+    fn arrivals_mut(&mut self, source: Option<usize>) -> &mut Vec<Arrival<D>> {
         source.map_or(&mut self.entries, |source| &mut self.partitions[source].last.arrivals)
     }
 
@@ -122,10 +122,11 @@ impl<'c> Fixpoint<'_, 'c> {
             arrival.partition =
                 Some(self.partitions.get_index_of(&place).unwrap_or(self.partitions.len()));
             let Some(partition) = self.partitions.get_mut(&place) else {
-                arrival.state.collect();
+                self.pass.domain.collect(&mut arrival.state);
                 let candidate = Candidate::new(
+                    self.pass.domain,
                     arrival.state.clone(),
-                    self.first_own,
+                    self.epoch,
                     self.pass.precision.delay,
                 );
                 self.partitions.insert(
@@ -134,12 +135,12 @@ impl<'c> Fixpoint<'_, 'c> {
                 );
                 continue;
             };
-            if partition.candidate.includes(&mut arrival.state).is_none() {
+            if !self.pass.domain.includes(&partition.candidate.inner, &mut arrival.state) {
                 let end = self.body.blocks[arrival.head].loop_end.unwrap_or(arrival.head);
                 if origin.is_some_and(|origin| (arrival.head..end).contains(&origin)) {
-                    partition.candidate.widen(&mut arrival.state);
+                    partition.candidate.widen(self.pass.domain, &mut arrival.state);
                 } else {
-                    partition.candidate.join(&mut arrival.state);
+                    partition.candidate.join(self.pass.domain, &mut arrival.state);
                 }
                 partition.is_stale = true;
             }
@@ -164,7 +165,7 @@ impl<'c> Fixpoint<'_, 'c> {
             let Some(index) = stale.min_by_key(depth) else { return Ok(()) };
             let iteration = self.iterate(index)?;
             let partition = &mut self.partitions[index];
-            partition.is_stale = partition.candidate.guess();
+            partition.is_stale = partition.candidate.guess(self.pass.domain);
             current = index + usize::from(!partition.is_stale);
             if !partition.is_stale {
                 partition.last = iteration;
@@ -190,24 +191,23 @@ impl<'c> Fixpoint<'_, 'c> {
             }
             let arrivals =
                 self.partitions.values().flat_map(|it| &it.last.arrivals).chain(&self.entries);
-            let instances = arrivals.filter(|it| it.partition == Some(index)).map(|arrival| {
-                let mut state = arrival.state.clone();
-                candidate.includes(&mut state).map(|values| (state, values))
-            });
-            let Some(instances) = instances.collect::<Option<Vec<_>>>() else { continue };
-            if !self.partitions[index].candidate.narrow(&instances) {
+            let own = arrivals.filter(|arrival| arrival.partition == Some(index));
+            let states = own.map(|arrival| arrival.state.clone()).collect();
+            if !self.pass.domain.narrow(&mut self.partitions[index].candidate.inner, states) {
                 continue;
             }
             let mut iteration = self.iterate(index)?;
             // Either set of arrivals covers all executions, as long as the candidates include it.
-            let is_included = |arrival: &mut Arrival<'c>| {
+            let is_last = index + 1 == self.partitions.len();
+            let is_included = |arrival: &mut Arrival<D>| {
                 arrival.partition = self.partitions.get_index_of(&self.place(arrival));
                 arrival.partition.is_some_and(|at| {
-                    self.partitions[at].candidate.includes(&mut arrival.state).is_some()
+                    self.pass
+                        .domain
+                        .includes(&self.partitions[at].candidate.inner, &mut arrival.state)
                 })
             };
-            if index + 1 == self.partitions.len() || !iteration.arrivals.iter_mut().all(is_included)
-            {
+            if is_last || !iteration.arrivals.iter_mut().all(is_included) {
                 let Iteration { arrivals, origin, .. } =
                     std::mem::take(&mut self.partitions[index].last);
                 iteration = Iteration { arrivals, origin, ..iteration };
@@ -220,12 +220,13 @@ impl<'c> Fixpoint<'_, 'c> {
     /// Tests that the candidates include the entries, and all that follows from states that
     /// include them. It relies on nothing that the search has noted about inclusions.
     fn test_induction(&mut self) {
-        let (first_own, induction) = (self.first_own, &mut self.pass.log.induction);
+        let (domain, induction) = (&mut *self.pass.domain, &mut self.pass.log.induction);
         for (&(head, _), Partition { candidate, last, .. }) in &self.partitions {
+            let invariant = domain.state(&candidate.inner);
             let is_iterated = last
                 .origin
                 .as_ref()
-                .is_some_and(|origin| is_included(&candidate.state, origin, first_own, None));
+                .is_some_and(|origin| domain.may_include(origin, &invariant, self.epoch));
             induction.require(
                 is_iterated,
                 self.body.blocks[head].node,
@@ -237,8 +238,8 @@ impl<'c> Fixpoint<'_, 'c> {
         for arrival in arrivals.chain(&self.entries) {
             let partition = arrival.partition.and_then(|index| self.partitions.get_index(index));
             let is_covered = partition.is_some_and(|(&(head, _), partition)| {
-                head == arrival.head
-                    && is_included(&arrival.state, &partition.candidate.state, first_own, None)
+                let invariant = domain.state(&partition.candidate.inner);
+                head == arrival.head && domain.may_include(&invariant, &arrival.state, self.epoch)
             });
             induction.require(
                 is_covered,
@@ -248,30 +249,26 @@ impl<'c> Fixpoint<'_, 'c> {
         }
     }
 
-    /// An iteration from a candidate, with a log of its own. The candidate learns its comparisons.
-    fn iterate(&mut self, index: usize) -> Result<Iteration<'c>, Stop> {
-        let context = self.pass.context;
+    /// An iteration from a candidate, with a log of its own. The candidate may learn from it.
+    fn iterate(&mut self, index: usize) -> Result<Iteration<D>, Stop> {
         let (&(head, _), Partition { candidate, .. }) =
             self.partitions.get_index(index).expect("it exists");
-        let state = candidate.state.clone();
+        let state = self.pass.domain.state(&candidate.inner);
         let origin = self.pass.watched.induction.then(|| state.clone());
-        let (outer_log, mut outer_comparisons) =
-            (std::mem::take(&mut self.pass.log), context.comparisons.take());
-        let outer_pinned = context.pinned.replace(context.next_symbol.get());
+        let outer_log = std::mem::take(&mut self.pass.log);
+        self.pass.domain.begin_iteration();
+        self.pass.iterations += 1;
         let result = self.propagate(head, state);
-        let (log, comparisons) =
-            (std::mem::replace(&mut self.pass.log, outer_log), context.comparisons.take());
-        context.pinned.set(outer_pinned);
-        outer_comparisons.extend(comparisons.iter().filter(|form| form.is_older(outer_pinned)));
-        context.comparisons.replace(outer_comparisons);
-        self.partitions[index].candidate.learn(&comparisons);
+        self.pass.iterations -= 1;
+        self.pass.domain.end_iteration(&mut self.partitions[index].candidate.inner);
+        let log = std::mem::replace(&mut self.pass.log, outer_log);
         Ok(Iteration { log, origin, ..result? })
     }
 
-    fn propagate(&mut self, head: Position, state: State<'c>) -> Result<Iteration<'c>, Stop> {
-        let (pass, body, mut exits) = (&mut *self.pass, self.body, Frontier::new());
-        let mut cuts = Frontier::new();
-        if pass.precision.nests_loops {
+    fn propagate(&mut self, head: Position, state: D::State) -> Result<Iteration<D>, Stop> {
+        let (pass, body, mut exits) = (&mut *self.pass, self.body, BTreeMap::new());
+        let mut cuts = BTreeMap::new();
+        if pass.precision.nesting != Nesting::Flat {
             exits = pass.iteration(body, &self.blocks, vec![state])?;
             cuts.extend(exits.remove_entry(&head));
         } else {

@@ -4,24 +4,17 @@
 
 use std::collections::BTreeMap;
 use std::ops::Range;
-use std::rc::Rc;
 
-use cfa::{FuncId, NodeId, Op, Span};
-use cpa_core::{Cx, Stop};
-use fixedbitset::FixedBitSet;
+use cfa::{EdgeId, NodeId, Op, Span, Step};
+use cpa_core::domain::{Cfg, Domain, Env, Globals, Interpretable, Level};
+use cpa_core::{Cx, PartitionKey, Stop};
 use indexmap::IndexMap;
 use rustc_hash::{FxBuildHasher, FxHashSet};
 
-use crate::Precision;
-use crate::assume::Branches;
-use crate::blocks::{Body, Functions, Position, Role};
+use crate::blocks::{Body, Functions, Position};
 use crate::calls::Summaries;
-use crate::contents::{Contents, Places};
-use crate::context::{Context, Owner, Selector};
-use crate::findings::{Findings, Log};
-use crate::form::Form;
-use crate::state::State;
-use crate::value::{Base, Flags, Object};
+use crate::findings::{Findings, Log, Recorder};
+use crate::{Nesting, Precision};
 
 /// Where the states are collected that return from a function.
 const RETURN: Position = Position::MAX;
@@ -31,21 +24,7 @@ pub(crate) const MAX_MODES: usize = 128;
 const POLL_INTERVAL: u64 = 4096;
 
 /// The states that wait at the starts of blocks.
-pub(crate) type Frontier<'c> = BTreeMap<Position, Vec<State<'c>>>;
-
-/// The constants that states must agree on to be joined: of variables, and of selector cells.
-pub(crate) type Key = Vec<(usize, i128)>;
-
-/// What a key consists of. Each level has all that the later ones have.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Level {
-    /// Flags, and whether pointers are null.
-    Flags,
-    /// Temporaries, such as the results of calls.
-    Results,
-    /// The states of state machines.
-    Modes,
-}
+pub(crate) type Frontier<D> = BTreeMap<Position, Vec<<D as Domain>::State>>;
 
 /// What a pass records besides its alarms.
 #[derive(Default)]
@@ -57,213 +36,147 @@ pub(crate) struct Watched {
 }
 
 /// One analysis of a program at one precision.
-pub(crate) struct Pass<'c> {
-    pub(crate) cx: &'c Cx,
-    pub(crate) context: &'c Context<'c>,
-    pub(crate) functions: &'c Functions,
-    pub(crate) findings: &'c Findings,
+pub(crate) struct Pass<'p, D: Interpretable> {
+    cx: &'p Cx,
+    pub(crate) domain: &'p mut D,
+    globals: &'p mut Globals,
+    pub(crate) cfg: &'p Cfg,
+    pub(crate) functions: &'p Functions,
+    findings: &'p Findings,
     pub(crate) precision: Precision,
-    /// The edges that execute before the entry function.
-    pub(crate) startup: &'c FixedBitSet,
-    /// Whether one of them writes to an object that was taken to be initialised.
-    pub(crate) writes_constant: bool,
-    /// The cells whose constants partition states.
-    pub(crate) selectors: Vec<Selector>,
-    pub(crate) watched: &'c Watched,
-    pub(crate) log: Log<'c>,
+    pub(crate) watched: &'p Watched,
+    pub(crate) log: Log<D>,
     /// The edges of the active calls.
-    pub(crate) calls: Vec<usize>,
-    /// For each of them, where its first pointer argument points if that is certain.
-    pub(crate) owners: Vec<Option<Owner>>,
-    pub(crate) summaries: Summaries<'c>,
-    pub(crate) next_poll: u64,
+    pub(crate) calls: Vec<EdgeId>,
+    /// The call from the user's code that has led into the current library model, if that is one.
+    pub(crate) user_call: Option<Span>,
+    pub(crate) summaries: Summaries<D>,
+    /// The number of iterations from candidates, and of trial iterations, that are under way.
+    pub(crate) iterations: usize,
+    transfers: u64,
+    next_poll: u64,
     /// The step at which the analysis gives up.
     pub(crate) last_step: u64,
 }
 
-impl<'c> Pass<'c> {
-    /// A pass that starts from the `findings` of earlier ones, and from the hints of its context.
+impl<'p, D: Interpretable> Pass<'p, D> {
+    /// A pass that starts from the `findings` of earlier ones.
     pub(crate) fn new(
-        cx: &'c Cx,
-        context: &'c Context<'c>,
-        functions: &'c Functions,
-        findings: &'c Findings,
+        cx: &'p Cx,
+        domain: &'p mut D,
+        globals: &'p mut Globals,
+        functions: &'p Functions,
+        findings: &'p Findings,
         precision: Precision,
-        startup: &'c FixedBitSet,
-        watched: &'c Watched,
+        watched: &'p Watched,
     ) -> Self {
-        let is_used = |selector: &Selector| {
-            if selector.is_condition { precision.has_conditions } else { precision.has_modes }
-        };
-        let selectors = context.hints.borrow().selectors.iter().copied().filter(is_used).collect();
         Self {
             cx,
-            context,
+            domain,
+            globals,
+            cfg: &functions.cfg,
             functions,
             findings,
             precision,
-            startup,
-            writes_constant: false,
-            selectors,
             watched,
             log: Log::default(),
             calls: Vec::new(),
-            owners: Vec::new(),
+            user_call: None,
             summaries: Summaries::default(),
+            iterations: 0,
+            transfers: 0,
             next_poll: 0,
             last_step: precision.max_steps,
         }
     }
 
-    /// The call from the user's code that has led into the current library model, if that is one.
-    pub(crate) fn user_call(&self) -> Option<Span> {
-        let module = self.context.module;
-        let enters_model = |call: &&usize| matches!(module.graph.edges[**call].op, Op::Call { callee, .. } if module.is_model(callee));
-        self.calls
-            .iter()
-            .rev()
-            .take_while(enters_model)
-            .last()
-            .map(|&call| module.graph.edges[call].span)
+    /// A measure of the work so far.
+    pub(crate) fn steps(&self) -> u64 {
+        self.transfers + self.domain.work()
     }
 
-    /// The constants of the selector cells. A condition counts as 0 or 1.
-    pub(crate) fn modes(
-        &self,
-        state: &State<'c>,
-        is_wanted: impl Fn(Object, Places) -> bool,
-    ) -> Key {
-        let mode = |(index, &Selector { object, places, is_condition }): (usize, &Selector)| {
-            let contents = state.memory.get(object).filter(|_| is_wanted(object, places))?;
-            let constant =
-                match contents.cell(places.last, places.grid.bytes).map(|it| state.resolved(*it)) {
-                    Some(value) if value.base != Base::None => {
-                        (!state.flags(&value).contains(Flags::NULL)).then_some(1)
-                    }
-                    Some(value) if is_condition && state.constraints.excludes_zero(&value.form) => {
-                        Some(1)
-                    }
-                    Some(value) => state.constraints.interval(&value.form).as_constant(),
-                    None => contents.constant(places.last, places.grid.bytes),
-                };
-            Some((
-                usize::MAX - index,
-                if is_condition { (constant? != 0).into() } else { constant? },
-            ))
-        };
-        self.selectors.iter().enumerate().filter_map(mode).collect()
+    /// Lets the domain work on an edge.
+    pub(crate) fn at(&mut self, edge: EdgeId, work: impl FnOnce(&mut D, &mut Env<'_>)) {
+        let obligations = &self.findings.obligations;
+        let recorder =
+            &mut Recorder { log: &mut self.log, obligations, edge, call: self.user_call };
+        work(self.domain, &mut Env::new(&self.calls, self.globals, recorder));
     }
 
-    pub(crate) fn key(&self, state: &State<'c>, level: Level) -> Key {
-        let mut key = self.modes(state, |_, _| true);
-        // The end of a string has just been found.
-        if level == Level::Flags
-            && state.views.last().is_some_and(|view| view.value.as_constant() == Some(0))
-        {
-            key.push((usize::MAX / 2, 0));
-        }
-        let globals = state.scopes[0]
-            .iter()
-            .filter(|entry| self.functions.roles[entry.0.index()] == Role::Selector);
-        for &(var, value) in state.frame().iter().chain(globals) {
-            let role = self.functions.roles[var.index()];
-            let needed = match role {
-                Role::Selector if self.precision.has_modes => Level::Modes,
-                _ if self.context.module.vars[var.index()].temporary => Level::Results,
-                Role::Flag => Level::Flags,
-                _ if self.context.is_pointer(var) => Level::Flags,
-                _ => continue,
-            };
-            if level > needed {
-                continue;
-            }
-            let constant = match state.resolved(value) {
-                value if value.base != Base::None => {
-                    (!state.flags(&value).contains(Flags::NULL)).then_some(1)
-                }
-                value if needed == Level::Modes => {
-                    state.constraints.interval(&value.form).as_constant()
-                }
-                value => value.as_constant(),
-            };
-            key.extend(constant.map(|constant| (var.index(), constant)));
-        }
-        key
+    /// Moves states along a step, and appends their successors to `next`.
+    pub(crate) fn post(
+        &mut self,
+        step: Step,
+        states: impl IntoIterator<Item = D::State>,
+        next: &mut Vec<D::State>,
+    ) {
+        self.at(step.edge(), |domain, env| {
+            states.into_iter().for_each(|state| domain.post(env, state, step, next));
+        });
     }
 
-    pub(crate) fn join_by_key(&self, states: Vec<State<'c>>, level: Level) -> Vec<State<'c>> {
-        let mut groups: IndexMap<Key, Vec<State<'c>>, FxBuildHasher> = IndexMap::default();
+    fn join_all(&mut self, states: Vec<D::State>) -> Option<D::State> {
+        states.into_iter().reduce(|one, other| self.domain.join(one, other))
+    }
+
+    pub(crate) fn join_by_key(&mut self, states: Vec<D::State>, level: Level) -> Vec<D::State> {
+        let mut groups: IndexMap<PartitionKey, Vec<D::State>, FxBuildHasher> = IndexMap::default();
         for state in states {
-            groups.entry(self.key(&state, level)).or_default().push(state);
+            groups.entry(self.domain.key(&state, level)).or_default().push(state);
         }
-        groups.into_values().filter_map(|group| group.into_iter().reduce(State::join)).collect()
+        groups.into_values().filter_map(|group| self.join_all(group)).collect()
     }
 
     /// Joins states with equal keys, at ever coarser levels until few enough are left.
-    pub(crate) fn merge(&self, states: Vec<State<'c>>) -> Vec<State<'c>> {
+    pub(crate) fn merge(&mut self, states: Vec<D::State>) -> Vec<D::State> {
         if states.len() <= self.precision.paths {
             return states;
         }
+        let count = |level| {
+            FxHashSet::from_iter(states.iter().map(|state| self.domain.key(state, level))).len()
+        };
+        let modes = count(Level::Modes);
         for level in [Level::Flags, Level::Results, Level::Modes] {
-            let keys: FxHashSet<Key> = states.iter().map(|state| self.key(state, level)).collect();
-            let modes: FxHashSet<Key> =
-                states.iter().map(|state| self.key(state, Level::Modes)).collect();
-            if keys.len() < self.precision.partitions + modes.len() && keys.len() <= MAX_MODES {
-                return if keys.len() == states.len() {
-                    states
-                } else {
-                    self.join_by_key(states, level)
-                };
+            let keys = count(level);
+            if keys < self.precision.partitions + modes && keys <= MAX_MODES {
+                return if keys == states.len() { states } else { self.join_by_key(states, level) };
             }
         }
-        State::at_most(states, 1)
+        Vec::from_iter(self.join_all(states))
     }
 
     /// The states after the initialisers of static objects, and the block that follows.
-    fn initialise(&mut self, start: &Body) -> Result<(Vec<State<'c>>, usize), Stop> {
-        let (first, initial) = (&start.blocks[0], State::initial(self.context));
-        let is_initialiser = first.edges.first().is_some_and(|&edge| self.startup.contains(edge));
+    fn initialise(&mut self, start: &Body) -> Result<(Vec<D::State>, usize), Stop> {
+        let (first, initial) = (&start.blocks[0], self.domain.initial());
+        let is_initialiser =
+            first.node != self.functions.entry(start.func) && !first.edges.is_empty();
         let (true, &[next]) = (is_initialiser, &first.successors[..]) else {
             return Ok((vec![initial], 0));
         };
         let mut states = self.straight_line(start, 0, vec![initial])?;
         if let [state] = &mut states[..] {
-            state.freeze_constants();
+            self.domain.initialised(state);
         }
         Ok((states, next))
     }
 
     pub(crate) fn program(&mut self, start: &Body) -> Result<(), Stop> {
         let (states, next) = self.initialise(start)?;
-        self.run(self.context.module.main, start, next, states).map(drop)
+        self.run(start, next, states).map(drop)
     }
 
-    /// The states in which a function returns. Their frames hold only the result.
+    /// The states in which a function returns.
     pub(crate) fn run(
         &mut self,
-        func: FuncId,
         body: &Body,
         start: Position,
-        states: Vec<State<'c>>,
-    ) -> Result<Vec<State<'c>>, Stop> {
-        let mut frontier = Frontier::new();
+        states: Vec<D::State>,
+    ) -> Result<Vec<D::State>, Stop> {
+        let mut frontier = BTreeMap::new();
         self.arrive(body, start, states, &mut frontier);
         self.sweep(body, 0..body.blocks.len(), &mut frontier)?;
         let mut exits = frontier.remove(&RETURN).unwrap_or_default();
-        let result = self.context.module.funcs[func.index()].ret;
-        for state in &mut exits {
-            for &var in &body.stack_pointers {
-                state.leave_scope(var, self.functions.calls.is_recursive(func));
-            }
-            state.frame_mut().retain(|var, _| Some(var) == result);
-            self.functions.locals[func.index()]
-                .iter()
-                .for_each(|&object| _ = state.memory.remove(object));
-        }
-        // No caller can see these objects: a function that declares any is not recursive.
-        for object in &self.functions.locals[func.index()] {
-            self.context.footprint.borrow_mut().objects.swap_remove(object);
-        }
+        self.domain.end_body(body.func, &mut exits);
         Ok(exits)
     }
 
@@ -272,17 +185,15 @@ impl<'c> Pass<'c> {
         &self,
         body: &Body,
         position: Position,
-        mut states: Vec<State<'c>>,
-        frontier: &mut Frontier<'c>,
+        mut states: Vec<D::State>,
+        frontier: &mut Frontier<D>,
     ) {
         let block = &body.blocks[position];
         if states.is_empty() || !self.findings.reached.contains(block.node.index()) {
             return;
         }
         for state in &mut states {
-            state.frame_mut().retain(|var, _| {
-                block.live.binary_search(&var).is_ok() || body.stack_pointers.contains(&var)
-            });
+            self.domain.forget_dead(state, body.func, &block.live);
         }
         frontier.entry(position).or_default().append(&mut states);
     }
@@ -293,7 +204,7 @@ impl<'c> Pass<'c> {
         &mut self,
         body: &Body,
         range: Range<Position>,
-        frontier: &mut Frontier<'c>,
+        frontier: &mut Frontier<D>,
     ) -> Result<(), Stop> {
         while let Some((&first, _)) = frontier.range(range.clone()).next() {
             let ancestors =
@@ -314,7 +225,7 @@ impl<'c> Pass<'c> {
         &mut self,
         body: &Body,
         position: Position,
-        frontier: &mut Frontier<'c>,
+        frontier: &mut Frontier<D>,
     ) -> Result<(), Stop> {
         let mut states = frontier.remove(&position).unwrap_or_default();
         let is_crowded = states.len() > 2 * self.precision.partitions.max(self.precision.paths);
@@ -325,11 +236,11 @@ impl<'c> Pass<'c> {
     }
 
     fn poll(&mut self) -> Result<(), Stop> {
-        let steps = self.context.steps.get();
+        let steps = self.steps();
         if steps >= self.next_poll {
             self.next_poll = steps + POLL_INTERVAL;
             self.cx.check()?;
-            if steps > self.last_step || self.context.next_symbol.get() > 1 << 30 {
+            if steps > self.last_step || self.domain.is_exhausted() {
                 return Err(Stop::GaveUp(
                     "the abstract interpretation takes too many steps".into(),
                 ));
@@ -338,7 +249,7 @@ impl<'c> Pass<'c> {
         Ok(())
     }
 
-    fn watch(&mut self, node: NodeId, states: &[State<'c>]) {
+    fn watch(&mut self, node: NodeId, states: &[D::State]) {
         if self.watched.nodes.contains(&node) {
             self.log.states.extend(states.iter().map(|state| (node, state.clone())));
         }
@@ -349,20 +260,20 @@ impl<'c> Pass<'c> {
         &mut self,
         body: &Body,
         position: Position,
-        mut states: Vec<State<'c>>,
-    ) -> Result<Vec<State<'c>>, Stop> {
-        let (block, module) = (&body.blocks[position], self.context.module);
+        mut states: Vec<D::State>,
+    ) -> Result<Vec<D::State>, Stop> {
+        let (block, cfg) = (&body.blocks[position], self.cfg);
         self.poll()?;
         self.watch(block.node, &states);
         let (mut next, mut taken) = (Vec::new(), 0);
         for &edge in &block.edges {
-            self.context.charge(states.len());
-            match &module.graph.edges[edge].op {
+            self.transfers += states.len() as u64;
+            match cfg.edge(edge).op {
                 Op::Skip => {}
-                Op::Call { .. } => states = self.call(edge, states)?,
-                op => {
+                Op::Call { callee, .. } => states = self.call(edge, callee, states)?,
+                _ => {
                     let before = states.len();
-                    states.drain(..).for_each(|state| self.transfer(edge, op, state, &mut next));
+                    self.post(Step::Edge(edge), states.drain(..), &mut next);
                     std::mem::swap(&mut states, &mut next);
                     if states.len() > before.max(4 * self.precision.partitions) {
                         states = self.merge(states);
@@ -376,7 +287,7 @@ impl<'c> Pass<'c> {
             taken += 1;
             // The end of the last edge is the start of another block, unless this one branches there.
             if taken < block.edges.len() || block.successors.len() != 1 {
-                self.watch(module.graph.edges[edge].dst, &states);
+                self.watch(cfg.edge(edge).dst, &states);
             }
         }
         self.log.reach(block.node, taken);
@@ -387,16 +298,20 @@ impl<'c> Pass<'c> {
         &mut self,
         body: &Body,
         position: Position,
-        mut states: Vec<State<'c>>,
-        frontier: &mut Frontier<'c>,
+        mut states: Vec<D::State>,
+        frontier: &mut Frontier<D>,
     ) -> Result<(), Stop> {
         let block = &body.blocks[position];
-        states.iter_mut().for_each(State::collect_if_grown);
+        states.iter_mut().for_each(|state| self.domain.collect_if_grown(state));
         let states = self.straight_line(body, position, states)?;
-        if let Some(condition) = block.condition {
-            let mut branches = Branches::default();
-            self.context.charge(states.len());
-            states.into_iter().for_each(|state| state.branch(condition, &mut branches));
+        if let Some(sides) = block.branch {
+            let mut branches = [Vec::new(), Vec::new()];
+            self.transfers += states.len() as u64;
+            self.at(sides[0], |domain, env| {
+                states
+                    .into_iter()
+                    .for_each(|state| domain.branch(env, state, sides, &mut branches));
+            });
             for (&successor, states) in block.successors.iter().zip(branches) {
                 self.arrive(body, successor, states, frontier);
             }
@@ -414,38 +329,29 @@ impl<'c> Pass<'c> {
         &mut self,
         body: &Body,
         blocks: &Range<Position>,
-        states: Vec<State<'c>>,
-    ) -> Result<Frontier<'c>, Stop> {
-        let mut frontier = Frontier::new();
+        states: Vec<D::State>,
+    ) -> Result<Frontier<D>, Stop> {
+        let mut frontier = BTreeMap::new();
         self.execute(body, blocks.start, states, &mut frontier)?;
         self.sweep(body, blocks.start + 1..blocks.end, &mut frontier)?;
         Ok(frontier)
     }
 
-    /// Splits the state at the entry of a loop by the first bound of a symbol that the first iteration
-    /// tests, such as whether a capacity is 0.
+    /// Splits the state at the entry of a loop by what the domain learns from a trial iteration.
     fn unswitched(
         &mut self,
         body: &Body,
         blocks: &Range<Position>,
-        state: State<'c>,
-    ) -> Result<Vec<State<'c>>, Stop> {
-        let (context, log) = (self.context, std::mem::take(&mut self.log));
-        context.pinned.set(context.next_symbol.get());
+        state: D::State,
+    ) -> Result<Vec<D::State>, Stop> {
+        let log = std::mem::take(&mut self.log);
+        self.domain.begin_iteration();
+        self.iterations += 1;
         let result = self.iteration(body, blocks, vec![state.clone()]);
-        context.pinned.set(0);
+        self.iterations -= 1;
         self.log = log;
-        let comparisons = result.map(|_| context.comparisons.take())?;
-        let cases = |form: &Form| [*form, form.negated().shifted(1)];
-        let is_open = |form: &&Form| {
-            form.terms().len() == 1 && cases(form).iter().all(|it| !state.constraints.entails(it))
-        };
-        let Some(form) = comparisons.iter().find(is_open) else { return Ok(vec![state]) };
-        let case = |form: Form| {
-            let mut state = state.clone();
-            state.constraints.assume(&form).ok().map(|()| state)
-        };
-        Ok(cases(form).into_iter().filter_map(case).collect())
+        let cases = self.domain.cases(state);
+        result.map(|_| cases)
     }
 
     /// Replaces the states in a loop by those that leave it.
@@ -453,14 +359,14 @@ impl<'c> Pass<'c> {
         &mut self,
         body: &Body,
         blocks: Range<Position>,
-        frontier: &mut Frontier<'c>,
+        frontier: &mut Frontier<D>,
     ) -> Result<(), Stop> {
         // Jumps may enter it anywhere.
         self.sweep(body, blocks.start + 1..blocks.end, frontier)?;
         let mut states = self.merge(frontier.remove(&blocks.start).unwrap_or_default());
-        let last_step = self.context.steps.get() + self.precision.unrolling_steps;
+        let last_step = self.steps() + self.precision.unrolling_steps;
         for count in 0..self.precision.unrolled {
-            if states.is_empty() || self.context.steps.get() > last_step {
+            if states.is_empty() || self.steps() > last_step {
                 break;
             }
             let mut exits = self.iteration(body, &blocks, states)?;
@@ -471,7 +377,8 @@ impl<'c> Pass<'c> {
                 break;
             }
         }
-        if self.precision.unswitches && states.len() == 1 && self.context.pinned.get() == 0 {
+        let is_outermost = self.iterations == 0 && self.summaries.active.is_empty();
+        if self.precision.nesting == Nesting::Unswitched && states.len() == 1 && is_outermost {
             let cases = self.unswitched(body, &blocks, states.remove(0))?;
             return cases
                 .into_iter()
@@ -483,10 +390,10 @@ impl<'c> Pass<'c> {
         }
         // States that differ in more than their modes are worth an invariant each.
         while let Some(first) = states.pop() {
-            let mut keys = vec![self.key(&first, Level::Modes)];
+            let mut keys = vec![self.domain.key(&first, Level::Modes)];
             let mut entries = vec![first];
             entries.extend(states.extract_if(.., |state| {
-                let key = self.key(state, Level::Modes);
+                let key = self.domain.key(state, Level::Modes);
                 let is_new = !keys.contains(&key);
                 keys.push(key);
                 is_new
@@ -497,22 +404,11 @@ impl<'c> Pass<'c> {
     }
 }
 
-pub(crate) fn add_all<'c>(frontier: &mut Frontier<'c>, more: Frontier<'c>) {
+pub(crate) fn add_all<S>(
+    frontier: &mut BTreeMap<Position, Vec<S>>,
+    more: BTreeMap<Position, Vec<S>>,
+) {
     for (position, states) in more {
         frontier.entry(position).or_default().extend(states);
-    }
-}
-
-impl State<'_> {
-    /// Moves the read-only objects out of the state, once they are initialised.
-    pub(crate) fn freeze_constants(&mut self) {
-        let context = self.context;
-        let is_fixed = |object, contents: &Rc<Contents>| {
-            context.declared(object).is_some_and(|it| it.constant) && contents.is_older(0)
-        };
-        let constants =
-            self.memory.iter().filter(|entry| is_fixed(entry.0, &entry.1)).cloned().collect();
-        self.memory.retain(|object, contents| !is_fixed(object, contents));
-        context.constants.get_or_init(|| constants);
     }
 }

@@ -6,64 +6,51 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use cfa::FuncId;
 use cpa_core::Stop;
+use cpa_core::domain::Interpretable;
 use rustc_hash::FxHashMap;
 
 use crate::blocks::Body;
 use crate::findings::Log;
 use crate::iterator::Pass;
-use crate::state::State;
-use crate::value::Hull;
 
 /// The steps that the pass may take for a function, beyond some for each of its edges.
 const STEPS_PER_FUNCTION: u64 = 100_000;
 const STEPS_PER_EDGE: u64 = 600;
 /// The most steps for any function.
 const MAX_STEPS: u64 = 4_000_000;
-/// After so many analyses of a function, an argument that still grows becomes arbitrary.
-const MAX_ANALYSES: u32 = 2;
 
-/// The values of each parameter of a function; `None` for any.
-pub(crate) type Arguments = Vec<Option<Hull>>;
-
-#[derive(Default)]
-struct Root<'c> {
-    arguments: Option<Arguments>,
+/// A function that is analysed apart, or the start of the program.
+struct Root<D: Interpretable> {
+    arguments: Option<D::Arguments>,
     analyses: u32,
-    log: Log<'c>,
+    log: Log<D>,
 }
 
-impl Root<'_> {
-    /// Adds the arguments of a call; returns whether there were new ones.
-    fn add(&mut self, new: &Arguments) -> bool {
-        let Some(known) = &mut self.arguments else {
-            self.arguments = Some(new.clone());
-            return true;
-        };
-        let mut has_grown = false;
-        for (ours, theirs) in known.iter_mut().zip(new) {
-            let Some(old) = ours.take_if(|old| !theirs.as_ref().is_some_and(|it| it.leq(old)))
-            else {
-                continue;
-            };
-            let theirs = theirs.as_ref().filter(|_| self.analyses < MAX_ANALYSES);
-            *ours =
-                theirs.map(
-                    |theirs| if self.analyses == 0 { old.join(theirs) } else { old.widen(theirs) },
-                );
-            has_grown = true;
-        }
-        has_grown
+impl<D: Interpretable> Default for Root<D> {
+    fn default() -> Self {
+        Self { arguments: None, analyses: 0, log: Log::default() }
     }
 }
 
-impl<'c> Pass<'c> {
+impl<D: Interpretable> Root<D> {
+    /// Adds the arguments of a call; returns whether there were new ones.
+    fn add(&mut self, new: D::Arguments) -> bool {
+        let Some(known) = &mut self.arguments else {
+            self.arguments = Some(new);
+            return true;
+        };
+        D::add_arguments(known, &new, self.analyses)
+    }
+}
+
+impl<D: Interpretable> Pass<'_, D> {
     /// Analyses the program from its `start`, and each function of which a call is not followed.
     ///
     /// # Errors
     /// If the budget is exhausted. The log then holds the results for the completed functions.
     pub(crate) fn each_function(&mut self, start: &Body) -> Result<(), Stop> {
-        let (module, ranks) = (self.context.module, self.ranks());
-        let (mut roots, mut result) = (BTreeMap::<Option<FuncId>, Root<'c>>::new(), Ok(()));
+        let (cfg, ranks) = (self.cfg, self.ranks());
+        let (mut roots, mut result) = (BTreeMap::<Option<FuncId>, Root<D>>::new(), Ok(()));
         // A call from a later function waits for the next round. `None` is the start of the program.
         let mut open = BTreeSet::from([(0, 0, None)]);
         while let Some((round, rank, func)) = open.pop_first() {
@@ -76,16 +63,16 @@ impl<'c> Pass<'c> {
                 .and_then(|()| self.analyse_root(start, func, root.arguments.as_ref()));
             let mut log = std::mem::take(&mut self.log);
             log.flatten();
-            log.skipped.retain(|&callee| module.is_model(callee));
+            log.skipped.retain(|&callee| cfg.is_model(callee));
             if let Err(stop) = own {
-                log = self.incomplete(func.unwrap_or(module.main));
+                log = self.incomplete(func.unwrap_or(cfg.main()));
                 result =
                     result.and(if matches!(stop, Stop::GaveUp(_)) { Ok(()) } else { Err(stop) });
             }
             let calls = std::mem::take(&mut log.calls);
             (root.log, root.analyses) = (log, root.analyses + 1);
             for (callee, arguments) in calls {
-                if roots.entry(Some(callee)).or_default().add(&arguments) {
+                if roots.entry(Some(callee)).or_default().add(arguments) {
                     open.insert((
                         round + u32::from(ranks[&callee] <= rank),
                         ranks[&callee],
@@ -100,7 +87,7 @@ impl<'c> Pass<'c> {
 
     /// The positions of the functions in a reverse post-order of the call graph, from 1 on.
     fn ranks(&self) -> FxHashMap<FuncId, usize> {
-        let (main, mut order) = (self.context.module.main, Vec::new());
+        let (main, mut order) = (self.cfg.main(), Vec::new());
         let (mut path, mut seen) = (vec![(main, 0)], BTreeSet::from([main]));
         while let Some((func, next)) = path.pop() {
             let Some(&callee) = self.functions.calls.callees(func).get(next) else {
@@ -117,36 +104,28 @@ impl<'c> Pass<'c> {
         &mut self,
         start: &Body,
         root: Option<FuncId>,
-        arguments: Option<&Arguments>,
+        arguments: Option<&D::Arguments>,
     ) -> Result<(), Stop> {
-        let context = self.context;
-        let body = root.map_or(start, |func| self.functions.body(context.module, func));
+        let body = root.map_or(start, |func| self.functions.body(func));
         let edges: usize = body.blocks.iter().map(|block| block.edges.len() + 1).sum();
-        self.last_step = context.steps.get()
-            + (STEPS_PER_FUNCTION + STEPS_PER_EDGE * edges as u64).min(MAX_STEPS);
-        (self.calls, self.owners, self.summaries.active) = Default::default();
+        self.last_step =
+            self.steps() + (STEPS_PER_FUNCTION + STEPS_PER_EDGE * edges as u64).min(MAX_STEPS);
+
         let Some((func, arguments)) = root.zip(arguments) else { return self.program(start) };
-        let mut state = State::top(context, 2);
-        for (&param, hull) in context.module.funcs[func.index()].params.iter().zip(arguments) {
-            let value = match hull {
-                Some(hull) => state.instance(hull, context.module.vars[param.index()].ty),
-                None => state.foreign_value(param),
-            };
-            state.assign(param, value);
-        }
-        self.run(func, body, 0, vec![state]).map(drop)
+        let state = self.domain.root(func, arguments);
+        self.run(body, 0, vec![state]).map(drop)
     }
 
     /// The log for a function that was not analysed: it calls the user's functions with any arguments,
     /// directly or through models.
-    fn incomplete(&self, func: FuncId) -> Log<'c> {
-        let (module, mut log) = (self.context.module, Log::default());
+    fn incomplete(&self, func: FuncId) -> Log<D> {
+        let (cfg, mut log) = (self.cfg, Log::default());
         let mut open = vec![func];
         log.incomplete.insert(func);
         while let Some(caller) = open.pop() {
             for &callee in self.functions.calls.callees(caller) {
-                if !module.is_model(callee) {
-                    log.calls.insert(callee, vec![None; module.funcs[callee.index()].params.len()]);
+                if !cfg.is_model(callee) {
+                    log.calls.insert(callee, self.domain.any_arguments(callee));
                 } else if log.incomplete.insert(callee) {
                     open.push(callee);
                 }

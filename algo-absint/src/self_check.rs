@@ -5,14 +5,11 @@
 //! |---|---|
 //! | `induction` | loop invariants are inductive; summaries cover their calls and respect their frames |
 //! | `runs` | concrete runs stay within the states and alarms of the pass |
-//! | `membership` | whether one concrete state lies within one abstract state |
 //!
 //! These tests can refute an analysis, but do not prove it right.
 
 mod induction;
-#[cfg(test)]
-mod laws;
-mod membership;
+
 mod runs;
 
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -25,7 +22,7 @@ use cfa_interp::{Advance, Execution, RunInputs};
 use cpa_core::Cx;
 use rustc_hash::FxHashSet;
 
-pub(crate) use self::induction::{Induction, is_included};
+pub(crate) use self::induction::Induction;
 pub(crate) use self::runs::Claims;
 
 /// The most steps of one run, and of all runs together.
@@ -97,9 +94,9 @@ impl SelfCheck {
         Some(Self { ir, leaving, runs, points, passes, invariants, states, failure })
     }
 
-    /// Whether its runs are those of this module.
-    pub(crate) fn is_for(&self, ir: &Arc<Uninstrumented>) -> bool {
-        Arc::ptr_eq(&self.ir, ir)
+    /// Whether its runs are those of this program.
+    pub(crate) fn is_for(&self, program: &Program) -> bool {
+        program.uninstrumented.as_ref().is_some_and(|ir| Arc::ptr_eq(&self.ir, ir))
     }
 
     /// The first defect of the analysis that was found, with its place in the source.

@@ -3,6 +3,7 @@
 //! 3.4). The stop operator is always stop-sep over [`Cpa::leq`].
 
 use std::fmt::{Debug, Display};
+use std::hash::{BuildHasher, Hash};
 use std::rc::Rc;
 
 use cfa::ids::{EdgeId, NodeId};
@@ -58,8 +59,23 @@ pub enum Target {
 }
 
 /// States with different partition keys are never merged and never cover each other.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Debug)]
 pub struct PartitionKey(pub u64);
+
+impl PartitionKey {
+    /// The key that tells nothing apart.
+    pub const NONE: Self = Self(0);
+
+    /// A hash of some features of a state. That of no features is [`PartitionKey::NONE`].
+    ///
+    /// ```
+    /// # use cpa_core::PartitionKey;
+    /// assert_eq!(PartitionKey::of(Vec::<i128>::new()), PartitionKey::NONE);
+    /// ```
+    pub fn of(features: impl Hash) -> Self {
+        Self(rustc_hash::FxBuildHasher.hash_one(features))
+    }
+}
 
 /// An index key: states of equal shape cover each other only if their contents are equal.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Default)]

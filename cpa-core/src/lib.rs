@@ -24,7 +24,8 @@
 //! | [`engine`], [`facts`], [`check`] | the interface of engines and what they share; proof obligations |
 //! | [`verdict`], [`invariants`], [`statistics`] | results |
 //! | [`cx`] | budget, cancellation and progress |
-//! | [`cpa`], [`refine`], [`reducer`] | the interfaces of domains, refiners and BAM reducers |
+//! | [`domain`] | abstract domains for any algorithm, their queries and products |
+//! | [`cpa`], [`refine`], [`reducer`] | the interfaces of configurable analyses, refiners and BAM reducers |
 //! | [`composite`], [`erased`] | the product of domains chosen at run time |
 //! | [`cpa_algorithm`] | CPA++, with a hook for forced covering |
 //! | [`exploration`], [`arg`], [`waitlist`] | its resumable state |
@@ -38,6 +39,7 @@ pub mod composite;
 pub mod cpa;
 pub mod cpa_algorithm;
 pub mod cx;
+pub mod domain;
 pub mod engine;
 pub mod erased;
 pub mod evaluator;
@@ -62,6 +64,7 @@ pub use crate::composite::{Composite, Precision, State};
 pub use crate::cpa::{Adjusted, At, Cpa, Fingerprint, Merge, PartitionKey, Rank, Target};
 pub use crate::cpa_algorithm::{Added, Status, run};
 pub use crate::cx::{Budget, CancelToken, Convergence, Cx, Progress, Stop, Unlimited};
+pub use crate::domain::Domain;
 pub use crate::engine::Engine;
 pub use crate::erased::{ComponentPrecision, ComponentState, Handle};
 pub use crate::exploration::{Applied, Exploration, Remerge};

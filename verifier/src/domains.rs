@@ -2,7 +2,8 @@
 //! The registry of abstract domains; see `docs/adding-a-domain.md`.
 //!
 //! A domain installs its CPA, and optionally a reducer, refiners and an invariant exporter, into an
-//! [`Assembly`]. The CPA algorithm, CEGAR and BAM all run on what was assembled.
+//! [`Assembly`]. The CPA algorithm, CEGAR and BAM all run on what was assembled. A domain may also
+//! run on the iterator of `algo-absint`.
 
 mod interval;
 pub(crate) mod octagon;
@@ -15,27 +16,31 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
+use algo_absint::AbstractInterpreter;
 use cfa::{ExprId, Exprs, VarId};
 use cfa_analysis::Blocks;
+use cpa_core::domain::{Cfg, DomainCpa, Passes, Simple};
 use cpa_core::waitlist::{Bfs, Blockwise, Dfs, ReversePostOrder, Waitlist};
 use cpa_core::{
-    Arg, CallstackCpa, Composite, ForcedCovering, Handle, LocationCpa, Reducers, Refiner, Remerge,
-    State, Statistics,
+    Arg, CallstackCpa, Composite, Engine, ForcedCovering, Handle, LocationCpa, Reducers, Refiner,
+    Remerge, State, Statistics,
 };
+use cpa_memory::MemoryDomain;
 use cpa_octagon::OctagonCpa;
 use cpa_predicate::{Manager, PredicateCpa};
 
 use crate::config::{Traversal, value};
 use crate::{Config, Error, Task};
 
-/// The domains that the option `CompositeCPA.cpas` can name.
+/// The domains that the options `CompositeCPA.cpas` and `absint.domain` can name.
 pub const DOMAINS: &[Domain] = &[
-    Domain { name: "predicate", install: predicate::install },
-    Domain { name: "value", install: value::install },
-    Domain { name: "interval", install: interval::install },
-    Domain { name: "octagon", install: octagon::install },
-    Domain { name: "shape", install: shape::install },
-    Domain { name: "sign", install: sign::install },
+    Domain::of_cpa("predicate", predicate::install),
+    Domain::of_cpa("value", value::install),
+    Domain::of_cpa("interval", interval::install),
+    Domain::of_cpa("octagon", octagon::install),
+    Domain::of_cpa("shape", shape::install),
+    Domain::of::<sign::SignDomain>(),
+    Domain { name: "memory", install: install_memory, interpret: Some(interpret_memory) },
 ];
 
 /// An abstract domain. Other crates can put their own directly into [`Config::domains`].
@@ -44,7 +49,75 @@ pub struct Domain {
     /// Its unique name.
     pub name: &'static str,
     /// Adds the domain to an analysis; fails if it does not support the configuration.
-    pub install: fn(&Task, &mut Assembly) -> Result<(), Error>,
+    pub install: Install,
+    /// Builds the abstract interpreter over the domain, if it can run there.
+    pub interpret: Option<Interpret>,
+}
+
+/// The type of [`Domain::install`].
+pub type Install = fn(&Task, &mut Assembly) -> Result<(), Error>;
+/// The type of [`Domain::interpret`].
+pub type Interpret = fn(&Task) -> Box<dyn Engine>;
+
+impl Domain {
+    /// A domain for all algorithms: abstract interpretation, CPA, CEGAR and BAM.
+    pub const fn of<D: Simple + Passes + 'static>() -> Self {
+        Self { name: D::NAME, install: install::<D>, interpret: Some(interpret::<D>) }
+    }
+
+    /// A domain that implements [`cpa_core::Cpa`] itself, as one with a precision must.
+    pub const fn of_cpa(name: &'static str, install: Install) -> Self {
+        Self { name, install, interpret: None }
+    }
+}
+
+fn install<D: Simple + Passes + 'static>(
+    task: &Task,
+    assembly: &mut Assembly,
+) -> Result<(), Error> {
+    let domain = D::new(&task.program, &Cfg::Program(task.program.clone()));
+    let mut cpa = domain.and_then(DomainCpa::new).ok_or(ONLY_ABSINT)?;
+    if !D::IS_FINITE {
+        (cpa, assembly.remerge) = (cpa.widening(), Remerge::Keep);
+    }
+    let reducer = assembly.bam.as_ref().map(|(blocks, _)| cpa.reducer(blocks.clone()));
+    let handle = assembly.composite.add(cpa);
+    if let Some(((_, reducers), reducer)) = assembly.bam.as_mut().zip(reducer) {
+        reducers.add(handle, reducer);
+    }
+    Ok(())
+}
+
+fn interpret<D: Simple + Passes + 'static>(task: &Task) -> Box<dyn Engine> {
+    let Task { program, targets, config, self_check, .. } = task;
+    let (program, first) = (program.clone(), config.absint_precision as usize);
+    Box::new(AbstractInterpreter::<D>::without_runs(
+        program,
+        targets.clone(),
+        first,
+        self_check.clone(),
+    ))
+}
+
+const ONLY_ABSINT: Error =
+    Error::Incompatible("a domain for modules requires the technique ABSINT");
+
+/// The abstract interpretation that decides the checks of a module.
+pub(crate) type Analyser = algo_absint::Analyser<MemoryDomain>;
+
+fn install_memory(_: &Task, _: &mut Assembly) -> Result<(), Error> {
+    Err(ONLY_ABSINT)
+}
+
+fn interpret_memory(task: &Task) -> Box<dyn Engine> {
+    let Task { program, targets, config, self_check, .. } = task;
+    let (program, first) = (program.clone(), config.absint_precision as usize);
+    Box::new(AbstractInterpreter::<MemoryDomain>::new(
+        program,
+        targets.clone(),
+        first,
+        self_check.clone(),
+    ))
 }
 
 impl PartialEq for Domain {

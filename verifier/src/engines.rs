@@ -47,12 +47,12 @@ pub fn build(task: &Task) -> Result<Box<dyn Engine>, Error> {
             Box::new(cpa_interval::BranchAndBound::new(program, targets, max_bytes))
         }
         Technique::Intervals => Box::new(cpa_interval::IntervalProver::new(program, targets)),
-        Technique::AbstractInterpretation => Box::new(algo_absint::AbstractInterpreter::new(
-            program,
-            targets,
-            config.absint_precision as usize,
-            task.self_check.clone(),
-        )),
+        Technique::AbstractInterpretation => {
+            let unfit = Error::Incompatible(
+                "absint.domain names a domain that abstract interpretation cannot run",
+            );
+            config.absint_domain.interpret.ok_or(unfit)?(task)
+        }
         Technique::BmcSat => Box::new(algo_bmc_sat::SatBmc::new(program, targets)),
         Technique::Summaries => Box::new(Summaries::new(program, targets)),
         Technique::Contracts => Box::new(Contracts::new(&program, &targets, &task.manager()?)),

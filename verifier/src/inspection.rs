@@ -5,12 +5,13 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use algo_absint::{Analyser, SelfCheck};
+use algo_absint::SelfCheck;
 use algo_exec::FuzzerOptions;
 use cfa::Program;
 use cpa_core::{CancelToken, Cx, Stop};
 
 use crate::Verifier;
+use crate::domains::Analyser;
 use crate::resources::Meter;
 
 /// The runs of the fuzzer, and those of them against which each pass is tested.

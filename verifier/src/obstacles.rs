@@ -8,11 +8,12 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use algo_absint::{Analyser, Feasible, PRECISIONS};
+use algo_absint::{Feasible, PRECISIONS};
 use cfa::objects::Uninstrumented;
 use cfa::{Op, Program};
 use cpa_core::{Check, Cx, Outcome};
 
+use crate::domains::Analyser;
 use crate::search::{Run, is_limitation};
 
 /// The part of the remaining time for that analysis, and the most time.

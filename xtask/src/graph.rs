@@ -58,6 +58,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ),
     ("cpa-value", &["numeric", "cfa", "cfa-analysis", "cpa-core"]),
     ("cpa-interval", &["numeric", "cfa", "cfa-analysis", "cpa-core", "cfa-interp"]),
+    ("cpa-memory", &["numeric", "cfa", "cfa-analysis", "cpa-core", "cfa-interp"]),
     ("cpa-octagon", &["numeric", "cfa", "cfa-analysis", "cpa-core"]),
     ("cpa-shape", &["numeric", "cfa", "cpa-core"]),
     ("algo-absint", &["numeric", "cfa", "cfa-analysis", "cpa-core", "cfa-interp"]),
@@ -119,6 +120,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "cpa-predicate",
             "cpa-value",
             "cpa-interval",
+            "cpa-memory",
             "cpa-octagon",
             "cpa-shape",
             "algo-absint",
@@ -244,7 +246,7 @@ mod tests {
             if name.starts_with("cpa-") {
                 assert!(!allowed.iter().any(|other| other.starts_with("algo-")), "{name}");
             }
-            if ["algo-cegar", "algo-bam"].contains(name) {
+            if ["algo-absint", "algo-cegar", "algo-bam"].contains(name) {
                 assert!(
                     !allowed.iter().any(|other| other.starts_with("cpa-") && *other != "cpa-core"),
                     "{name}"

@@ -5,15 +5,6 @@
 //! has included stays included, and that a footprint has all writes. These tests do not.
 
 use cfa::NodeId;
-use numeric::Interval;
-
-use crate::constraints::Constraints;
-use crate::context::Footprint;
-use crate::form::{Form, Symbol};
-use crate::state::State;
-
-/// The solutions of a state's constraints that are tried if its inclusion is not evident.
-const SAMPLES: u64 = 12;
 
 /// The results of these tests in a part of a pass.
 #[derive(Clone, Default)]
@@ -35,82 +26,5 @@ impl Induction {
     pub(crate) fn add(&mut self, other: &Self) {
         self.tested += other.tested;
         self.failure = self.failure.or(other.failure);
-    }
-}
-
-/// Whether `general` includes `specific`, as for [`State::includes`]. Entailment between constraints
-/// is incomplete, so where it fails, solutions of those of `specific` are tried one by one.
-pub(crate) fn is_included<'c>(
-    specific: &State<'c>,
-    general: &State<'c>,
-    first_own: Symbol,
-    footprint: Option<&Footprint>,
-) -> bool {
-    if general.includes(&mut specific.clone(), first_own, footprint).is_some() {
-        return true;
-    }
-    let mut solutions = (0..SAMPLES).filter_map(|seed| solution(specific, seed));
-    solutions.all(|constraints| {
-        general.may_include(&mut State { constraints, ..specific.clone() }, first_own, footprint)
-    })
-}
-
-/// The constraints of a state with one value for each symbol: that of its operation if it is the
-/// result of one, and otherwise its least or its greatest, as the seed says.
-/// `None` if those choices do not lead to a solution.
-fn solution(state: &State<'_>, seed: u64) -> Option<Constraints> {
-    let mut solved = state.constraints.clone();
-    for range in state.constraints.ranges.iter() {
-        let form = Form::symbol(range.symbol);
-        for operation in state.operations.iter().filter(|operation| operation.result == form) {
-            solved.assume_within(&form, Interval::constant(operation.value(&solved)?)).ok()?;
-        }
-        let bounds = solved.bounds(&form);
-        let is_least = match seed {
-            0 | 1 => seed == 0,
-            _ => fxhash((seed, range.symbol)).count_ones().is_multiple_of(2),
-        };
-        let [near, far] = if is_least {
-            [bounds.lower(), bounds.upper()]
-        } else {
-            [bounds.upper(), bounds.lower()]
-        };
-        solved.assume_within(&form, Interval::constant(near.or(far).unwrap_or(1))).ok()?;
-    }
-    solved.may_hold().then_some(solved)
-}
-
-fn fxhash(value: impl std::hash::Hash) -> u64 {
-    std::hash::BuildHasher::hash_one(&rustc_hash::FxBuildHasher, value)
-}
-
-impl State<'_> {
-    /// Whether this state at the exit of a function has the values that the `entry` has outside of
-    /// what the footprint writes. Callers keep theirs there.
-    pub(crate) fn respects_frame(&self, entry: &Self, footprint: &Footprint) -> bool {
-        if self.effects.clobbers {
-            return true;
-        }
-        for (var, value) in entry.scopes[0].iter() {
-            if footprint.globals.get(var) != Some(&true) && self.scopes[0].get(*var) != Some(value)
-            {
-                return false;
-            }
-        }
-        for (object, before) in entry.memory.iter() {
-            let written = footprint.objects.get(object).map(|used| &used.written);
-            for cell in &before.cells {
-                let bytes = cell.value.bytes();
-                let after =
-                    self.memory.get(*object).and_then(|after| after.cell(cell.offset, bytes));
-                if after != Some(&cell.value)
-                    && !written
-                        .is_some_and(|written| written.overlaps(cell.offset..cell.offset + bytes))
-                {
-                    return false;
-                }
-            }
-        }
-        true
     }
 }

@@ -5,16 +5,16 @@ use std::collections::BTreeSet;
 use std::sync::atomic::Ordering;
 
 use cfa::objects::Check;
-use cfa::{FuncId, NodeId, ObjectOp, Op, Program, Span};
-use cfa_interp::{Advance, Execution};
+use cfa::{FuncId, NodeId, ObjectOp, Op, Program};
+use cfa_interp::{Advance, Concretisation, Execution, Mismatch};
+use cpa_core::domain::{Cfg, Interpretable};
 use cpa_core::{Cx, Invariants, Stop};
 use itertools::Itertools;
 use rustc_hash::FxHashMap;
 
-use super::membership::Mismatch;
 use super::{STEPS_PER_RUN, SelfCheck};
+use crate::blocks::Functions;
 use crate::findings::{Findings, Log};
-use crate::state::State;
 
 /// The visits of all locations together that are compared before they are only sampled.
 const DENSE_VISITS: usize = 4_000;
@@ -22,10 +22,12 @@ const DENSE_VISITS: usize = 4_000;
 const MAX_WORK: usize = 2_000_000;
 
 /// What a pass claims about all executions.
-pub(crate) struct Claims<'a, 'c> {
+pub(crate) struct Claims<'a, D: Interpretable> {
+    pub(crate) domain: &'a D,
+    pub(crate) functions: &'a Functions,
     pub(crate) program: &'a Program,
     /// Its flattened log.
-    pub(crate) log: &'a Log<'c>,
+    pub(crate) log: &'a Log<D>,
     /// The functions about which that says nothing.
     pub(crate) unanalysed: &'a BTreeSet<FuncId>,
     /// The results of this pass and the earlier ones.
@@ -35,11 +37,11 @@ pub(crate) struct Claims<'a, 'c> {
 }
 
 /// The comparison of the runs with one pass.
-struct Comparison<'a, 'c> {
+struct Comparison<'a, D: Interpretable> {
     check: &'a SelfCheck,
-    claims: &'a Claims<'a, 'c>,
+    claims: &'a Claims<'a, D>,
     /// The states at each location. The one that has matched last comes first.
-    states: FxHashMap<NodeId, Vec<&'a State<'c>>>,
+    states: FxHashMap<NodeId, Vec<&'a D::State>>,
     /// How often each location has been visited, and up to which count each visit is compared.
     visits: Vec<usize>,
     dense: usize,
@@ -49,17 +51,41 @@ struct Comparison<'a, 'c> {
 }
 
 impl SelfCheck {
-    /// Tests a pass.
+    /// Records a defect at a location, unless there is an earlier one.
+    fn fail<D: Interpretable>(&self, claims: &Claims<'_, D>, node: NodeId, why: &str) -> Stop {
+        let place = claims.program.location(claims.functions.span(node));
+        Stop::Internal(self.failure.get_or_init(|| format!("{place}: {why}")).clone())
+    }
+
+    /// Accepts a pass if its invariants and summaries are inductive.
     ///
     /// # Errors
-    /// [`Stop::Internal`] if a test fails, which is also recorded; or if the budget is exhausted.
-    pub(crate) fn test(&self, cx: &Cx, claims: &Claims<'_, '_>) -> Result<(), Stop> {
-        let fail = |node: NodeId, why: &str| {
-            let place = claims.program.location(self.span(node));
-            Stop::Internal(self.failure.get_or_init(|| format!("{place}: {why}")).clone())
-        };
+    /// [`Stop::Internal`] if a test has failed, which is also recorded.
+    pub(crate) fn test_induction<D: Interpretable>(
+        &self,
+        _: &Cx,
+        claims: &Claims<'_, D>,
+    ) -> Result<(), Stop> {
         if let Some((node, why)) = claims.log.induction.failure {
-            return Err(fail(node, why));
+            return Err(self.fail(claims, node, why));
+        }
+        self.passes.fetch_add(1, Ordering::Relaxed);
+        self.invariants.fetch_add(claims.log.induction.tested, Ordering::Relaxed);
+        Ok(())
+    }
+
+    /// The same, but a pass over the module must also agree with the runs.
+    ///
+    /// # Errors
+    /// Also if the budget is exhausted.
+    pub(crate) fn test<D: Interpretable + Concretisation>(
+        &self,
+        cx: &Cx,
+        claims: &Claims<'_, D>,
+    ) -> Result<(), Stop> {
+        if claims.log.induction.failure.is_some() || matches!(claims.functions.cfg, Cfg::Program(_))
+        {
+            return self.test_induction(cx, claims);
         }
         let mut states = FxHashMap::<_, Vec<_>>::default();
         for (node, state) in &claims.log.states {
@@ -77,25 +103,16 @@ impl SelfCheck {
         for inputs in &self.runs {
             cx.check()?;
             let mut execution = Execution::new(&self.ir, &self.leaving, inputs);
-            comparison.follow(&mut execution).map_err(|why| fail(execution.node(), &why))?;
+            comparison
+                .follow(&mut execution)
+                .map_err(|why| self.fail(claims, execution.node(), &why))?;
         }
-        self.passes.fetch_add(1, Ordering::Relaxed);
-        self.invariants.fetch_add(claims.log.induction.tested, Ordering::Relaxed);
         self.states.fetch_add(comparison.compared, Ordering::Relaxed);
-        Ok(())
-    }
-
-    /// The source of what follows a location.
-    fn span(&self, node: NodeId) -> Span {
-        let module = &self.ir.module;
-        match self.leaving.of(node.index()).first() {
-            Some(&at) => module.graph.edges[at as usize].span,
-            None => module.funcs[module.graph.func(node).index()].span,
-        }
+        self.test_induction(cx, claims)
     }
 }
 
-impl Comparison<'_, '_> {
+impl<D: Interpretable + Concretisation> Comparison<'_, D> {
     fn follow(&mut self, execution: &mut Execution<'_>) -> Result<(), Mismatch> {
         for _ in 0..STEPS_PER_RUN {
             if !self.claims.findings.reached.contains(execution.node().index()) {
@@ -137,8 +154,8 @@ impl Comparison<'_, '_> {
         let states = self.states.entry(node).or_default();
         let mut mismatches = Vec::new();
         for at in 0..states.len() {
-            self.work += states[at].size() + states[at].memory.0.len() + states[at].frame().0.len();
-            match states[at].admits(execution) {
+            self.work += self.claims.domain.size(states[at]);
+            match self.claims.domain.admits(states[at], execution) {
                 Ok(()) => {
                     states[..=at].rotate_right(1);
                     return Ok(());
@@ -175,7 +192,8 @@ impl Comparison<'_, '_> {
             _ => matches!(op, Op::Load { .. } | Op::Store { .. } | Op::Free { .. }),
         };
         let obligations = self.claims.findings.obligations.iter();
-        let alarms = Vec::from_iter(obligations.filter(|(obligation, _)| obligation.edge == edge));
+        let alarms =
+            Vec::from_iter(obligations.filter(|(obligation, _)| obligation.edge.index() == edge));
         if is_decisive && !alarms.is_empty() && alarms.iter().all(|(_, alarm)| alarm.is_none()) {
             return Err("a run fails a check that is proved".into());
         }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Tests of the abstract interpreter. Random programs are in the tests of `verifier`.
 
+mod domains;
 mod proofs;
 
 use cfa::{Category, MachineModel, Options, Program, Property, Source};

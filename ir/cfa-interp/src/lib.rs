@@ -21,12 +21,13 @@
 //! - Execution: `interpreter`, `memory`, `shadow`, `leaks`, `acceleration` of affine loops and its `backoff`.
 //! - Feedback for fuzzing: `coverage`, and the symbolic `trace` of a run.
 //! - Validation: `replay`, and `object_replay` with its `objects`, which check the passes;
-//!   an [`Execution`] of that interpreter checks abstract interpretation.
+//!   an [`Execution`] of that interpreter checks abstract interpretation, by a `concretisation`.
 
 mod acceleration;
 mod backoff;
 mod code;
 mod compile;
+mod concretisation;
 mod coverage;
 mod definite_assignment;
 mod exprs;
@@ -49,6 +50,7 @@ use cfa::ir::IntTy;
 use thiserror::Error;
 
 pub use compile::Code;
+pub use concretisation::{Concretisation, Mismatch};
 pub use coverage::Coverage;
 pub use interpreter::Interpreter;
 pub use memory::AccessError;

@@ -95,6 +95,8 @@ options! {
     "cfa.slice" slice: bool = "false";
     /// The first precision of relational abstract interpretation, from 0 to 8.
     "absint.precision" absint_precision: u32 = "0";
+    /// The domain of the technique ABSINT.
+    "absint.domain" absint_domain: Domain = "memory";
     /// Replace loops by abstractions, and refine those that are too coarse.
     "loopabs.enabled" loop_abstraction: bool = "false";
     /// The allowed loop abstractions: h (havoc), n (naive), c (constant extrapolation), o (output

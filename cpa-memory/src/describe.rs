@@ -14,7 +14,8 @@ use cfa::{Program, Span, VarId};
 use itertools::Itertools;
 
 use crate::bounds::{Quantity, Term};
-use crate::findings::object_name;
+use crate::context::Context;
+
 use crate::form::Form;
 use crate::state::State;
 use crate::value::{Base, Flags, Hull, Object, Pointee, Value};
@@ -32,8 +33,9 @@ const DEFECTS: [(Flags, &str); 5] = [
     (Flags::OUT_OF_SCOPE, "out of scope"),
 ];
 
-struct Description<'s, 'c> {
-    state: &'s State<'c>,
+struct Description<'s> {
+    context: &'s Context,
+    state: &'s State,
     program: &'s Program,
     /// The variables in scope.
     names: BTreeMap<VarId, Name>,
@@ -41,17 +43,22 @@ struct Description<'s, 'c> {
     values: Vec<(VarId, Value)>,
 }
 
-impl State<'_> {
+impl State {
     /// The facts about the variables that are in scope at a place, and about their objects.
-    pub(crate) fn describe(&self, program: &Program, place: Span) -> Vec<String> {
+    pub(crate) fn describe(
+        &self,
+        context: &Context,
+        program: &Program,
+        place: Span,
+    ) -> Vec<String> {
         let names = program.names_at(place.file, place.start);
         let mut values = Vec::new();
         for &(var, value) in self.frame().iter().chain(self.scopes[0].iter()) {
             if names.contains_key(&var) && program.var(var).float.is_none() {
-                values.push((var, self.resolved(value)));
+                values.push((var, self.resolved(context, value)));
             }
         }
-        let description = Description { state: self, program, names, values };
+        let description = Description { context, state: self, program, names, values };
         let mut lines = description.variables();
         lines.extend(description.relations());
         for object in description.objects(place) {
@@ -61,14 +68,16 @@ impl State<'_> {
     }
 }
 
-impl Description<'_, '_> {
+impl Description<'_> {
     fn variables(&self) -> Vec<String> {
         let line = |(var, value): &(VarId, Value)| {
             let Name { text, pointer } = &self.names[var];
             match (value.base, value.as_constant()) {
                 (Base::None, Some(0)) if *pointer => format!("{text} is null"),
                 (Base::None, _) if *pointer => format!("{text} {}", self.address(value)),
-                (Base::None, _) => format!("{text} {}", self.hull(&self.state.hull(value))),
+                (Base::None, _) => {
+                    format!("{text} {}", self.hull(&self.state.hull(self.context, value)))
+                }
                 _ => format!("{text} {}", self.value(value)),
             }
         };
@@ -77,7 +86,7 @@ impl Description<'_, '_> {
 
     /// A pointer of which only the address is known.
     fn address(&self, value: &Value) -> String {
-        let range = self.state.hull(value).range;
+        let range = self.state.hull(self.context, value).range;
         match range.as_constant() {
             Some(address) => format!("is the address {address:#x}"),
             None if range.low <= 0 && range.high >= value.ty.max() => {
@@ -96,7 +105,7 @@ impl Description<'_, '_> {
             };
             Some(if factor == 1 { text } else { format!("{factor} * {text}") })
         };
-        let (differences, mut lines) = (self.state.differences(), Vec::new());
+        let (differences, mut lines) = (self.state.differences(self.context), Vec::new());
         for (&[left, right], &most) in &differences {
             let is_equality = differences.get(&[right, left]) == Some(&-most);
             if let Some((one, other)) = term(left).zip(term(right))
@@ -116,14 +125,20 @@ impl Description<'_, '_> {
         let mut objects = BTreeSet::new();
         for (_, value) in &self.values {
             objects.extend(
-                self.state.referent(value).pointee.targets.objects().iter().take(MAX_TARGETS),
+                self.state
+                    .referent(self.context, value)
+                    .pointee
+                    .targets
+                    .objects()
+                    .iter()
+                    .take(MAX_TARGETS),
             );
         }
         let is_in_scope = |scope: Span| {
             scope.file == place.file && (scope.start..scope.end).contains(&place.start)
         };
         for &(object, _) in self.state.memory.iter() {
-            if let Some(declared) = self.state.context.declared(object)
+            if let Some(declared) = self.context.declared(object)
                 && declared.visible.is_some_and(is_in_scope)
             {
                 objects.insert(object);
@@ -172,8 +187,7 @@ impl Description<'_, '_> {
     }
 
     fn object(&self, object: Object) -> String {
-        let context = self.state.context;
-        object_name(self.program, context.module, &context.hints.borrow(), object)
+        self.context.origin(object).describe(self.program, self.context.module())
     }
 
     /// A form as a constant, in terms of one variable, or by its bounds.
@@ -202,16 +216,16 @@ impl Description<'_, '_> {
     }
 
     fn value(&self, value: &Value) -> String {
-        let value = self.state.resolved(*value);
+        let value = self.state.resolved(self.context, *value);
         if value.base == Base::None {
             let is_exact = self.state.constraints.bounds(&value.form).fits(value.ty);
             return if is_exact {
                 format!("is {}", self.form(&value.form))
             } else {
-                self.hull(&self.state.hull(&value))
+                self.hull(&self.state.hull(self.context, &value))
             };
         }
-        let referent = self.state.referent(&value);
+        let referent = self.state.referent(self.context, &value);
         self.pointer(&referent.pointee, self.form(&referent.size), self.form(&value.form))
     }
 

@@ -3,22 +3,18 @@
 //!
 //! Two runs of a random program each give a concrete state and an abstract one that contains it.
 
-use cfa::{Category, MachineModel, Op, Options, Property, Source};
-use cfa_interp::{Advance, Execution, RunInputs};
-use cpa_core::Cx;
+use std::sync::Arc;
+
+use cfa::{Category, EdgeId, MachineModel, Op, Options, Property, Source, Step};
+use cfa_interp::{Advance, Concretisation, Execution, RunInputs};
+use cpa_core::domain::{Candidates, Cfg, Domain, Env, Globals, Passes};
 use itertools::Itertools;
 use numeric::Interval;
 use proptest::prelude::*;
 
-use super::is_included;
-use crate::PRECISIONS;
-use crate::blocks::Functions;
-use crate::candidate::Candidate;
+use crate::MemoryDomain;
 use crate::constraints::Constraints;
-use crate::context::{Context, Hints, Tables};
-use crate::findings::Findings;
-use crate::form::Form;
-use crate::iterator::{Pass, Watched};
+use crate::form::{Form, Symbol};
 use crate::state::State;
 
 /// `X` and `Y` stand for variables, and `K` for a small constant.
@@ -56,18 +52,17 @@ fn inputs() -> impl Strategy<Value = Vec<u32>> {
 
 /// Runs a program without calls to its end. The result is the state that the transfer relation gives
 /// for its path, which must contain the concrete state at each step.
-fn follow<'c>(pass: &mut Pass<'c>, execution: &mut Execution<'_>) -> State<'c> {
-    let (module, mut state) = (pass.context.module, State::initial(pass.context));
+fn follow(domain: &mut MemoryDomain, execution: &mut Execution<'_>) -> State {
+    let (cfg, mut state) = (domain.cfg().clone(), domain.initial());
     while let Advance::Completed(edge) = execution.step() {
-        let (op, mut successors) = (&module.graph.edges[edge].op, Vec::new());
-        pass.transfer(edge, op, state, &mut successors);
-        let successor = successors.into_iter().find(|state| state.admits(execution).is_ok());
+        let (edge, mut successors) = (EdgeId::new(edge), Vec::new());
+        let (op, globals, alarms) = (&cfg.edge(edge).op, &mut Globals::default(), &mut ());
+        domain.post(&mut Env::new(&[], globals, alarms), state, Step::Edge(edge), &mut successors);
+        let successor =
+            successors.into_iter().find(|state| domain.admits(state, execution).is_ok());
         state = successor.unwrap_or_else(|| panic!("the transfer of {op:?} loses a state"));
     }
-    assert_eq!(
-        Some(execution.node()),
-        module.funcs[module.main.index()].body.map(|body| body.exit)
-    );
+    assert_eq!(Some(execution.node()), cfg.func(cfg.main()).body.map(|body| body.exit));
     state
 }
 
@@ -80,14 +75,10 @@ fn check_laws(statements: &[String], values: [Vec<u32>; 2]) {
     let faults = Property::of(&[Category::Memory]).faults;
     let options = Options { machine: MachineModel::LP64, faults, ..Options::default() };
     let program = cfa_c::load(&[Source { name: "t.c".into(), text }], &options).unwrap();
+    let program = Arc::new(program);
     let ir = program.uninstrumented.as_ref().unwrap();
     let (module, leaving) = (&ir.module, ir.module.graph.leaving());
-    let (tables, functions) = (Tables::new(module), Functions::new(module));
-    let context = Context::new(module, &tables, Hints::default(), true);
-    let (cx, findings, watched) = (Cx::unlimited(), Findings::new(ir), Watched::default());
-    let startup = module.startup_edges().into_iter().collect();
-    let mut pass =
-        Pass::new(&cx, &context, &functions, &findings, PRECISIONS[2], &startup, &watched);
+    let mut domain = MemoryDomain::new(&program, &Cfg::Module(Arc::clone(ir))).unwrap();
     let inputs = values.map(|values| {
         let havocs = ir
             .input_edges
@@ -100,27 +91,37 @@ fn check_laws(statements: &[String], values: [Vec<u32>; 2]) {
         }
     });
     let mut executions = inputs.each_ref().map(|inputs| Execution::new(ir, &leaving, inputs));
-    let [one, other] = executions.each_mut().map(|execution| follow(&mut pass, execution));
+    let [one, other] = executions.each_mut().map(|execution| follow(&mut domain, execution));
 
-    let joined = one.clone().join(other.clone());
-    let mut widened = Candidate::new(one.clone(), 1, 0);
-    widened.widen(&mut other.clone());
+    let joined = domain.join(one.clone(), other.clone());
+    let widened = domain.widen(one.clone(), other.clone(), 0);
     for execution in &executions {
-        assert_eq!(joined.admits(execution), Ok(()), "join");
-        assert_eq!(widened.state.admits(execution), Ok(()), "widening");
+        assert_eq!(domain.admits(&joined, execution), Ok(()), "join");
+        assert_eq!(domain.admits(&widened, execution), Ok(()), "widening");
     }
     for state in [&one, &other] {
-        assert!(is_included(state, &widened.state, 1, None), "a widening includes its operands");
+        assert!(
+            domain.may_include(&widened, state, Symbol::FIRST),
+            "a widening includes its operands"
+        );
     }
-    if Candidate::new(one.clone(), 1, 0).includes(&mut other.clone()).is_some() {
-        assert_eq!(Candidate::new(one, 1, 0).state.admits(&executions[1]), Ok(()), "inclusion");
+    if domain.leq(&other, &one) {
+        assert_eq!(domain.admits(&one, &executions[1]), Ok(()), "order");
+    }
+    let candidate = domain.candidate(one, Symbol::FIRST);
+    if domain.includes(&candidate, &mut other.clone()) {
+        assert_eq!(domain.admits(&candidate.state, &executions[1]), Ok(()), "inclusion");
     }
 }
 
-/// A form over the symbols 1 to 3.
+fn symbols() -> [Symbol; 3] {
+    [Symbol::FIRST, Symbol::FIRST.next(), Symbol::FIRST.next().next()]
+}
+
+/// A form over those symbols.
 fn form() -> impl Strategy<Value = Form> {
     ([-3..=3i128, -3..=3, -3..=3], -8..=8i128).prop_map(|(factors, constant)| {
-        let terms = (1..).map(Form::symbol).zip(factors);
+        let terms = symbols().map(Form::symbol).into_iter().zip(factors);
         terms.fold(Form::constant(constant), |sum, (symbol, factor)| {
             sum.plus(factor, &symbol).unwrap()
         })
@@ -138,18 +139,18 @@ proptest! {
     #[test]
     fn bounds_and_projection_keep_all_solutions(assumed in prop::collection::vec(form(), 1..5), query in form()) {
         let mut constraints = Constraints::default();
-        (1..=3).for_each(|symbol| constraints.declare(symbol, Interval::new(-4, 4)));
+        symbols().into_iter().for_each(|symbol| constraints.declare(symbol, Interval::new(-4, 4)));
         let is_feasible = assumed.iter().all(|form| constraints.assume(form).is_ok());
         let mut projected = constraints.clone();
         if is_feasible {
-            projected.project(|symbol| symbol != 2);
+            projected.project(|symbol| symbol != symbols()[1]);
         }
         for (a, b, c) in itertools::iproduct!(-4..=4, -4..=4, -4..=4) {
-            let point = |symbol: u32| Some(Form::constant([a, b, c][symbol as usize - 1]));
+            let point = |symbol| Some(Form::constant([a, b, c][symbols().binary_search(&symbol).ok()?]));
             let value = |form: &Form| form.substituted(point).unwrap().constant;
             if assumed.iter().all(|form| value(form) <= 0) {
                 prop_assert!(is_feasible && constraints.bounds(&query).contains(value(&query)));
-                let rest = query.without(2);
+                let rest = query.without(symbols()[1]);
                 prop_assert!(projected.bounds(&rest).contains(value(&rest)));
             }
         }

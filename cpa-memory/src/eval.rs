@@ -3,7 +3,7 @@
 //! the exact value (Simon and King, *Taming the Wrapping of Integer Arithmetic*, 2007).
 
 use std::ops::RangeInclusive;
-use std::rc::Rc;
+use std::sync::Arc;
 
 use cfa::{BinOp, CmpOp, ExprId, ExprKind, IntTy, PointerExpr, UnOp};
 use cpa_core::evaluator::{Evaluator, Intervals};
@@ -11,9 +11,10 @@ use numeric::{Interval, ValueInterval};
 use rustc_hash::FxHashMap;
 
 use crate::bits::Bits;
+use crate::context::Context;
 use crate::form::Form;
 use crate::state::{Operation, State};
-use crate::value::{Base, Flags, Value};
+use crate::value::{Base, Flags, Object, Value};
 
 /// The most symbols in a value, and their greatest coefficient.
 pub(crate) const MAX_TERMS: usize = 3;
@@ -44,160 +45,180 @@ pub(crate) fn preserved_stride(form: &Form, ty: IntTy) -> i128 {
 
 type Memo = FxHashMap<ExprId, Value>;
 
-impl State<'_> {
-    pub(crate) fn evaluate(&mut self, id: ExprId) -> Value {
-        self.value(id, &mut Memo::default())
+impl State {
+    pub(crate) fn evaluate(&mut self, context: &Context, id: ExprId) -> Value {
+        self.value(context, id, &mut Memo::default())
     }
 
     /// The exact value of an expression that is used as a number.
-    pub(crate) fn exact_value(&mut self, id: ExprId) -> Form {
-        let value = self.evaluate(id);
-        let form = self.as_number(value);
-        self.exact(form, value.ty)
+    pub(crate) fn exact_value(&mut self, context: &Context, id: ExprId) -> Form {
+        let value = self.evaluate(context, id);
+        let form = self.as_number(context, value);
+        self.exact(context, form, value.ty)
     }
 
-    fn value(&mut self, id: ExprId, memo: &mut Memo) -> Value {
-        if self.context.tables.tree_sizes[id.index()] < LARGE_EXPRESSION {
-            return self.operator(id, memo);
+    fn value(&mut self, context: &Context, id: ExprId, memo: &mut Memo) -> Value {
+        if context.tables.tree_sizes[id.index()] < LARGE_EXPRESSION {
+            return self.operator(context, id, memo);
         }
         if !memo.contains_key(&id) {
-            let value = self.operator(id, memo);
+            let value = self.operator(context, id, memo);
             memo.insert(id, value);
         }
         memo[&id]
     }
 
-    fn number(&mut self, id: ExprId, memo: &mut Memo) -> Form {
-        let value = self.value(id, memo);
-        self.as_number(value)
+    fn number(&mut self, context: &Context, id: ExprId, memo: &mut Memo) -> Form {
+        let value = self.value(context, id, memo);
+        self.as_number(context, value)
     }
 
-    fn operator(&mut self, id: ExprId, memo: &mut Memo) -> Value {
-        self.context.charge(1);
-        let exprs = &self.context.module.exprs;
+    fn operator(&mut self, context: &Context, id: ExprId, memo: &mut Memo) -> Value {
+        context.charge(1);
+        let exprs = &context.module().exprs;
         let (expr, ty) = (exprs.get(id), exprs.ty(id));
         let form = match expr.kind {
             ExprKind::Const(value) => return Value::constant(value, ty),
-            ExprKind::Var(var) => return self.read(var),
-            ExprKind::Pointer(ref pointer) => return self.pointer_operator(pointer, ty, memo),
-            ExprKind::Unary(UnOp::Neg, operand) => self.number(operand, memo).negated(),
+            ExprKind::Var(var) => return self.read(context, var),
+            ExprKind::Pointer(ref pointer) => {
+                return self.pointer_operator(context, pointer, ty, memo);
+            }
+            ExprKind::Unary(UnOp::Neg, operand) => self.number(context, operand, memo).negated(),
             ExprKind::Unary(UnOp::BitNot, operand) => {
-                self.number(operand, memo).negated().shifted(-1)
+                self.number(context, operand, memo).negated().shifted(-1)
             }
             ExprKind::Cast(operand) => {
-                let value = self.value(operand, memo);
-                return self.converted(value, ty);
+                let value = self.value(context, operand, memo);
+                return self.converted(context, value, ty);
             }
             ExprKind::Binary(op, left, right) => {
-                let (left, right) = (self.value(left, memo), self.value(right, memo));
-                let is_packed = self.packs(id);
-                return Value { is_packed, ..self.binary(op, left, right) };
+                let (left, right) =
+                    (self.value(context, left, memo), self.value(context, right, memo));
+                let is_packed = self.packs(context, id);
+                return Value { is_packed, ..self.binary(context, op, left, right) };
             }
             ExprKind::Cmp(op, left, right) => {
-                let (left, right) = (self.value(left, memo), self.value(right, memo));
-                let truth = self.compare(op, left, right);
-                self.truth_value(truth)
+                let (left, right) =
+                    (self.value(context, left, memo), self.value(context, right, memo));
+                let truth = self.compare(context, op, left, right);
+                self.truth_value(context, truth)
             }
             ExprKind::Not(operand) => {
-                let truth = self.truth(operand, memo);
-                self.truth_value(truth.map(|truth| !truth))
+                let truth = self.truth(context, operand, memo);
+                self.truth_value(context, truth.map(|truth| !truth))
             }
             ExprKind::And(left, right) | ExprKind::Or(left, right) => {
                 let absorbing = matches!(expr.kind, ExprKind::Or(..));
-                let truth = match self.truth(left, memo) {
+                let truth = match self.truth(context, left, memo) {
                     Some(left) if left == absorbing => Some(left),
-                    left => self.truth(right, memo).filter(|&it| it == absorbing || left.is_some()),
+                    left => self
+                        .truth(context, right, memo)
+                        .filter(|&it| it == absorbing || left.is_some()),
                 };
-                self.truth_value(truth)
+                self.truth_value(context, truth)
             }
             ExprKind::Ite(cond, yes, no) => {
-                if let Some(truth) = self.truth(cond, memo) {
-                    return self.value(if truth { yes } else { no }, memo);
+                if let Some(truth) = self.truth(context, cond, memo) {
+                    return self.value(context, if truth { yes } else { no }, memo);
                 }
-                let (yes, no) = (self.value(yes, memo), self.value(no, memo));
-                let hull = self.hull(&yes).join(&self.hull(&no));
-                return self.instance(&hull, ty);
+                let (yes, no) = (self.value(context, yes, memo), self.value(context, no, memo));
+                let hull = self.hull(context, &yes).join(&self.hull(context, &no));
+                return self.instance(context, &hull, ty);
             }
-            _ => self.floating_point(id),
+            _ => self.floating_point(context, id),
         };
-        Value::number(self.simplified(form, ty), ty)
+        Value::number(self.simplified(context, form, ty), ty)
     }
 
     /// Whether an expression sets or clears some bits of a word and keeps the others.
-    fn packs(&self, id: ExprId) -> bool {
-        let exprs = &self.context.module.exprs;
+    fn packs(&self, context: &Context, id: ExprId) -> bool {
+        let exprs = &context.module().exprs;
         match exprs.get(id).kind {
             ExprKind::Binary(BinOp::BitOr, left, right) => {
                 let is_masked = matches!(exprs.get(left).kind, ExprKind::Binary(BinOp::BitAnd, kept, mask)
                     if exprs.as_const(mask).is_some() && exprs.converted_var(kept).is_some());
-                is_masked || exprs.as_const(right).is_some() || self.packs(left)
+                is_masked || exprs.as_const(right).is_some() || self.packs(context, left)
             }
             ExprKind::Binary(BinOp::BitAnd, _, mask) => exprs.as_const(mask).is_some_and(|mask| {
                 let mask = IntTy { signed: false, ..exprs.ty(id) }.wrap(mask);
                 mask.count_ones() > exprs.ty(id).bits / 2
             }),
-            ExprKind::Cast(operand) => self.packs(operand),
+            ExprKind::Cast(operand) => self.packs(context, operand),
             _ => false,
         }
     }
 
-    pub(crate) fn converted(&mut self, value: Value, ty: IntTy) -> Value {
+    pub(crate) fn converted(&mut self, context: &Context, value: Value, ty: IntTy) -> Value {
         if value.ty.bits == ty.bits && value.base != Base::None {
             return Value { ty, ..value };
         }
-        let mut form = self.as_number(value);
+        let mut form = self.as_number(context, value);
         if value.ty.bits < ty.bits {
-            form = self.exact(form, value.ty);
+            form = self.exact(context, form, value.ty);
         }
-        Value { is_packed: value.is_packed, ..Value::number(self.simplified(form, ty), ty) }
+        Value {
+            is_packed: value.is_packed,
+            ..Value::number(self.simplified(context, form, ty), ty)
+        }
     }
 
-    fn truth(&mut self, id: ExprId, memo: &mut Memo) -> Option<bool> {
-        let value = self.value(id, memo);
-        self.compare(CmpOp::Ne, value, Value::constant(0, value.ty))
+    fn truth(&mut self, context: &Context, id: ExprId, memo: &mut Memo) -> Option<bool> {
+        let value = self.value(context, id, memo);
+        self.compare(context, CmpOp::Ne, value, Value::constant(0, value.ty))
     }
 
-    fn truth_value(&mut self, truth: Option<bool>) -> Form {
-        self.unknown(truth.map_or(Interval::BOOL, |truth| Interval::constant(truth.into())))
+    fn truth_value(&mut self, context: &Context, truth: Option<bool>) -> Form {
+        self.unknown(
+            context,
+            truth.map_or(Interval::BOOL, |truth| Interval::constant(truth.into())),
+        )
     }
 
     /// Evaluates in interval arithmetic.
-    fn floating_point(&mut self, id: ExprId) -> Form {
-        let exprs = &self.context.module.exprs;
+    fn floating_point(&mut self, context: &Context, id: ExprId) -> Form {
+        let exprs = &context.module().exprs;
         let mut range = Interval::of_type(exprs.ty(id));
-        if self.context.tables.is_arithmetic[id.index()] {
+        if context.tables.is_arithmetic[id.index()] {
             let bounds = |var, ty| {
-                let value = self.read(var);
-                let form = self.as_number(value);
+                let value = self.read(context, var);
+                let form = self.as_number(context, value);
                 ValueInterval::Int(self.constraints.interval(&form).wrap(ty))
             };
             range = Intervals(bounds).evaluate(exprs, id).integers();
         } else {
             // The operands may expose addresses.
             for operand in exprs.operands(id) {
-                self.exact_value(operand);
+                self.exact_value(context, operand);
             }
         }
-        self.unknown(range)
+        self.unknown(context, range)
     }
 
-    fn pointer_operator(&mut self, pointer: &PointerExpr, ty: IntTy, memo: &mut Memo) -> Value {
+    fn pointer_operator(
+        &mut self,
+        context: &Context,
+        pointer: &PointerExpr,
+        ty: IntTy,
+        memo: &mut Memo,
+    ) -> Value {
         match *pointer {
             PointerExpr::Address(object, offset) => Value::pointer(
-                Base::Declared(object.index() as u32),
+                Base::Declared(Object::declared(object)),
                 Form::constant(offset.into()),
                 ty,
             ),
             PointerExpr::Offset { base, index, scale } => {
-                let (base, index) = (self.value(base, memo), self.number(index, memo));
+                let (base, index) =
+                    (self.value(context, base, memo), self.number(context, index, memo));
                 let bytes = self.signed(index, ty).times(scale.into());
-                self.displaced(base, bytes)
+                self.displaced(context, base, bytes)
             }
             PointerExpr::Distance(left, right) => {
-                let (left, right) = (self.value(left, memo), self.value(right, memo));
-                self.binary(BinOp::Sub, Value { ty, ..left }, Value { ty, ..right })
+                let (left, right) =
+                    (self.value(context, left, memo), self.value(context, right, memo));
+                self.binary(context, BinOp::Sub, Value { ty, ..left }, Value { ty, ..right })
             }
-            PointerExpr::Expose(pointer) => Value { ty, ..self.value(pointer, memo) },
+            PointerExpr::Expose(pointer) => Value { ty, ..self.value(context, pointer, memo) },
         }
     }
 
@@ -208,11 +229,16 @@ impl State<'_> {
     }
 
     /// A pointer or number plus some bytes, which are arbitrary if `None`.
-    pub(crate) fn displaced(&mut self, pointer: Value, bytes: Option<Form>) -> Value {
+    pub(crate) fn displaced(
+        &mut self,
+        context: &Context,
+        pointer: Value,
+        bytes: Option<Form>,
+    ) -> Value {
         let ty = pointer.form_type();
         let form = match bytes.and_then(|bytes| pointer.form.plus(1, &bytes)) {
-            Some(sum) => self.simplified(sum, ty),
-            None => self.any_number(ty).form,
+            Some(sum) => self.simplified(context, sum, ty),
+            None => self.any_number(context, ty).form,
         };
         let moves_null = bytes != Some(Form::ZERO) && self.flags(&pointer).contains(Flags::NULL);
         Value { form, is_displaced: pointer.is_displaced || moves_null, ..pointer }
@@ -229,8 +255,8 @@ impl State<'_> {
     /// Whether the bytes that are added to an address may be its distance from another object. The
     /// computation of such a distance exposes both objects. A test may have bounded it since, so only
     /// a sum within the object certainly belongs to it.
-    fn may_change_object(&self, address: &Value, bytes: &Form) -> bool {
-        let referent = self.referent(address);
+    fn may_change_object(&self, context: &Context, address: &Value, bytes: &Form) -> bool {
+        let referent = self.referent(context, address);
         let targets = &referent.pointee.targets;
         if targets.is_all || !targets.intersects(&self.exposed) {
             return false;
@@ -243,29 +269,36 @@ impl State<'_> {
         has_other && !address.form.plus(1, bytes).is_some_and(is_within)
     }
 
-    fn binary(&mut self, op: BinOp, left: Value, right: Value) -> Value {
+    fn binary(&mut self, context: &Context, op: BinOp, left: Value, right: Value) -> Value {
         let ty = left.ty;
         let displacement = match (op, left.base, right.base) {
             (_, Base::None, Base::None) => None,
             (BinOp::Add, _, Base::None) => Some((left, self.signed(right.form, ty))),
             (BinOp::Add, Base::None, _) => Some((right, self.signed(left.form, ty))),
             (BinOp::Sub, _, Base::None) => Some((left, self.signed(right.form, ty).negated())),
-            (BinOp::Sub, ..) if self.have_same_object(&left, &right) => {
-                let form = self.arithmetic(op, ty, left.form, right.form);
+            (BinOp::Sub, ..) if self.have_same_object(context, &left, &right) => {
+                let form = self.arithmetic(context, op, ty, left.form, right.form);
                 return Value::number(form, ty);
             }
             _ => None,
         };
         if let Some((address, bytes)) = displacement
-            && !self.may_change_object(&address, &bytes)
+            && !self.may_change_object(context, &address, &bytes)
         {
-            return self.displaced(address, Some(bytes));
+            return self.displaced(context, address, Some(bytes));
         }
-        let (a, b) = (self.as_number(left), self.as_number(right));
-        Value::number(self.arithmetic(op, ty, a, b), ty)
+        let (a, b) = (self.as_number(context, left), self.as_number(context, right));
+        Value::number(self.arithmetic(context, op, ty, a, b), ty)
     }
 
-    pub(crate) fn arithmetic(&mut self, op: BinOp, ty: IntTy, a: Form, b: Form) -> Form {
+    pub(crate) fn arithmetic(
+        &mut self,
+        context: &Context,
+        op: BinOp,
+        ty: IntTy,
+        a: Form,
+        b: Form,
+    ) -> Form {
         let signed = IntTy { signed: true, ..ty };
         let [x, y] = [&a, &b].map(|form| self.constraints.interval(form).as_constant());
         let small =
@@ -281,28 +314,28 @@ impl State<'_> {
             _ => None,
         };
         if let Some(form) = linear {
-            return self.simplified(form, ty);
+            return self.simplified(context, form, ty);
         }
-        let mut operands = [a, b].map(|form| self.exact(form, ty));
+        let mut operands = [a, b].map(|form| self.exact(context, form, ty));
         if op == BinOp::Mul {
             operands.sort();
         }
-        self.nonlinear(op, ty, operands)
+        self.nonlinear(context, op, ty, operands)
     }
 
     /// A small form that is congruent to the given one.
-    pub(crate) fn simplified(&mut self, form: Form, ty: IntTy) -> Form {
+    pub(crate) fn simplified(&mut self, context: &Context, form: Form, ty: IntTy) -> Form {
         if let Some(value) = form.as_constant() {
             return Form::constant(ty.wrap(value));
         }
         if form.constant.abs() > 1 << 70
             || form.terms().iter().any(|term| term.1.abs() > MAX_COEFFICIENT)
         {
-            return self.reduced(form, self.constraints.interval(&form), ty);
+            return self.reduced(context, form, self.constraints.interval(&form), ty);
         }
         if form.terms().len() > MAX_TERMS {
             // A name for the sum, which relations tie to its terms.
-            let name = self.unknown(self.constraints.bounds(&form));
+            let name = self.unknown(context, self.constraints.bounds(&form));
             self.learn(name.minus(&form), Interval::constant(0));
             return name;
         }
@@ -311,19 +344,24 @@ impl State<'_> {
     }
 
     /// The form that equals the value in the type.
-    pub(crate) fn exact(&mut self, form: Form, ty: IntTy) -> Form {
+    pub(crate) fn exact(&mut self, context: &Context, form: Form, ty: IntTy) -> Form {
         let range = self.constraints.bounds_within(&form, Interval::of_type(ty));
-        shifted_into(&form, range, ty).unwrap_or_else(|| self.reduced(form, range, ty))
+        shifted_into(&form, range, ty).unwrap_or_else(|| self.reduced(context, form, range, ty))
     }
 
     /// A symbol for the value of a form in a type, which the variables with that form adopt.
-    fn reduced(&mut self, form: Form, range: Interval, ty: IntTy) -> Form {
+    fn reduced(&mut self, context: &Context, form: Form, range: Interval, ty: IntTy) -> Form {
         let stride = preserved_stride(&form, ty);
         let residue = form.constant.rem_euclid(stride);
         let Interval { low, high } = range.wrap(ty) - Interval::constant(residue);
         let indices = Interval::new(num_integer::div_ceil(low, stride), high.div_euclid(stride));
-        let index =
-            self.named(None, ty, [form, Form::ZERO], indices.non_empty().unwrap_or(Interval::BOOL));
+        let index = self.named(
+            context,
+            None,
+            ty,
+            [form, Form::ZERO],
+            indices.non_empty().unwrap_or(Interval::BOOL),
+        );
         let bits = self.constraints.bits(&form).truncated(ty);
         self.constraints.assume_bits(
             &index,
@@ -346,6 +384,7 @@ impl State<'_> {
     /// The symbol for the result of an operation, which lies in `range`.
     fn named(
         &mut self,
+        context: &Context,
         op: Option<BinOp>,
         ty: IntTy,
         operands: [Form; 2],
@@ -356,11 +395,10 @@ impl State<'_> {
             self.learn(Some(result), range);
             return result;
         }
-        let result = self.unknown(range);
+        let result = self.unknown(context, range);
         if result.as_constant().is_none() {
             // Those of an enclosing loop's invariant stay, so that the iteration preserves it.
-            let (pinned, operations) =
-                (self.context.pinned.get(), Rc::make_mut(&mut self.operations));
+            let (pinned, operations) = (context.pinned.get(), Arc::make_mut(&mut self.operations));
             let kept = operations.iter().take_while(|operation| operation.is_older(pinned)).count();
             if operations.len() - kept >= MAX_OPERATIONS {
                 operations.remove(kept);
@@ -378,7 +416,7 @@ impl State<'_> {
     }
 
     /// Names the result of an operator on exact operands, and relates it to them.
-    fn nonlinear(&mut self, op: BinOp, ty: IntTy, [a, b]: [Form; 2]) -> Form {
+    fn nonlinear(&mut self, context: &Context, op: BinOp, ty: IntTy, [a, b]: [Form; 2]) -> Form {
         let limits = Interval::of_type(ty);
         let [x, y] = [&a, &b]
             .map(|form| self.constraints.bounds(form).meet(limits).non_empty().unwrap_or(limits));
@@ -408,11 +446,14 @@ impl State<'_> {
             // Clearing the lowest bits rounds down to a multiple.
             if (1..4096).contains(&cleared) && cleared & (cleared + 1) == 0 {
                 let quotient = self.nonlinear(
+                    context,
                     BinOp::Shr,
                     ty,
                     [form, Form::constant(cleared.count_ones().into())],
                 );
-                return quotient.times(cleared + 1).unwrap_or_else(|| self.any_number(ty).form);
+                return quotient
+                    .times(cleared + 1)
+                    .unwrap_or_else(|| self.any_number(context, ty).form);
             }
         }
         let is_product = matches!(op, BinOp::Mul | BinOp::MulOverflows) && x.low >= 0 && y.low >= 0;
@@ -430,6 +471,7 @@ impl State<'_> {
             Err(_) => limits,
         };
         let result = self.named(
+            context,
             Some(op),
             ty,
             [a, b],
@@ -481,7 +523,7 @@ impl State<'_> {
         if a == b {
             return self.learn(Some(*product), Interval::NATURAL);
         }
-        for other in Rc::clone(&self.operations).iter().filter(|it| it.op == Some(BinOp::Mul)) {
+        for other in Arc::clone(&self.operations).iter().filter(|it| it.op == Some(BinOp::Mul)) {
             let [c, d] = &other.operands;
             if other.result == *product
                 || !(self.constraints.bounds(c) * self.constraints.bounds(d)).fits(other.ty)

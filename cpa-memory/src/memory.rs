@@ -3,13 +3,14 @@
 //!
 //! A write through a pointer that has one live object replaces facts. Any other only weakens them.
 
-use std::rc::Rc;
+use std::sync::Arc;
 
 use cfa::{BinOp, IntTy, RegionId, Scope};
 use numeric::Interval;
 
 use crate::constraints::Infeasible;
 use crate::contents::{Contents, END, Grid, MAX_BYTES, Places, Segment, clamped, places};
+use crate::context::Context;
 use crate::form::Form;
 use crate::state::{State, View};
 use crate::value::{Base, Flags, Hull, Object, Pointee, Targets, Value};
@@ -34,31 +35,33 @@ impl Access {
     }
 }
 
-impl State<'_> {
+impl State {
     /// The contents of an object; `None` if it does not exist.
-    pub(crate) fn contents(&self, object: Object) -> Option<Rc<Contents>> {
-        if let Some(known) = self.context.constant(object).or_else(|| self.memory.get(object)) {
-            return Some(Rc::clone(known));
+    pub(crate) fn contents(&self, context: &Context, object: Object) -> Option<Arc<Contents>> {
+        if let Some(known) = context.constant(object).or_else(|| self.memory.get(object)) {
+            return Some(Arc::clone(known));
         }
-        let declared = self.context.declared(object);
+        let declared = context.declared(object);
         let is_foreign = self.is_open || declared?.scope == Scope::Global;
         let referenced = if is_foreign { Targets::ALL } else { Targets::default() };
-        Some(Rc::new(Contents { is_many: declared.is_none(), ..Contents::arbitrary(referenced) }))
+        Some(Arc::new(Contents { is_many: declared.is_none(), ..Contents::arbitrary(referenced) }))
     }
 
     /// Takes the contents of an object out of the state, to be changed and put back.
-    pub(crate) fn take_contents(&mut self, object: Object) -> Option<Rc<Contents>> {
+    pub(crate) fn take_contents(
+        &mut self,
+        context: &Context,
+        object: Object,
+    ) -> Option<Arc<Contents>> {
         match self.memory.get_mut(object) {
-            Some(contents) => {
-                Some(std::mem::replace(contents, Rc::clone(&self.context.no_contents)))
-            }
-            None if self.context.constant(object).is_some() => None,
-            None => self.contents(object),
+            Some(contents) => Some(std::mem::replace(contents, Arc::clone(&context.no_contents))),
+            None if context.constant(object).is_some() => None,
+            None => self.contents(context, object),
         }
     }
 
     /// The one live object that a pointer certainly has.
-    pub(crate) fn only_object(&self, pointer: &Value) -> Option<Object> {
+    pub(crate) fn only_object(&self, context: &Context, pointer: &Value) -> Option<Object> {
         let base = match pointer.base {
             Base::None => return None,
             Base::Declared(object) => return Some(object),
@@ -70,35 +73,36 @@ impl State<'_> {
             return None;
         }
         // That there is only one is a fact about the object.
-        self.context.note_use(object, 0..0, false);
-        self.contents(object).is_some_and(|contents| !contents.is_many).then_some(object)
+        context.note_use(object, 0..0, false);
+        self.contents(context, object).is_some_and(|contents| !contents.is_many).then_some(object)
     }
 
-    pub(crate) fn access(&mut self, pointer: &Value) -> Access {
+    pub(crate) fn access(&mut self, context: &Context, pointer: &Value) -> Access {
         let (word, Pointee { mut targets, flags }) =
-            (self.context.signed_word(), self.referent(pointer).pointee);
+            (context.signed_word(), self.referent(context, pointer).pointee);
         let mut offset = pointer.form;
-        if self.may_be_forged(pointer, &Pointee { targets: targets.clone(), flags }) {
+        if self.may_be_forged(context, pointer, &Pointee { targets: targets.clone(), flags }) {
             targets = targets.union(&self.exposed);
-            offset = self.any_number(word).form;
+            offset = self.any_number(context, word).form;
         }
-        let offset = self.exact(offset, word);
+        let offset = self.exact(context, offset, word);
         let range = self.constraints.bounds(&offset);
-        Access { targets, offset, range, only: self.only_object(pointer) }
+        Access { targets, offset, range, only: self.only_object(context, pointer) }
     }
 
     /// Records a use for the summary of the current function.
     pub(crate) fn note_use(
         &self,
+        context: &Context,
         object: Object,
         contents: &Contents,
         places: Places,
         writes: bool,
     ) {
-        if self.context.constant(object).is_none() {
+        if context.constant(object).is_none() {
             let is_plain =
                 places.is_one() && contents.segments.is_empty() && contents.terminator.is_none();
-            self.context.note_use(object, if is_plain { places.extent() } else { 0..END }, writes);
+            context.note_use(object, if is_plain { places.extent() } else { 0..END }, writes);
         }
     }
 
@@ -106,6 +110,7 @@ impl State<'_> {
     /// no cover, where that is given as the offset of the access.
     pub(crate) fn read_hull(
         &self,
+        context: &Context,
         contents: &Contents,
         places: Places,
         offset: Option<&Form>,
@@ -116,17 +121,17 @@ impl State<'_> {
             if at > places.last {
                 return hull;
             }
-            self.context.charge(1);
+            context.charge(1);
             let here = Grid { start: at, stride, bytes };
             let zeros = contents
                 .zeros_at(at)
                 .filter(|it| at + bytes <= it.end && it.has(here, !places.is_one()));
             let (values, end) = if let Some(value) = contents.cell(at, bytes) {
-                (self.hull(value), at + 1)
+                (self.hull(context, value), at + 1)
             } else if let Some(zeros) = zeros {
                 (Hull::numbers(Interval::constant(0)), zeros.end - bytes + 1)
             } else if let Some(found) =
-                self.read_segment(contents, Places { grid: here, ..places }, offset)
+                self.read_segment(context, contents, Places { grid: here, ..places }, offset)
             {
                 found
             } else {
@@ -141,6 +146,7 @@ impl State<'_> {
     /// The values of a segment that has the first of some places, and where it stops covering them.
     fn read_segment(
         &self,
+        context: &Context,
         contents: &Contents,
         places: Places,
         offset: Option<&Form>,
@@ -154,7 +160,7 @@ impl State<'_> {
             if !places.is_one() && places.grid.stride % segment.grid.stride != 0 {
                 end = end.min(at + 1);
             } else if let Some(offset) = offset.filter(|_| end <= places.last) {
-                offset.minus(&segment.end).iter().for_each(|it| self.context.note_comparison(it));
+                offset.minus(&segment.end).iter().for_each(|it| context.note_comparison(it));
                 if self.constraints.is_at_most(&offset.shifted(1), &segment.end) {
                     end = END + 1;
                 }
@@ -167,49 +173,60 @@ impl State<'_> {
     /// The hull of the values that an access may read in an object.
     pub(crate) fn read_object(
         &self,
+        context: &Context,
         object: Object,
         contents: &Contents,
         places: Places,
         offset: &Form,
     ) -> Option<Hull> {
-        let Some(declared) = self.context.constant(object).and(self.context.declared(object))
-        else {
-            return self.read_hull(contents, places, Some(offset));
+        let Some(declared) = context.constant(object).and(context.declared(object)) else {
+            return self.read_hull(context, contents, places, Some(offset));
         };
-        if places.is_one() || !self.context.checks_accesses {
-            return self.read_hull(contents, places, None);
+        if places.is_one() || !context.checks_accesses {
+            return self.read_hull(context, contents, places, None);
         }
         // The access may have other objects, which are larger.
         let places =
             Places { last: places.last.min(declared.size as i64 - places.grid.bytes), ..places };
-        let mut known = self.context.constant_hulls.borrow_mut();
+        let mut known = context.constant_hulls.borrow_mut();
         known
             .entry((object, places))
-            .or_insert_with(|| self.read_hull(contents, places, None))
+            .or_insert_with(|| self.read_hull(context, contents, places, None))
             .clone()
     }
 
     /// A value about which nothing is known but the objects that it may point to.
-    fn unknown_contents(&mut self, referenced: &Targets, ty: IntTy, is_pointer: bool) -> Value {
+    fn unknown_contents(
+        &mut self,
+        context: &Context,
+        referenced: &Targets,
+        ty: IntTy,
+        is_pointer: bool,
+    ) -> Value {
         if is_pointer {
             let listed = Pointee { targets: referenced.clone(), flags: Flags::all() };
-            return self.any_pointer(if referenced.is_all { Pointee::ANY } else { listed }, ty);
+            return self.any_pointer(
+                context,
+                if referenced.is_all { Pointee::ANY } else { listed },
+                ty,
+            );
         }
-        self.expose(referenced);
-        self.any_number(ty)
+        self.expose(context, referenced);
+        self.any_number(context, ty)
     }
 
     /// The value at a valid pointer.
     pub(crate) fn load(
         &mut self,
+        context: &Context,
         pointer: Value,
         ty: IntTy,
         is_pointer: bool,
         region: RegionId,
     ) -> Value {
-        let (access, bytes) = (self.access(&pointer), i64::from(ty.bits / 8));
+        let (access, bytes) = (self.access(context, &pointer), i64::from(ty.bits / 8));
         let Some(places) = access.places(bytes).filter(|_| !access.targets.is_empty()) else {
-            return self.unknown_contents(&Targets::ALL, ty, is_pointer);
+            return self.unknown_contents(context, &Targets::ALL, ty, is_pointer);
         };
         let is_same = |view: &&View| {
             view.base == pointer.base && view.offset == access.offset && view.value.bytes() == bytes
@@ -223,25 +240,25 @@ impl State<'_> {
         let (mut referenced, mut hull) = (Targets::default(), None::<Hull>);
         let mut is_known = !access.targets.is_all && viewed.is_none();
         for &object in access.targets.objects() {
-            let Some(contents) = self.contents(object) else {
-                self.context.note_use(object, 0..0, false);
+            let Some(contents) = self.contents(context, object) else {
+                context.note_use(object, 0..0, false);
                 continue;
             };
-            self.note_use(object, &contents, places, false);
+            self.note_use(context, object, &contents, places, false);
             if access.only.is_some()
                 && places.is_one()
                 && let Some(&value) = contents.cell(places.last, bytes)
             {
-                return self.retyped(value, ty, is_pointer);
+                return self.retyped(context, value, ty, is_pointer);
             }
             if access.only.is_some()
-                && let Some(value) = self.part_of_cell(&contents, places, ty)
+                && let Some(value) = self.part_of_cell(context, &contents, places, ty)
             {
                 return value;
             }
             referenced = referenced.union(&contents.referenced);
             if is_known {
-                match self.read_object(object, &contents, places, &access.offset) {
+                match self.read_object(context, object, &contents, places, &access.offset) {
                     Some(values) => {
                         hull = Some(hull.map_or_else(|| values.clone(), |it| it.join(&values)))
                     }
@@ -250,25 +267,26 @@ impl State<'_> {
             }
         }
         if let Some(value) = viewed {
-            return self.retyped(value, ty, is_pointer);
+            return self.retyped(context, value, ty, is_pointer);
         }
         let value = match hull.filter(|_| is_known) {
-            Some(hull) => self.instance(&hull, ty),
-            None if access.targets.is_all => self.unknown_contents(&Targets::ALL, ty, is_pointer),
-            None => self.unknown_contents(&referenced, ty, is_pointer),
+            Some(hull) => self.instance(context, &hull, ty),
+            None if access.targets.is_all => {
+                self.unknown_contents(context, &Targets::ALL, ty, is_pointer)
+            }
+            None => self.unknown_contents(context, &referenced, ty, is_pointer),
         };
-        let value = self.retyped(value, ty, is_pointer);
+        let value = self.retyped(context, value, ty, is_pointer);
         if value.as_constant().is_some() {
             return value;
         }
-        let cached = access
-            .only
-            .filter(|&object| places.is_one() && self.context.constant(object).is_none());
+        let cached =
+            access.only.filter(|&object| places.is_one() && context.constant(object).is_none());
         if let Some(object) = cached
-            && let Some(mut contents) = self.take_contents(object)
+            && let Some(mut contents) = self.take_contents(context, object)
         {
             if contents.cells_in(places.extent()).is_empty() {
-                Rc::make_mut(&mut contents).set(places.last, value);
+                Arc::make_mut(&mut contents).set(places.last, value);
             }
             self.memory.insert(object, contents);
         }
@@ -279,7 +297,13 @@ impl State<'_> {
     }
 
     /// The value at one place, if that lies within a wider number.
-    fn part_of_cell(&mut self, contents: &Contents, places: Places, ty: IntTy) -> Option<Value> {
+    fn part_of_cell(
+        &mut self,
+        context: &Context,
+        contents: &Contents,
+        places: Places,
+        ty: IntTy,
+    ) -> Option<Value> {
         let extent = Some(places.extent()).filter(|_| places.is_one())?;
         let cell = contents.cells[contents.cells_in(extent.clone())].first()?;
         if cell.value.base != Base::None
@@ -289,20 +313,20 @@ impl State<'_> {
             return None;
         }
         let count = Form::constant((8 * (extent.start - cell.offset)).into());
-        let form = self.arithmetic(BinOp::Shr, cell.value.ty, cell.value.form, count);
-        Some(self.converted(Value { form, ..cell.value }, ty))
+        let form = self.arithmetic(context, BinOp::Shr, cell.value.ty, cell.value.form, count);
+        Some(self.converted(context, Value { form, ..cell.value }, ty))
     }
 
     /// A stored value as it is read. What may be a number, and is read as one, becomes one.
-    fn retyped(&mut self, value: Value, ty: IntTy, is_pointer: bool) -> Value {
-        let value = self.resolved(value);
+    fn retyped(&mut self, context: &Context, value: Value, ty: IntTy, is_pointer: bool) -> Value {
+        let value = self.resolved(context, value);
         if value.base == Base::None && value.ty != ty {
-            Value { form: self.simplified(value.form, ty), ty, ..value }
+            Value { form: self.simplified(context, value.form, ty), ty, ..value }
         } else if !is_pointer
             && self.flags(&value).contains(Flags::NUMBER)
-            && !self.referent(&value).pointee.has_objects()
+            && !self.referent(context, &value).pointee.has_objects()
         {
-            self.any_number(ty)
+            self.any_number(context, ty)
         } else {
             Value { ty, ..value }
         }
@@ -310,7 +334,7 @@ impl State<'_> {
 
     fn add_view(&mut self, pointer: &Value, offset: Form, region: RegionId, value: Value) {
         if pointer.base != Base::None && !self.flags(pointer).intersects(Flags::NO_OBJECT) {
-            let views = Rc::make_mut(&mut self.views);
+            let views = Arc::make_mut(&mut self.views);
             if views.len() == MAX_VIEWS {
                 // Terminators stay the longest.
                 views.remove(
@@ -325,6 +349,7 @@ impl State<'_> {
     /// Forgets the views that a write may change. Accesses through different regions are disjoint.
     pub(crate) fn forget_views(
         &mut self,
+        context: &Context,
         base: Base,
         access: &Access,
         bytes: i64,
@@ -341,8 +366,8 @@ impl State<'_> {
                 return is_before(&view.offset, view.value.bytes(), &access.offset)
                     || is_before(&access.offset, bytes, &view.offset);
             }
-            let pointer = Value::pointer(view.base, view.offset, self.context.word);
-            !self.referent(&pointer).pointee.targets.intersects(&access.targets)
+            let pointer = Value::pointer(view.base, view.offset, context.word);
+            !self.referent(context, &pointer).pointee.targets.intersects(&access.targets)
         };
         let kept = Vec::from_iter(self.views.iter().filter(survives).copied());
         if kept.len() < self.views.len() {
@@ -352,39 +377,45 @@ impl State<'_> {
 
     /// Prepares a write to any object: only the views survive, for [`State::forget_views`] to judge.
     pub(crate) fn forget_objects(&mut self) {
-        let (globals, views) = (self.scopes[0].clone(), Rc::clone(&self.views));
+        let (globals, views) = (self.scopes[0].clone(), Arc::clone(&self.views));
         self.clobber();
         (self.scopes[0], self.views) = (globals, views);
     }
 
     /// Writes a value at a valid pointer.
-    pub(crate) fn store(&mut self, pointer: Value, value: Value, region: Option<RegionId>) {
-        let access = self.access(&pointer);
+    pub(crate) fn store(
+        &mut self,
+        context: &Context,
+        pointer: Value,
+        value: Value,
+        region: Option<RegionId>,
+    ) {
+        let access = self.access(context, &pointer);
         let Some(places) = access.places(value.bytes()) else { return };
-        self.forget_views(pointer.base, &access, value.bytes(), region);
+        self.forget_views(context, pointer.base, &access, value.bytes(), region);
         if access.targets.is_all {
             self.forget_objects();
         }
         for &object in access.targets.objects() {
-            let Some(mut contents) = self.take_contents(object) else {
-                self.context.note_use(object, 0..0, false);
+            let Some(mut contents) = self.take_contents(context, object) else {
+                context.note_use(object, 0..0, false);
                 continue;
             };
-            self.note_use(object, &contents, places, true);
-            self.write(object, Rc::make_mut(&mut contents), &access, places, value);
+            self.note_use(context, object, &contents, places, true);
+            self.write(context, object, Arc::make_mut(&mut contents), &access, places, value);
             if access.only.is_some()
                 && !places.is_one()
                 && value.bytes() == 1
                 && value.as_constant() == Some(0)
                 && self
                     .constraints
-                    .is_at_most(&self.referent(&pointer).size, &access.offset.shifted(1))
+                    .is_at_most(&self.referent(context, &pointer).size, &access.offset.shifted(1))
             {
-                self.context.note_use(object, 0..END, true);
-                Rc::make_mut(&mut contents).ends_with_zero = self.context.checks_accesses;
+                context.note_use(object, 0..END, true);
+                Arc::make_mut(&mut contents).ends_with_zero = context.checks_accesses;
             }
             // The write may have made a segment.
-            self.note_use(object, &contents, places, true);
+            self.note_use(context, object, &contents, places, true);
             self.memory.insert(object, contents);
         }
         if let Some(region) = region
@@ -398,6 +429,7 @@ impl State<'_> {
 
     fn write(
         &mut self,
+        context: &Context,
         object: Object,
         contents: &mut Contents,
         access: &Access,
@@ -406,10 +438,9 @@ impl State<'_> {
     ) {
         let (is_strong, is_zero) = (access.only.is_some(), value.as_constant() == Some(0));
         if value.base != Base::None {
-            let targets = self.referent(&value).pointee.targets;
+            let targets = self.referent(context, &value).pointee.targets;
             if !targets.is_subset(&contents.referenced) {
-                contents.referenced =
-                    contents.referenced.union(&self.context.whole_sites(&targets));
+                contents.referenced = contents.referenced.union(&context.whole_sites(&targets));
             }
         }
         let is_exact = is_strong && places.is_one();
@@ -418,23 +449,28 @@ impl State<'_> {
             .iter()
             .any(|it| it.grid.has(places.grid.start) && places.is_aligned_with(it.grid));
         let may_straddle = places.grid.bytes > places.grid.stride;
-        let before = if is_exact || may_straddle || self.context.is_coarse {
+        let before = if is_exact || may_straddle || context.is_coarse() {
             None
         } else {
-            self.read_hull(contents, places, None)
+            self.read_hull(context, contents, places, None)
         };
         if !is_zero {
-            self.forget_terminator(contents, &access.offset, &Form::constant(value.bytes().into()));
+            self.forget_terminator(
+                context,
+                contents,
+                &access.offset,
+                &Form::constant(value.bytes().into()),
+            );
             contents.forget_zeros(places);
         } else if is_strong && !is_exact && value.bytes() == 1 && contents.terminator.is_none() {
             contents.terminator = Some(access.offset);
         }
         if !contents.segments.is_empty() || before.is_some() {
-            let hull = self.hull(&value);
-            self.update_segments(contents, access, places, Some(&hull));
+            let hull = self.hull(context, &value);
+            self.update_segments(context, contents, access, places, Some(&hull));
             if let Some(before) = before {
                 let values = before.join(&hull);
-                self.add_segment(contents, places, values);
+                self.add_segment(context, contents, places, values);
             }
         }
         if is_exact {
@@ -443,12 +479,18 @@ impl State<'_> {
         }
         contents.forget_cells(places);
         if is_strong && !has_segment && !may_straddle {
-            self.context.note_grid(object, places.grid);
+            context.note_grid(object, places.grid);
         }
     }
 
     /// Adds the fact that all places have values in a hull, unless it says nothing or nothing new.
-    pub(crate) fn add_segment(&self, contents: &mut Contents, places: Places, values: Hull) {
+    pub(crate) fn add_segment(
+        &self,
+        context: &Context,
+        contents: &mut Contents,
+        places: Places,
+        values: Hull,
+    ) {
         let (grid, end) =
             (places.grid, Form::constant((places.last + places.grid.stride).min(END).into()));
         let is_implied = |segment: &Segment| {
@@ -458,7 +500,7 @@ impl State<'_> {
                 && self.constraints.interval(&segment.end).low > places.last.into()
                 && (!places.is_one() || segment.grid == grid)
         };
-        if !self.context.is_coarse
+        if !context.is_coarse()
             && !is_trivial(&values, grid)
             && !contents.segments.iter().any(is_implied)
         {
@@ -467,10 +509,16 @@ impl State<'_> {
         }
     }
 
-    pub(crate) fn forget_terminator(&self, contents: &mut Contents, offset: &Form, bytes: &Form) {
+    pub(crate) fn forget_terminator(
+        &self,
+        context: &Context,
+        contents: &mut Contents,
+        offset: &Form,
+        bytes: &Form,
+    ) {
         contents.ends_with_zero = false;
         if let Some(terminator) = contents.terminator {
-            offset.minus(&terminator).iter().for_each(|it| self.context.note_comparison(it));
+            offset.minus(&terminator).iter().for_each(|it| context.note_comparison(it));
             let is_before = offset
                 .plus(1, bytes)
                 .is_some_and(|end| self.constraints.is_at_most(&end, &terminator));
@@ -483,6 +531,7 @@ impl State<'_> {
     /// Adapts the segments to a write of values in a hull, or of arbitrary bytes.
     pub(crate) fn update_segments(
         &self,
+        context: &Context,
         contents: &mut Contents,
         access: &Access,
         places: Places,
@@ -514,7 +563,7 @@ impl State<'_> {
                 return true;
             };
             if access.only.is_some() {
-                offset.minus(&end).iter().for_each(|it| self.context.note_comparison(it));
+                offset.minus(&end).iter().for_each(|it| context.note_comparison(it));
             }
             let is_inside = constraints.is_at_most(&offset.shifted(1), &end);
             let extends = !is_inside
@@ -525,7 +574,7 @@ impl State<'_> {
             // A neighbour of an array that is all covered is not part of it.
             let is_neighbour = places.is_one()
                 && end.as_constant().is_some()
-                && !self.context.has_grid(access.only, grid);
+                && !context.has_grid(access.only, grid);
             if extends && !is_neighbour {
                 segment.end = offset.shifted(grid.stride.into());
             } else if constraints.is_at_most(&end, offset) {
@@ -545,32 +594,33 @@ impl State<'_> {
     }
 
     /// The offset of a zero byte in the object of a pointer, if possible one that is not before it.
-    fn terminator(&self, pointer: &Value) -> Option<Form> {
+    fn terminator(&self, context: &Context, pointer: &Value) -> Option<Form> {
         let last = clamped(self.constraints.interval(&pointer.form).high);
-        if let Some(object) = self.only_object(pointer) {
-            let contents = self.contents(object)?;
-            if self.context.constant(object).is_none() {
-                self.context.note_use(object, 0..END, false);
+        if let Some(object) = self.only_object(context, pointer) {
+            let contents = self.contents(context, object)?;
+            if context.constant(object).is_none() {
+                context.note_use(object, 0..END, false);
             }
             let last = last.min(clamped(self.constraints.bounds(&pointer.form).high));
             return contents
                 .terminator
                 .or_else(|| {
-                    contents.ends_with_zero.then(|| self.referent(pointer).size.shifted(-1))
+                    contents
+                        .ends_with_zero
+                        .then(|| self.referent(context, pointer).size.shifted(-1))
                 })
                 .or_else(|| Some(Form::constant(contents.next_zero(last)?.into())));
         }
-        let referent = self.referent(pointer);
+        let referent = self.referent(context, pointer);
         let ends_with_zero = |&object: &Object| {
-            let Some(size) = self.context.declared(object).map(|it| it.size as i64) else {
-                self.context.note_use(object, 0..END, false);
-                return self.contents(object).is_none_or(|contents| contents.ends_with_zero);
+            let Some(size) = context.declared(object).map(|it| it.size as i64) else {
+                context.note_use(object, 0..END, false);
+                return self
+                    .contents(context, object)
+                    .is_none_or(|contents| contents.ends_with_zero);
             };
             size > 0
-                && self
-                    .context
-                    .constant(object)
-                    .is_some_and(|it| it.constant(size - 1, 1) == Some(0))
+                && context.constant(object).is_some_and(|it| it.constant(size - 1, 1) == Some(0))
         };
         let targets = &referent.pointee.targets;
         (!targets.is_all && targets.objects().iter().all(ends_with_zero))
@@ -579,7 +629,7 @@ impl State<'_> {
 
     /// Draws the conclusions from characters that have been found to be zero or not: the first is a
     /// terminator, and the second is none. This keeps the scan of a string within it.
-    pub(crate) fn locate_terminators(&mut self) -> Result<(), Infeasible> {
+    pub(crate) fn locate_terminators(&mut self, context: &Context) -> Result<(), Infeasible> {
         for at in 0..self.views.len() {
             let View { base, offset, value, is_pending: true, .. } = self.views[at] else {
                 continue;
@@ -590,24 +640,25 @@ impl State<'_> {
             if !is_nonzero && range != Interval::constant(0) {
                 continue;
             }
-            Rc::make_mut(&mut self.views)[at].is_pending = false;
-            let pointer = self.resolved(Value::pointer(base, offset, self.context.word));
-            let terminator = self.terminator(&pointer);
+            Arc::make_mut(&mut self.views)[at].is_pending = false;
+            let pointer = self.resolved(context, Value::pointer(base, offset, context.word));
+            let terminator = self.terminator(context, &pointer);
             if is_nonzero {
                 let is_terminator =
                     |view: &&View| view.base == base && view.value.as_constant() == Some(0);
                 let found =
                     Vec::from_iter(self.views.iter().filter(is_terminator).map(|view| view.offset));
                 for distance in found.iter().chain(&terminator).filter_map(|it| offset.minus(it)) {
-                    self.context.note_comparison(&distance);
+                    context.note_comparison(&distance);
                     self.constraints.assume_nonzero(&distance)?;
                 }
             } else {
-                Rc::make_mut(&mut self.views)[at].value.form = Form::ZERO;
-                if let Some(object) = self.only_object(&pointer).filter(|_| terminator.is_none())
+                Arc::make_mut(&mut self.views)[at].value.form = Form::ZERO;
+                if let Some(object) =
+                    self.only_object(context, &pointer).filter(|_| terminator.is_none())
                     && let Some(contents) = self.memory.get_mut(object)
                 {
-                    Rc::make_mut(contents).terminator = Some(offset);
+                    Arc::make_mut(contents).terminator = Some(offset);
                 }
             }
         }

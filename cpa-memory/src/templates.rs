@@ -5,7 +5,7 @@
 //! distances of pointers from the ends of their objects, and the comparisons that the program makes.
 //! Each is bounded by the hull of its two instances, or by the next threshold if it grows.
 
-use std::rc::Rc;
+use std::sync::Arc;
 
 use arrayvec::ArrayVec;
 use indexmap::IndexMap;
@@ -127,10 +127,10 @@ impl Restatements {
     }
 }
 
-impl Join<'_, '_> {
+impl Join<'_> {
     /// Gives the result its constraints. Returns the comparisons of the widening over its symbols.
-    pub(crate) fn constrain(&mut self, state: &mut State<'_>) -> Vec<Form> {
-        let (live, pinned) = (state.sweep(), state.context.pinned.get());
+    pub(crate) fn constrain(&mut self, state: &mut State) -> Vec<Form> {
+        let (live, pinned) = (state.sweep(self.context), self.context.pinned.get());
         let [a, b] = [0, 1].map(|side| &self.sides[side].constraints);
         let shared = itertools::merge_join_by(a.ranges.iter(), b.ranges.iter(), |a, b| {
             a.symbol.cmp(&b.symbol)
@@ -149,7 +149,7 @@ impl Join<'_, '_> {
             }
         });
         let mut result =
-            Constraints { ranges: Rc::new(ranges.collect()), relations: Rc::default() };
+            Constraints { ranges: Arc::new(ranges.collect()), relations: Arc::default() };
 
         let mut templates = Templates::default();
         let restatements = [0, 1].map(|side| self.restatements(side, &result, &mut templates));
@@ -182,7 +182,7 @@ impl Join<'_, '_> {
                 self.sides[side].constraints.excludes_zero(&self.instances[side].forms[&symbol])
             };
             if is_nonzero(0) && is_nonzero(1) {
-                Rc::make_mut(&mut result.ranges)
+                Arc::make_mut(&mut result.ranges)
                     .last_mut()
                     .expect("it was just declared")
                     .excludes_zero = true;
@@ -214,7 +214,7 @@ impl Join<'_, '_> {
                 }
             }
         }
-        state.context.charge(4 * templates.0.len());
+        self.context.charge(4 * templates.0.len());
         state.constraints = result;
         comparisons
     }
@@ -273,8 +273,7 @@ impl Join<'_, '_> {
         });
         let mut common = Vec::new();
         for side in [0, 1] {
-            let restated =
-                restatements[side].0.keys().fold(0, |bits, symbol| bits | 1u64 << (symbol % 64));
+            let restated = restatements[side].0.keys().fold(0, |bits, symbol| bits | symbol.bit());
             for relation in sides[side].iter() {
                 let is_same = |other: &Relation| {
                     other.signature == relation.signature && other.form == relation.form
@@ -342,7 +341,7 @@ impl Join<'_, '_> {
             above.for_each(|limit| thresholds.add(&form.shifted(-limit)));
             below.for_each(|limit| thresholds.add(&form.negated().shifted(limit)));
         }
-        let largest = i128::from(self.sides[0].context.module.machine.largest_object());
+        let largest = i128::from(self.context.module().machine.largest_object());
         self.referents
             .iter()
             .for_each(|(_, referent)| thresholds.add(&referent.size.shifted(-largest)));
@@ -379,7 +378,7 @@ impl Join<'_, '_> {
         let new = if old >= limit { old } else { upper(1, old) };
         let is_constant = |side: usize| instances[side].is_some_and(|it| it.terms().is_empty());
         // What has been constant so far has not been compared, and so has no thresholds yet.
-        let is_constant = is_constant(1) || is_constant(0) && self.sides[0].context.has_handlers();
+        let is_constant = is_constant(1) || is_constant(0) && self.context.has_handlers();
         if new <= old || is_constant && widening.follows_constants {
             old.max(new)
         } else {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The inclusion test: a state is included in a general one if it is an instance of it.
 
-use std::rc::Rc;
+use std::sync::Arc;
 
 use cfa::IntTy;
 use numeric::Interval;
@@ -9,6 +9,7 @@ use numeric::Interval;
 use crate::bits::Bits;
 use crate::constraints::Relation;
 use crate::contents::{Contents, Segment, clamped};
+use crate::context::Context;
 use crate::context::Footprint;
 use crate::form::{Form, Symbol};
 use crate::generalisation::witness;
@@ -16,9 +17,10 @@ use crate::join::{BaseInstance, Substitution};
 use crate::state::{State, View};
 use crate::value::{Base, Flags, Value};
 
-struct Matching<'s, 'c> {
-    general: &'s State<'c>,
-    specific: &'s mut State<'c>,
+struct Matching<'s> {
+    context: &'s Context,
+    general: &'s State,
+    specific: &'s mut State,
     first_own: Symbol,
     /// Forms of the general state that must equal forms of the specific one.
     equations: Vec<[Form; 2]>,
@@ -41,41 +43,45 @@ fn require(holds: bool) -> Option<()> {
     holds.then_some(())
 }
 
-impl<'c> State<'c> {
+impl State {
     /// Values of the symbols from `first_own` on with which this state includes `specific`. That only
     /// gets names for some of its values. With a footprint, nothing outside it is compared.
     pub(crate) fn includes(
         &self,
+        context: &Context,
         specific: &mut Self,
         first_own: Symbol,
         footprint: Option<&Footprint>,
     ) -> Option<Substitution> {
-        self.matches(specific, first_own, footprint, Doubt::Guess)
+        self.matches(context, specific, first_own, footprint, Doubt::Guess)
     }
 
     /// Whether `specific`, whose symbols have one value each, lacks no fact of this state for
     /// certain. Unlike [`State::includes`], it may accept too much, but does not fail by a bad guess.
     pub(crate) fn may_include(
         &self,
+        context: &Context,
         specific: &mut Self,
         first_own: Symbol,
         footprint: Option<&Footprint>,
     ) -> bool {
-        self.matches(specific, first_own, footprint, Doubt::Accept).is_some()
+        self.matches(context, specific, first_own, footprint, Doubt::Accept).is_some()
     }
 
     fn matches(
         &self,
+        context: &Context,
         specific: &mut Self,
         first_own: Symbol,
         footprint: Option<&Footprint>,
         doubt: Doubt,
     ) -> Option<Substitution> {
-        self.context.charge(4 + self.size() / 4);
+        context.charge(4 + self.size() / 4);
         require(self.is_open >= specific.is_open && specific.exposed.is_subset(&self.exposed))?;
-        require(first_own == 0 || specific.effects.leq(&self.effects))?;
-        let used = self.context.footprint.take();
+        require(first_own == Symbol::ORIGIN || specific.effects.leq(&self.effects))?;
+        let used = context.footprint.take();
         let mut matching = Matching {
+            context,
             general: self,
             specific,
             first_own,
@@ -89,20 +95,20 @@ impl<'c> State<'c> {
             .and_then(|()| matching.solve())
             .and_then(|()| matching.postponed_segments())
             .and_then(|()| matching.constraints());
-        self.context.footprint.replace(used);
+        context.footprint.replace(used);
         result.map(|()| matching.values)
     }
 }
 
-impl Matching<'_, '_> {
+impl Matching<'_> {
     fn locations(&mut self, footprint: Option<&Footprint>) -> Option<()> {
-        let (general, context) = (self.general, self.general.context);
+        let (general, context) = (self.general, self.context);
         for (depth, ours) in general.scopes.iter().enumerate().rev() {
             for (var, values) in ours.zip(&self.specific.scopes[depth].clone()) {
                 match values {
                     [Some(ours), Some(theirs)] => self.value(ours, theirs)?,
                     [Some(ours), None] => {
-                        let theirs = self.specific.absent_value(var);
+                        let theirs = self.specific.absent_value(self.context, var);
                         self.value(ours, &theirs)?;
                     }
                     _ if general.is_open
@@ -116,11 +122,11 @@ impl Matching<'_, '_> {
         }
         for (object, both) in general.memory.zip(&self.specific.memory.clone()) {
             match both {
-                [Some(a), Some(b)] if Rc::ptr_eq(a, b) && a.is_older(self.first_own) => {}
+                [Some(a), Some(b)] if Arc::ptr_eq(a, b) && a.is_older(self.first_own) => {}
                 [None, _] if footprint.is_some_and(|it| !it.objects.contains_key(&object)) => {}
                 _ => {
-                    if let Some(theirs) = self.specific.contents(object) {
-                        self.contents(&*general.contents(object)?, &theirs)?;
+                    if let Some(theirs) = self.specific.contents(self.context, object) {
+                        self.contents(&*general.contents(self.context, object)?, &theirs)?;
                     }
                 }
             }
@@ -143,9 +149,9 @@ impl Matching<'_, '_> {
             ours.zeros == theirs.zeros || ours.zeros.iter().all(|&zeros| theirs.implies(zeros)),
         )?;
         require(theirs.ends_with_zero || !ours.ends_with_zero)?;
-        let word = self.general.context.signed_word();
+        let word = self.context.signed_word();
         for cell in &ours.cells {
-            let value = self.specific.peek(theirs, cell.offset, cell.value.ty)?;
+            let value = self.specific.peek(self.context, theirs, cell.offset, cell.value.ty)?;
             self.value(&cell.value, &value)?;
         }
         for segment in &ours.segments {
@@ -165,7 +171,8 @@ impl Matching<'_, '_> {
 
     /// The end of a segment of the specific state whose elements have the values of `segment`.
     fn matching_end(&self, segment: &Segment, theirs: &Contents) -> Option<Form> {
-        let Segment { end, values, .. } = self.specific.peek_segment(theirs, segment)?;
+        let Segment { end, values, .. } =
+            self.specific.peek_segment(self.context, theirs, segment)?;
         let is_included =
             values.is_none_or(|values| segment.values.as_ref().is_some_and(|all| values.leq(all)));
         is_included.then_some(end)
@@ -198,17 +205,17 @@ impl Matching<'_, '_> {
         }
         let is_shared = ours.base == theirs.base
             && matches!(ours.base, Base::Symbol(base) if base < self.first_own);
-        let theirs = self.specific.resolved(*theirs);
-        let ours = if is_shared { *ours } else { self.general.resolved(*ours) };
+        let theirs = self.specific.resolved(self.context, *theirs);
+        let ours = if is_shared { *ours } else { self.general.resolved(self.context, *ours) };
         if ours.base == Base::None {
             require(theirs.base == Base::None)?;
             return self.form(&ours.form, &theirs.form, ours.ty);
         }
-        let referent = self.specific.referent(&theirs);
+        let referent = self.specific.referent(self.context, &theirs);
         require(ours.is_displaced >= theirs.is_displaced)?;
         match ours.base {
             Base::Symbol(base) if base >= self.first_own => {
-                let instance = self.specific.base_instance(&theirs);
+                let instance = self.specific.base_instance(self.context, &theirs);
                 if let Some(known) = self.values.bases.insert(base, instance) {
                     require(known == instance)?;
                 } else {
@@ -228,7 +235,7 @@ impl Matching<'_, '_> {
                     if referent.pointee.has_objects() || general.least_size.is_some() {
                         let size =
                             if referent.pointee.has_objects() { referent.size } else { Form::ZERO };
-                        self.form(&general.size, &size, self.general.context.word)?;
+                        self.form(&general.size, &size, self.context.word)?;
                     }
                 }
             }
@@ -252,7 +259,7 @@ impl Matching<'_, '_> {
         {
             return Some(());
         }
-        let theirs = self.specific.exact(*theirs, ty);
+        let theirs = self.specific.exact(self.context, *theirs, ty);
         if let Some(constant) = ours.as_constant() {
             return require(
                 self.specific.constraints.is_within(&theirs, Interval::constant(ty.wrap(constant))),

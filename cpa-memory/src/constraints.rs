@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Conjunctions of intervals and linear inequalities, with an incomplete but cheap entailment check.
 
-use std::rc::Rc;
+use std::sync::Arc;
 
 use arrayvec::ArrayVec;
 use num_integer::{div_floor, gcd};
@@ -46,8 +46,8 @@ pub(crate) struct Relation {
 #[derive(Clone, Default, Debug)]
 pub(crate) struct Constraints {
     /// In ascending order of the symbols.
-    pub(crate) ranges: Rc<Vec<Range>>,
-    pub(crate) relations: Rc<Vec<Relation>>,
+    pub(crate) ranges: Arc<Vec<Range>>,
+    pub(crate) relations: Arc<Vec<Relation>>,
 }
 
 impl Constraints {
@@ -73,7 +73,7 @@ impl Constraints {
             excludes_zero: false,
             bits: Bits::default(),
         };
-        Rc::make_mut(&mut self.ranges).push(range);
+        Arc::make_mut(&mut self.ranges).push(range);
     }
 
     /// An upper bound by interval arithmetic alone.
@@ -122,7 +122,7 @@ impl Constraints {
             let Some(pivot) = self.widest(&bound, related) else { continue };
             let mut wanted = [0u64; 2];
             for term in bound.terms().iter().filter(|term| next == 1 || term.0 == pivot) {
-                wanted[usize::from(term.1 > 0)] |= 1 << (term.0 % 64);
+                wanted[usize::from(term.1 > 0)] |= term.0.bit();
             }
             for relation in self
                 .relations
@@ -177,7 +177,7 @@ impl Constraints {
             interval.high.abs_diff(interval.low).checked_ilog2().map_or(0, |bits| bits + 1)
         };
         let is_related =
-            |term: &&(Symbol, i32)| related[usize::from(term.1 > 0)] >> (term.0 % 64) & 1 == 1;
+            |term: &&(Symbol, i32)| related[usize::from(term.1 > 0)] & term.0.bit() != 0;
         form.terms().iter().filter(is_related).max_by_key(width).map(|term| term.0)
     }
 
@@ -256,7 +256,7 @@ impl Constraints {
             && let Some(at) = self.position(*symbol)
             && !self.bits(form).leq(bits)
         {
-            let range = &mut Rc::make_mut(&mut self.ranges)[at];
+            let range = &mut Arc::make_mut(&mut self.ranges)[at];
             range.bits = range.bits.meet(bits);
         }
     }
@@ -283,8 +283,8 @@ impl Constraints {
         };
         match self.relations.iter().position(is_parallel) {
             Some(at) if self.relations[at].form.constant >= form.constant => {}
-            Some(at) => Rc::make_mut(&mut self.relations)[at] = relation,
-            None => Rc::make_mut(&mut self.relations).push(relation),
+            Some(at) => Arc::make_mut(&mut self.relations)[at] = relation,
+            None => Arc::make_mut(&mut self.relations).push(relation),
         }
     }
 
@@ -297,7 +297,7 @@ impl Constraints {
         let form = form.normalised();
         let mut changed = self.tighten(&form)?;
         for _ in 0..2 {
-            let (relations, symbols) = (Rc::clone(&self.relations), std::mem::take(&mut changed));
+            let (relations, symbols) = (Arc::clone(&self.relations), std::mem::take(&mut changed));
             for relation in relations.iter().filter(|it| it.signature & symbols != 0) {
                 changed |= self.tighten(&relation.form)?;
             }
@@ -333,9 +333,9 @@ impl Constraints {
             let new =
                 if factor > 0 { Interval::at_most(limit) } else { Interval::at_least(-limit) };
             if !old.leq(new) {
-                Rc::make_mut(&mut self.ranges)[at].interval =
+                Arc::make_mut(&mut self.ranges)[at].interval =
                     old.meet(new).non_empty().ok_or(Infeasible)?;
-                changed |= 1 << (symbol % 64);
+                changed |= symbol.bit();
             }
         }
         Ok(changed)
@@ -351,7 +351,7 @@ impl Constraints {
         if let ([(symbol, _)], 0) = (form.terms(), form.constant)
             && let Some(at) = self.position(*symbol)
         {
-            Rc::make_mut(&mut self.ranges)[at].excludes_zero = true;
+            Arc::make_mut(&mut self.ranges)[at].excludes_zero = true;
         }
         Ok(())
     }
@@ -361,7 +361,7 @@ impl Constraints {
         self.project_relations(&keep);
         if !self.ranges.iter().all(|range| keep(range.symbol)) {
             self.ranges =
-                Rc::new(self.ranges.iter().copied().filter(|it| keep(it.symbol)).collect());
+                Arc::new(self.ranges.iter().copied().filter(|it| keep(it.symbol)).collect());
         }
     }
 
@@ -376,7 +376,7 @@ impl Constraints {
                     interval.lower().map(|low| Form::symbol(symbol).negated().shifted(low)),
                 );
             }
-            Rc::make_mut(&mut self.relations).retain(|Relation { form, .. }| {
+            Arc::make_mut(&mut self.relations).retain(|Relation { form, .. }| {
                 match form.coefficient(symbol) {
                     0 => return true,
                     1.. => above.push(*form),

@@ -8,6 +8,7 @@ use cfa::VarId;
 use itertools::Itertools;
 use numeric::Interval;
 
+use crate::context::Context;
 use crate::form::Form;
 use crate::state::State;
 use crate::value::{Base, Flags, Value};
@@ -32,9 +33,14 @@ pub(crate) enum Quantity {
 /// A positive multiple of a quantity.
 pub(crate) type Term = (i128, Quantity);
 
-impl State<'_> {
+impl State {
     /// The quantities of a variable whose forms are exact.
-    fn quantities(&self, var: VarId, value: &Value) -> Vec<(Quantity, Form, Interval)> {
+    fn quantities(
+        &self,
+        context: &Context,
+        var: VarId,
+        value: &Value,
+    ) -> Vec<(Quantity, Form, Interval)> {
         let exact = |quantity, form: Form| {
             let range = self.constraints.bounds(&form);
             range.fits(value.form_type()).then_some((quantity, form, range))
@@ -46,17 +52,17 @@ impl State<'_> {
         let Some(offset) = exact(Quantity::Offset(var), value.form).filter(|_| has_object) else {
             return Vec::new();
         };
-        let room = self.referent(value).size.minus(&value.form);
+        let room = self.referent(context, value).size.minus(&value.form);
         let room = room.and_then(|room| exact(Quantity::Room(var), room));
         [offset].into_iter().chain(room).collect()
     }
 
     /// Upper bounds of one term minus another, over the variables of the innermost function. Those
     /// that follow from the ranges of the two are left out.
-    pub(crate) fn differences(&self) -> BTreeMap<[Term; 2], i128> {
+    pub(crate) fn differences(&self, context: &Context) -> BTreeMap<[Term; 2], i128> {
         let mut related = Vec::new();
         for &(var, value) in self.frame().iter().sorted_by_key(|(var, _)| Reverse(*var)) {
-            related.extend(self.quantities(var, &self.resolved(value)));
+            related.extend(self.quantities(context, var, &self.resolved(context, value)));
         }
         related.truncate(MAX_RELATED);
         let mut differences = BTreeMap::new();

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Abstract states.
 
-use std::rc::Rc;
+use std::sync::Arc;
 
 use cfa::{BinOp, IntTy, RegionId, VarId};
 use numeric::Interval;
@@ -18,11 +18,11 @@ const MAX_RELATIONS: usize = 160;
 
 /// A map as a sorted vector that is copied on write. States are small, and mostly share their parts.
 #[derive(Clone, PartialEq, Debug)]
-pub(crate) struct Map<K, V>(pub(crate) Rc<Vec<(K, V)>>);
+pub(crate) struct Map<K, V>(pub(crate) Arc<Vec<(K, V)>>);
 
 impl<K, V> Default for Map<K, V> {
     fn default() -> Self {
-        Self(Rc::default())
+        Self(Arc::default())
     }
 }
 
@@ -41,7 +41,7 @@ impl<K: Ord + Copy, V: Clone> Map<K, V> {
     }
 
     pub(crate) fn entries_mut(&mut self) -> &mut Vec<(K, V)> {
-        Rc::make_mut(&mut self.0)
+        Arc::make_mut(&mut self.0)
     }
 
     pub(crate) fn insert(&mut self, key: K, value: V) {
@@ -67,7 +67,7 @@ impl<K: Ord + Copy, V: Clone> Map<K, V> {
     }
 
     pub(crate) fn is_same(&self, other: &Self) -> bool {
-        Rc::ptr_eq(&self.0, &other.0)
+        Arc::ptr_eq(&self.0, &other.0)
     }
 
     /// The keys of either map in ascending order, with the values that they have.
@@ -137,19 +137,18 @@ pub(crate) struct Effects {
 }
 
 /// The concrete states that agree with all facts for some solution of the constraints.
-#[derive(Clone)]
-pub(crate) struct State<'c> {
-    pub(crate) context: &'c Context<'c>,
+#[derive(Clone, Debug)]
+pub struct State {
     /// The global variables, and then the live ones of each active function. An absent variable is
     /// uninitialised, or holds any number.
     pub(crate) scopes: Vec<Map<VarId, Value>>,
     /// An absent declared object has arbitrary contents. An absent allocated one does not exist.
-    pub(crate) memory: Map<Object, Rc<Contents>>,
+    pub(crate) memory: Map<Object, Arc<Contents>>,
     pub(crate) referents: Map<Symbol, Referent>,
     pub(crate) constraints: Constraints,
     /// The latest ones come last.
-    pub(crate) views: Rc<Vec<View>>,
-    pub(crate) operations: Rc<Vec<Operation>>,
+    pub(crate) views: Arc<Vec<View>>,
+    pub(crate) operations: Arc<Vec<Operation>>,
     /// The objects whose address a number may be (the model PNVI-ae of ISO/IEC TS 6010).
     pub(crate) exposed: Targets,
     /// Whether code has run that was not analysed, so that whatever is absent may be anything.
@@ -159,17 +158,16 @@ pub(crate) struct State<'c> {
     pub(crate) collected: usize,
 }
 
-impl<'c> State<'c> {
+impl State {
     /// The state at the start of the program.
-    pub(crate) fn initial(context: &'c Context<'c>) -> Self {
+    pub(crate) fn initial() -> Self {
         Self {
-            context,
             scopes: vec![Map::default(); 2],
             memory: Map::default(),
             referents: Map::default(),
             constraints: Constraints::default(),
-            views: Rc::default(),
-            operations: Rc::default(),
+            views: Arc::default(),
+            operations: Arc::default(),
             exposed: Targets::default(),
             is_open: false,
             effects: Effects::default(),
@@ -178,10 +176,10 @@ impl<'c> State<'c> {
     }
 
     /// Any state with so many scopes, after any effects.
-    pub(crate) fn top(context: &'c Context<'c>, scopes: usize) -> Self {
-        let mut state = Self { scopes: vec![Map::default(); scopes], ..Self::initial(context) };
+    pub(crate) fn top(context: &Context, scopes: usize) -> Self {
+        let mut state = Self { scopes: vec![Map::default(); scopes], ..Self::initial() };
         state.clobber();
-        state.end_lifetimes(&Targets::ALL, Flags::DEAD);
+        state.end_lifetimes(context, &Targets::ALL, Flags::DEAD);
         state
     }
 
@@ -200,94 +198,99 @@ impl<'c> State<'c> {
         self.scopes.last_mut().expect("a function is active")
     }
 
-    fn scope_of(&self, var: VarId, writes: bool) -> usize {
-        if !self.context.is_global(var) {
+    fn scope_of(&self, context: &Context, var: VarId, writes: bool) -> usize {
+        if !context.is_global(var) {
             return self.scopes.len() - 1;
         }
-        *self.context.footprint.borrow_mut().globals.entry(var).or_default() |= writes;
+        *context.footprint.borrow_mut().globals.entry(var).or_default() |= writes;
         0
     }
 
     /// Gives a variable a value. One that the program never reads is in no state.
-    pub(crate) fn assign(&mut self, var: VarId, value: Value) {
-        if !self.context.tables.is_read[var.index()] {
+    pub(crate) fn assign(&mut self, context: &Context, var: VarId, value: Value) {
+        if !context.tables.is_read[var.index()] {
             return;
         }
-        let (scope, ty) = (self.scope_of(var, true), self.context.module.vars[var.index()].ty);
+        let (scope, ty) =
+            (self.scope_of(context, var, true), context.module().vars[var.index()].ty);
         self.scopes[scope].insert(var, Value { ty, ..value });
     }
 
-    pub(crate) fn read(&mut self, var: VarId) -> Value {
-        let scope = self.scope_of(var, false);
+    pub(crate) fn read(&mut self, context: &Context, var: VarId) -> Value {
+        let scope = self.scope_of(context, var, false);
         if let Some(&value) = self.scopes[scope].get(var) {
-            return self.resolved(value);
+            return self.resolved(context, value);
         }
-        let value = self.absent_value(var);
+        let value = self.absent_value(context, var);
         self.scopes[scope].insert(var, value);
         value
     }
 
     /// The value of a variable that the state does not list.
-    pub(crate) fn absent_value(&mut self, var: VarId) -> Value {
-        if self.is_open { self.foreign_value(var) } else { self.uninitialised_value(var) }
+    pub(crate) fn absent_value(&mut self, context: &Context, var: VarId) -> Value {
+        if self.is_open {
+            self.foreign_value(context, var)
+        } else {
+            self.uninitialised_value(context, var)
+        }
     }
 
-    pub(crate) fn uninitialised_value(&mut self, var: VarId) -> Value {
-        let ty = self.context.module.vars[var.index()].ty;
-        if self.context.is_pointer(var) {
-            self.any_pointer(Pointee::nothing(Flags::INVALID), ty)
+    pub(crate) fn uninitialised_value(&mut self, context: &Context, var: VarId) -> Value {
+        let ty = context.module().vars[var.index()].ty;
+        if context.is_pointer(var) {
+            self.any_pointer(context, Pointee::nothing(Flags::INVALID), ty)
         } else {
-            self.any_number(ty)
+            self.any_number(context, ty)
         }
     }
 
     /// Any value that the environment can give a variable.
-    pub(crate) fn foreign_value(&mut self, var: VarId) -> Value {
-        let ty = self.context.module.vars[var.index()].ty;
-        if self.context.is_pointer(var) {
-            return self.any_pointer(Pointee::ANY, ty);
+    pub(crate) fn foreign_value(&mut self, context: &Context, var: VarId) -> Value {
+        let ty = context.module().vars[var.index()].ty;
+        if context.is_pointer(var) {
+            return self.any_pointer(context, Pointee::ANY, ty);
         }
         self.exposed = Targets::ALL;
-        self.any_number(ty)
+        self.any_number(context, ty)
     }
 
     /// Any value of an interval.
-    pub(crate) fn unknown(&mut self, range: Interval) -> Form {
+    pub(crate) fn unknown(&mut self, context: &Context, range: Interval) -> Form {
         if let Some(value) = range.as_constant().filter(|value| value.abs() < 1 << 70) {
             return Form::constant(value);
         }
-        let symbol = self.context.fresh();
+        let symbol = context.fresh();
         self.constraints.declare(symbol, range);
         Form::symbol(symbol)
     }
 
-    pub(crate) fn any_number(&mut self, ty: IntTy) -> Value {
-        Value::number(self.unknown(Interval::of_type(ty)), ty)
+    pub(crate) fn any_number(&mut self, context: &Context, ty: IntTy) -> Value {
+        Value::number(self.unknown(context, Interval::of_type(ty)), ty)
     }
 
     /// A pointer with any offset into an object of any size.
-    pub(crate) fn any_pointer(&mut self, pointee: Pointee, ty: IntTy) -> Value {
+    pub(crate) fn any_pointer(&mut self, context: &Context, pointee: Pointee, ty: IntTy) -> Value {
         if !pointee.has_objects() {
-            return Value::pointer(self.new_base(pointee, Form::ZERO), Form::ZERO, ty);
+            return Value::pointer(self.new_base(context, pointee, Form::ZERO), Form::ZERO, ty);
         }
-        let size = self.unknown(Interval::of_type(self.context.word));
-        let offset = self.unknown(Interval::of_type(self.context.signed_word()));
-        Value::pointer(self.new_base(pointee, size), offset, ty)
+        let size = self.unknown(context, Interval::of_type(context.word));
+        let offset = self.unknown(context, Interval::of_type(context.signed_word()));
+        Value::pointer(self.new_base(context, pointee, size), offset, ty)
     }
 
-    pub(crate) fn new_base(&mut self, pointee: Pointee, size: Form) -> Base {
-        let symbol = self.context.fresh();
+    pub(crate) fn new_base(&mut self, context: &Context, pointee: Pointee, size: Form) -> Base {
+        let symbol = context.fresh();
         self.referents.entries_mut().push((symbol, Referent::new(pointee, size)));
         Base::Symbol(symbol)
     }
 
     /// What is known about the object of a value; a number has none.
-    pub(crate) fn referent(&self, value: &Value) -> Referent {
+    pub(crate) fn referent(&self, context: &Context, value: &Value) -> Referent {
         let pointee = match value.base {
             Base::Symbol(base) => return self.referents.get(base).expect("a base is live").clone(),
             Base::Declared(object) => {
-                let size = Form::constant(self.context.module.objects[object as usize].size.into());
-                return Referent::new(self.context.pointee_of_declared(object), size);
+                let size = Form::constant(context.module().objects[object.index()].size.into());
+                return Referent::new(context.pointee_of_declared(object), size);
             }
             Base::None => match self.constraints.interval(&value.form).as_constant() {
                 Some(number) if value.ty.wrap(number) == 0 => Pointee::nothing(Flags::NULL),
@@ -298,7 +301,7 @@ impl<'c> State<'c> {
     }
 
     /// The value with a simpler base, if its referent has become a null pointer or a declared object.
-    pub(crate) fn resolved(&self, value: Value) -> Value {
+    pub(crate) fn resolved(&self, context: &Context, value: Value) -> Value {
         let Base::Symbol(base) = value.base else { return value };
         let Pointee { targets, flags } = &self.referents.get(base).expect("a base is live").pointee;
         let is_displaced = value.is_displaced && flags.contains(Flags::NULL);
@@ -306,33 +309,31 @@ impl<'c> State<'c> {
             [] if *flags == Flags::NULL && !targets.is_all && !is_displaced => {
                 Value::constant(0, value.ty)
             }
-            [object]
-                if Flags::CONSTANT.contains(*flags) && self.context.declared(object).is_some() =>
-            {
+            [object] if Flags::CONSTANT.contains(*flags) && context.declared(object).is_some() => {
                 Value::pointer(Base::Declared(object), value.form, value.ty)
             }
             _ => Value { is_displaced, ..value },
         }
     }
 
-    pub(crate) fn expose(&mut self, targets: &Targets) {
+    pub(crate) fn expose(&mut self, context: &Context, targets: &Targets) {
         if !targets.is_subset(&self.exposed) {
-            self.exposed = self.exposed.union(&self.context.whole_sites(targets));
+            self.exposed = self.exposed.union(&context.whole_sites(targets));
         }
     }
 
     /// A form that is congruent to a value. For a pointer that is any address.
-    pub(crate) fn as_number(&mut self, value: Value) -> Form {
+    pub(crate) fn as_number(&mut self, context: &Context, value: Value) -> Form {
         if value.base == Base::None {
             return value.form;
         }
-        self.expose(&self.referent(&value).pointee.targets);
-        self.any_number(value.ty).form
+        self.expose(context, &self.referent(context, &value).pointee.targets);
+        self.any_number(context, value.ty).form
     }
 
     /// The least hull of a value that is found.
-    pub(crate) fn hull(&self, value: &Value) -> Hull {
-        let value = self.resolved(*value);
+    pub(crate) fn hull(&self, context: &Context, value: &Value) -> Hull {
+        let value = self.resolved(context, *value);
         let bounds = self.constraints.bounds(&value.form);
         let (range, content) = (bounds.wrap(value.form_type()), value.form.content().max(1));
         let mut hull = Hull::numbers(range);
@@ -340,7 +341,7 @@ impl<'c> State<'c> {
             hull.stride = content;
         }
         if value.base != Base::None {
-            let Referent { mut pointee, size, .. } = self.referent(&value);
+            let Referent { mut pointee, size, .. } = self.referent(context, &value);
             if value.is_displaced {
                 pointee.flags |= Flags::NUMBER;
             }
@@ -353,29 +354,36 @@ impl<'c> State<'c> {
     }
 
     /// Any value of a hull.
-    pub(crate) fn instance(&mut self, hull: &Hull, ty: IntTy) -> Value {
+    pub(crate) fn instance(&mut self, context: &Context, hull: &Hull, ty: IntTy) -> Value {
         let form_type = IntTy { signed: ty.signed || hull.pointer.is_some(), ..ty };
         let Interval { low, high } = hull.range;
         let form = if (2..1 << 20).contains(&hull.stride) && hull.range.fits(form_type) {
-            let index = self.unknown(Interval::new(0, (high - low) / hull.stride));
+            let index = self.unknown(context, Interval::new(0, (high - low) / hull.stride));
             Form::constant(low).plus(hull.stride, &index).expect("the numbers are small")
         } else {
-            self.unknown(hull.range.wrap(form_type))
+            self.unknown(context, hull.range.wrap(form_type))
         };
         let Some(PointerHull { pointee, size, room }) = &hull.pointer else {
             return Value::number(form, ty);
         };
-        let size = self.unknown(size.meet(Interval::of_type(self.context.word)));
+        let size = self.unknown(context, size.meet(Interval::of_type(context.word)));
         if *room > -INFINITY && hull.range.fits(form_type) {
             // It has a solution, namely a value from which the hull was made.
             _ = self.constraints.assume_at_most(&form.shifted(*room), &size);
         }
-        self.resolved_pointer(pointee.clone(), size, form, ty)
+        self.resolved_pointer(context, pointee.clone(), size, form, ty)
     }
 
-    fn resolved_pointer(&mut self, pointee: Pointee, size: Form, offset: Form, ty: IntTy) -> Value {
-        let base = self.new_base(pointee, size);
-        self.resolved(Value::pointer(base, offset, ty))
+    fn resolved_pointer(
+        &mut self,
+        context: &Context,
+        pointee: Pointee,
+        size: Form,
+        offset: Form,
+        ty: IntTy,
+    ) -> Value {
+        let base = self.new_base(context, pointee, size);
+        self.resolved(context, Value::pointer(base, offset, ty))
     }
 
     /// The values of all variables, cells and views.
@@ -387,8 +395,8 @@ impl<'c> State<'c> {
 
     /// The symbols and bases that are not pinned but in use. Removes the referents, views and
     /// operations that are of no further use.
-    pub(crate) fn sweep(&mut self) -> FxHashSet<Symbol> {
-        let (pinned, mut live) = (self.context.pinned.get(), FxHashSet::default());
+    pub(crate) fn sweep(&mut self, context: &Context) -> FxHashSet<Symbol> {
+        let (pinned, mut live) = (context.pinned.get(), FxHashSet::default());
         let mark = |live: &mut FxHashSet<Symbol>, value: &Value| {
             live.extend(value.form.symbols().filter(|&symbol| symbol >= pinned));
             if let Base::Symbol(base) = value.base {
@@ -422,7 +430,7 @@ impl<'c> State<'c> {
             operation.operands.iter().flat_map(Form::symbols).all(|symbol| is_live(&live, symbol))
         };
         if !self.operations.iter().all(|operation| is_useful(&operation)) {
-            self.operations = Rc::new(self.operations.iter().filter(is_useful).copied().collect());
+            self.operations = Arc::new(self.operations.iter().filter(is_useful).copied().collect());
         }
         live.extend(self.operations.iter().flat_map(|operation| operation.result.symbols()));
         live
@@ -432,20 +440,20 @@ impl<'c> State<'c> {
         self.constraints.ranges.len() + self.constraints.relations.len() + self.referents.0.len()
     }
 
-    pub(crate) fn collect_if_grown(&mut self) {
+    pub(crate) fn collect_if_grown(&mut self, context: &Context) {
         if self.size() > self.collected + self.collected / 4 + 24 {
-            self.collect();
+            self.collect(context);
         }
     }
 
     /// Eliminates the symbols that can no longer be read, and the oldest surplus relations.
-    pub(crate) fn collect(&mut self) {
-        let (pinned, live) = (self.context.pinned.get(), self.sweep());
+    pub(crate) fn collect(&mut self, context: &Context) {
+        let (pinned, live) = (context.pinned.get(), self.sweep(context));
         self.constraints.project(|symbol| symbol < pinned || live.contains(&symbol));
         if let Some(surplus @ 1..) = self.constraints.relations.len().checked_sub(MAX_RELATIONS) {
-            Rc::make_mut(&mut self.constraints.relations).drain(..surplus);
+            Arc::make_mut(&mut self.constraints.relations).drain(..surplus);
         }
         self.collected = self.size();
-        self.context.charge(self.collected / 4);
+        context.charge(self.collected / 4);
     }
 }

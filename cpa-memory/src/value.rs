@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Abstract values: a number, or an object and an offset.
 
-use std::rc::Rc;
+use std::sync::Arc;
 
-use cfa::IntTy;
+use cfa::{IntTy, ObjectId};
 use itertools::Itertools;
 use num_integer::gcd;
 use numeric::Interval;
@@ -12,13 +12,39 @@ use crate::form::{Form, Symbol};
 
 /// An abstract object: a declared one, the most recent one of an allocation site, or all older ones
 /// of a site (Balakrishnan and Reps, *Recency-Abstraction for Heap-Allocated Storage*, 2006).
-pub(crate) type Object = u32;
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub(crate) struct Object(u32);
+
+impl Object {
+    /// The declared objects come first, and then the recent and the older ones of each site.
+    pub(crate) fn new(index: usize) -> Self {
+        Self(u32::try_from(index).expect("fewer than 2^32 objects"))
+    }
+
+    pub(crate) fn declared(object: ObjectId) -> Self {
+        Self::new(object.index())
+    }
+
+    pub(crate) fn index(self) -> usize {
+        self.0 as usize
+    }
+
+    /// The older objects of the site whose most recent one this is.
+    pub(crate) fn older(self) -> Self {
+        Self(self.0 + 1)
+    }
+
+    /// The inverse of [`Object::older`].
+    pub(crate) fn newer(self) -> Option<Self> {
+        self.0.checked_sub(1).map(Self)
+    }
+}
 
 /// A set of abstract objects.
 #[derive(Clone, PartialEq, Eq, Hash, Default, Debug)]
 pub(crate) struct Targets {
     /// In ascending order.
-    listed: Option<Rc<[Object]>>,
+    listed: Option<Arc<[Object]>>,
     /// Whether the set has all objects, also those that the analysis has not seen.
     pub(crate) is_all: bool,
 }
@@ -71,7 +97,7 @@ impl Targets {
 
 impl FromIterator<Object> for Targets {
     fn from_iter<I: IntoIterator<Item = Object>>(objects: I) -> Self {
-        let listed: Rc<[Object]> = objects.into_iter().sorted_unstable().dedup().collect();
+        let listed: Arc<[Object]> = objects.into_iter().sorted_unstable().dedup().collect();
         Self { listed: (!listed.is_empty()).then_some(listed), is_all: false }
     }
 }

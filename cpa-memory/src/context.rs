@@ -1,16 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
-//! What all states of one pass share.
+//! What all states of one pass share. Operations on states get it as their first argument.
 
 use std::cell::{Cell, OnceCell, RefCell};
 use std::ops::Range;
-use std::rc::Rc;
+use std::sync::Arc;
 
-use cfa::{ExprKind, IntTy, Module, Scope, VarId};
+use cfa::objects::Uninstrumented;
+use cfa::{EdgeId, IntTy, Module, ObjectId, Scope, VarId};
+use cpa_core::domain::{Detail, Origin, Setting};
 use indexmap::{IndexMap, IndexSet};
-use rustc_hash::{FxBuildHasher, FxHashMap, FxHashSet};
+use rustc_hash::{FxBuildHasher, FxHashMap};
 
 use crate::contents::{Contents, END, Grid, Places};
 use crate::form::{Form, Symbol};
+use crate::tables::Tables;
 use crate::value::{Flags, Hull, Object, Pointee, Targets};
 
 /// The most grids of one object that get a segment.
@@ -34,8 +37,8 @@ pub(crate) enum Kind {
 /// An allocation edge, with the innermost calls through which its object may be returned.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub(crate) struct Site {
-    pub(crate) edge: usize,
-    pub(crate) calls: Vec<usize>,
+    pub(crate) edge: EdgeId,
+    pub(crate) calls: Vec<EdgeId>,
     /// Where the first pointer argument of the function points that makes those calls (compare
     /// Milanova, Rountev and Ryder, *Parameterized Object Sensitivity*, 2005).
     pub(crate) owner: Option<Owner>,
@@ -59,8 +62,6 @@ pub(crate) struct Hints {
     pub(crate) sites: IndexMap<Site, Kind, FxBuildHasher>,
     /// The grids of each object that are written at a variable index.
     pub(crate) grids: FxHashMap<Object, Vec<Grid>>,
-    /// Whether one of the standard streams may be closed. Unlike the others, this must be complete.
-    pub(crate) closes_standard_stream: bool,
     pub(crate) selectors: IndexSet<Selector, FxBuildHasher>,
 }
 
@@ -124,50 +125,12 @@ impl Footprint {
     }
 }
 
-/// Static properties of the variables and expressions of a module.
-pub(crate) struct Tables {
-    /// Whether each variable occurs with pointer type.
-    pub(crate) is_pointer: Vec<bool>,
-    /// Whether interrupt or signal handlers run. An index then lives across their calls, in loops
-    /// that have no condition on it, so widening needs other thresholds.
-    pub(crate) has_handlers: bool,
-    /// Whether each variable is read anywhere.
-    pub(crate) is_read: Vec<bool>,
-    /// The number of operators in each expression, counted with repetitions.
-    pub(crate) tree_sizes: Vec<u32>,
-    /// Whether each expression is free of operations on pointers.
-    pub(crate) is_arithmetic: Vec<bool>,
-}
-
-impl Tables {
-    pub(crate) fn new(module: &Module) -> Self {
-        let (exprs, is_pointer) = (&module.exprs, module.pointer_variables());
-        let mut is_arithmetic: Vec<bool> = Vec::with_capacity(exprs.len());
-        for id in exprs.ids() {
-            let is_own = !matches!(exprs.get(id).kind, ExprKind::Pointer(_));
-            is_arithmetic.push(is_own && exprs.operands(id).all(|it| is_arithmetic[it.index()]));
-        }
-        let mut is_read = vec![false; module.vars.len()];
-        let operands: FxHashSet<_> =
-            module.graph.edges.iter().flat_map(|edge| crate::blocks::operands(&edge.op)).collect();
-        let results = module.funcs.iter().filter_map(|func| func.ret);
-        operands
-            .into_iter()
-            .flat_map(|id| exprs.vars(id))
-            .chain(results)
-            .for_each(|var| is_read[var.index()] = true);
-        let has_handlers =
-            module.funcs.iter().any(|func| func.role == cfa::FunctionRole::Dispatcher);
-        Self { is_pointer, has_handlers, is_read, tree_sizes: exprs.tree_sizes(), is_arithmetic }
-    }
-}
-
-pub(crate) struct Context<'m> {
-    pub(crate) module: &'m Module,
-    pub(crate) tables: &'m Tables,
+pub(crate) struct Context {
+    ir: Arc<Uninstrumented>,
+    pub(crate) tables: Arc<Tables>,
     /// The type of pointers and sizes.
     pub(crate) word: IntTy,
-    /// It is never 0, which as the first own symbol marks the entry of a function.
+
     pub(crate) next_symbol: Cell<Symbol>,
     /// Older symbols occur at an enclosing loop head or function entry and are never collected.
     pub(crate) pinned: Cell<Symbol>,
@@ -177,46 +140,59 @@ pub(crate) struct Context<'m> {
     pub(crate) footprint: RefCell<Footprint>,
     pub(crate) hints: RefCell<Hints>,
     /// The contents of read-only objects, which states omit.
-    pub(crate) constants: OnceCell<FxHashMap<Object, Rc<Contents>>>,
+    pub(crate) constants: OnceCell<FxHashMap<Object, Arc<Contents>>>,
     /// The results of reads of those at variable offsets.
     pub(crate) constant_hulls: RefCell<FxHashMap<(Object, Places), Option<Hull>>>,
     /// A placeholder for contents that are being changed.
-    pub(crate) no_contents: Rc<Contents>,
+    pub(crate) no_contents: Arc<Contents>,
     /// Whether an invalid access ends an execution.
     pub(crate) checks_accesses: bool,
-    /// See [`Precision::is_coarse`](crate::Precision::is_coarse).
-    pub(crate) is_coarse: bool,
+    pub(crate) setting: Setting,
+    /// Whether an initialiser has written one of the `constants`.
+    pub(crate) writes_constant: Cell<bool>,
     /// A measure of the work so far.
     pub(crate) steps: Cell<u64>,
 }
 
-impl<'m> Context<'m> {
-    pub(crate) fn new(
-        module: &'m Module,
-        tables: &'m Tables,
-        hints: Hints,
-        checks_accesses: bool,
-    ) -> Self {
+impl Context {
+    pub(crate) fn new(ir: Arc<Uninstrumented>, tables: Arc<Tables>, checks_accesses: bool) -> Self {
         Self {
-            module,
+            word: ir.module.machine.size_type(),
+            ir,
             tables,
-            word: module.machine.size_type(),
-            next_symbol: Cell::new(1),
-            pinned: Cell::new(0),
+            next_symbol: Cell::new(Symbol::FIRST),
+            pinned: Cell::new(Symbol::ORIGIN),
             comparisons: RefCell::default(),
             footprint: RefCell::default(),
-            hints: hints.into(),
+            hints: RefCell::default(),
             constants: OnceCell::new(),
             constant_hulls: RefCell::default(),
-            no_contents: Rc::default(),
+            no_contents: Arc::default(),
             checks_accesses,
-            is_coarse: false,
+            setting: Setting { detail: Detail::Full, partitions: 4, is_modular: false },
+            writes_constant: Cell::new(false),
             steps: Cell::new(0),
         }
     }
 
+    /// The context of the next pass.
+    pub(crate) fn renewed(&self, setting: Setting, hints: Hints) -> Self {
+        let new = Self::new(Arc::clone(&self.ir), Arc::clone(&self.tables), self.checks_accesses);
+        Self { setting, hints: hints.into(), ..new }
+    }
+
+    pub(crate) fn module(&self) -> &Module {
+        &self.ir.module
+    }
+
+    /// Whether nothing is known about arrays and about the older objects of an allocation site, no
+    /// relations are guessed, and widening has few thresholds.
+    pub(crate) fn is_coarse(&self) -> bool {
+        self.setting.detail == Detail::Coarse
+    }
+
     pub(crate) fn fresh(&self) -> Symbol {
-        self.next_symbol.replace(self.next_symbol.get() + 1)
+        self.next_symbol.replace(self.next_symbol.get().next())
     }
 
     pub(crate) fn charge(&self, steps: usize) {
@@ -237,7 +213,7 @@ impl<'m> Context<'m> {
     }
 
     pub(crate) fn is_global(&self, var: VarId) -> bool {
-        self.module.vars[var.index()].scope == Scope::Global
+        self.module().vars[var.index()].scope == Scope::Global
     }
 
     pub(crate) fn note_comparison(&self, form: &Form) {
@@ -271,17 +247,17 @@ impl<'m> Context<'m> {
         used.accessed.insert(range);
     }
 
-    pub(crate) fn declared(&self, object: Object) -> Option<&'m cfa::Object> {
-        self.module.objects.get(object as usize)
+    pub(crate) fn declared(&self, object: Object) -> Option<&cfa::Object> {
+        self.module().objects.get(object.index())
     }
 
-    pub(crate) fn constant(&self, object: Object) -> Option<&Rc<Contents>> {
+    pub(crate) fn constant(&self, object: Object) -> Option<&Arc<Contents>> {
         self.declared(object).filter(|it| it.constant)?;
         self.constants.get()?.get(&object)
     }
 
     pub(crate) fn pointee_of_declared(&self, object: Object) -> Pointee {
-        let is_constant = self.module.objects[object as usize].constant;
+        let is_constant = self.module().objects[object.index()].constant;
         let flags = if is_constant { Flags::CONSTANT } else { Flags::empty() };
         Pointee { targets: Targets::from_iter([object]), flags }
     }
@@ -289,12 +265,12 @@ impl<'m> Context<'m> {
     /// The abstract object for the most recent allocation at a site. The next one is for the others.
     pub(crate) fn recent(&self, site: Site, kind: Kind) -> Object {
         let (index, _) = self.hints.borrow_mut().sites.insert_full(site, kind);
-        (self.module.objects.len() + 2 * index) as Object
+        Object::new(self.module().objects.len() + 2 * index)
     }
 
     /// Whether an object may own those of an allocation edge: its chain of owners is short and does
     /// not lead back to the edge.
-    pub(crate) fn may_own(&self, object: Object, edge: usize, calls: &[usize]) -> bool {
+    pub(crate) fn may_own(&self, object: Object, edge: EdgeId, calls: &[EdgeId]) -> bool {
         let hints = self.hints.borrow();
         let site = |object| hints.sites.get_index(self.site_index(object)?).map(|entry| entry.0);
         let chain = Vec::from_iter(std::iter::successors(site(object), |it| site(it.owner?.0)));
@@ -303,18 +279,30 @@ impl<'m> Context<'m> {
     }
 
     /// The edge that allocates an object, unless it is declared.
-    pub(crate) fn allocation_edge(&self, object: Object) -> Option<usize> {
+    pub(crate) fn allocation_edge(&self, object: Object) -> Option<EdgeId> {
         Some(self.hints.borrow().sites.get_index(self.site_index(object)?)?.0.edge)
     }
 
+    /// An object as the user knows it.
+    pub(crate) fn origin(&self, object: Object) -> Origin {
+        let Some(index) = self.site_index(object) else {
+            return Origin::Declared(ObjectId::new(object.index()));
+        };
+        let hints = self.hints.borrow();
+        let (site, _) = hints.sites.get_index(index).expect("the site exists");
+        Origin::Allocated(site.calls.last().copied().unwrap_or(site.edge))
+    }
+
     fn site_index(&self, object: Object) -> Option<usize> {
-        (object as usize).checked_sub(self.module.objects.len()).map(|index| index / 2)
+        object.index().checked_sub(self.module().objects.len()).map(|index| index / 2)
     }
 
     /// The set with both abstract objects of each site that it has one of.
     pub(crate) fn whole_sites(&self, targets: &Targets) -> Targets {
         let both = |&object: &Object| match self.site_index(object) {
-            Some(site) => [0, 1].map(|age| (self.module.objects.len() + 2 * site + age) as Object),
+            Some(site) => {
+                [0, 1].map(|age| Object::new(self.module().objects.len() + 2 * site + age))
+            }
             None => [object; 2],
         };
         if targets.is_all {
@@ -327,7 +315,12 @@ impl<'m> Context<'m> {
     pub(crate) fn kind(&self, object: Object) -> Kind {
         match self.site_index(object) {
             Some(site) => self.hints.borrow().sites[site],
-            None if self.module.standard_streams.iter().any(|it| it.index() == object as usize) => {
+            None if self
+                .module()
+                .standard_streams
+                .iter()
+                .any(|it| it.index() == object.index()) =>
+            {
                 Kind::Stream
             }
             None => Kind::Declared,

@@ -4,70 +4,63 @@
 //! As in block-abstraction memoization (Wonisch and Wehrheim, 2012), the entry state is reduced to
 //! what the function uses, and the exit states are expanded with the rest of the caller's state.
 
-use std::rc::Rc;
+use std::sync::Arc;
 
 use numeric::Interval;
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use crate::calls::Return;
+use crate::context::Context;
+
 use crate::constraints::Infeasible;
 use crate::contents::{Cell, Contents, Places, Segment};
 use crate::context::{Footprint, Use};
 use crate::eval::MAX_TERMS;
-use crate::findings::Log;
+
 use crate::form::{Form, Symbol};
 use crate::join::{BaseInstance, Substitution};
 use crate::memory::Access;
-use crate::state::State;
+use crate::state::{Map, State};
 use crate::value::{Base, Flags, Object, Pointee, Targets, Value};
 
-pub(crate) struct Summary<'c> {
-    pub(crate) entry: State<'c>,
+/// What a function does in all the states that a general one includes.
+#[derive(Debug)]
+pub struct Summary {
+    pub(crate) entry: State,
     /// The symbols from this one on arise within the function.
     first_local: Symbol,
     /// They have only what may have been written.
-    exits: Vec<State<'c>>,
+    exits: Vec<State>,
     pub(crate) footprint: Footprint,
     /// What the function compares, over the symbols of the entry.
     pub(crate) comparisons: Vec<Form>,
-    /// `None` while the summary is only assumed.
-    pub(crate) log: Option<Rc<Log<'c>>>,
-    pub(crate) number: usize,
-    /// The position of the first active function whose assumed summary this one relies on.
-    pub(crate) assumes: Option<usize>,
+    /// Whether the entry has only what the footprint needs. One that is only assumed has more.
+    pub(crate) is_reduced: bool,
 }
 
-impl<'c> Summary<'c> {
+impl Summary {
     pub(crate) fn new(
-        entry: State<'c>,
+        context: &Context,
+        entry: State,
         first_local: Symbol,
-        exits: Vec<State<'c>>,
+        exits: Vec<State>,
         footprint: Footprint,
     ) -> Self {
-        let exit = |mut state: State<'c>| {
+        let exit = |mut state: State| {
             state.memory.retain(|object, _| footprint.is_written(object));
             state.scopes[0].retain(|var, _| footprint.globals.get(&var) == Some(&true));
             (state.views, state.operations) = Default::default();
-            let pinned = state.context.pinned.replace(first_local);
-            state.collect();
-            state.context.pinned.set(pinned);
+            let pinned = context.pinned.replace(first_local);
+            state.collect(context);
+            context.pinned.set(pinned);
             state
         };
         let exits = exits.into_iter().map(exit).collect();
-        Self {
-            entry,
-            first_local,
-            exits,
-            footprint,
-            comparisons: Vec::new(),
-            log: None,
-            number: 0,
-            assumes: None,
-        }
+        Self { entry, first_local, exits, footprint, comparisons: Vec::new(), is_reduced: false }
     }
 
     /// Removes from the entry state what is outside the footprint and independent of what is inside.
-    pub(crate) fn reduce(&mut self) {
+    pub(crate) fn reduce(&mut self, context: &Context) {
+        self.is_reduced = true;
         let (entry, footprint) = (&mut self.entry, &self.footprint);
         let is_accessed = |object, cell: &Cell| {
             footprint.objects.get(&object).is_some_and(|it| {
@@ -82,27 +75,28 @@ impl<'c> Summary<'c> {
         let mut values =
             Vec::from_iter(globals.chain(entry.scopes[1].iter().map(|entry| (true, entry.1))));
         for (object, contents) in entry.memory.iter() {
-            let cells = contents.cells.iter().filter(|cell| !cell.value.is_older(0));
+            let cells = contents.cells.iter().filter(|cell| !cell.value.is_older(Symbol::ORIGIN));
             values.extend(cells.map(|cell| (is_accessed(*object, cell), cell.value)));
             values.extend(
                 contents
                     .bounds()
-                    .map(|&form| (is_whole(*object), Value::number(form, entry.context.word))),
+                    .map(|&form| (is_whole(*object), Value::number(form, context.word))),
             );
         }
-        let Dependences { needed, defined } = Dependences::of(entry, &values);
+        let Dependences { needed, defined } = Dependences::of(context, entry, &values);
         let defines = |value: &Value| {
-            symbols_of(entry, value).any(|it| needed.contains(&it) && !defined.contains(&it))
+            symbols_of(context, entry, value)
+                .any(|it| needed.contains(&it) && !defined.contains(&it))
         };
         let (mut globals, mut memory) = (entry.scopes[0].clone(), Vec::new());
         globals.retain(|var, value| footprint.globals.contains_key(&var) || defines(value));
         for (object, contents) in entry.memory.iter() {
             let used = footprint.objects.get(object);
-            let defines_bound = |form: &Form| defines(&Value::number(*form, entry.context.word));
+            let defines_bound = |form: &Form| defines(&Value::number(*form, context.word));
             if is_whole(*object)
                 || contents.bounds().any(defines_bound) && contents.cells.is_empty()
             {
-                memory.push((*object, Rc::clone(contents)));
+                memory.push((*object, Arc::clone(contents)));
                 continue;
             }
             let reduced = Contents {
@@ -133,7 +127,7 @@ impl<'c> Summary<'c> {
 
     /// Removes from a state within the function what it has inherited from outside the footprint.
     /// That holds for the first call, but need not for the others that use the summary.
-    pub(crate) fn restrict(&self, state: &mut State<'c>) {
+    pub(crate) fn restrict(&self, state: &mut State) {
         state.scopes[0].retain(|var, _| self.footprint.globals.contains_key(&var));
         for &(object, _) in self.entry.memory.iter() {
             let Some(used) = self.footprint.objects.get(&object) else {
@@ -143,15 +137,19 @@ impl<'c> Summary<'c> {
             if !used.accessed.is_whole()
                 && let Some(contents) = state.memory.get_mut(object)
             {
-                *contents = Rc::new(accessed_part(contents, Some(used)));
+                *contents = Arc::new(accessed_part(contents, Some(used)));
             }
         }
         state.is_open = true;
     }
 
-    /// The states after a call, given the values with which the entry state includes the caller's.
-    pub(crate) fn apply(&self, caller: &State<'c>, values: &Substitution) -> Vec<Return<'c>> {
-        let context = caller.context;
+    /// The exit states for a caller, given the values with which the entry state includes its state.
+    pub(crate) fn apply(
+        &self,
+        context: &Context,
+        caller: &State,
+        values: &Substitution,
+    ) -> Vec<Option<State>> {
         context.footprint.borrow_mut().add(&self.footprint);
         for form in self
             .comparisons
@@ -160,9 +158,10 @@ impl<'c> Summary<'c> {
         {
             context.note_comparison(&form);
         }
-        let expand = |exit: &State<'c>| {
+        let expand = |exit: &State| {
             context.charge(10 + exit.size() / 2);
             let mut expansion = Expansion {
+                context,
                 summary: self,
                 exit,
                 state: caller.clone(),
@@ -174,10 +173,12 @@ impl<'c> Summary<'c> {
             expansion.globals();
             let objects = self.footprint.objects.keys().copied();
             objects.filter(|&it| self.footprint.is_written(it)).for_each(|it| expansion.object(it));
-            let value = exit.frame().iter().next().map(|entry| expansion.value(&entry.1));
-            Some(Return { state: expansion.state, value })
+            let result = exit.frame().iter().map(|(var, value)| (*var, expansion.value(value)));
+            let frame = Map(Arc::new(result.collect()));
+            expansion.state.scopes.push(frame);
+            Some(expansion.state)
         };
-        self.exits.iter().filter_map(expand).collect()
+        self.exits.iter().map(expand).collect()
     }
 }
 
@@ -206,9 +207,16 @@ fn accessed_part(contents: &Contents, used: Option<&Use>) -> Contents {
 }
 
 /// The symbols of a value, and those of the size of its object.
-fn symbols_of(state: &State<'_>, value: &Value) -> impl Iterator<Item = Symbol> + use<> {
-    let size =
-        if let Base::Symbol(_) = value.base { state.referent(value).size } else { Form::ZERO };
+fn symbols_of(
+    context: &Context,
+    state: &State,
+    value: &Value,
+) -> impl Iterator<Item = Symbol> + use<> {
+    let size = if let Base::Symbol(_) = value.base {
+        state.referent(context, value).size
+    } else {
+        Form::ZERO
+    };
     value.form.symbols().chain(size.symbols())
 }
 
@@ -221,11 +229,11 @@ struct Dependences {
 
 impl Dependences {
     /// The closure under relations, and under the other values that determine a needed symbol.
-    fn of(state: &State<'_>, values: &[(bool, Value)]) -> Self {
+    fn of(context: &Context, state: &State, values: &[(bool, Value)]) -> Self {
         let (mut needed, mut defined) = (FxHashSet::default(), FxHashSet::default());
         for (_, value) in values.iter().filter(|value| value.0) {
-            needed.extend(symbols_of(state, value));
-            let forms = [value.form, state.referent(value).size];
+            needed.extend(symbols_of(context, state, value));
+            let forms = [value.form, state.referent(context, value).size];
             defined.extend(
                 forms.iter().filter(|form| form.terms().len() == 1).flat_map(Form::symbols),
             );
@@ -238,10 +246,10 @@ impl Dependences {
                 }
             }
             for (_, value) in values.iter().filter(|value| !value.0) {
-                if symbols_of(state, value)
+                if symbols_of(context, state, value)
                     .any(|symbol| needed.contains(&symbol) && !defined.contains(&symbol))
                 {
-                    needed.extend(symbols_of(state, value));
+                    needed.extend(symbols_of(context, state, value));
                 }
             }
         }
@@ -250,17 +258,18 @@ impl Dependences {
 }
 
 /// The transfer of an exit state to a caller.
-struct Expansion<'s, 'c> {
-    summary: &'s Summary<'c>,
-    exit: &'s State<'c>,
-    state: State<'c>,
+struct Expansion<'s> {
+    context: &'s Context,
+    summary: &'s Summary,
+    exit: &'s State,
+    state: State,
     /// The caller's values of the symbols of the exit state.
     values: Substitution,
     /// The caller's bases for those that arise in the function.
     bases: FxHashMap<Symbol, Base>,
 }
 
-impl Expansion<'_, '_> {
+impl Expansion<'_> {
     fn form(&self, form: &Form) -> Option<Form> {
         form.substituted(|symbol| self.values.forms.get(&symbol).copied())
     }
@@ -269,7 +278,7 @@ impl Expansion<'_, '_> {
         let entry = &self.summary.entry.constraints;
         for range in self.exit.constraints.ranges.iter() {
             let form = if range.symbol >= self.summary.first_local {
-                let form = self.state.unknown(range.interval);
+                let form = self.state.unknown(self.context, range.interval);
                 self.values.forms.insert(range.symbol, form);
                 form
             } else if let Some(&form) = self.values.forms.get(&range.symbol)
@@ -306,15 +315,15 @@ impl Expansion<'_, '_> {
         if effects.clobbers || self.exit.is_open && !state.is_open {
             state.clobber();
         }
-        state.expose(&self.exit.exposed);
-        let context = state.context;
-        state.update_pointees(&effects.aged, |pointee| {
+        state.expose(self.context, &self.exit.exposed);
+        let context = self.context;
+        state.update_pointees(self.context, &effects.aged, |pointee| {
             let aged = pointee.targets.intersection(&effects.aged);
             pointee.targets = pointee.targets.union(&context.whole_sites(&aged));
         });
         state.effects.aged = state.effects.aged.union(&effects.aged);
-        state.end_lifetimes(&effects.freed, Flags::FREED);
-        state.end_lifetimes(&effects.out_of_scope, Flags::OUT_OF_SCOPE);
+        state.end_lifetimes(self.context, &effects.freed, Flags::FREED);
+        state.end_lifetimes(self.context, &effects.out_of_scope, Flags::OUT_OF_SCOPE);
         for (base, known) in self
             .exit
             .referents
@@ -339,11 +348,10 @@ impl Expansion<'_, '_> {
                     };
                     if new != *old {
                         state.referents.get_mut(symbol).expect("a base is live").pointee = new;
-                        if state.is_impossible(&Value::pointer(
-                            base,
-                            Form::ZERO,
-                            state.context.word,
-                        )) {
+                        if state.is_impossible(
+                            self.context,
+                            &Value::pointer(base, Form::ZERO, self.context.word),
+                        ) {
                             return Err(Infeasible);
                         }
                     }
@@ -355,12 +363,13 @@ impl Expansion<'_, '_> {
     }
 
     fn value(&mut self, value: &Value) -> Value {
-        let value = self.exit.resolved(*value);
+        let value = self.exit.resolved(self.context, *value);
         let form = match self.form(&value.form) {
-            Some(form) => self.state.simplified(form, value.form_type()),
-            None => self
-                .state
-                .unknown(self.exit.constraints.interval(&value.form).wrap(value.form_type())),
+            Some(form) => self.state.simplified(self.context, form, value.form_type()),
+            None => self.state.unknown(
+                self.context,
+                self.exit.constraints.interval(&value.form).wrap(value.form_type()),
+            ),
         };
         let Base::Symbol(symbol) = value.base else { return Value { form, ..value } };
         let base =
@@ -371,12 +380,12 @@ impl Expansion<'_, '_> {
                 }
                 _ if self.bases.contains_key(&symbol) => self.bases[&symbol],
                 _ => {
-                    let referent = self.exit.referent(&value);
+                    let referent = self.exit.referent(self.context, &value);
                     let size = self.form(&referent.size).filter(|it| it.terms().len() <= MAX_TERMS);
                     let size = size.unwrap_or_else(|| {
-                        self.state.unknown(Interval::of_type(self.exit.context.word))
+                        self.state.unknown(self.context, Interval::of_type(self.context.word))
                     });
-                    let base = self.state.new_base(referent.pointee, size);
+                    let base = self.state.new_base(self.context, referent.pointee, size);
                     if Some(size) == self.form(&referent.size)
                         && let Some((_, new)) = self.state.referents.entries_mut().last_mut()
                     {
@@ -403,13 +412,13 @@ impl Expansion<'_, '_> {
 
     fn object(&mut self, object: Object) {
         let used = &self.summary.footprint.objects[&object];
-        self.state.forget_views_of(&Targets::from_iter([object]));
+        self.state.forget_views_of(self.context, &Targets::from_iter([object]));
         let is_new = self.exit.effects.aged.contains(object)
-            || object > 0 && self.exit.effects.aged.contains(object - 1);
-        if !is_new && self.state.contents(object).is_none() {
+            || object.newer().is_some_and(|recent| self.exit.effects.aged.contains(recent));
+        if !is_new && self.state.contents(self.context, object).is_none() {
             return;
         }
-        let Some(theirs) = self.exit.contents(object) else {
+        let Some(theirs) = self.exit.contents(self.context, object) else {
             self.state.memory.remove(object);
             return;
         };
@@ -435,8 +444,8 @@ impl Expansion<'_, '_> {
             };
             return self.state.memory.insert(object, contents.into());
         }
-        let Some(mut shared) = self.state.take_contents(object) else { return };
-        let ours = Rc::make_mut(&mut shared);
+        let Some(mut shared) = self.state.take_contents(self.context, object) else { return };
+        let ours = Arc::make_mut(&mut shared);
         ours.referenced = ours.referenced.union(&theirs.referenced);
         for range in &used.written.0 {
             let (places, offset) = (
@@ -451,8 +460,13 @@ impl Expansion<'_, '_> {
                 range: Interval::constant(offset.constant),
                 only: None,
             };
-            self.state.update_segments(ours, &access, places, None);
-            self.state.forget_terminator(ours, &offset, &Form::constant(places.grid.bytes.into()));
+            self.state.update_segments(self.context, ours, &access, places, None);
+            self.state.forget_terminator(
+                self.context,
+                ours,
+                &offset,
+                &Form::constant(places.grid.bytes.into()),
+            );
             if !ours.is_many {
                 for cell in &theirs.cells[theirs.cells_in(range.clone())] {
                     ours.set(cell.offset, self.value(&cell.value));

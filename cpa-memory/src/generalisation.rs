@@ -14,8 +14,6 @@ use crate::form::{Form, Symbol};
 use crate::join::{Generalised, Join};
 use crate::value::Base;
 
-/// Tells the symbols of the first side from those of the second that have the same number.
-const TAG: Symbol = 1 << 31;
 const MAX_STRIDE: i128 = 1 << 16;
 
 /// A form over new symbols, and the difference of its instances.
@@ -24,9 +22,9 @@ pub(crate) struct Row {
     difference: Form,
 }
 
-impl Join<'_, '_> {
+impl Join<'_> {
     fn new_symbol(&mut self, instances: [Form; 2]) -> Form {
-        let symbol = self.sides[0].context.fresh();
+        let symbol = self.context.fresh();
         self.symbols.push(symbol);
         for (side, instance) in instances.into_iter().enumerate() {
             self.instances[side].forms.insert(symbol, instance);
@@ -39,7 +37,7 @@ impl Join<'_, '_> {
         let stride = offset.content().clamp(1, MAX_STRIDE);
         let mut instances = [Form::constant(offset.constant.rem_euclid(stride)); 2];
         instances[side] = offset;
-        self.form(instances, self.sides[0].context.signed_word(), base)
+        self.form(instances, self.context.signed_word(), base)
     }
 
     /// A form of the result whose instance on one side is given, and on the other of no concern.
@@ -108,13 +106,17 @@ impl Join<'_, '_> {
             let state = &mut self.sides[side];
             // A constant step may be a variable that a condition has fixed.
             let local = given[side].part(|symbol, _| {
-                symbol >= self.first_own.min(state.context.pinned.get())
+                symbol >= self.first_own.min(self.context.pinned.get())
                     && given[1 - side].coefficient(symbol) == 0
             });
             let folded = given[side]
                 .minus(&local)
                 .and_then(|rest| rest.plus(1, &state.constraints.folded(&local)));
-            state.exact(folded.filter(|it| !it.terms().is_empty()).unwrap_or(given[side]), ty)
+            state.exact(
+                self.context,
+                folded.filter(|it| !it.terms().is_empty()).unwrap_or(given[side]),
+                ty,
+            )
         });
         if instances[0] == instances[1] && instances[0].is_older(self.first_own) {
             return instances[0];
@@ -133,7 +135,7 @@ impl Join<'_, '_> {
         if given[0] == given[1] && given[0].is_older(self.first_own) {
             return given[0];
         }
-        let instances = [0, 1].map(|side| self.sides[side].exact(given[side], ty));
+        let instances = [0, 1].map(|side| self.sides[side].exact(self.context, given[side], ty));
         if let Some(&known) = self.known.get(&instances) {
             return known;
         }
@@ -205,8 +207,9 @@ impl Join<'_, '_> {
         if self.widening.is_some_and(|widening| !widening.keeps_equalities) {
             return None;
         }
+        // The own symbols of the two sides are unrelated.
         let tagged = a.substituted(|it| {
-            Some(Form::symbol(if it < self.first_own { it } else { it | TAG }))
+            Some(Form::symbol(if it < self.first_own { it } else { it.primed() }))
         })?;
         let (mut scale, mut known, mut rest) = (1, Form::ZERO, b.minus(&tagged)?);
         let leading = |form: &Form| form.terms().last().map_or(form.constant, |term| term.1.into());

@@ -5,8 +5,33 @@ use std::fmt;
 
 use num_integer::{div_ceil, gcd};
 
-/// A symbol. Later ones have greater numbers.
-pub(crate) type Symbol = u32;
+/// A name for an integer or for the object of a pointer. Later ones are greater.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Debug)]
+pub struct Symbol(u32);
+
+impl Symbol {
+    /// It comes before all symbols. As the first own symbol, it marks the entry of a function.
+    pub(crate) const ORIGIN: Self = Self(0);
+    pub(crate) const FIRST: Self = Self(1);
+    /// A pass gives up when it has made this one.
+    pub(crate) const LIMIT: Self = Self(1 << 30);
+    /// It comes after all symbols.
+    pub(crate) const MAX: Self = Self(u32::MAX);
+
+    pub(crate) fn next(self) -> Self {
+        Self(self.0 + 1)
+    }
+
+    /// A copy that is distinct from all symbols of a pass.
+    pub(crate) fn primed(self) -> Self {
+        Self(self.0 | 1 << 31)
+    }
+
+    /// Its bit in a [signature](Form::signature).
+    pub(crate) fn bit(self) -> u64 {
+        1 << (self.0 % 64)
+    }
+}
 
 const CAPACITY: usize = 6;
 const MAX_COEFFICIENT: i64 = 1 << 30;
@@ -26,7 +51,7 @@ impl Form {
     pub(crate) const ZERO: Self = Self::constant(0);
 
     pub(crate) const fn constant(value: i128) -> Self {
-        Self { length: 0, terms: [(0, 0); CAPACITY], constant: value }
+        Self { length: 0, terms: [(Symbol::ORIGIN, 0); CAPACITY], constant: value }
     }
 
     pub(crate) fn symbol(symbol: Symbol) -> Self {
@@ -54,7 +79,7 @@ impl Form {
 
     /// A Bloom filter of the symbols.
     pub(crate) fn signature(&self) -> u64 {
-        self.terms().iter().fold(0, |bits, term| bits | 1 << (term.0 % 64))
+        self.terms().iter().fold(0, |bits, term| bits | term.0.bit())
     }
 
     /// Whether all symbols were created before `first`.
@@ -184,7 +209,7 @@ impl Form {
 impl fmt::Debug for Form {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         for &(symbol, coefficient) in self.terms() {
-            write!(f, "{coefficient:+}*s{symbol} ")?;
+            write!(f, "{coefficient:+}*s{} ", symbol.0)?;
         }
         write!(f, "{:+}", self.constant)
     }

@@ -5,6 +5,7 @@ use cfa::{BinOp, CmpOp, ExprId, Exprs, FuncId, IntTy, Scope};
 use itertools::Itertools;
 use numeric::Interval;
 
+use crate::context::Context;
 use crate::state::State;
 use crate::value::{Base, Value};
 
@@ -14,10 +15,10 @@ const MAX_RELATED: usize = 8;
 /// Holds a small combination of 32-bit variables exactly.
 const WIDE: IntTy = IntTy { bits: 64, signed: true };
 
-impl State<'_> {
+impl State {
     /// The bounds of the source variables of a function, and the relations between pairs of them.
-    pub(crate) fn facts(&self, func: FuncId, exprs: &mut Exprs) -> Vec<ExprId> {
-        let (module, mut facts, mut related) = (self.context.module, Vec::new(), Vec::new());
+    pub(crate) fn facts(&self, context: &Context, func: FuncId, exprs: &mut Exprs) -> Vec<ExprId> {
+        let (module, mut facts, mut related) = (context.module(), Vec::new(), Vec::new());
         for &(var, Value { base, form: ref value, .. }) in
             self.scopes[0].iter().chain(self.frame().iter())
         {

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Operations on whole objects: their lifetimes, copies and fills.
 
-use std::rc::Rc;
+use std::sync::Arc;
 
 use cfa::{IntTy, VarId};
 use numeric::Interval;
 
 use crate::contents::{Cell, Contents, END, Grid, Places, Segment, Zeros, clamped};
+use crate::context::Context;
 use crate::context::Kind;
 use crate::form::Form;
 use crate::memory::{Access, is_on_grid};
@@ -16,31 +17,36 @@ use crate::value::{Base, Flags, Hull, Object, Pointee, Targets, Value};
 /// Larger ranges at variable offsets are not written member by member.
 const MAX_PIECEWISE: i64 = 256;
 
-impl State<'_> {
+impl State {
     /// The contents of a new object, with empty segments for the grids that earlier passes have seen.
-    fn new_contents(&self, object: Object, referenced: Targets) -> Rc<Contents> {
-        self.context.note_use(object, 0..END, true);
-        let hints = self.context.hints.borrow();
+    fn new_contents(
+        &self,
+        context: &Context,
+        object: Object,
+        referenced: Targets,
+    ) -> Arc<Contents> {
+        context.note_use(object, 0..END, true);
+        let hints = context.hints.borrow();
         let empty =
             |&grid: &Grid| Segment { grid, end: Form::constant(grid.start.into()), values: None };
         let segments = hints
             .grids
             .get(&object)
-            .filter(|_| !self.context.is_coarse)
+            .filter(|_| !context.is_coarse())
             .into_iter()
             .flatten()
             .map(empty)
             .collect();
-        Rc::new(Contents { segments, ..Contents::arbitrary(referenced) })
+        Arc::new(Contents { segments, ..Contents::arbitrary(referenced) })
     }
 
     /// Starts a lifetime of a declared object.
-    pub(crate) fn declare(&mut self, object: Object) {
-        self.memory.insert(object, self.new_contents(object, Targets::default()));
-        self.forget_views_of(&Targets::from_iter([object]));
+    pub(crate) fn declare(&mut self, context: &Context, object: Object) {
+        self.memory.insert(object, self.new_contents(context, object, Targets::default()));
+        self.forget_views_of(context, &Targets::from_iter([object]));
     }
 
-    pub(crate) fn forget_views_of(&mut self, targets: &Targets) {
+    pub(crate) fn forget_views_of(&mut self, context: &Context, targets: &Targets) {
         if !self.views.is_empty() && !targets.is_empty() {
             let access = Access {
                 targets: targets.clone(),
@@ -48,46 +54,52 @@ impl State<'_> {
                 range: Interval::TOP,
                 only: None,
             };
-            self.forget_views(Base::None, &access, 0, None);
+            self.forget_views(context, Base::None, &access, 0, None);
         }
     }
 
     /// A pointer to a new object, which becomes the `recent` one of its site.
-    pub(crate) fn allocate(&mut self, recent: Object, size: Form, referenced: Targets) -> Value {
-        let older = recent + 1;
-        self.context.note_use(older, 0..END, true);
+    pub(crate) fn allocate(
+        &mut self,
+        context: &Context,
+        recent: Object,
+        size: Form,
+        referenced: Targets,
+    ) -> Value {
+        let older = recent.older();
+        context.note_use(older, 0..END, true);
         if self.is_open {
             self.memory.remove(older);
-        } else if self.context.is_coarse {
+        } else if context.is_coarse() {
             let both = [recent, older].into_iter().filter_map(|object| self.memory.get(object));
             let referenced =
                 both.fold(Targets::default(), |all, contents| all.union(&contents.referenced));
             self.memory.insert(
                 older,
-                Rc::new(Contents { is_many: true, ..Contents::arbitrary(referenced) }),
+                Arc::new(Contents { is_many: true, ..Contents::arbitrary(referenced) }),
             );
         } else if let Some(previous) = self.memory.get(recent).cloned() {
             let contents = match self.memory.get(older).cloned() {
-                Some(others) => Rc::new(self.folded(&previous, &others)),
+                Some(others) => Arc::new(self.folded(context, &previous, &others)),
                 None => previous,
             };
             self.memory.insert(older, contents);
         }
         let aged = Targets::from_iter([recent]);
-        self.update_pointees(&aged, |pointee| {
+        self.update_pointees(context, &aged, |pointee| {
             let rename = |&object: &Object| if object == recent { older } else { object };
             if !pointee.targets.is_all {
                 pointee.targets = pointee.targets.objects().iter().map(rename).collect();
             }
         });
         self.effects.aged = self.effects.aged.union(&aged);
-        self.memory.insert(recent, self.new_contents(recent, referenced));
-        let base = self.new_base(Pointee { targets: aged, flags: Flags::empty() }, size);
-        Value::pointer(base, Form::ZERO, self.context.word)
+        self.memory.insert(recent, self.new_contents(context, recent, referenced));
+        let base = self.new_base(context, Pointee { targets: aged, flags: Flags::empty() }, size);
+        Value::pointer(base, Form::ZERO, context.word)
     }
 
     /// The facts without symbols that hold for each of two objects.
-    pub(crate) fn folded(&self, a: &Contents, b: &Contents) -> Contents {
+    pub(crate) fn folded(&self, context: &Context, a: &Contents, b: &Contents) -> Contents {
         let referenced = a.referenced.union(&b.referenced);
         let mut result =
             Contents { zeros: a.common_zeros(b), is_many: true, ..Contents::arbitrary(referenced) };
@@ -95,9 +107,9 @@ impl State<'_> {
         for places in [a, b].into_iter().flat_map(|contents| self.described_places(contents)) {
             if !result.segments.iter().any(|segment| segment.grid == places.grid)
                 && let [Some(ours), Some(theirs)] =
-                    [a, b].map(|it| self.read_hull(it, places, None))
+                    [a, b].map(|it| self.read_hull(context, it, places, None))
             {
-                self.add_segment(&mut result, places, ours.join(&theirs));
+                self.add_segment(context, &mut result, places, ours.join(&theirs));
             }
         }
         result
@@ -114,7 +126,12 @@ impl State<'_> {
     }
 
     /// Changes the description of all pointers that may have one of some objects.
-    pub(crate) fn update_pointees(&mut self, targets: &Targets, update: impl Fn(&mut Pointee)) {
+    pub(crate) fn update_pointees(
+        &mut self,
+        context: &Context,
+        targets: &Targets,
+        update: impl Fn(&mut Pointee),
+    ) {
         let is_affected = |pointee: &Pointee| pointee.targets.intersects(targets);
         if self.referents.iter().any(|entry| is_affected(&entry.1.pointee)) {
             let pointees =
@@ -130,7 +147,7 @@ impl State<'_> {
         };
         for at in 0..self.memory.0.len() {
             if self.memory.0[at].1.segments.iter().any(holds) {
-                let segments = &mut Rc::make_mut(&mut self.memory.entries_mut()[at].1).segments;
+                let segments = &mut Arc::make_mut(&mut self.memory.entries_mut()[at].1).segments;
                 let pointers =
                     segments.iter_mut().filter_map(|it| it.values.as_mut()?.pointer.as_mut());
                 pointers
@@ -138,16 +155,15 @@ impl State<'_> {
                     .for_each(|it| update(&mut it.pointee));
             }
         }
-        self.context.charge(self.referents.0.len() / 8);
+        context.charge(self.referents.0.len() / 8);
     }
 
     /// Notes that any allocated object among `targets` may have been freed or left its scope.
-    pub(crate) fn end_lifetimes(&mut self, targets: &Targets, how: Flags) {
+    pub(crate) fn end_lifetimes(&mut self, context: &Context, targets: &Targets, how: Flags) {
         if targets.is_empty() {
             return;
         }
-        let context = self.context;
-        self.update_pointees(targets, |pointee| {
+        self.update_pointees(context, targets, |pointee| {
             let possible = |&object: &Object| match context.kind(object) {
                 Kind::Declared => Flags::empty(),
                 Kind::Stack => Flags::OUT_OF_SCOPE,
@@ -167,118 +183,131 @@ impl State<'_> {
     }
 
     /// Ends the lifetime of the allocated object of a pointer, if it has one.
-    pub(crate) fn release(&mut self, pointer: Value, how: Flags) {
-        let Access { targets, only, .. } = self.access(&pointer);
+    pub(crate) fn release(&mut self, context: &Context, pointer: Value, how: Flags) {
+        let Access { targets, only, .. } = self.access(context, &pointer);
         let is_on_stack = how == Flags::OUT_OF_SCOPE;
         let is_released = |object| {
-            self.context.declared(object).is_none()
-                && (self.context.kind(object) == Kind::Stack) == is_on_stack
+            context.declared(object).is_none()
+                && (context.kind(object) == Kind::Stack) == is_on_stack
         };
         let targets = targets.filter(is_released);
-        self.end_lifetimes(&targets, how);
+        self.end_lifetimes(context, &targets, how);
         if let Some(object) =
-            only.filter(|&object| targets.contains(object) && self.context.checks_accesses)
+            only.filter(|&object| targets.contains(object) && context.checks_accesses)
         {
-            self.context.note_use(object, 0..END, true);
-            self.forget_views_of(&targets);
+            context.note_use(object, 0..END, true);
+            self.forget_views_of(context, &targets);
             self.memory.remove(object);
-            self.update_pointees(&targets, |pointee| {
+            self.update_pointees(context, &targets, |pointee| {
                 pointee.targets = pointee.targets.filter(|it| it != object)
             });
         } else if let Base::Symbol(base) = pointer.base
-            && self.context.checks_accesses
+            && context.checks_accesses
             && !targets.is_empty()
         {
             let pointee = &mut self.referents.get_mut(base).expect("a base is live").pointee;
             pointee.targets = pointee.targets.filter(|object| !targets.contains(object));
-            self.forget_views_of(&targets);
+            self.forget_views_of(context, &targets);
         }
     }
 
     /// Ends the lifetimes of the objects on the stack whose addresses a variable has held.
-    pub(crate) fn leave_scope(&mut self, var: VarId, is_recursive: bool) {
+    pub(crate) fn leave_scope(&mut self, context: &Context, var: VarId, is_recursive: bool) {
         let Some(&pointer) = self.frame().get(var) else { return };
-        let targets = self.referent(&pointer).pointee.targets;
+        let targets = self.referent(context, &pointer).pointee.targets;
         if !targets.is_empty() {
-            self.release(pointer, Flags::OUT_OF_SCOPE);
+            self.release(context, pointer, Flags::OUT_OF_SCOPE);
             // In a recursion the older ones may belong to other calls, and `alloca` is not repeated
             // where its address escapes.
             if !is_recursive {
-                self.end_lifetimes(&self.context.whole_sites(&targets), Flags::OUT_OF_SCOPE);
+                self.end_lifetimes(context, &context.whole_sites(&targets), Flags::OUT_OF_SCOPE);
             }
         }
     }
 
     /// Forgets `bytes` bytes at a valid pointer, which may now hold the addresses of some objects.
-    fn forget(&mut self, pointer: &Value, bytes: &Form, referenced: &Targets, keeps_zeros: bool) {
-        let (access, most) = (self.access(pointer), clamped(self.constraints.bounds(bytes).high));
+    fn forget(
+        &mut self,
+        context: &Context,
+        pointer: &Value,
+        bytes: &Form,
+        referenced: &Targets,
+        keeps_zeros: bool,
+    ) {
+        let (access, most) =
+            (self.access(context, pointer), clamped(self.constraints.bounds(bytes).high));
         let Some(mut places) = access.places(most).filter(|_| most > 0) else { return };
         if let Some(end) = access.offset.plus(1, bytes).filter(|_| bytes.as_constant().is_none()) {
             let length = clamped(self.constraints.bounds(&end).high) - places.grid.start;
             places = Places::one(places.grid.start, length.max(1));
         }
-        self.forget_views(pointer.base, &access, most, None);
+        self.forget_views(context, pointer.base, &access, most, None);
         if access.targets.is_all {
             self.forget_objects();
         }
         for &object in access.targets.objects() {
-            let Some(mut shared) = self.take_contents(object) else {
-                self.context.note_use(object, 0..0, false);
+            let Some(mut shared) = self.take_contents(context, object) else {
+                context.note_use(object, 0..0, false);
                 continue;
             };
-            self.note_use(object, &shared, places, true);
-            let contents = Rc::make_mut(&mut shared);
+            self.note_use(context, object, &shared, places, true);
+            let contents = Arc::make_mut(&mut shared);
             contents.referenced = contents.referenced.union(referenced);
             contents.forget_cells(places);
-            self.update_segments(contents, &access, places, None);
+            self.update_segments(context, contents, &access, places, None);
             if !keeps_zeros {
                 contents.forget_zeros(places);
-                self.forget_terminator(contents, &access.offset, bytes);
+                self.forget_terminator(context, contents, &access.offset, bytes);
             }
             self.memory.insert(object, shared);
         }
     }
 
     /// Changes the contents of an object after [`State::forget`] has recorded the use.
-    fn edit(&mut self, object: Object, edit: impl FnOnce(&Self, &mut Contents)) {
-        if let Some(mut contents) = self.take_contents(object) {
-            edit(self, Rc::make_mut(&mut contents));
+    fn edit(&mut self, context: &Context, object: Object, edit: impl FnOnce(&Self, &mut Contents)) {
+        if let Some(mut contents) = self.take_contents(context, object) {
+            edit(self, Arc::make_mut(&mut contents));
             if !contents.segments.is_empty() || contents.terminator.is_some() {
-                self.context.note_use(object, 0..END, true);
+                context.note_use(object, 0..END, true);
             }
             self.memory.insert(object, contents);
         }
     }
 
     /// Sets `bytes` bytes at a valid pointer to one value.
-    pub(crate) fn fill(&mut self, pointer: Value, byte: Value, bytes: Form) {
-        let (access, is_zero) = (self.access(&pointer), byte.as_constant() == Some(0));
+    pub(crate) fn fill(&mut self, context: &Context, pointer: Value, byte: Value, bytes: Form) {
+        let (access, is_zero) = (self.access(context, &pointer), byte.as_constant() == Some(0));
         if is_zero
-            && self.store_piecewise(pointer, &access, &bytes, |_, grid| {
+            && self.store_piecewise(context, pointer, &access, &bytes, |_, grid| {
                 Some(Value::constant(0, IntTy { bits: 8 * grid.bytes as u32, signed: false }))
             })
         {
             return;
         }
-        self.as_number(byte);
-        self.forget(&pointer, &bytes, &Targets::default(), is_zero);
+        self.as_number(context, byte);
+        self.forget(context, &pointer, &bytes, &Targets::default(), is_zero);
         let (Some(object), Some(end)) = (access.only, access.offset.plus(1, &bytes)) else {
             return;
         };
-        let reaches_end = self.constraints.is_at_most(&self.referent(&pointer).size, &end);
+        let reaches_end = self.constraints.is_at_most(&self.referent(context, &pointer).size, &end);
         let (start, least_end) =
             (clamped(access.range.high), clamped(self.constraints.bounds(&end).low));
-        let values = self.hull(&byte);
-        self.edit(object, |state, contents| {
+        let values = self.hull(context, &byte);
+        self.edit(context, object, |state, contents| {
             if !is_zero {
                 if start < least_end {
                     let grid = Grid { start, stride: 1, bytes: 1 };
-                    state.add_segment(contents, Places { grid, last: least_end - 1 }, values);
+                    state.add_segment(
+                        context,
+                        contents,
+                        Places { grid, last: least_end - 1 },
+                        values,
+                    );
                 }
                 return;
             }
-            if reaches_end && state.context.checks_accesses {
-                state.context.note_use(object, start..END, true);
+            if reaches_end && context.checks_accesses {
+                context.note_use(object, start..END, true);
                 contents.add_zeros(Zeros::new(start..END));
             } else if start < least_end {
                 contents.add_zeros(Zeros::new(start..least_end));
@@ -297,6 +326,7 @@ impl State<'_> {
     /// describe there, which then survive. Returns whether it has.
     fn store_piecewise(
         &mut self,
+        context: &Context,
         pointer: Value,
         access: &Access,
         bytes: &Form,
@@ -312,7 +342,8 @@ impl State<'_> {
             return false;
         };
         let mut grids = Vec::new();
-        for contents in access.targets.objects().iter().filter_map(|&object| self.contents(object))
+        for contents in
+            access.targets.objects().iter().filter_map(|&object| self.contents(context, object))
         {
             for described in self
                 .described_places(&contents)
@@ -331,61 +362,68 @@ impl State<'_> {
             if grid.start >= done
                 && let Some(value) = piece(self, grid)
             {
-                self.forget_between(pointer, done, grid.start, &Targets::default());
-                let at = self.displaced(pointer, Some(Form::constant(grid.start.into())));
-                self.store(at, value, None);
+                self.forget_between(context, pointer, done, grid.start, &Targets::default());
+                let at = self.displaced(context, pointer, Some(Form::constant(grid.start.into())));
+                self.store(context, at, value, None);
                 done = grid.start + grid.bytes;
             }
         }
-        self.forget_between(pointer, done, size, &Targets::default());
+        self.forget_between(context, pointer, done, size, &Targets::default());
         true
     }
 
-    fn forget_between(&mut self, pointer: Value, from: i64, to: i64, referenced: &Targets) {
+    fn forget_between(
+        &mut self,
+        context: &Context,
+        pointer: Value,
+        from: i64,
+        to: i64,
+        referenced: &Targets,
+    ) {
         if from < to {
-            let start = self.displaced(pointer, Some(Form::constant(from.into())));
-            self.forget(&start, &Form::constant((to - from).into()), referenced, false);
+            let start = self.displaced(context, pointer, Some(Form::constant(from.into())));
+            self.forget(context, &start, &Form::constant((to - from).into()), referenced, false);
         }
     }
 
     /// Copies `bytes` bytes between valid pointers. The ranges may overlap.
-    pub(crate) fn copy(&mut self, to: Value, from: Value, bytes: Form) {
-        let (source, length) = (self.access(&from), self.constraints.bounds(&bytes));
+    pub(crate) fn copy(&mut self, context: &Context, to: Value, from: Value, bytes: Form) {
+        let (source, length) = (self.access(context, &from), self.constraints.bounds(&bytes));
         if length.high <= 0 {
             return;
         }
         let mut referenced = if source.targets.is_all { Targets::ALL } else { Targets::default() };
         let mut sources = Vec::new();
         for &object in source.targets.objects() {
-            self.context.note_use(object, 0..0, false);
+            context.note_use(object, 0..0, false);
             if let (Some(contents), Some(places)) =
-                (self.contents(object), source.places(clamped(length.high)))
+                (self.contents(context, object), source.places(clamped(length.high)))
             {
-                self.note_use(object, &contents, places, false);
+                self.note_use(context, object, &contents, places, false);
                 referenced = referenced.union(&contents.referenced);
                 sources.push(contents);
             }
         }
         let size = clamped(length.low);
-        let facts = self.facts_at(from.base, &source, &sources, size, &bytes);
-        let target = self.access(&to);
+        let facts = self.facts_at(context, from.base, &source, &sources, size, &bytes);
+        let target = self.access(context, &to);
         let (Some(object), Some(offset)) = (target.only, target.range.as_constant().map(clamped))
         else {
             let mut done = 0;
             if length.as_constant().is_some() && size <= MAX_PIECEWISE {
                 for Cell { offset, value } in facts.cells {
-                    self.forget_between(to, done, offset, &referenced);
-                    let at = self.displaced(to, Some(Form::constant(offset.into())));
-                    self.store(at, value, None);
+                    self.forget_between(context, to, done, offset, &referenced);
+                    let at = self.displaced(context, to, Some(Form::constant(offset.into())));
+                    self.store(context, at, value, None);
                     done = offset + value.bytes();
                 }
-                return self.forget_between(to, done, size, &referenced);
+                return self.forget_between(context, to, done, size, &referenced);
             }
-            self.forget(&to, &bytes, &referenced, false);
-            return self.copy_terminator(&target, facts.terminator);
+            self.forget(context, &to, &bytes, &referenced, false);
+            return self.copy_terminator(context, &target, facts.terminator);
         };
-        self.forget(&to, &bytes, &referenced, false);
-        self.edit(object, |state, contents| {
+        self.forget(context, &to, &bytes, &referenced, false);
+        self.edit(context, object, |state, contents| {
             for cell in facts.cells {
                 contents.set(cell.offset + offset, cell.value);
                 let places = Places::one(cell.offset + offset, cell.value.bytes());
@@ -397,10 +435,11 @@ impl State<'_> {
                 };
                 if !contents.segments.is_empty() {
                     state.update_segments(
+                        context,
                         contents,
                         &access,
                         places,
-                        Some(&state.hull(&cell.value)),
+                        Some(&state.hull(context, &cell.value)),
                     );
                 }
             }
@@ -413,24 +452,25 @@ impl State<'_> {
                 contents.segments.push(Segment { grid, end: end.shifted(offset.into()), values });
             }
         });
-        self.copy_terminator(&target, facts.terminator);
+        self.copy_terminator(context, &target, facts.terminator);
     }
 
-    fn copy_terminator(&mut self, target: &Access, terminator: Option<Form>) {
+    fn copy_terminator(&mut self, context: &Context, target: &Access, terminator: Option<Form>) {
         if let (Some(object), Some(offset)) =
             (target.only, terminator.and_then(|it| it.plus(1, &target.offset)))
         {
-            let offset = self.exact(offset, self.context.signed_word());
-            self.edit(object, |_, contents| contents.terminator = Some(offset));
+            let offset = self.exact(context, offset, context.signed_word());
+            self.edit(context, object, |_, contents| contents.terminator = Some(offset));
         }
     }
 
     /// The facts about `bytes` bytes of a source, at least `size`, with offsets from their start.
     fn facts_at(
         &mut self,
+        context: &Context,
         base: Base,
         source: &Access,
-        sources: &[Rc<Contents>],
+        sources: &[Arc<Contents>],
         size: i64,
         bytes: &Form,
     ) -> Contents {
@@ -503,12 +543,13 @@ impl State<'_> {
                 Grid { start: places.grid.start + at, bytes: described.bytes, ..places.grid };
             let (member, offset) =
                 (Places { grid, last: places.last + at }, source.offset.shifted(at.into()));
-            let hulls =
-                sources.iter().map(|contents| self.read_hull(contents, member, Some(&offset)));
+            let hulls = sources
+                .iter()
+                .map(|contents| self.read_hull(context, contents, member, Some(&offset)));
             let hulls: Option<Vec<Hull>> = hulls.collect();
             if let Some(hull) = hulls.and_then(|all| all.into_iter().reduce(|a, b| a.join(&b))) {
                 let ty = IntTy { bits: 8 * described.bytes as u32, signed: hull.range.low < 0 };
-                facts.set(at, self.instance(&hull, ty));
+                facts.set(at, self.instance(context, &hull, ty));
             }
         }
         facts

@@ -4,7 +4,7 @@
 //! The two states are walked in parallel. Values that differ get new symbols (`generalisation`), so
 //! that each side is an instance of the result; `templates` then bounds those symbols.
 
-use std::rc::Rc;
+use std::sync::Arc;
 
 use cfa::{IntTy, VarId};
 use itertools::Itertools;
@@ -13,6 +13,7 @@ use rustc_hash::FxHashMap;
 
 use crate::bits::Bits;
 use crate::contents::{Cell, Contents, Places, Segment, clamped};
+use crate::context::Context;
 use crate::form::{Form, Symbol};
 use crate::generalisation::Row;
 use crate::memory::is_trivial;
@@ -32,7 +33,7 @@ pub(crate) enum BaseInstance {
 
 /// The values that make a general state an instance. Symbols that are not listed stand for themselves.
 #[derive(Clone, Default, Debug)]
-pub(crate) struct Substitution {
+pub struct Substitution {
     pub(crate) forms: FxHashMap<Symbol, Form>,
     pub(crate) bases: FxHashMap<Symbol, BaseInstance>,
 }
@@ -54,8 +55,9 @@ pub(crate) struct Generalised {
     pub(crate) base: Base,
 }
 
-pub(crate) struct Join<'s, 'c> {
-    pub(crate) sides: [&'s mut State<'c>; 2],
+pub(crate) struct Join<'s> {
+    pub(crate) context: &'s Context,
+    pub(crate) sides: [&'s mut State; 2],
     /// The symbols from this one on may have different values on the two sides.
     pub(crate) first_own: Symbol,
     pub(crate) widening: Option<&'s Widening<'s>>,
@@ -78,26 +80,26 @@ pub(crate) struct Join<'s, 'c> {
 }
 
 /// The result of [`State::generalise`].
-pub(crate) struct Joined<'c> {
-    pub(crate) state: State<'c>,
+pub(crate) struct Joined {
+    pub(crate) state: State,
     /// Makes it the second side.
     pub(crate) instance: Substitution,
     /// The comparisons of the widening over its symbols.
     pub(crate) comparisons: Vec<Form>,
 }
 
-impl<'c> State<'c> {
+impl State {
     /// An upper bound of two states.
-    pub(crate) fn join(mut self, mut other: Self) -> Self {
-        self.generalise(&mut other, Symbol::MAX, None).state
+    pub(crate) fn join(mut self, context: &Context, mut other: Self) -> Self {
+        self.generalise(context, &mut other, Symbol::MAX, None).state
     }
 
     /// The states, or else their join if there are more than `most`.
-    pub(crate) fn at_most(states: Vec<Self>, most: usize) -> Vec<Self> {
+    pub(crate) fn at_most(context: &Context, states: Vec<Self>, most: usize) -> Vec<Self> {
         if states.len() <= most {
             states
         } else {
-            Vec::from_iter(states.into_iter().reduce(Self::join))
+            Vec::from_iter(states.into_iter().reduce(|one, other| one.join(context, other)))
         }
     }
 
@@ -105,14 +107,15 @@ impl<'c> State<'c> {
     /// get names for some of their values.
     pub(crate) fn generalise(
         &mut self,
+        context: &Context,
         other: &mut Self,
         first_own: Symbol,
         widening: Option<&Widening<'_>>,
-    ) -> Joined<'c> {
-        let context = self.context;
+    ) -> Joined {
         // What is read here is of no use to the program.
         let footprint = context.footprint.take();
         let mut join = Join {
+            context,
             sides: [self, other],
             first_own,
             widening,
@@ -142,26 +145,39 @@ impl<'c> State<'c> {
     }
 
     /// What a resolved value makes of a general base.
-    pub(crate) fn base_instance(&self, value: &Value) -> BaseInstance {
+    pub(crate) fn base_instance(&self, context: &Context, value: &Value) -> BaseInstance {
         match value.base {
-            Base::None if self.referent(value).pointee.flags == Flags::NULL => BaseInstance::Null,
+            Base::None if self.referent(context, value).pointee.flags == Flags::NULL => {
+                BaseInstance::Null
+            }
             Base::None => BaseInstance::Number,
             base => BaseInstance::Base(base),
         }
     }
 
     /// The value of a cell, from whichever facts give one.
-    pub(crate) fn peek(&mut self, contents: &Contents, offset: i64, ty: IntTy) -> Option<Value> {
+    pub(crate) fn peek(
+        &mut self,
+        context: &Context,
+        contents: &Contents,
+        offset: i64,
+        ty: IntTy,
+    ) -> Option<Value> {
         let bytes = (ty.bits / 8).into();
         if let Some(&value) = contents.cell(offset, bytes) {
             return Some(value);
         }
-        let hull = self.read_hull(contents, Places::one(offset, bytes), None)?;
-        Some(self.instance(&hull, ty))
+        let hull = self.read_hull(context, contents, Places::one(offset, bytes), None)?;
+        Some(self.instance(context, &hull, ty))
     }
 
     /// A segment with the grid of `wanted`, and with its constant end if the facts reach that far.
-    pub(crate) fn peek_segment(&self, contents: &Contents, wanted: &Segment) -> Option<Segment> {
+    pub(crate) fn peek_segment(
+        &self,
+        context: &Context,
+        contents: &Contents,
+        wanted: &Segment,
+    ) -> Option<Segment> {
         let (grid, own) = (wanted.grid, contents.segments.iter().find(|it| it.grid == wanted.grid));
         let is_shorter =
             |end: i128| own.is_none_or(|own| own.end.as_constant().is_some_and(|it| it < end));
@@ -169,7 +185,7 @@ impl<'c> State<'c> {
             wanted.end.as_constant().filter(|&end| is_shorter(end) && end > grid.start.into())
         {
             let last = grid.next(clamped(end)) - grid.stride;
-            if let Some(values) = self.read_hull(contents, Places { grid, last }, None) {
+            if let Some(values) = self.read_hull(context, contents, Places { grid, last }, None) {
                 return Some(Segment { values: Some(values), ..*wanted });
             }
         }
@@ -192,7 +208,7 @@ impl Effects {
     }
 }
 
-impl<'c> Join<'_, 'c> {
+impl Join<'_> {
     /// Whether a symbol has the same meaning on both sides.
     pub(crate) fn is_shared(&self, symbol: Symbol) -> bool {
         symbol < self.first_own && self.sides.iter().all(|side| side.constraints.has(symbol))
@@ -203,7 +219,7 @@ impl<'c> Join<'_, 'c> {
     }
 
     /// The result without its referents and constraints.
-    fn locations(&mut self) -> State<'c> {
+    fn locations(&mut self) -> State {
         let scopes = (0..self.sides[0].scopes.len()).map(|depth| self.scope(depth)).collect();
         let (memory, views) = (self.memory(), self.views());
         let [a, b] = &self.sides;
@@ -216,11 +232,11 @@ impl<'c> Join<'_, 'c> {
             scopes,
             memory,
             views: views.into(),
-            operations: Rc::new(operations.copied().collect()),
+            operations: Arc::new(operations.copied().collect()),
             exposed: a.exposed.union(&b.exposed),
             is_open: a.is_open || b.is_open,
             effects: a.effects.join(&b.effects),
-            ..State::initial(a.context)
+            ..State::initial()
         }
     }
 
@@ -231,7 +247,7 @@ impl<'c> Join<'_, 'c> {
         }
         let mut entries = Vec::with_capacity(a.0.len());
         for (var, values) in a.zip(&b) {
-            let is_pointer = self.sides[0].context.is_pointer(var)
+            let is_pointer = self.context.is_pointer(var)
                 || values.iter().flatten().any(|it| it.base != Base::None);
             if values.contains(&None)
                 && (!is_pointer
@@ -244,14 +260,18 @@ impl<'c> Join<'_, 'c> {
                 continue;
             }
             let values = [0, 1].map(|side| {
-                Some(values[side].copied().unwrap_or_else(|| self.sides[side].absent_value(var)))
+                Some(
+                    values[side]
+                        .copied()
+                        .unwrap_or_else(|| self.sides[side].absent_value(self.context, var)),
+                )
             });
             entries.push((var, self.value(values)));
         }
         Map(entries.into())
     }
 
-    fn memory(&mut self) -> Map<Object, Rc<Contents>> {
+    fn memory(&mut self) -> Map<Object, Arc<Contents>> {
         let [a, b] = [0, 1].map(|side| self.sides[side].memory.clone());
         if a.is_same(&b) && self.first_own == Symbol::MAX {
             return a;
@@ -259,11 +279,11 @@ impl<'c> Join<'_, 'c> {
         let mut entries = Vec::with_capacity(a.0.len());
         for (object, both) in a.zip(&b) {
             match both {
-                [Some(a), Some(b)] if Rc::ptr_eq(a, b) && a.is_older(self.first_own) => {
-                    entries.push((object, Rc::clone(a)))
+                [Some(a), Some(b)] if Arc::ptr_eq(a, b) && a.is_older(self.first_own) => {
+                    entries.push((object, Arc::clone(a)))
                 }
                 _ => {
-                    let both = [0, 1].map(|side| self.sides[side].contents(object));
+                    let both = [0, 1].map(|side| self.sides[side].contents(self.context, object));
                     let contents = self.contents(both.each_ref().map(Option::as_deref));
                     let is_default = |side: usize| {
                         [&a, &b][side].get(object).is_none()
@@ -281,12 +301,12 @@ impl<'c> Join<'_, 'c> {
     }
 
     fn views(&mut self) -> Vec<View> {
-        let [a, b] = [0, 1].map(|side| Rc::clone(&self.sides[side].views));
+        let [a, b] = [0, 1].map(|side| Arc::clone(&self.sides[side].views));
         let mut views = Vec::new();
         let is_plain = self.first_own == Symbol::MAX;
         if !is_plain {
             let is_invariant = |view: &&View| {
-                self.first_own > 0
+                self.first_own > Symbol::ORIGIN
                     && view.is_older(self.first_own)
                     && b.iter().any(|it| it.is_same(view))
             };
@@ -309,7 +329,7 @@ impl<'c> Join<'_, 'c> {
     }
 
     fn contents(&mut self, both: [Option<&Contents>; 2]) -> Contents {
-        let word = self.sides[0].context.signed_word();
+        let word = self.context.signed_word();
         let [Some(a), Some(b)] = both else {
             let side = usize::from(both[0].is_none());
             let mut contents = both[side].expect("the object exists on one side").clone();
@@ -322,9 +342,14 @@ impl<'c> Join<'_, 'c> {
             return contents;
         };
         let is_many = a.is_many || b.is_many;
-        if is_many && !(a.cells.is_empty() && b.cells.is_empty() && a.is_older(0) && b.is_older(0))
+        if is_many
+            && !(a.cells.is_empty()
+                && b.cells.is_empty()
+                && a.is_older(Symbol::ORIGIN)
+                && b.is_older(Symbol::ORIGIN))
         {
-            let [a, b] = [0, 1].map(|side| self.sides[side].folded([a, b][side], [a, b][side]));
+            let [a, b] = [0, 1]
+                .map(|side| self.sides[side].folded(self.context, [a, b][side], [a, b][side]));
             return self.contents([Some(&a), Some(&b)]);
         }
         let mut result = Contents {
@@ -345,8 +370,8 @@ impl<'c> Join<'_, 'c> {
                 continue;
             } else if ours == theirs && value.is_older(self.first_own) {
                 value
-            } else if let Some(ours) = self.sides[0].peek(a, offset, value.ty)
-                && let Some(theirs) = self.sides[1].peek(b, offset, value.ty)
+            } else if let Some(ours) = self.sides[0].peek(self.context, a, offset, value.ty)
+                && let Some(theirs) = self.sides[1].peek(self.context, b, offset, value.ty)
             {
                 let is_arbitrary = |side: usize, value: &Value| {
                     value.bytes() == 1
@@ -367,10 +392,11 @@ impl<'c> Join<'_, 'c> {
         for wanted in a.segments.iter().chain(&b.segments) {
             if result.segments.iter().all(|segment| segment.grid != wanted.grid)
                 && let Some(ours) = self.sides[0].peek_segment(
+                    self.context,
                     a,
                     b.segments.iter().find(|it| it.grid == wanted.grid).unwrap_or(wanted),
                 )
-                && let Some(theirs) = self.sides[1].peek_segment(b, wanted)
+                && let Some(theirs) = self.sides[1].peek_segment(self.context, b, wanted)
             {
                 let values = self.hull(ours.values, theirs.values);
                 if !values.as_ref().is_some_and(|values| is_trivial(values, wanted.grid)) {
@@ -410,7 +436,8 @@ impl<'c> Join<'_, 'c> {
         // A base that both sides have stays, although one side may know it better.
         let is_shared = matches!(values, [Some(a), Some(b)] if a.base == b.base && matches!(a.base, Base::Symbol(base) if self.is_shared_base(base)));
         let given = values[0].or(values[1]).expect("one side has the value");
-        let values = [0, 1].map(|side| values[side].map(|value| self.sides[side].resolved(value)));
+        let values = [0, 1]
+            .map(|side| values[side].map(|value| self.sides[side].resolved(self.context, value)));
         if !is_shared && values.iter().flatten().all(|value| value.base == Base::None) {
             let is_packed = values.iter().flatten().any(|value| value.is_packed);
             let form = match values.map(|value| value.map(|it| it.form)) {
@@ -420,8 +447,8 @@ impl<'c> Join<'_, 'c> {
             };
             return Value { is_packed, ..Value::number(form, given.ty) };
         }
-        let referents =
-            [0, 1].map(|side| values[side].map(|value| self.sides[side].referent(&value)));
+        let referents = [0, 1]
+            .map(|side| values[side].map(|value| self.sides[side].referent(self.context, &value)));
         let base = if is_shared { given.base } else { self.base(&values, &referents) };
         let offsets = [0, 1].map(|side| {
             let referent = referents[side].as_ref().filter(|it| it.pointee.has_objects())?;
@@ -460,7 +487,9 @@ impl<'c> Join<'_, 'c> {
 
     fn base(&mut self, values: &[Option<Value>; 2], referents: &[Option<Referent>; 2]) -> Base {
         let instances = [0, 1].map(|side| {
-            values[side].map_or(BaseInstance::Absent, |it| self.sides[side].base_instance(&it))
+            values[side].map_or(BaseInstance::Absent, |it| {
+                self.sides[side].base_instance(self.context, &it)
+            })
         });
         let is_one_sided = instances.contains(&BaseInstance::Absent);
         let given = instances[usize::from(instances[0] == BaseInstance::Absent)];
@@ -504,7 +533,7 @@ impl<'c> Join<'_, 'c> {
             _ => {}
         }
         let size = match sizes {
-            [Some(a), Some(b)] => self.form([a, b], self.sides[0].context.word, Base::None),
+            [Some(a), Some(b)] => self.form([a, b], self.context.word, Base::None),
             [None, None] => Form::ZERO,
             [a, b] => self.capacity(
                 usize::from(a.is_none()),
@@ -521,7 +550,7 @@ impl<'c> Join<'_, 'c> {
         }
         let pointee =
             referents.iter().flatten().map(|it| it.pointee.clone()).reduce(|a, b| a.join(&b));
-        let symbol = self.sides[0].context.fresh();
+        let symbol = self.context.fresh();
         self.referents.push((
             symbol,
             Referent { pointee: pointee.expect("one side has the value"), size, least_size },
@@ -586,7 +615,7 @@ impl<'c> Join<'_, 'c> {
         Some(least)
     }
 
-    fn add_referents(&mut self, state: &mut State<'c>) {
+    fn add_referents(&mut self, state: &mut State) {
         let [a, b] = [0, 1].map(|side| &self.sides[side].referents);
         if a.is_same(b) && self.first_own == Symbol::MAX && self.referents.is_empty() {
             state.referents = a.clone();
@@ -601,6 +630,6 @@ impl<'c> Join<'_, 'c> {
                     Referent { pointee: a.pointee.join(&b.pointee), size: a.size, least_size },
                 ))
             });
-        state.referents = Map(Rc::new(shared.chain(self.referents.iter().cloned()).collect()));
+        state.referents = Map(Arc::new(shared.chain(self.referents.iter().cloned()).collect()));
     }
 }

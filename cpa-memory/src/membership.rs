@@ -5,16 +5,18 @@
 //! an abstract object stands for. A symbol that the equations leave open may take any value, so a
 //! mismatch is certain, and a match is not.
 
-use std::rc::Rc;
+use std::sync::Arc;
 
 use cfa::eval::binary_value;
-use cfa::{IntTy, ObjectId};
-use cfa_interp::{Concrete, Creator, Execution, Instance, Pointing};
+use cfa::{EdgeId, IntTy, ObjectId};
+use cfa_interp::{Concrete, Concretisation, Creator, Execution, Instance, Mismatch, Pointing};
 use numeric::Interval;
 use rustc_hash::{FxHashMap, FxHashSet};
 
+use crate::MemoryDomain;
 use crate::constraints::Constraints;
 use crate::contents::{Contents, Places};
+use crate::context::Context;
 use crate::eval::{preserved_stride, quadrants};
 use crate::form::{Form, Symbol};
 use crate::state::{Operation, State};
@@ -22,9 +24,6 @@ use crate::value::{Base, Flags, Hull, Object, Pointee, Value};
 
 /// The most cells that are compared for one object, and the most bytes or elements for one fact.
 const MAX_ELEMENTS: usize = 64;
-
-/// The fact of an abstract state that an execution contradicts.
-pub(super) type Mismatch = String;
 
 fn require(holds: bool, otherwise: impl FnOnce() -> Mismatch) -> Result<(), Mismatch> {
     if holds { Ok(()) } else { Err(otherwise()) }
@@ -38,8 +37,9 @@ struct Equation {
     bits: u32,
 }
 
-struct Membership<'s, 'c> {
-    state: &'s State<'c>,
+struct Membership<'s> {
+    context: &'s Context,
+    state: &'s State,
     execution: &'s Execution<'s>,
     /// Those of the state, with the equations that have one solution.
     constraints: Constraints,
@@ -52,13 +52,14 @@ struct Membership<'s, 'c> {
     seen: FxHashSet<(Object, Instance)>,
 }
 
-impl<'c> State<'c> {
-    /// Tests that the current state of an execution is one of those that this state stands for.
-    pub(super) fn admits(&self, execution: &Execution<'_>) -> Result<(), Mismatch> {
+impl Concretisation for MemoryDomain {
+    fn admits(&self, state: &State, execution: &Execution<'_>) -> Result<(), Mismatch> {
+        let context = &self.context;
         let mut membership = Membership {
-            state: self,
+            context,
+            state,
             execution,
-            constraints: self.constraints.clone(),
+            constraints: state.constraints.clone(),
             open: Vec::new(),
             bases: FxHashMap::default(),
             described: Vec::new(),
@@ -74,11 +75,15 @@ impl<'c> State<'c> {
             .iter()
             .try_for_each(|&(object, instance)| membership.arrays(object, instance))
     }
+
+    fn size(&self, state: &State) -> usize {
+        state.size() + state.memory.0.len() + state.frame().0.len()
+    }
 }
 
 impl Operation {
     /// What the result must be, if the constraints leave each operand one value.
-    pub(super) fn value(&self, constraints: &Constraints) -> Option<i128> {
+    pub(crate) fn value(&self, constraints: &Constraints) -> Option<i128> {
         let [left, right] = self.operands.map(|form| constraints.interval(&form).as_constant());
         let (left, right) = (self.ty.wrap(left?), self.ty.wrap(right?));
         match self.op {
@@ -88,9 +93,9 @@ impl Operation {
     }
 }
 
-impl Membership<'_, '_> {
+impl Membership<'_> {
     fn variables(&mut self) -> Result<(), Mismatch> {
-        let (state, module) = (self.state, self.state.context.module);
+        let (state, module) = (self.state, self.context.module());
         for &(var, ref value) in state.scopes.iter().rev().flat_map(|scope| scope.iter()) {
             let concrete = self.execution.variable(var);
             let name = &module.vars[var.index()].name;
@@ -103,8 +108,8 @@ impl Membership<'_, '_> {
     fn cells(&mut self) -> Result<(), Mismatch> {
         let state = self.state;
         for &(object, _) in state.memory.iter() {
-            if state.context.declared(object).is_some() {
-                self.describe(object, self.execution.declared(ObjectId::new(object as usize)));
+            if self.context.declared(object).is_some() {
+                self.describe(object, self.execution.declared(ObjectId::new(object.index())));
             }
         }
         let mut done = 0;
@@ -130,13 +135,12 @@ impl Membership<'_, '_> {
     }
 
     /// The facts about an object. A read-only one is in the state until it is initialised.
-    fn contents(&self, object: Object) -> Option<Rc<Contents>> {
-        self.state.memory.get(object).cloned().or_else(|| self.state.contents(object))
+    fn contents(&self, object: Object) -> Option<Arc<Contents>> {
+        self.state.memory.get(object).cloned().or_else(|| self.state.contents(self.context, object))
     }
 
     fn name(&self, object: Object) -> String {
-        self.state
-            .context
+        self.context
             .declared(object)
             .map_or("an allocated object".into(), |declared| format!("`{}`", declared.name))
     }
@@ -148,13 +152,13 @@ impl Membership<'_, '_> {
     }
 
     fn value(&mut self, value: &Value, concrete: Concrete) -> Result<(), Mismatch> {
-        let (Concrete { number, pointing }, word) = (concrete, self.state.context.word);
+        let (Concrete { number, pointing }, word) = (concrete, self.context.word);
         if value.base == Base::None {
             return require(self.equate(value.form, number, value.ty.bits), || {
                 format!("is {number}")
             });
         }
-        let referent = self.state.referent(value);
+        let referent = self.state.referent(self.context, value);
         self.pointee(&referent.pointee, concrete, value.is_displaced)?;
         let object = match pointing {
             Pointing::Into(instance, offset) => {
@@ -170,7 +174,7 @@ impl Membership<'_, '_> {
                 let targets = referent.pointee.targets.objects().iter().copied();
                 if let [object] =
                     Vec::from_iter(targets.filter(|&object| self.may_be(object, instance)))[..]
-                    && self.state.context.declared(object).is_none()
+                    && self.context.declared(object).is_none()
                 {
                     self.describe(object, instance);
                 }
@@ -194,8 +198,10 @@ impl Membership<'_, '_> {
     /// Whether an abstract object has the declaration or the allocation edge of an instance.
     fn may_be(&self, object: Object, instance: Instance) -> bool {
         match self.execution.creator(instance) {
-            Creator::Declaration(id) => id.index() == object as usize,
-            Creator::Allocation(edge) => self.state.context.allocation_edge(object) == Some(edge),
+            Creator::Declaration(id) => id.index() == object.index(),
+            Creator::Allocation(edge) => {
+                self.context.allocation_edge(object) == Some(EdgeId::new(edge))
+            }
         }
     }
 
@@ -283,7 +289,7 @@ impl Membership<'_, '_> {
             let instance = match view.base {
                 Base::None => None,
                 Base::Declared(object) => {
-                    Some(self.execution.declared(ObjectId::new(object as usize)))
+                    Some(self.execution.declared(ObjectId::new(object.index())))
                 }
                 Base::Symbol(base) => self.bases.get(&base).copied().flatten(),
             };

@@ -1,0 +1,311 @@
+// SPDX-License-Identifier: Apache-2.0
+//! What an iterator with function summaries needs from a domain.
+//!
+//! Every domain implements [`Passes`]. The other three traits follow from [`Simple`](super::Simple),
+//! unless states have names of their own, such as symbols for values. Such a domain must know which
+//! names a loop or a function may rebind, and what they stand for in a call.
+
+use std::sync::Arc;
+
+use cfa::{ExprId, Exprs, Fault, FuncId, Program, Span};
+
+use super::{Cfg, Domain, Env};
+use crate::PartitionKey;
+
+/// A domain that `algo-absint` can run.
+pub trait Interpretable: Passes + Summaries + Modular {}
+
+impl<D: Passes + Summaries + Modular> Interpretable for D {}
+
+/// How much a domain is to distinguish. Each level has all that the earlier ones have.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum Detail {
+    /// Convergence comes first: no guesses, and few thresholds.
+    Coarse,
+    /// All its kinds of facts.
+    Full,
+    /// The states of state machines are kept apart.
+    Modes,
+    /// So are the outcomes of conditions that the program tests again.
+    Conditions,
+}
+
+/// What a domain is told about a pass.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Setting {
+    /// How much it is to distinguish.
+    pub detail: Detail,
+    /// The number of states at a location beyond which it should not split them further.
+    pub partitions: usize,
+    /// Whether functions are analysed without their callers.
+    pub is_modular: bool,
+}
+
+/// A domain over several passes, each of which analyses the program anew, and its results.
+pub trait Passes: Domain + Sized {
+    /// The domain for a program in one of its forms; `None` if it does not analyse that form.
+    fn new(program: &Arc<Program>, cfg: &Cfg) -> Option<Self>;
+
+    /// Starts a pass. No state of an earlier one is used again.
+    fn begin_pass(&mut self, _setting: Setting) {}
+
+    /// Called with the state after the initialisers of static objects, if there is only one.
+    fn initialised(&mut self, _state: &mut Self::State) {}
+
+    /// The work of this pass so far beyond one step for each transfer, in steps.
+    fn work(&self) -> u64 {
+        0
+    }
+
+    /// Whether the pass must give up, since the domain has run out of something.
+    fn is_exhausted(&self) -> bool {
+        false
+    }
+
+    /// Whether all that the domain has assumed in this pass has held. Otherwise it proves nothing.
+    fn is_valid(&self) -> bool {
+        true
+    }
+
+    /// Whether the domain raises this fault at each edge of a module where it may occur. Only then
+    /// does silence prove a check.
+    fn decides(&self, _fault: Fault) -> bool {
+        false
+    }
+
+    /// Conditions on the variables of a function that hold in a state.
+    fn conditions(&self, _state: &Self::State, _func: FuncId, _exprs: &mut Exprs) -> Vec<ExprId> {
+        Vec::new()
+    }
+
+    /// The facts of a state about what is in scope at a place, one on a line, for a person.
+    fn describe(&self, state: &Self::State, _program: &Program, _place: Span) -> Vec<String> {
+        vec![format!("{state:?}")]
+    }
+}
+
+/// How far the search for an invariant has got.
+#[derive(Clone, Copy, Debug)]
+pub struct Round {
+    /// How often the candidate has grown by a state that follows from it.
+    pub count: u32,
+    /// How many of those rounds only join.
+    pub delay: u32,
+}
+
+/// Candidate invariants of loop heads, and of the entries and exits of functions.
+///
+/// Methods that take a state as `&mut` may restate it, but do not change its meaning.
+pub trait Candidates: Domain {
+    /// A state that grows, with what the domain notes about it.
+    type Candidate;
+    /// A time in a pass. Names that are made later may take new values in each iteration or call.
+    /// The default comes before all names, and is for the entry of a function.
+    type Epoch: Copy + Default;
+    /// The values of those names with which a candidate includes a state.
+    type Instance;
+
+    /// The present time.
+    fn epoch(&self) -> Self::Epoch;
+
+    /// A candidate that includes a first state.
+    fn candidate(&mut self, seed: Self::State, epoch: Self::Epoch) -> Self::Candidate;
+
+    /// The state of a candidate.
+    fn state(&self, candidate: &Self::Candidate) -> Self::State;
+
+    /// Whether a candidate includes a state.
+    fn includes(&mut self, candidate: &Self::Candidate, state: &mut Self::State) -> bool;
+
+    /// Makes a candidate include a state, by a widening or else by a join. Widenings in ever later
+    /// rounds must stabilise.
+    fn extend(
+        &mut self,
+        candidate: &mut Self::Candidate,
+        state: &mut Self::State,
+        round: Round,
+        widens: bool,
+    ) -> Self::Instance;
+
+    /// Whether an instance of a candidate has stayed one while that has grown.
+    fn keeps_instances(&self, candidate: &Self::Candidate) -> bool;
+
+    /// One descending step: tightens an inductive candidate, given all states that reach it, which
+    /// it must still include. Returns whether another iteration from it is worth while.
+    fn narrow(&mut self, candidate: &mut Self::Candidate, arrivals: Vec<Self::State>) -> bool;
+
+    /// May strengthen a candidate by facts that its first state has, finitely often. Returns whether
+    /// it has; the candidate may then exclude states that it had.
+    fn guess(&mut self, _candidate: &mut Self::Candidate, _round: Round) -> bool {
+        false
+    }
+
+    /// Starts an iteration of a loop. It ends with [`end_iteration`](Self::end_iteration) or
+    /// [`cases`](Self::cases), and others may be nested in it.
+    fn begin_iteration(&mut self) {}
+
+    /// Ends an iteration from a candidate, which may learn from it.
+    fn end_iteration(&mut self, _candidate: &mut Self::Candidate) {}
+
+    /// Ends a trial iteration from the entry state of a loop. Returns states that cover that one, and
+    /// are worth an invariant each.
+    fn cases(&mut self, entry: Self::State) -> Vec<Self::State> {
+        vec![entry]
+    }
+
+    /// Called with each final candidate of a loop, so that those of enclosing loops may learn.
+    fn end_loop(&mut self, _candidate: Self::Candidate) {}
+
+    /// Drops what a state can no longer use.
+    fn collect(&mut self, _state: &mut Self::State) {}
+
+    /// The same at the start of each block, where it must be cheap on average.
+    fn collect_if_grown(&mut self, _state: &mut Self::State) {}
+
+    /// For the self-check: `false` only if `general`, as a candidate since `epoch`, lacks a state of
+    /// `specific`. It should rely on nothing that the search has noted.
+    fn may_include(
+        &mut self,
+        general: &Self::State,
+        specific: &Self::State,
+        _epoch: Self::Epoch,
+    ) -> bool {
+        self.leq(specific, general)
+    }
+}
+
+/// What tells the calls of a function apart that get summaries of their own. Any key is sound.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Default, Debug)]
+pub struct CallKey {
+    /// The objects of the arguments.
+    pub objects: PartitionKey,
+    /// The constants among them and in state machines. These are given up first.
+    pub constants: PartitionKey,
+    /// Whether state machines contribute, which earns more summaries.
+    pub has_modes: bool,
+}
+
+/// Calls (Cousot and Cousot, *Modular Static Program Analysis*, 2002).
+///
+/// Between [`Step::Enter`](cfa::Step::Enter) and [`Step::Leave`](cfa::Step::Leave), an *entry* state
+/// becomes *exit* states in one of four ways: by a model, by skipping the call, by an analysis of the
+/// body from that state, or by a summary. A summary is made like this:
+///
+/// ```text
+/// begin_summary
+///     begin_body, summary (to be assumed for recursive calls), the body, summary
+///     the same again while a recursion is not stable; `reopen` comes first if its entry grows
+/// end_summary
+/// ```
+pub trait Summaries: Candidates {
+    /// The exit states of a function for all the entry states that a general one includes.
+    type Summary: Send + Sync + 'static;
+
+    /// Called first with each entry state. The last of [`Env::calls`] is its call.
+    fn begin_call(&mut self, _env: &mut Env<'_>, _func: FuncId, _entry: &Self::State) {}
+
+    /// Whether [`skip`](Self::skip) is more precise than an analysis of the function.
+    fn has_model(&self, _func: FuncId) -> bool {
+        false
+    }
+
+    /// Turns an entry state into one that includes all exit states, without an analysis of the
+    /// body. It must also account for what the body adds to [`Env::globals`].
+    fn skip(&mut self, env: &mut Env<'_>, func: FuncId, state: &mut Self::State);
+
+    /// May forget the local variables and objects in the exit states of one analysis of a body. It
+    /// keeps their number and order.
+    fn end_body(&mut self, _func: FuncId, _exits: &mut Vec<Self::State>) {}
+
+    /// An entry state without what belongs to the callers.
+    fn without_callers(&self, func: FuncId, entry: &Self::State) -> Self::State;
+
+    /// The key of such a state.
+    fn call_key(&self, _func: FuncId, _entry: &Self::State) -> CallKey {
+        CallKey::default()
+    }
+
+    /// Starts to record what a function uses.
+    fn begin_summary(&mut self) {}
+
+    /// The state from which the body is analysed; the names since `epoch` are its own.
+    fn begin_body(&mut self, entry: &Self::Candidate, _epoch: Self::Epoch) -> Self::State {
+        self.state(entry)
+    }
+
+    /// The summary with these states, and with what the function has used so far.
+    fn summary(
+        &mut self,
+        entry: Self::State,
+        epoch: Self::Epoch,
+        exits: Vec<Self::State>,
+    ) -> Self::Summary;
+
+    /// Whether the function has used no more than when a summary was made.
+    fn has_same_footprint(&self, _assumed: &Self::Summary) -> bool {
+        true
+    }
+
+    /// Called before the entry grows by the states of recursive calls.
+    fn reopen(&mut self, _entry: &mut Self::Candidate) {}
+
+    /// Makes a state within the function hold for all calls that the summary will cover.
+    fn restrict(&self, _summary: &Self::Summary, _state: &mut Self::State) {}
+
+    /// Ends the recording, with the final summary unless the analysis was stopped. That may drop from
+    /// its entry what the function does not depend on.
+    fn end_summary(
+        &mut self,
+        _func: FuncId,
+        _entry: &mut Self::Candidate,
+        _summary: Option<&mut Self::Summary>,
+    ) {
+    }
+
+    /// The instance with which a summary covers an entry state without its callers, if it does.
+    fn covers(
+        &mut self,
+        summary: &Self::Summary,
+        entry: &mut Self::State,
+    ) -> Option<Self::Instance>;
+
+    /// Each exit state of a summary for one call, or `None` if it is infeasible there. `covered` is
+    /// what [`covers`](Self::covers) or [`extend`](Candidates::extend) has left of `entry`.
+    fn apply(
+        &mut self,
+        func: FuncId,
+        summary: &Self::Summary,
+        entry: &Self::State,
+        covered: Self::State,
+        instance: &Self::Instance,
+    ) -> Vec<Option<Self::State>>;
+
+    /// For the self-check: `false` only if a summary does not cover an entry state.
+    fn may_cover(&mut self, summary: &Self::Summary, entry: &Self::State) -> bool {
+        self.covers(summary, &mut entry.clone()).is_some()
+    }
+
+    /// For the self-check: whether all that differs between two states is recorded as written.
+    fn respects_frame(&self, _entry: &Self::State, _exit: &Self::State) -> bool {
+        true
+    }
+}
+
+/// The analysis of each function without its callers, for the arguments of all its calls.
+pub trait Modular: Domain {
+    /// A set of values for the parameters of a function.
+    type Arguments: Clone;
+
+    /// The arguments in an entry state.
+    fn arguments(&self, func: FuncId, entry: &Self::State) -> Self::Arguments;
+
+    /// All arguments.
+    fn any_arguments(&self, func: FuncId) -> Self::Arguments;
+
+    /// Makes `known` include `new`, after so many `analyses` of the function. Returns whether it has
+    /// grown, which it may do only finitely often as that number rises.
+    fn add_arguments(known: &mut Self::Arguments, new: &Self::Arguments, analyses: u32) -> bool;
+
+    /// An entry state with some arguments and any memory.
+    fn root(&mut self, func: FuncId, arguments: &Self::Arguments) -> Self::State;
+}

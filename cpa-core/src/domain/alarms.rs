@@ -1,0 +1,122 @@
+// SPDX-License-Identifier: Apache-2.0
+//! How a domain reports the checks of a module that it cannot prove.
+
+use cfa::{EdgeId, Fault, ObjectId};
+use numeric::Interval;
+
+/// Receives the faults that may occur at the current edge.
+pub trait Alarms {
+    /// Whether the program has a guard for the fault here.
+    fn is_guarded(&self, fault: Fault) -> bool;
+
+    /// Reports that the fault may occur.
+    fn raise(&mut self, fault: Fault, cause: Cause, known: Known);
+}
+
+/// For code without guards.
+impl Alarms for () {
+    fn is_guarded(&self, _: Fault) -> bool {
+        false
+    }
+
+    fn raise(&mut self, _: Fault, _: Cause, _: Known) {}
+}
+
+/// Why a check is not proved.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum Cause {
+    /// An index, offset or operand is not bounded tightly enough.
+    Range,
+    /// A pointer may be null or uninitialised.
+    Null,
+    /// The object may be freed or out of scope.
+    Lifetime,
+    /// The pointer, or the two pointers, may have different objects.
+    SeveralObjects,
+    /// The object of the pointer is not known.
+    UnknownObject,
+    /// An assertion or a call of an error function is not excluded.
+    Reachable,
+    /// The check was not analysed, for its kind or for lack of time.
+    NotAnalysed,
+}
+
+/// Where an object comes from, as the user knows it.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Origin {
+    /// It is declared.
+    Declared(ObjectId),
+    /// It is allocated, or returned by a wrapper of an allocation, at this edge.
+    Allocated(EdgeId),
+}
+
+impl Origin {
+    /// The object by its name in the source, or by the place of its allocation.
+    pub fn describe(self, program: &cfa::Program, module: &cfa::Module) -> String {
+        match self {
+            Self::Declared(object) => {
+                let name = &module.objects[object.index()].name;
+                format!("object `{}`", name.rsplit("::").next().unwrap_or_default())
+            }
+            Self::Allocated(edge) => {
+                let place = program.location(module.graph.edges[edge.index()].span);
+                format!("object allocated at {place}")
+            }
+        }
+    }
+}
+
+/// The values at a check that may fail.
+#[derive(Clone, Copy, Debug)]
+pub enum Known {
+    /// There is nothing to tell.
+    Nothing,
+    /// The only operand.
+    Value(Interval),
+    /// An operator, as it is written, and its operands.
+    Operands(&'static str, [Interval; 2]),
+    /// A subscript.
+    Index {
+        /// The index.
+        index: Interval,
+        /// The number of elements.
+        length: Interval,
+    },
+    /// An access to memory. All numbers count bytes.
+    Access {
+        /// Its offset in the object.
+        offset: Interval,
+        /// Its length.
+        bytes: Interval,
+        /// The size of the object.
+        size: Interval,
+        /// The object, if that is certain.
+        object: Option<Origin>,
+    },
+}
+
+impl Known {
+    /// What holds in both cases.
+    #[must_use]
+    pub fn join(self, other: Self) -> Self {
+        match (self, other) {
+            (Self::Value(a), Self::Value(b)) => Self::Value(a.join(b)),
+            (Self::Operands(op, a), Self::Operands(_, b)) => {
+                Self::Operands(op, [a[0].join(b[0]), a[1].join(b[1])])
+            }
+            (Self::Index { index, length }, Self::Index { index: i, length: l }) => {
+                Self::Index { index: index.join(i), length: length.join(l) }
+            }
+            (
+                Self::Access { offset, bytes, size, object },
+                Self::Access { offset: o, bytes: b, size: s, object: other },
+            ) => Self::Access {
+                offset: offset.join(o),
+                bytes: bytes.join(b),
+                size: size.join(s),
+                object: if object == other { object } else { None },
+            },
+            _ => Self::Nothing,
+        }
+    }
+}

@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Typed questions between domains (compare the queries of Goblint: Vojdani et al., *Static Race
+//! Detection for Device Drivers*, 2016). Any crate can add a kind of question.
+
+use std::any::Any;
+
+use cfa::ExprId;
+use numeric::Interval;
+
+/// A kind of question about a state.
+pub trait Query: Any {
+    /// A fact that holds in all its concrete states.
+    type Answer: Any;
+
+    /// What follows from two answers.
+    fn meet(one: Self::Answer, other: Self::Answer) -> Self::Answer;
+}
+
+/// Asks for an interval that contains the value of an integer expression, in its type.
+#[derive(Clone, Copy, Debug)]
+pub struct Bounds(pub ExprId);
+
+impl Query for Bounds {
+    type Answer = Interval;
+
+    fn meet(one: Interval, other: Interval) -> Interval {
+        // If they contradict each other there is no concrete state, and either holds.
+        one.meet(other).non_empty().unwrap_or(one)
+    }
+}
+
+/// A [`Query`] of any kind, with the answers so far.
+pub struct Question<'a> {
+    query: &'a dyn Any,
+    answer: &'a mut dyn Any,
+}
+
+impl Question<'_> {
+    /// Puts a question to somebody, such as [`Domain::ask`](super::Domain::ask) on a state.
+    pub fn put<Q: Query>(query: &Q, ask: impl FnOnce(&mut Question<'_>)) -> Option<Q::Answer> {
+        let mut answer = None::<Q::Answer>;
+        ask(&mut Question { query, answer: &mut answer });
+        answer
+    }
+
+    /// Adds the answer that `compute` gives, if the question is of the kind `Q`.
+    pub fn answer<Q: Query>(&mut self, compute: impl FnOnce(&Q) -> Option<Q::Answer>) {
+        if let Some(query) = self.query.downcast_ref::<Q>()
+            && let Some(answer) = self.answer.downcast_mut::<Option<Q::Answer>>()
+        {
+            *answer = answer.take().into_iter().chain(compute(query)).reduce(Q::meet);
+        }
+    }
+}

@@ -1,0 +1,201 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The domain value, its lattice operations and its passes.
+
+use std::sync::Arc;
+
+use cfa::{EdgeId, ExprId, Exprs, Fault, FuncId, Op, Program, Span, Step, VarId};
+use cpa_core::PartitionKey;
+use cpa_core::domain::{Bounds, Cfg, Detail, Domain, Env, Level, Passes, Question, Round, Setting};
+use rustc_hash::FxHashMap;
+
+use crate::candidate::Candidate;
+use crate::contents::Contents;
+use crate::context::{Comparisons, Context, Footprint, Hints, Owner, Selector};
+use crate::form::Symbol;
+use crate::state::State;
+use crate::tables::Tables;
+use crate::transfer::Transfer;
+use crate::value::Base;
+
+/// The domain for one module. Its states are meaningful only with it, and within one pass.
+pub struct MemoryDomain {
+    cfg: Cfg,
+    pub(crate) context: Context,
+    /// The cells whose constants partition states in this pass.
+    pub(crate) selectors: Vec<Selector>,
+    /// For each active call, where its first pointer argument points if that is certain.
+    pub(crate) owners: Vec<Option<Owner>>,
+    /// The pinned symbols and the comparisons outside of each active iteration or summary.
+    pub(crate) scopes: Vec<(Symbol, Comparisons)>,
+    /// The footprints outside of each active summary.
+    pub(crate) outer_footprints: Vec<Footprint>,
+    /// The union of the footprints of the summaries of each function.
+    pub(crate) footprints: FxHashMap<FuncId, Footprint>,
+    /// The hints from before this pass, if it is modular. Its own are of no use to later ones.
+    earlier_hints: Option<Hints>,
+}
+
+impl MemoryDomain {
+    fn with_context(cfg: Cfg, context: Context) -> Self {
+        let detail = context.setting.detail;
+        let is_used = |selector: &Selector| {
+            detail >= if selector.is_condition { Detail::Conditions } else { Detail::Modes }
+        };
+        let hints = context.hints.borrow();
+        let selectors = hints.selectors.iter().copied().filter(is_used).collect();
+        let earlier_hints = context.setting.is_modular.then(|| hints.clone());
+        drop(hints);
+        Self {
+            cfg,
+            context,
+            selectors,
+            owners: Vec::new(),
+            scopes: Vec::new(),
+            outer_footprints: Vec::new(),
+            footprints: FxHashMap::default(),
+            earlier_hints,
+        }
+    }
+}
+
+impl Domain for MemoryDomain {
+    const NAME: &str = "memory";
+    type State = State;
+
+    fn cfg(&self) -> &Cfg {
+        &self.cfg
+    }
+
+    fn top(&mut self) -> State {
+        State::top(&self.context, 2)
+    }
+
+    fn initial(&mut self) -> State {
+        State::initial()
+    }
+
+    fn post(&mut self, env: &mut Env<'_>, state: State, step: Step, next: &mut Vec<State>) {
+        match (step, &self.cfg.edge(step.edge()).op) {
+            (Step::Edge(edge), op) => {
+                let owners = &self.owners[..env.calls.len().min(self.owners.len())];
+                Transfer { context: &self.context, env, owners, edge }.transfer(op, state, next);
+            }
+            (Step::Enter(_), Op::Call { callee, args, .. }) => {
+                self.enter(state, *callee, args, next)
+            }
+            (Step::Leave(_), &Op::Call { callee, result, .. }) => {
+                next.push(self.leave(state, callee, result));
+            }
+            _ => unreachable!("only calls are entered and left"),
+        }
+    }
+
+    fn branch(
+        &mut self,
+        _: &mut Env<'_>,
+        state: State,
+        [edge, _]: [EdgeId; 2],
+        next: &mut [Vec<State>; 2],
+    ) {
+        let Op::Assume { cond, .. } = self.cfg.edge(edge).op else {
+            unreachable!("only assumptions branch")
+        };
+        state.branch(&self.context, cond, next);
+    }
+
+    /// It takes all symbols of `greater` as its own, so it fails if that has views or operations.
+    fn leq(&mut self, lesser: &State, greater: &State) -> bool {
+        greater.operations.is_empty()
+            && greater.includes(&self.context, &mut lesser.clone(), Symbol::FIRST, None).is_some()
+    }
+
+    fn join(&mut self, one: State, other: State) -> State {
+        one.join(&self.context, other)
+    }
+
+    fn widen(&mut self, old: State, mut new: State, earlier: u32) -> State {
+        let mut candidate = Candidate::new(old, Symbol::FIRST);
+        candidate.extend(&self.context, &mut new, Round { count: earlier, delay: 0 }, true);
+        candidate.state
+    }
+
+    fn key(&self, state: &State, level: Level) -> PartitionKey {
+        PartitionKey::of(self.features(state, level))
+    }
+
+    fn ask(&self, state: &State, question: &mut Question<'_>) {
+        question.answer(|&Bounds(expr)| {
+            let mut state = state.clone();
+            let value = state.evaluate(&self.context, expr);
+            (value.base == Base::None).then(|| state.constraints.bounds(&value.form).wrap(value.ty))
+        });
+    }
+
+    fn forget_dead(&self, state: &mut State, func: FuncId, live: &[VarId]) {
+        // Those are needed to end the lifetimes of their objects.
+        let stack_pointers = &self.context.tables.stack_pointers[func.index()];
+        let is_needed = |var| live.binary_search(&var).is_ok() || stack_pointers.contains(&var);
+        state.frame_mut().retain(|var, _| is_needed(var));
+    }
+}
+
+impl Passes for MemoryDomain {
+    fn new(program: &Arc<Program>, cfg: &Cfg) -> Option<Self> {
+        let Cfg::Module(ir) = cfg else { return None };
+        let checks_accesses = program.options.faults.contains(&Fault::OutOfBoundsRead);
+        let context = Context::new(Arc::clone(ir), Tables::new(&ir.module).into(), checks_accesses);
+        Some(Self::with_context(cfg.clone(), context))
+    }
+
+    fn begin_pass(&mut self, setting: Setting) {
+        let hints = self.earlier_hints.take().unwrap_or_else(|| self.context.hints.take());
+        *self = Self::with_context(self.cfg.clone(), self.context.renewed(setting, hints));
+    }
+
+    /// Moves the read-only objects out of the state.
+    fn initialised(&mut self, state: &mut State) {
+        let is_fixed = |object, contents: &Arc<Contents>| {
+            self.context.declared(object).is_some_and(|declared| declared.constant)
+                && contents.is_older(Symbol::ORIGIN)
+        };
+        let constants =
+            state.memory.iter().filter(|entry| is_fixed(entry.0, &entry.1)).cloned().collect();
+        state.memory.retain(|object, contents| !is_fixed(object, contents));
+        self.context.constants.get_or_init(|| constants);
+    }
+
+    fn work(&self) -> u64 {
+        self.context.steps.get()
+    }
+
+    fn is_exhausted(&self) -> bool {
+        self.context.next_symbol.get() > Symbol::LIMIT
+    }
+
+    fn is_valid(&self) -> bool {
+        !self.context.writes_constant.get()
+    }
+
+    fn decides(&self, fault: Fault) -> bool {
+        !matches!(fault, Fault::MemoryLeak | Fault::UnfreedMemory | Fault::UninitializedRead)
+    }
+
+    fn conditions(&self, state: &State, func: FuncId, exprs: &mut Exprs) -> Vec<ExprId> {
+        state.facts(&self.context, func, exprs)
+    }
+
+    fn describe(&self, state: &State, program: &Program, place: Span) -> Vec<String> {
+        state.describe(&self.context, program, place)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn states_and_summaries_are_plain_data() {
+        fn is_plain<T: Send + Sync + 'static>() {}
+        is_plain::<crate::State>();
+        is_plain::<crate::Summary>();
+        is_plain::<super::Candidate>();
+    }
+}

@@ -1,0 +1,258 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Static properties of a module, which all passes share.
+
+use cfa::{
+    AllocKind, BinOp, CmpOp, EdgeId, ExprId, ExprKind, FuncId, Module, ObjectId, ObjectOp, Op,
+    PointerExpr, Scope, VarId,
+};
+use cfa_analysis::CallGraph;
+use cpa_core::domain::operands;
+use fixedbitset::FixedBitSet;
+use rustc_hash::{FxHashMap, FxHashSet};
+
+use crate::value::Object;
+
+/// A variable that is tested for equality with this many constants is the subject of a `switch`.
+const MIN_CASES: usize = 3;
+
+/// How the constant values of a variable partition states.
+#[derive(Clone, Copy, PartialEq, Eq, Default, Debug)]
+pub(crate) enum Role {
+    #[default]
+    Data,
+    /// It only takes constants and results of calls.
+    Flag,
+    /// It is tested for zero.
+    Condition,
+    /// It is the subject of a `switch`.
+    Subject,
+    /// It is such a subject and is assigned constants: the state of a state machine. Or it is a stride.
+    Selector,
+}
+
+/// What a function and its callees may do.
+#[derive(Clone, Copy, PartialEq, Default, Debug)]
+pub(crate) struct Writes {
+    pub(crate) globals: bool,
+    pub(crate) memory: bool,
+    pub(crate) frees: bool,
+}
+
+pub(crate) struct Tables {
+    /// Whether each variable occurs with pointer type.
+    pub(crate) is_pointer: Vec<bool>,
+    /// Whether each variable is read anywhere.
+    pub(crate) is_read: Vec<bool>,
+    pub(crate) roles: Vec<Role>,
+    /// The number of operators in each expression, counted with repetitions.
+    pub(crate) tree_sizes: Vec<u32>,
+    /// Whether each expression is free of operations on pointers.
+    pub(crate) is_arithmetic: Vec<bool>,
+    /// The edges that execute before the entry function.
+    startup: FixedBitSet,
+    /// For the edges that multiply by a stride, its variable.
+    pub(crate) strides: FxHashMap<EdgeId, VarId>,
+    pub(crate) calls: CallGraph,
+    pub(crate) writes: Vec<Writes>,
+    /// The declared local objects of each function.
+    pub(crate) locals: Vec<Vec<Object>>,
+    /// For each function, the variables that hold the addresses of its other objects on the stack.
+    pub(crate) stack_pointers: Vec<Vec<VarId>>,
+    /// Whether interrupt or signal handlers run. An index then lives across their calls, in loops
+    /// that have no condition on it, so widening needs other thresholds.
+    pub(crate) has_handlers: bool,
+    /// Whether a stream is closed anywhere.
+    pub(crate) closes_streams: bool,
+}
+
+impl Tables {
+    pub(crate) fn new(module: &Module) -> Self {
+        let (exprs, edges) = (&module.exprs, module.reachable_edges());
+        let mut is_arithmetic: Vec<bool> = Vec::with_capacity(exprs.len());
+        for id in exprs.ids() {
+            let is_own = !matches!(exprs.get(id).kind, ExprKind::Pointer(_));
+            is_arithmetic.push(is_own && exprs.operands(id).all(|of| is_arithmetic[of.index()]));
+        }
+        let mut is_read = vec![false; module.vars.len()];
+        let read: FxHashSet<_> =
+            module.graph.edges.iter().flat_map(|edge| operands(&edge.op)).collect();
+        let results = module.funcs.iter().filter_map(|func| func.ret);
+        for var in read.into_iter().flat_map(|id| exprs.vars(id)).chain(results) {
+            is_read[var.index()] = true;
+        }
+        let operations =
+            || edges.iter().map(|&at| (module.func_of(at), &module.graph.edges[at].op));
+        let calls = CallGraph::from_operations(module.funcs.len(), operations());
+        let mut locals = vec![Vec::new(); module.funcs.len()];
+        for (index, object) in module.objects.iter().enumerate() {
+            if let Scope::Local(func) = object.scope {
+                locals[func.index()].push(Object::declared(ObjectId::new(index)));
+            }
+        }
+        let mut stack_pointers = vec![Vec::new(); module.funcs.len()];
+        for (func, op) in operations() {
+            if let Op::Alloc { var, kind: AllocKind::Stack | AllocKind::VariableLength, .. } = *op {
+                stack_pointers[func.index()].push(var);
+            }
+        }
+        let (strides, mut roles) = (strides(module, &edges), roles(module, &edges));
+        strides.values().for_each(|var| roles[var.index()] = Role::Selector);
+        Self {
+            is_pointer: module.pointer_variables(),
+            is_read,
+            roles,
+            tree_sizes: exprs.tree_sizes(),
+            is_arithmetic,
+            startup: module.startup_edges().into_iter().collect(),
+            strides,
+            writes: writes(module, &edges, &calls),
+            calls,
+            locals,
+            stack_pointers,
+            has_handlers: module
+                .funcs
+                .iter()
+                .any(|func| func.role == cfa::FunctionRole::Dispatcher),
+            closes_streams: operations()
+                .any(|(_, op)| matches!(op.as_object(), Some(ObjectOp::Close(_)))),
+        }
+    }
+
+    /// Whether an edge executes before the entry function.
+    pub(crate) fn is_startup(&self, edge: EdgeId) -> bool {
+        self.startup.contains(edge.index())
+    }
+}
+
+fn writes(module: &Module, edges: &[usize], calls: &CallGraph) -> Vec<Writes> {
+    let mut all = vec![Writes::default(); module.funcs.len()];
+    for &at in edges {
+        let (own, op) = (&mut all[module.func_of(at).index()], &module.graph.edges[at].op);
+        let is_local = |addr| {
+            module.exprs.as_address(addr).is_some_and(|(it, _)| {
+                module.objects[it.index()].scope == Scope::Local(module.func_of(at))
+            })
+        };
+        own.globals |=
+            op.written().is_some_and(|var| module.vars[var.index()].scope == Scope::Global);
+        match (op, op.as_object()) {
+            (&Op::Store { addr, .. } | &Op::Zero { addr, .. }, _) => own.memory |= !is_local(addr),
+            (_, Some(ObjectOp::Copy { .. } | ObjectOp::Fill { .. })) => own.memory = true,
+            (Op::Free { .. }, _) | (_, Some(ObjectOp::Close(_))) => own.frees = true,
+            (Op::Unsupported { .. }, _) => {
+                *own = Writes { globals: true, memory: true, frees: true }
+            }
+            _ => {}
+        }
+    }
+    let mut has_changed = true;
+    while std::mem::take(&mut has_changed) {
+        for func in 0..all.len() {
+            for callee in calls.callees(FuncId::new(func)) {
+                let (a, b) = (all[func], all[callee.index()]);
+                all[func] = Writes {
+                    globals: a.globals || b.globals,
+                    memory: a.memory || b.memory,
+                    frees: a.frees || b.frees,
+                };
+                has_changed |= all[func] != a;
+            }
+        }
+    }
+    all
+}
+
+fn roles(module: &Module, edges: &[usize]) -> Vec<Role> {
+    let exprs = &module.exprs;
+    let (mut cases, mut constants) = (vec![0; module.vars.len()], vec![0; module.vars.len()]);
+    let mut is_tested = vec![false; module.vars.len()];
+    let (mut is_computed, mut copies) = (vec![false; module.vars.len()], Vec::new());
+    module
+        .funcs
+        .iter()
+        .flat_map(|func| &func.params)
+        .for_each(|param| is_computed[param.index()] = true);
+    for op in edges.iter().map(|&at| &module.graph.edges[at].op) {
+        match *op {
+            Op::Assume { cond, truth: true } => match exprs.get(cond).kind {
+                ExprKind::Cmp(CmpOp::Eq | CmpOp::Ne, left, right)
+                    if exprs.as_const(right).is_some() =>
+                {
+                    exprs.converted_var(left).into_iter().for_each(|var| cases[var.index()] += 1);
+                }
+                _ => {
+                    if let Some(var) = exprs.converted_var(cond) {
+                        cases[var.index()] += 1;
+                        is_tested[var.index()] = true;
+                    }
+                }
+            },
+            Op::Assign { var, value } => {
+                constants[var.index()] += usize::from(exprs.as_const(value).is_some());
+                match exprs.converted_var(value) {
+                    Some(source) => copies.push((var, source)),
+                    None => is_computed[var.index()] |= !is_choice_of_constants(module, value),
+                }
+            }
+            Op::Load { var, .. } => is_computed[var.index()] = true,
+            _ => {}
+        }
+    }
+    for &(var, source) in &copies {
+        is_computed[var.index()] |= is_computed[source.index()];
+        if module.vars[var.index()].temporary {
+            cases[source.index()] = cases[source.index()].max(cases[var.index()]);
+        }
+    }
+    let role = |index: usize| match (cases[index] >= MIN_CASES, constants[index] >= 2) {
+        (true, true) if is_computed[index] || constants[index] >= MIN_CASES => Role::Selector,
+        _ if !is_computed[index] => Role::Flag,
+        (true, _) => Role::Subject,
+        (false, _) if is_tested[index] => Role::Condition,
+        (false, _) => Role::Data,
+    };
+    (0..module.vars.len()).map(role).collect()
+}
+
+/// The assignments that multiply a variable by a *stride*: one that is added to others, but is never
+/// advanced itself, as the bytes per pixel of an image.
+fn strides(module: &Module, edges: &[usize]) -> FxHashMap<EdgeId, VarId> {
+    let exprs = &module.exprs;
+    let (mut added, mut advanced) = (FxHashSet::default(), FxHashSet::default());
+    let mut factors = Vec::new();
+    for &at in edges {
+        let Op::Assign { var, mut value } = module.graph.edges[at].op else { continue };
+        while let ExprKind::Cast(operand) = exprs.get(value).kind {
+            value = operand;
+        }
+        match exprs.get(value).kind {
+            ExprKind::Binary(BinOp::Mul, left, right) if exprs.as_const(right).is_none() => {
+                factors.extend(
+                    [left, right]
+                        .iter()
+                        .filter_map(|&it| Some((EdgeId::new(at), exprs.converted_var(it)?))),
+                );
+            }
+            ExprKind::Binary(BinOp::Add | BinOp::Sub, left, right)
+            | ExprKind::Pointer(PointerExpr::Offset { base: left, index: right, .. })
+                if exprs.converted_var(left) == Some(var) =>
+            {
+                advanced.insert(var);
+                added.extend(exprs.converted_var(right));
+            }
+            _ => {}
+        }
+    }
+    factors.into_iter().filter(|(_, var)| added.contains(var) && !advanced.contains(var)).collect()
+}
+
+fn is_choice_of_constants(module: &Module, mut id: ExprId) -> bool {
+    let is_constant = |id| module.exprs.as_const(id).is_some() || module.exprs.is_truth(id);
+    loop {
+        match module.exprs.get(id).kind {
+            ExprKind::Ite(_, yes, no) if is_constant(yes) => id = no,
+            ExprKind::Cast(operand) => id = operand,
+            _ => return is_constant(id),
+        }
+    }
+}

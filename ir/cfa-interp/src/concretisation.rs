@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The meaning of abstract states, in terms of the executions of a module.
+
+use cpa_core::domain::{Domain, Product};
+
+use crate::Execution;
+
+/// The fact of an abstract state that an execution contradicts, as a phrase.
+pub type Mismatch = String;
+
+/// A domain whose states can be compared with executions, which the self-check needs.
+pub trait Concretisation: Domain {
+    /// Tests that the current state of an execution is one of those that `state` stands for.
+    ///
+    /// # Errors
+    /// Only if it certainly is not.
+    fn admits(&self, state: &Self::State, execution: &Execution<'_>) -> Result<(), Mismatch>;
+
+    /// The number of facts in a state, as a measure of what that test costs.
+    fn size(&self, state: &Self::State) -> usize;
+}
+
+impl<A: Concretisation, B: Concretisation> Concretisation for Product<A, B> {
+    fn admits(&self, (a, b): &Self::State, execution: &Execution<'_>) -> Result<(), Mismatch> {
+        self.0.admits(a, execution)?;
+        self.1.admits(b, execution)
+    }
+
+    fn size(&self, (a, b): &Self::State) -> usize {
+        self.0.size(a) + self.1.size(b)
+    }
+}
