@@ -5,10 +5,11 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use algo_absint::{Analyser, SelfCheck};
+use algo_absint::SelfCheck;
 use cfa::{NodeId, Program, Slice};
 use cpa_core::{CancelToken, Check, Cx, Facts, Invariants, Outcome, Verdict};
 
+use crate::domains::Analyser;
 use crate::decisions::Decisions;
 use crate::features::{Feature, features};
 use crate::opening::Passes;

@@ -259,7 +259,7 @@ mod tests {
         );
         assert_eq!(
             links("void f(void) __attribute__((section(\"weak\"), format(printf, 1, 2)));"),
-            []
+            [Annotation::Section]
         );
         assert_eq!(
             links("extern void f(int) __attribute__((__noreturn__, cold));"),
