@@ -14,7 +14,6 @@ use itertools::Itertools;
 use rustc_hash::FxHashSet;
 
 use crate::blocks::{Body, Functions};
-
 use crate::findings::{Alarm, Feasible, Findings, Log};
 use crate::iterator::{Pass, Watched};
 use crate::self_check::{Claims, SelfCheck};
@@ -301,7 +300,9 @@ impl<D: Interpretable> Analyser<D> {
             );
         }
         nodes.extend(request.described.iter().flat_map(|(nodes, _)| nodes));
-        nodes.extend(self.self_check.iter().flat_map(|(check, _)| &check.points));
+        if let (Some((check, _)), Cfg::Module(_)) = (&self.self_check, &self.functions.cfg) {
+            nodes.extend(&check.points);
+        }
         Watched { nodes, induction: self.self_check.is_some() }
     }
 
@@ -310,7 +311,6 @@ impl<D: Interpretable> Analyser<D> {
         &mut self,
         cx: &Cx,
         mut log: Log<D>,
-
         request: &Request,
     ) -> Result<(Findings, Exports), Stop> {
         log.flatten();
@@ -348,20 +348,12 @@ impl<D: Interpretable> Analyser<D> {
         findings.add(&self.program, &self.functions, &self.domain, &log);
         if let Some((check, test)) = &self.self_check {
             let (domain, functions) = (&self.domain, &self.functions);
-            let invariants = &exports.invariants;
+            let (invariants, log, findings) = (&exports.invariants, &log, &findings);
             let (program, unanalysed) = (&*self.program, &unanalysed);
             test(
                 check,
                 cx,
-                &Claims {
-                    domain,
-                    functions,
-                    program,
-                    log: &log,
-                    unanalysed,
-                    findings: &findings,
-                    invariants,
-                },
+                &Claims { domain, functions, program, log, unanalysed, findings, invariants },
             )?;
         }
         Ok((findings, exports))
@@ -383,11 +375,8 @@ impl<D: Interpretable> Analyser<D> {
             precision,
             watched,
         );
-        let result = if precision.is_modular {
-            pass.each_function(&self.start)
-        } else {
-            pass.program(&self.start)
-        };
+        let result =
+            if is_modular { pass.each_function(&self.start) } else { pass.program(&self.start) };
         self.steps += pass.steps();
         let log = std::mem::take(&mut pass.log);
         drop(pass);

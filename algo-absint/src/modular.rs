@@ -110,7 +110,6 @@ impl<D: Interpretable> Pass<'_, D> {
         let edges: usize = body.blocks.iter().map(|block| block.edges.len() + 1).sum();
         self.last_step =
             self.steps() + (STEPS_PER_FUNCTION + STEPS_PER_EDGE * edges as u64).min(MAX_STEPS);
-
         let Some((func, arguments)) = root.zip(arguments) else { return self.program(start) };
         let state = self.domain.root(func, arguments);
         self.run(body, 0, vec![state]).map(drop)

@@ -9,7 +9,6 @@
 //! These tests can refute an analysis, but do not prove it right.
 
 mod induction;
-
 mod runs;
 
 use std::sync::atomic::{AtomicU64, Ordering};

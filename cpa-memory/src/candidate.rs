@@ -10,8 +10,7 @@ use numeric::Interval;
 
 use crate::MemoryDomain;
 use crate::constraints::INFINITY;
-use crate::context::Comparisons;
-use crate::context::Context;
+use crate::context::{Comparisons, Context};
 use crate::form::{Form, Symbol};
 use crate::induction::is_included;
 use crate::join::Substitution;

@@ -10,9 +10,7 @@ use numeric::Interval;
 
 use crate::assume::Branches;
 use crate::constraints::Infeasible;
-use crate::context::Context;
-use crate::context::Kind;
-
+use crate::context::{Context, Kind};
 use crate::form::Form;
 use crate::state::State;
 use crate::value::{Base, Flags, Object, Pointee, Referent, Value};

@@ -125,12 +125,12 @@ impl Footprint {
     }
 }
 
+/// The part of the domain value that operations on states read and note their uses in.
 pub(crate) struct Context {
     ir: Arc<Uninstrumented>,
     pub(crate) tables: Arc<Tables>,
     /// The type of pointers and sizes.
     pub(crate) word: IntTy,
-
     pub(crate) next_symbol: Cell<Symbol>,
     /// Older symbols occur at an enclosing loop head or function entry and are never collected.
     pub(crate) pinned: Cell<Symbol>,

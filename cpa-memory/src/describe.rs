@@ -15,7 +15,6 @@ use itertools::Itertools;
 
 use crate::bounds::{Quantity, Term};
 use crate::context::Context;
-
 use crate::form::Form;
 use crate::state::State;
 use crate::value::{Base, Flags, Hull, Object, Pointee, Value};

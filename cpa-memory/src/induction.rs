@@ -4,8 +4,7 @@
 use numeric::Interval;
 
 use crate::constraints::Constraints;
-use crate::context::Context;
-use crate::context::Footprint;
+use crate::context::{Context, Footprint};
 use crate::form::{Form, Symbol};
 use crate::state::State;
 

@@ -7,8 +7,7 @@ use cfa::{IntTy, VarId};
 use numeric::Interval;
 
 use crate::contents::{Cell, Contents, END, Grid, Places, Segment, Zeros, clamped};
-use crate::context::Context;
-use crate::context::Kind;
+use crate::context::{Context, Kind};
 use crate::form::Form;
 use crate::memory::{Access, is_on_grid};
 use crate::state::{State, View};

@@ -9,13 +9,10 @@ use std::sync::Arc;
 use numeric::Interval;
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use crate::context::Context;
-
 use crate::constraints::Infeasible;
 use crate::contents::{Cell, Contents, Places, Segment};
-use crate::context::{Footprint, Use};
+use crate::context::{Context, Footprint, Use};
 use crate::eval::MAX_TERMS;
-
 use crate::form::{Form, Symbol};
 use crate::join::{BaseInstance, Substitution};
 use crate::memory::Access;

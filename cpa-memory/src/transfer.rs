@@ -10,11 +10,9 @@ use crate::checks::ClosesStandardStream;
 use crate::constraints::Infeasible;
 use crate::contents::Places;
 use crate::context::{Context, Kind, Owner, Selector, Site};
-use crate::tables::Role;
-
 use crate::form::Form;
-
 use crate::state::State;
+use crate::tables::Role;
 use crate::value::{Base, Flags, Object, Targets, Value};
 
 /// The most calls that tell the objects of one allocation edge apart.
