@@ -7,7 +7,9 @@ use std::sync::Arc;
 use cfa::{NodeId, Op, Program};
 use cfa_interp::Concretisation;
 use cpa_core::domain::Interpretable;
-use cpa_core::{Assurance, Cx, Engine, Facts, Outcome, Progress, Reason, Statistics, Stop, Verdict};
+use cpa_core::{
+    Assurance, Cx, Engine, Facts, Outcome, Progress, Reason, Statistics, Stop, Verdict,
+};
 
 use crate::{Alarm, Analyser, Feasible, PRECISIONS, Precision, SelfCheck};
 

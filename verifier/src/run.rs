@@ -9,8 +9,8 @@ use algo_absint::SelfCheck;
 use cfa::{NodeId, Program, Slice};
 use cpa_core::{CancelToken, Check, Cx, Facts, Invariants, Outcome, Verdict};
 
-use crate::domains::Analyser;
 use crate::decisions::Decisions;
+use crate::domains::Analyser;
 use crate::features::{Feature, features};
 use crate::opening::Passes;
 use crate::portfolio::Handover;
