@@ -168,6 +168,9 @@ impl Even {
                 ExprKind::Binary(BinOp::Add, left, right) => {
                     self.is_even(env, even, left) && self.is_even(env, even, right)
                 }
+                ExprKind::Binary(BinOp::Mul, left, right) => {
+                    self.is_even(env, even, left) || self.is_even(env, even, right)
+                }
                 _ => false,
             }
     }
@@ -236,7 +239,10 @@ impl Passes for Even {
 
 /// A program with `@` replaced, and its targets.
 fn load(text: &str, hole: &str, categories: &[Category]) -> (Arc<Program>, BTreeSet<cfa::NodeId>) {
-    let text = format!("void reach_error(void); {}", text.replace('@', hole));
+    let text = format!(
+        "void reach_error(void); int __VERIFIER_nondet_int(void); {}",
+        text.replace('@', hole)
+    );
     let program = crate::load(&text, categories, MachineModel::LP64);
     let mut targets = program.targets(&Property::default_errors());
     targets.extend(program.targets(&Property::of(categories)));
@@ -268,14 +274,14 @@ fn a_simple_domain_gets_widening_and_narrowing() {
 #[test]
 fn a_simple_domain_gets_summaries_of_recursive_functions() {
     let text = "int g; int f(int n) { if (n <= 0) return 3; g = f(n - 1); return g + @; }
-        int main(void) { int x = 7; if (f(nondet_int()) > 3 || x > 7) reach_error(); }";
+        int main(void) { int x = 7; if (f(__VERIFIER_nondet_int()) > 3 || x > 7) reach_error(); }";
     assert_eq!(proves::<Ranges>(text, ["0", "1"], &[]), [true, false]);
 }
 
 #[test]
 fn a_product_proves_what_neither_domain_does() {
     let text = "int main(void) { int step = 1, x = 0; step = step + @;
-        while (nondet_int()) x = x + step;
+        while (__VERIFIER_nondet_int()) x = x + step;
         int odd = x & 1; if (odd > 0) reach_error(); }";
     assert_eq!(proves::<Ranges>(text, ["1", "2"], &[]), [false, false]);
     assert_eq!(proves::<Even>(text, ["1", "2"], &[]), [false, false]);
@@ -284,9 +290,10 @@ fn a_product_proves_what_neither_domain_does() {
 
 #[test]
 fn the_memory_domain_answers_in_a_product() {
-    let text = "int main(void) { int step = 1, x = 0; step = step + @;
-        while (nondet_int()) x = x + (step + x);
+    let text = "int main(void) { int x = 1; x = x + @;
+        while (__VERIFIER_nondet_int()) x = x * __VERIFIER_nondet_int();
         if (x & 1) reach_error(); }";
+    assert_eq!(proves::<MemoryDomain>(text, ["1", "2"], &[]), [false, false]);
     assert_eq!(proves::<Product<Even, MemoryDomain>>(text, ["1", "2"], &[]), [true, false]);
     assert_eq!(proves::<Even>(text, ["1", "2"], &[]), [false, false]);
 }
@@ -294,7 +301,7 @@ fn the_memory_domain_answers_in_a_product() {
 #[test]
 fn the_memory_domain_decides_checks_in_a_product() {
     let text = "void fill(int *a, int n) { if (n > 0) { fill(a, n - 1); a[n @] = 0; } }
-        int main(void) { int n = nondet_int(); __VERIFIER_assume(0 < n && n < 1000);
+        int main(void) { int n = __VERIFIER_nondet_int(); __VERIFIER_assume(0 < n && n < 1000);
             fill(malloc(n * sizeof(int)), n); }";
     let (holes, checks) = (["- 1", ""], &Category::DEFAULT);
     assert_eq!(proves::<Product<MemoryDomain, Even>>(text, holes, checks), [true, false]);
@@ -304,9 +311,11 @@ fn the_memory_domain_decides_checks_in_a_product() {
 #[test]
 fn unknowns_are_iterated_to_a_fixpoint() {
     // Each value is read before it is written, so it takes a round to get from `c` to `b` to `a`.
-    let text = "int a, b, c; int main(void) { if (a > @) reach_error(); a = b; b = c; c = 5; }";
+    let text = "int a, b, c; int main(void) {
+        while (__VERIFIER_nondet_int()) { if (a > @) reach_error(); a = b; b = c; c = 5; } }";
     assert_eq!(proves::<Ranges<true>>(text, ["5", "4"], &[]), [true, false]);
-    let text = "int a; int main(void) { if (a > 1000 @) reach_error(); a = a + 1; }";
+    let text = "int a; int main(void) {
+        while (__VERIFIER_nondet_int()) { if (a > 1000 @) reach_error(); a = a + 1; } }";
     assert_eq!(proves::<Ranges<true>>(text, ["&& 0", ""], &[]), [true, false], "widening");
 }
 
