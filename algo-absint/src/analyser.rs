@@ -159,12 +159,12 @@ pub struct Analyser<D: Interpretable> {
 }
 
 impl<D: Interpretable> Analyser<D> {
-    /// Analyses the module of a program if there is one and the domain takes it, and otherwise the
-    /// program itself. `None` if the domain takes neither.
+    /// Analyses the module of a program if the domain takes it, and otherwise the program
+    /// itself. `None` if the domain takes neither.
     pub fn new(program: &Arc<Program>) -> Option<Self> {
-        let module = program.uninstrumented.clone().map(Cfg::Module);
-        let mut forms = module.into_iter().chain([Cfg::Program(Arc::clone(program))]);
-        Some(Self::with_domain(program, forms.find_map(|cfg| D::new(program, &cfg))?))
+        let forms =
+            [Cfg::Module(Arc::clone(&program.derivation)), Cfg::Program(Arc::clone(program))];
+        Some(Self::with_domain(program, forms.iter().find_map(|cfg| D::new(program, cfg))?))
     }
 
     /// The same with a given domain, whose code must be the program or its module.

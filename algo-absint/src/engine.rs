@@ -16,6 +16,8 @@ use crate::{Alarm, Analyser, Feasible, PRECISIONS, Precision, SelfCheck};
 /// What is known after a pass. [`AbstractInterpreter`] publishes one for each in its [`Facts`].
 #[derive(Debug)]
 pub struct PassResult {
+    /// The name of the domain.
+    pub domain: &'static str,
     /// The number of the pass in [`PRECISIONS`], from 1.
     pub passes: usize,
     /// What executions can do.
@@ -107,13 +109,18 @@ impl<D: Interpretable> AbstractInterpreter<D> {
             Some((self.attach)(Analyser::new(&self.program)?, self.self_check.as_ref()))
         });
         let Some(analyser) = &mut self.analyser else {
-            return Err(Stop::GaveUp("the program has been transformed".into()));
+            return Err(Stop::GaveUp("the domain does not accept this program".into()));
         };
         let ended = analyser.refine(cx, precision);
         if ended.is_ok() || precision.is_modular {
             let alarms = analyser.alarms().into_iter().map(|(node, alarm)| (node, alarm.clone()));
             let (passes, feasible) = (self.next + 1, analyser.feasible());
-            let result = Arc::new(PassResult { passes, feasible, alarms: alarms.collect() });
+            let result = Arc::new(PassResult {
+                domain: D::NAME,
+                passes,
+                feasible,
+                alarms: alarms.collect(),
+            });
             self.facts.publish(Arc::clone(&result));
             self.learn(&result);
             cx.report(&Progress::Interpreted { passes });
@@ -121,9 +128,11 @@ impl<D: Interpretable> AbstractInterpreter<D> {
         ended
     }
 
-    /// Proves the targets that a pass has excluded, and goes on after that pass.
+    /// Proves the targets that a pass has excluded, and goes on after it if it was of this domain.
     fn learn(&mut self, result: &PassResult) {
-        self.next = self.next.max(result.passes);
+        if result.domain == D::NAME {
+            self.next = self.next.max(result.passes);
+        }
         self.alarms.retain(|&node| result.feasible.reaches(&self.program, node));
         self.unsupported.retain(|&node| result.feasible.reaches(&self.program, node));
         if self.unsupported.is_empty() {

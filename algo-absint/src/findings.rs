@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use cfa::objects::Uninstrumented;
+use cfa::Derivation;
 use cfa::{EdgeId, Fault, FuncId, Module, NodeId, Op, Program, Span};
 use cpa_core::domain::{Alarms, Cause, Cfg, Interpretable, Known};
 use fixedbitset::FixedBitSet;
@@ -177,7 +177,7 @@ fn obligation(module: &Module, (guard, edge): &(cfa::Guard, usize)) -> Obligatio
 }
 
 /// The targets of all guards.
-fn targets(ir: &Uninstrumented) -> BTreeSet<NodeId> {
+fn targets(ir: &Derivation) -> BTreeSet<NodeId> {
     ir.guards.iter().filter_map(|(guard, _)| guard.target).collect()
 }
 
@@ -261,12 +261,7 @@ impl Findings {
     }
 
     /// The nodes of the program that the results about its module exclude.
-    fn blocked(
-        &self,
-        program: &Program,
-        ir: &Uninstrumented,
-        functions: &Functions,
-    ) -> FixedBitSet {
+    fn blocked(&self, program: &Program, ir: &Derivation, functions: &Functions) -> FixedBitSet {
         let (mut blocked, alarms) =
             (FixedBitSet::with_capacity(program.nodes.len()), self.alarms(&functions.cfg));
         let images = || {

@@ -15,8 +15,7 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, OnceLock};
 
 use cfa::builder::Adjacency;
-use cfa::objects::Uninstrumented;
-use cfa::{NodeId, Op, Program};
+use cfa::{Derivation, NodeId, Op, Program};
 use cfa_interp::{Advance, Execution, RunInputs};
 use cpa_core::Cx;
 use rustc_hash::FxHashSet;
@@ -31,7 +30,7 @@ const MAX_STEPS: u64 = 1_500_000;
 /// The concrete runs against which the passes over one program are tested, and the results so far.
 /// It may be shared between threads, and never blocks one.
 pub struct SelfCheck {
-    ir: Arc<Uninstrumented>,
+    ir: Arc<Derivation>,
     leaving: Adjacency,
     runs: Vec<RunInputs>,
     /// The locations that those runs pass, and at which their states are compared.
@@ -57,9 +56,8 @@ pub struct Tested {
 
 impl SelfCheck {
     /// A self-check with as many of the `runs` as its limit on steps and the budget of `cx` permit.
-    /// `None` if the program is a transformed one.
-    pub fn new(cx: &Cx, program: &Program, mut runs: Vec<RunInputs>) -> Option<Self> {
-        let ir = Arc::clone(program.uninstrumented.as_ref()?);
+    pub fn new(cx: &Cx, program: &Program, mut runs: Vec<RunInputs>) -> Self {
+        let ir = Arc::clone(&program.derivation);
         let (leaving, mut points) = (ir.module.graph.leaving(), FxHashSet::default());
         let (mut steps, mut count) = (0, 0);
         for inputs in &runs {
@@ -90,12 +88,12 @@ impl SelfCheck {
             _ => true,
         });
         let (passes, invariants, states, failure) = Default::default();
-        Some(Self { ir, leaving, runs, points, passes, invariants, states, failure })
+        Self { ir, leaving, runs, points, passes, invariants, states, failure }
     }
 
     /// Whether its runs are those of this program.
     pub(crate) fn is_for(&self, program: &Program) -> bool {
-        program.uninstrumented.as_ref().is_some_and(|ir| Arc::ptr_eq(&self.ir, ir))
+        Arc::ptr_eq(&self.ir, &program.derivation)
     }
 
     /// The first defect of the analysis that was found, with its place in the source.

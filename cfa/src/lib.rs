@@ -11,6 +11,7 @@
 //! ```
 //!
 //! - IR: [`ir`], [`ids`], [`exprs`], `program`, `step`; [`verify`] checks its invariants.
+//! - The module of a program: [`objects`], `derivation`.
 //! - Semantics: [`mod@eval`], `machine_model`, `libc`, [`assertions`], [`checks`], [`property`],
 //!   [`firmware`].
 //! - Analyses: [`loops`], [`liveness`], [`postdominators`], `scc`, `relevance`.
@@ -22,6 +23,7 @@ pub mod builder;
 pub mod cexpr;
 pub mod checks;
 mod construct;
+mod derivation;
 pub mod dump;
 pub mod encoding;
 pub mod eval;
@@ -54,6 +56,7 @@ pub mod verify;
 
 pub use checks::{Category, Fault, Faults, Guard, Operands};
 pub use construct::Construct;
+pub use derivation::Derivation;
 pub use eval::{Undefined, eval};
 pub use exprs::Exprs;
 pub use function_key::FunctionKey;

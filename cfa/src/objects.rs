@@ -7,15 +7,16 @@
 //!
 //! A [`Module`] may contain these expressions and operations. A [`Program`](crate::Program), which
 //! the engines analyse, contains none of them: its pointers are integers and its checks are branches.
+//! It keeps its module in a [`Derivation`](crate::Derivation).
 
 use std::sync::Arc;
 
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::builder::RawGraph;
-use crate::checks::{Fault, Guard, Operands};
+use crate::checks::{Fault, Operands};
 use crate::exprs::Exprs;
-use crate::ids::{EdgeId, ExprId, FuncId, NodeId, ObjectId, RegionId, VarId};
+use crate::ids::{ExprId, FuncId, NodeId, ObjectId, RegionId, VarId};
 use crate::ir::{ExprKind, Function, IntTy, Object, Op, Roots, Scope, Span, Var};
 use crate::machine_model::MachineModel;
 
@@ -360,7 +361,7 @@ impl Module {
     pub fn reachable_edges(&self) -> Vec<usize> {
         let entry = |func: FuncId| self.funcs[func.index()].body.map(|body| body.entry);
         let roots = entry(self.main).into_iter().chain([self.start]).collect();
-        self.edges_from(roots, |edge, worklist| {
+        edges_from(&self.graph, roots, |edge, worklist| {
             worklist.push(edge.dst);
             if let Op::Call { callee, .. } = edge.op {
                 worklist.extend(entry(callee));
@@ -370,61 +371,39 @@ impl Module {
 
     /// The edges that execute before the entry function, in ascending order.
     pub fn startup_edges(&self) -> Vec<usize> {
+        self.startup_edges_of(&self.graph)
+    }
+
+    /// The same for an earlier version of the graph.
+    pub fn startup_edges_of(&self, graph: &RawGraph) -> Vec<usize> {
         let entry = self.funcs[self.main.index()].body.map(|body| body.entry);
         if entry == Some(self.start) {
             return Vec::new();
         }
-        self.edges_from(vec![self.start], |edge, worklist| {
+        edges_from(graph, vec![self.start], |edge, worklist| {
             if Some(edge.dst) != entry {
                 worklist.push(edge.dst);
             }
         })
     }
+}
 
-    fn edges_from(
-        &self,
-        mut worklist: Vec<NodeId>,
-        follow: impl Fn(&crate::Edge, &mut Vec<NodeId>),
-    ) -> Vec<usize> {
-        let leaving = self.graph.leaving();
-        let mut reached = vec![false; self.graph.len()];
-        while let Some(node) = worklist.pop() {
-            if !std::mem::replace(&mut reached[node.index()], true) {
-                for &at in leaving.of(node.index()) {
-                    follow(&self.graph.edges[at as usize], &mut worklist);
-                }
+fn edges_from(
+    graph: &RawGraph,
+    mut worklist: Vec<NodeId>,
+    follow: impl Fn(&crate::Edge, &mut Vec<NodeId>),
+) -> Vec<usize> {
+    let leaving = graph.leaving();
+    let mut reached = vec![false; graph.len()];
+    while let Some(node) = worklist.pop() {
+        if !std::mem::replace(&mut reached[node.index()], true) {
+            for &at in leaving.of(node.index()) {
+                follow(&graph.edges[at as usize], &mut worklist);
             }
         }
-        let edges = &self.graph.edges;
-        (0..edges.len()).filter(|&at| reached[edges[at].src.index()]).collect()
     }
-}
-
-/// The module from which the passes have produced a program, for replaying counterexamples on it.
-#[derive(Debug)]
-pub struct Origin {
-    /// The module before regions, dead stores, placement and shadow state depend on any analysis.
-    pub module: Module,
-    /// The index in the module of each edge of the program that the module has too.
-    pub edges: FxHashMap<EdgeId, usize>,
-    /// The location in the program of each reachable node of the module.
-    pub nodes: Vec<Option<NodeId>>,
-    /// The edge of the module whose check fails at each guard's target.
-    pub guards: FxHashMap<NodeId, usize>,
-}
-
-/// The module from which the passes have produced a program, for proofs about it.
-#[derive(Clone, Debug)]
-pub struct Uninstrumented {
-    /// The module with all evaluation orders and with the values that C leaves unspecified, but
-    /// without shadow state. Its copies and fills are single operations.
-    pub module: Module,
-    /// The location in the program of each reachable node of the module.
-    pub nodes: Vec<Option<NodeId>>,
-    /// The guards of the program, each with the edge of the module that it checks.
-    pub guards: Vec<(Guard, usize)>,
-    /// The index in the module of each edge of the program that reads an input or allocates.
-    pub input_edges: FxHashMap<EdgeId, usize>,
+    let edges = &graph.edges;
+    (0..edges.len()).filter(|&at| reached[edges[at].src.index()]).collect()
 }
 
 /// The case of an expression or operation of the object-level IR in a [`Program`](crate::Program).

@@ -14,7 +14,7 @@ use crate::program::Program;
 impl Program {
     /// The program in which only the given edges can be taken.
     pub fn path_program(&self, edges: &BTreeSet<EdgeId>) -> Program {
-        let mut program = Program { origin: None, uninstrumented: None, ..self.clone() };
+        let mut program = self.clone();
         program.cut(edges);
         program.loops = Loops::find(&program);
         program

@@ -4,6 +4,7 @@
 use std::sync::Arc;
 
 use crate::checks::{Faults, Guard};
+use crate::derivation::Derivation;
 use crate::exprs::Exprs;
 use crate::firmware::Firmware;
 use crate::ids::{EdgeId, ExprId, FuncId, NodeId, RegionId, VarId};
@@ -13,7 +14,7 @@ use crate::loops::Loops;
 use crate::machine_model::{Dialect, MachineModel};
 use crate::marks::Mark;
 use crate::names::{Declaration, LoopStatement};
-use crate::objects::{Origin, Uninstrumented};
+use crate::objects::{Module, PointerExpr};
 use crate::roles::FunctionRole;
 use crate::sites::LoopSites;
 
@@ -201,11 +202,13 @@ pub struct Program {
     pub declarations: Vec<Declaration>,
     /// The statements of reachable loop heads.
     pub loop_statements: Vec<LoopStatement>,
-    /// The module that the passes started from; `None` if the program has no memory, or has been
-    /// transformed since.
-    pub origin: Option<Arc<Origin>>,
-    /// The module that got the guards; `None` if the program has been transformed since.
-    pub uninstrumented: Option<Arc<Uninstrumented>>,
+    /// Its module.
+    pub derivation: Arc<Derivation>,
+    /// Whether each of its executions is one of the module with the same inputs, so that a
+    /// counterexample can be replayed there. Otherwise it counts only if the original program has it.
+    pub is_exact: bool,
+    /// The table of [`Program::as_pointer`], by expression.
+    pub pointers: Arc<[Option<PointerExpr>]>,
 }
 
 /// The assumed upper bound of `argc`.

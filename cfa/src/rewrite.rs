@@ -6,6 +6,7 @@ use std::collections::BTreeMap;
 use rustc_hash::FxHashSet;
 
 use crate::builder::RawGraph;
+use crate::derivation::Derivation;
 use crate::exprs::Exprs;
 use crate::ids::{EdgeId, ExprId, FuncId, NodeId, VarId};
 use crate::ir::{Body, Op, Span, Var};
@@ -37,7 +38,7 @@ impl<T: Copy> Rewriter<T> {
         pinned.extend(program.guards.iter().filter_map(|guard| guard.target));
         let copies = vec![Vec::new(); program.nodes.len()];
         Self {
-            program: Program { origin: None, uninstrumented: None, ..program.clone() },
+            program: Program { is_exact: false, ..program.clone() },
             graph: RawGraph::default(),
             tags: Vec::new(),
             copies,
@@ -144,6 +145,7 @@ impl<T: Copy> Rewriter<T> {
             .collect();
         program.loop_sites = LoopSites::default();
         program.options.loop_sites = false;
+        program.derivation = Derivation::of_rewritten(&program).into();
         debug_assert_eq!(crate::verify::verify(&program), Ok(()));
         let tagged = finished.edge_map.iter().zip(tags).filter_map(|(&id, tag)| Some((id?, tag)));
         (program, tagged.collect())

@@ -64,7 +64,7 @@ impl Program {
     /// The slice for some targets.
     pub fn slice(&self, targets: &BTreeSet<NodeId>) -> Slice {
         let leading = self.leading_to(targets);
-        let mut program = Program { origin: None, ..self.clone() };
+        let mut program = Program { is_exact: false, ..self.clone() };
         program.bypass_foreign_tests();
         let mut taken = self.taken();
         taken.retain(|&id| leading.contains(&self.edge(id).src));

@@ -273,9 +273,8 @@ impl Session {
         *self.monitor.ledger() = Some(ledger);
         if args.self_check {
             self.begin_phase(Phase::Validation, "finding runs for the self-check");
-            if let Some(check) = self.verifier().prepare_self_check(program, &self.cancel) {
-                self.self_check.get_or_init(|| check);
-            }
+            let check = self.verifier().prepare_self_check(program, &self.cancel);
+            self.self_check.get_or_init(|| check);
         }
         self.begin_phase(Phase::Verifier(Activity::Search), "analysing");
         let mut verifier = self.verifier();

@@ -5,7 +5,7 @@ use std::cell::{Cell, OnceCell, RefCell};
 use std::ops::Range;
 use std::sync::Arc;
 
-use cfa::objects::Uninstrumented;
+use cfa::Derivation;
 use cfa::{EdgeId, IntTy, Module, ObjectId, Scope, VarId};
 use cpa_core::domain::{Detail, Origin, Setting};
 use indexmap::{IndexMap, IndexSet};
@@ -127,7 +127,7 @@ impl Footprint {
 
 /// The part of the domain value that operations on states read and note their uses in.
 pub(crate) struct Context {
-    ir: Arc<Uninstrumented>,
+    ir: Arc<Derivation>,
     pub(crate) tables: Arc<Tables>,
     /// The type of pointers and sizes.
     pub(crate) word: IntTy,
@@ -155,7 +155,7 @@ pub(crate) struct Context {
 }
 
 impl Context {
-    pub(crate) fn new(ir: Arc<Uninstrumented>, tables: Arc<Tables>, checks_accesses: bool) -> Self {
+    pub(crate) fn new(ir: Arc<Derivation>, tables: Arc<Tables>, checks_accesses: bool) -> Self {
         Self {
             word: ir.module.machine.size_type(),
             ir,

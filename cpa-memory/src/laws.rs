@@ -76,7 +76,7 @@ fn check_laws(statements: &[String], values: [Vec<u32>; 2]) {
     let options = Options { machine: MachineModel::LP64, faults, ..Options::default() };
     let program = cfa_c::load(&[Source { name: "t.c".into(), text }], &options).unwrap();
     let program = Arc::new(program);
-    let ir = program.uninstrumented.as_ref().unwrap();
+    let ir = &program.derivation;
     let (module, leaving) = (&ir.module, ir.module.graph.leaving());
     let mut domain = MemoryDomain::new(&program, &Cfg::Module(Arc::clone(ir))).unwrap();
     let inputs = values.map(|values| {

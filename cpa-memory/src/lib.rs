@@ -13,7 +13,7 @@
 //! let text = "int main(void) { return 0; }".into();
 //! let source = cfa::Source { name: "a.c".into(), text };
 //! let program = Arc::new(cfa_c::load(&[source], &Default::default())?);
-//! let cfg = Cfg::Module(program.uninstrumented.clone().expect("it is not transformed"));
+//! let cfg = Cfg::Module(program.derivation.clone());
 //! let mut domain = cpa_memory::MemoryDomain::new(&program, &cfg).expect("it is a module");
 //! let (initial, top) = (domain.initial(), domain.top());
 //! assert!(domain.leq(&initial, &top) && !domain.leq(&top, &initial));

@@ -225,7 +225,7 @@ fn continuations<'c>(
             }
         }
     }
-    let Some(ir) = &program.uninstrumented else { return found };
+    let ir = &program.derivation;
     for (guard, edge) in ir.guards.iter().filter(|(guard, _)| guard.is_fatal) {
         let Some(&check) = guard.target.and_then(|target| by_target.get(&target)) else { continue };
         let checked = ir.module.graph.edges.get(*edge);

@@ -105,6 +105,9 @@ const ONLY_ABSINT: Error =
 /// The abstract interpretation that decides the checks of a module.
 pub(crate) type Analyser = algo_absint::Analyser<MemoryDomain>;
 
+/// Why an [`Analyser`] can be made for each program.
+pub(crate) const RUNS_ON_MODULES: &str = "the memory domain accepts every module";
+
 fn install_memory(_: &Task, _: &mut Assembly) -> Result<(), Error> {
     Err(ONLY_ABSINT)
 }

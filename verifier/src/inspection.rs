@@ -11,7 +11,7 @@ use cfa::Program;
 use cpa_core::{CancelToken, Cx, Stop};
 
 use crate::Verifier;
-use crate::domains::Analyser;
+use crate::domains::{Analyser, RUNS_ON_MODULES};
 use crate::resources::Meter;
 
 /// The runs of the fuzzer, and those of them against which each pass is tested.
@@ -24,13 +24,12 @@ const FUZZING_PART: f64 = 0.1;
 const MAX_FUZZING_TIME: Duration = Duration::from_secs(10);
 
 impl Verifier {
-    /// A value for [`Verifier::self_check`], with runs that the fuzzer finds. `None` if the program
-    /// is a transformed one, which abstract interpretation does not analyse.
+    /// A value for [`Verifier::self_check`], with runs that the fuzzer finds.
     pub fn prepare_self_check(
         &self,
         program: &Arc<Program>,
         cancel: &CancelToken,
-    ) -> Option<Arc<SelfCheck>> {
+    ) -> Arc<SelfCheck> {
         let meter = Meter::new(&self.config);
         let cx = Cx::new(Box::new(meter.attach()), cancel.clone());
         let time = cx
@@ -42,7 +41,7 @@ impl Verifier {
             ..FuzzerOptions::default()
         };
         let runs = algo_exec::sample_runs(&cx.share(time), Arc::clone(program), options, KEPT_RUNS);
-        SelfCheck::new(&cx, program, runs).map(Arc::new)
+        Arc::new(SelfCheck::new(&cx, program, runs))
     }
 
     /// What abstract interpretation knows at a line; see [`Analyser::states_at`].
@@ -58,6 +57,6 @@ impl Verifier {
     ) -> Result<Option<Vec<Vec<String>>>, Stop> {
         let meter = Meter::new(&self.config);
         let cx = Cx::new(Box::new(meter.attach()), cancel.clone());
-        Analyser::new(program).map_or(Ok(None), |mut analyser| analyser.states_at(&cx, file, line))
+        Analyser::new(program).expect(RUNS_ON_MODULES).states_at(&cx, file, line)
     }
 }

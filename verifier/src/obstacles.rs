@@ -9,11 +9,10 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use algo_absint::{Feasible, PRECISIONS};
-use cfa::objects::Uninstrumented;
 use cfa::{Op, Program};
 use cpa_core::{Check, Cx, Outcome};
 
-use crate::domains::Analyser;
+use crate::domains::{Analyser, RUNS_ON_MODULES};
 use crate::search::{Run, is_limitation};
 
 /// The part of the remaining time for that analysis, and the most time.
@@ -32,26 +31,21 @@ pub(crate) struct Unobstructed {
 impl Unobstructed {
     fn of(cx: &Cx, program: &Program) -> Self {
         let mut program = program.clone();
-        if let Some(original) = program.uninstrumented.take() {
-            let mut ir = Uninstrumented::clone(&original);
-            let module = &mut ir.module;
-            let never = Op::Assume { cond: module.exprs.truth_const(false), truth: true };
-            for edge in &mut module.graph.edges {
-                if let Op::Unsupported { .. } = edge.op {
-                    edge.op = never.clone();
-                }
+        let module = &mut Arc::make_mut(&mut program.derivation).module;
+        let never = Op::Assume { cond: module.exprs.truth_const(false), truth: true };
+        for edge in &mut module.graph.edges {
+            if let Op::Unsupported { .. } = edge.op {
+                edge.op = never.clone();
             }
-            program.uninstrumented = Some(Arc::new(ir));
         }
         let (program, mut feasible) = (Arc::new(program), None);
         let cx = cx.share(cx.remaining().map_or(MAX_TIME, |left| left.mul_f64(PART).min(MAX_TIME)));
-        if let Some(mut analyser) = Analyser::new(&program) {
-            for &precision in &PRECISIONS[..PASSES] {
-                if analyser.refine(&cx, precision).is_err() {
-                    break;
-                }
-                feasible = Some(analyser.feasible());
+        let mut analyser = Analyser::new(&program).expect(RUNS_ON_MODULES);
+        for &precision in &PRECISIONS[..PASSES] {
+            if analyser.refine(&cx, precision).is_err() {
+                break;
             }
+            feasible = Some(analyser.feasible());
         }
         Self { program, feasible }
     }

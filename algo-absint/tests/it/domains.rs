@@ -253,7 +253,7 @@ fn load(text: &str, hole: &str, categories: &[Category]) -> (Arc<Program>, BTree
 fn proves<D: Interpretable>(text: &str, holes: [&str; 2], categories: &[Category]) -> [bool; 2] {
     holes.map(|hole| {
         let ((program, targets), cx) = (load(text, hole, categories), Cx::unlimited());
-        let check = SelfCheck::new(&cx, &program, Vec::new()).map(Arc::new);
+        let check = Some(Arc::new(SelfCheck::new(&cx, &program, Vec::new())));
         let mut analyser =
             Analyser::<D>::new(&program).unwrap().induction_checked_by(check.as_ref());
         for &precision in &PRECISIONS[..6] {

@@ -3,7 +3,8 @@
 
 use std::sync::Arc;
 
-use cfa::objects::{Check, Uninstrumented};
+use cfa::Derivation;
+use cfa::objects::Check;
 use cfa::{
     Edge, EdgeId, ExprId, Exprs, FuncId, Function, NodeId, ObjectOp, Op, Program, Var, VarId,
 };
@@ -12,7 +13,7 @@ use cfa::{
 #[derive(Clone, Debug)]
 pub enum Cfg {
     /// Pointers are objects and offsets, and checks are operations.
-    Module(Arc<Uninstrumented>),
+    Module(Arc<Derivation>),
     /// Pointers are integers, and checks are branches.
     Program(Arc<Program>),
 }

@@ -36,6 +36,15 @@ impl Executor<'_> {
         }
     }
 
+    /// A constant pointer into a declared object or to its end.
+    fn declared_address(&mut self, id: ExprId) -> Option<Word> {
+        let (object, offset) = self.program.as_address(id)?;
+        let object = &self.program.objects[object.index()];
+        let offset = u64::try_from(offset).ok().filter(|&offset| offset <= object.size)?;
+        let offset = self.word(offset);
+        Some(self.circuit.address(object.addr, offset))
+    }
+
     fn condition(&mut self, state: &State, id: ExprId) -> Word {
         let value = self.value(state, id);
         self.truth(state, value)
@@ -47,15 +56,13 @@ impl Executor<'_> {
             return known;
         }
         let word = match exprs.get(id).kind {
-            ExprKind::Const(value) => {
-                let may_be_address = ty.bits == self.program.machine.pointer_bits
-                    && (0..self.program.heap_start().into()).contains(&value);
-                may_be_address
-                    .then(|| self.as_address(value as u64))
-                    .flatten()
-                    .unwrap_or_else(|| self.circuit.constant(value as u64, ty.bits))
+            ExprKind::Const(value) => self
+                .declared_address(id)
+                .unwrap_or_else(|| self.circuit.constant(value as u64, ty.bits)),
+            ExprKind::Var(var) => {
+                let word = self.get(state, var);
+                if ty.signed { state.path.narrow_signed(self.circuit, word) } else { word }
             }
-            ExprKind::Var(var) => self.get(state, var),
             ExprKind::Unary(op, a) => {
                 let a = self.value(state, a);
                 if op == UnOp::Neg {

@@ -87,9 +87,25 @@ impl PathCondition {
 
     /// A word without the high bits that are zero on the path.
     pub(crate) fn narrow(&self, circuit: &mut Circuit, word: Word) -> Word {
-        let Some(most) = self.upper_bound(circuit, word) else { return word };
-        let low = circuit.extract(word, 0, most.max(1).ilog2() + 1);
-        circuit.resize(low, circuit.width(word), false)
+        self.upper_bound(circuit, word).map_or(word, |most| low_bits(circuit, word, most))
+    }
+
+    /// The same for a signed input, as in `if (0 < x && x < 10) sum += x`. What is computed from it
+    /// then has a small range also after a merge, which needs few gates and cannot overflow.
+    pub(crate) fn narrow_signed(&self, circuit: &mut Circuit, word: Word) -> Word {
+        let Kind::Input(_) = circuit.kind(word) else { return word };
+        // A signed comparison is an unsigned one with inverted sign bits.
+        let zero = 1 << (circuit.width(word) - 1);
+        let biased = circuit.apply_constant(Op::Xor, word, zero);
+        let excludes_negative = |&bit: &Word| match circuit.kind(bit) {
+            Kind::Apply(Op::Ult, own, bound) => own == biased && circuit.facts(bound).low >= zero,
+            _ => false,
+        };
+        if !self.known[0].iter().any(excludes_negative) {
+            return word;
+        }
+        let most = self.upper_bound(circuit, biased).and_then(|most| most.checked_sub(zero));
+        most.map_or(word, |most| low_bits(circuit, word, most))
     }
 
     /// A word without the outer alternatives that the path excludes.
@@ -134,6 +150,12 @@ impl PathCondition {
         }
         selector
     }
+}
+
+/// A word with only the bits that a value of at most `most` can have.
+fn low_bits(circuit: &mut Circuit, word: Word, most: u64) -> Word {
+    let low = circuit.extract(word, 0, most.max(1).ilog2() + 1);
+    circuit.resize(low, circuit.width(word), false)
 }
 
 /// `a || b`, which is recognised as true if a truth table over at most six of their parts shows it.

@@ -10,11 +10,11 @@ mod execution;
 
 use std::collections::{BTreeMap, VecDeque};
 
-use cfa::builder::Adjacency;
-use cfa::objects::{Check, Origin, Query};
+use cfa::builder::{Adjacency, RawGraph};
+use cfa::objects::{Check, Query};
 use cfa::{
-    AllocKind, BinOp, EdgeId, ExprId, ExprKind, Fault, FuncId, HavocOrigin, MARGIN, Module, NodeId,
-    ObjectOp, Op, PointerExpr, Program, Scope, Span, VarId,
+    AllocKind, BinOp, Derivation, EdgeId, ExprId, ExprKind, Fault, FuncId, HavocOrigin, MARGIN,
+    Module, NodeId, ObjectOp, Op, PointerExpr, Program, Scope, Span, VarId,
 };
 use rustc_hash::{FxHashMap, FxHashSet};
 
@@ -43,6 +43,7 @@ struct Frame {
 
 struct Machine<'p> {
     module: &'p Module,
+    graph: &'p RawGraph,
     locals: Vec<Vec<VarId>>,
     vars: Vec<Value>,
     objects: Objects<'p>,
@@ -73,33 +74,37 @@ struct Machine<'p> {
 /// If the run ends elsewhere, or depends on padding.
 pub(crate) fn confirm(
     program: &Program,
-    origin: &Origin,
     inputs: &[(EdgeId, i128)],
     memory: &BTreeMap<u64, u8>,
     target: NodeId,
     length: u64,
 ) -> Result<(), ReplayError> {
-    let fault = program.guards.iter().find(|guard| guard.target == Some(target)).map(|it| it.fault);
+    // Without memory the passes have done nothing that depends on an analysis.
+    let has_memory = !program.regions.is_empty() || !program.objects.is_empty();
+    if !program.is_exact || !has_memory {
+        return Ok(());
+    }
+    let derivation @ Derivation { module, replay_graph: graph, .. } = &*program.derivation;
+    let guard = derivation.guards.iter().find(|(guard, _)| guard.target == Some(target));
+    let (fault, failing) = guard.map(|(guard, edge)| (guard.fault, *edge)).unzip();
     if length > MAX_STEPS || fault.is_some_and(|fault| !fault.is_conclusive()) {
         return Ok(());
     }
     // These are decided on the program's run; the module must get to the same place.
     let is_delegated =
         matches!(fault, Some(Fault::MemoryLeak | Fault::UnfreedMemory | Fault::UninitializedRead));
-    let (module, failing) = (&origin.module, origin.guards.get(&target).copied());
-    let (mut machine, leaving) =
-        (Machine::new(module, &origin.edges, inputs, memory), module.graph.leaving());
+    let (mut machine, leaving) = (Machine::new(derivation, graph, inputs, memory), graph.leaving());
     let (mut node, mut span) = (module.start, module.funcs[module.main.index()].span);
     let place = |span: Span| program.location(span).to_string();
     let differs = |span| ReplayError::Objects { place: place(span) };
-    while failing.is_some() || origin.nodes[node.index()] != Some(target) {
+    while failing.is_some() || derivation.nodes[node.index()] != Some(target) {
         machine.steps += 1;
         let Some(at) = machine.next_edge(&leaving, node) else {
             node = machine.leave(node).ok_or_else(|| differs(span))?;
             continue;
         };
-        let op = &module.graph.edges[at].op;
-        span = module.graph.edges[at].span;
+        let op = &graph.edges[at].op;
+        span = graph.edges[at].span;
         if machine.depends_on_padding(op, failing == Some(at)) {
             let what = HavocOrigin::Padding.unmodelled().unwrap_or_default().into();
             return Err(ReplayError::Unmodelled { what, place: place(span) });
@@ -117,7 +122,7 @@ pub(crate) fn confirm(
             Ok(next) => next,
             Err(Stop::TooLong) => return Ok(()),
             Err(Stop::Violation) if failing == Some(at) => return Ok(()),
-            Err(Stop::Violation) if goes_on => module.graph.edges[at].dst,
+            Err(Stop::Violation) if goes_on => graph.edges[at].dst,
             Err(Stop::Violation) => return Err(differs(span)),
         };
         // The module takes more steps only for its checks and for the stores that are dead.
@@ -133,16 +138,18 @@ fn require(holds: bool) -> Result<(), Stop> {
 }
 
 impl<'p> Machine<'p> {
-    /// `edges` gives the index in the module of each edge of the program that has `given` inputs.
+    /// A machine for one of the two graphs of a module. The inputs are `given` for edges of the program.
     fn new(
-        module: &'p Module,
-        edges: &FxHashMap<EdgeId, usize>,
+        Derivation { module, input_edges, .. }: &'p Derivation,
+        graph: &'p RawGraph,
         given: &[(EdgeId, i128)],
         memory: &'p BTreeMap<u64, u8>,
     ) -> Self {
         let (mut inputs, mut unused) = (FxHashMap::<_, VecDeque<_>>::default(), 0);
         for (edge, value) in given {
-            if let Some(&at) = edges.get(edge) {
+            if let Some(&at) = input_edges.get(edge)
+                && at < graph.edges.len()
+            {
                 inputs.entry(at).or_default().push_back(*value);
                 unused += 1;
             }
@@ -164,6 +171,7 @@ impl<'p> Machine<'p> {
         }
         Self {
             module,
+            graph,
             locals,
             vars: vec![Value::default(); module.vars.len()],
             objects,
@@ -174,7 +182,7 @@ impl<'p> Machine<'p> {
             unused,
             memo: vec![(0, Value::default()); module.exprs.len()],
             steps: 0,
-            startup: module.startup_edges().into_iter().collect(),
+            startup: module.startup_edges_of(graph).into_iter().collect(),
             aligned_end: *module.machine.object_range().end() as u64 / 4 * 3,
             has_padding: false,
         }
@@ -182,7 +190,7 @@ impl<'p> Machine<'p> {
 
     fn next_edge(&mut self, leaving: &Adjacency, node: NodeId) -> Option<usize> {
         let mut edges = leaving.of(node.index()).iter().map(|&at| at as usize);
-        edges.find(|&at| match self.module.graph.edges[at].op {
+        edges.find(|&at| match self.graph.edges[at].op {
             Op::Assume { cond, truth } => {
                 self.eval(cond).is_ok_and(|value| (value.number != 0) == truth)
             }
@@ -213,7 +221,7 @@ impl<'p> Machine<'p> {
 
     /// Executes an edge, and returns the next node.
     fn execute(&mut self, at: usize) -> Result<NodeId, Stop> {
-        let (module, edge) = (self.module, &self.module.graph.edges[at]);
+        let (module, edge) = (self.module, &self.graph.edges[at]);
         let is_protected = !self.startup.contains(&at);
         match edge.op {
             Op::Skip | Op::Assume { .. } => {}
@@ -275,7 +283,7 @@ impl<'p> Machine<'p> {
 
     /// Returns to the caller if `node` is the exit of a called function.
     fn leave(&mut self, node: NodeId) -> Option<NodeId> {
-        let func = self.module.graph.func(node);
+        let func = self.graph.func(node);
         let function = &self.module.funcs[func.index()];
         if function.body?.exit != node {
             return None;
@@ -288,7 +296,7 @@ impl<'p> Machine<'p> {
         for object in self.stack.drain(frame.stack..) {
             self.objects.end_lifetime(object);
         }
-        let call = &self.module.graph.edges[frame.call];
+        let call = &self.graph.edges[frame.call];
         if let Some((var, value)) = call.op.written().zip(result) {
             self.vars[var.index()] = value;
         }

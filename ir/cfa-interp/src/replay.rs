@@ -213,9 +213,7 @@ fn replay_with(
     match end {
         Some(End::Target(_)) if interpreter.step_count() == all => match given.unused() {
             Some(index) => Err(ReplayError::StrayInput { index }),
-            None => program.origin.as_ref().map_or(Ok(()), |origin| {
-                object_replay::confirm(program, origin, &given.taken, &cex.memory, target, all)
-            }),
+            None => object_replay::confirm(program, &given.taken, &cex.memory, target, all),
         },
         Some(End::Target(_)) => ends("is at its end"),
         None => ends("takes more steps"),

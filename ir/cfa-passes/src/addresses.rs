@@ -64,14 +64,41 @@ pub(crate) fn have_room(module: &Module, copies: usize) -> bool {
     all.try_fold(None, place).is_some()
 }
 
-/// Replaces all pointer expressions by integer arithmetic, in a new store. Returns the new id of each
-/// expression.
-pub(crate) fn flatten(module: &mut Module) -> Vec<ExprId> {
+/// The relation between the expressions before and after [`flatten`].
+pub(crate) struct Flat {
+    /// The new id of each old expression.
+    pub(crate) images: Vec<ExprId>,
+    /// What each new expression was; see [`cfa::Program::as_pointer`].
+    pub(crate) pointers: Vec<Option<PointerExpr>>,
+}
+
+/// Replaces all pointer expressions by integer arithmetic, in a new store.
+pub(crate) fn flatten(module: &mut Module) -> Flat {
     let old = std::mem::take(&mut module.exprs);
     let mut images: Vec<ExprId> = Vec::with_capacity(old.len());
+    let mut pointers = Vec::new();
     for id in old.ids() {
         let operands = Vec::from_iter(old.operands(id).map(|operand| images[operand.index()]));
-        images.push(integer(&mut module.exprs, &module.objects, old.get(id), &operands));
+        let image = integer(&mut module.exprs, &module.objects, old.get(id), &operands);
+        images.push(image);
+        pointers.resize(module.exprs.len(), None);
+        let known = &mut pointers[image.index()];
+        match old.get(id).kind {
+            // Two addresses may be one number, if one of them is far outside of its object.
+            ExprKind::Pointer(address @ PointerExpr::Address(object, offset)) => {
+                let size = module.objects[object.index()].size;
+                if known.is_none() || u64::try_from(offset).is_ok_and(|offset| offset <= size) {
+                    *known = Some(address);
+                }
+            }
+            // Unless the sum has been folded.
+            ExprKind::Pointer(PointerExpr::Offset { scale, .. })
+                if module.exprs.operands(image).next() == Some(operands[0]) =>
+            {
+                *known = Some(PointerExpr::Offset { base: operands[0], index: operands[1], scale });
+            }
+            _ => {}
+        }
     }
     for edge in &mut module.graph.edges {
         for operand in edge.op.operands_mut() {
@@ -83,7 +110,7 @@ pub(crate) fn flatten(module: &mut Module) -> Vec<ExprId> {
             inner.operands_mut().into_iter().for_each(|operand| *operand = images[operand.index()]);
         }
     }
-    images
+    Flat { images, pointers }
 }
 
 fn integer(exprs: &mut Exprs, objects: &[Object], expr: &cfa::Expr, operands: &[ExprId]) -> ExprId {

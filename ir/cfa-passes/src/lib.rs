@@ -6,7 +6,7 @@
 //! // The front end builds a module and calls `run`.
 //! let text = "int table[4]; int main(void) { return table[2]; }".into();
 //! let program = cfa_c::load(&[cfa::Source { name: "a.c".into(), text }], &Default::default())?;
-//! let before = &program.origin.as_ref().expect("the program has memory").module;
+//! let before = &program.derivation.module;
 //! assert!(before.exprs.ids().any(|id| before.exprs.as_address(id).is_some()));
 //! assert!(program.exprs.ids().all(|id| program.exprs.as_address(id).is_none()));
 //! # Ok::<(), cfa_c::LoadError>(())
@@ -24,14 +24,14 @@
 //! | `lifetimes` | marks the ends of blocks; allocates escaping locals dynamically |
 //! | `copies` | expands copies and fills into loads and stores |
 //! | `byte_order` | reverses the bytes of accesses on a big-endian target, where that can be observed |
-//! | `stubs` | generates the writes of undefined functions. Replay starts from the module at this point |
+//! | `stubs` | generates the writes of undefined functions. Counterexamples are replayed on the graph at this point |
 //! | `placement` | over-approximates what depends on the addresses of objects |
 //! | `regions` | assigns regions and removes dead stores |
 //! | `orders` | encodes unspecified evaluation orders |
 //! | `literals` | lets pointers into literals that may overlap compare equal |
 //! | `linker_symbols` | makes the uses of undefined objects unsupported that only a linker gives a meaning |
 //! | `nans` | makes the observed bits of NaNs nondeterministic |
-//! | `checks` | adds shadow state, and expands checks into branches. Abstract interpretation starts from the module before it |
+//! | `checks` | adds shadow state, and expands checks into branches. The program keeps the module before it |
 //! | `addresses` | places objects, and turns pointers into integers |
 
 mod addresses;
@@ -59,10 +59,11 @@ mod tail_recursion;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use cfa::builder::RawGraph;
 use cfa::objects::{Check, Query};
 use cfa::{
-    ExprId, Fault, FuncId, Guard, Module, NodeId, ObjectId, ObjectOp, Op, Options, Region, Span,
-    VarId,
+    ExprId, Fault, FuncId, Guard, Module, NodeId, ObjectId, ObjectOp, Op, Options, PointerExpr,
+    Region, Span, VarId,
 };
 use cfa_analysis::memory::{self, Environment, Escape};
 use rustc_hash::{FxHashMap, FxHashSet};
@@ -135,10 +136,12 @@ pub struct Flattened {
     pub module: Module,
     /// Its named locations.
     pub sites: Sites,
-    /// The module on which counterexamples are replayed, if it has memory.
-    pub origin: Option<Module>,
+    /// See [`cfa::Derivation::replay_graph`].
+    pub replay_graph: RawGraph,
     /// The module before the pass `checks`, with its copies and fills as single operations.
     pub uninstrumented: Module,
+    /// See [`cfa::Program::as_pointer`].
+    pub pointers: Vec<Option<PointerExpr>>,
     /// The memory regions.
     pub regions: Vec<Region>,
     /// The guards, each with the index of the edge that it checks.
@@ -248,9 +251,9 @@ fn flatten(
     }
     stubs::define(&mut module, &annotations.stubs, &partition);
     let mut valid = FxHashSet::from_iter(first_generated..module.graph.edges.len());
-    let mut origin = (has_memory || !module.objects.is_empty()).then(|| module.clone());
-    if let Some(origin) = &mut origin {
-        block_ops.iter().for_each(|(at, edge)| origin.graph.edges[*at] = edge.clone());
+    let mut replay_graph = module.graph.clone();
+    for (at, edge) in &block_ops {
+        replay_graph.edges[*at] = edge.clone();
     }
 
     placement::over_approximate(&mut module, &mut partition.placement, &reachable);
@@ -283,7 +286,7 @@ fn flatten(
     )
     .map_err(Restart::Escaping)?;
     // Only with addresses as numbers is it evident which guards always fail.
-    let images = addresses::flatten(&mut module);
+    let addresses::Flat { images, pointers } = addresses::flatten(&mut module);
     let mut guards = checks::expansion::expand(&mut module);
     addresses::normalise_branches(&mut module);
     for (guard, edge) in &mut guards {
@@ -310,8 +313,9 @@ fn flatten(
     Ok(Flattened {
         module,
         sites,
-        origin,
+        replay_graph,
         uninstrumented,
+        pointers,
         regions: partition.regions,
         guards,
         heap_counter: instrumentation.heap_counter,

@@ -60,6 +60,25 @@ fn figure_4_the_augmented_automaton() {
 }
 
 #[test]
+fn abstract_interpretation_analyses_the_abstracted_program() {
+    let verdict = |error: &str| {
+        let program = load(&format!(
+            "{HEADER} int a[2]; int main(void) {{ int i = 0; a[1] = 1;
+            while (i < 10) i++; if ({error}) reach_error(); return 0; }}"
+        ));
+        let property = Property::default_errors();
+        let loops = Loops::new(&program, &program.targets(&property), Purpose::Emission);
+        let program = Augmented::fixed(&program, &loops, |_| Strategy::Havoc).program;
+        let targets = program.targets(&property);
+        let mut analysis = analysis(program, targets, &config("absint", &[])).unwrap();
+        analysis.run(&mut Cx::unlimited()).verdict().clone()
+    };
+    assert_eq!(verdict("i < 10"), Verdict::True);
+    assert!(matches!(verdict("i > 10"), Verdict::Unknown(_)), "only the loop excludes it");
+    assert!(matches!(verdict("a[1] == 1"), Verdict::Unknown(_)));
+}
+
+#[test]
 fn figure_5_step_by_step() {
     let program = load(&format!("{HEADER}{FIGURE_2}"));
     let property = Property::default_errors();

@@ -109,3 +109,22 @@ fn a_loop_that_reads_inputs_seems_unbounded_until_it_ends() {
     assert!(proof.estimates.contains(&Convergence::Unknown));
     assert_eq!(proof.estimates.last(), Some(&Convergence::Converging));
 }
+
+#[test]
+fn a_sum_of_bounded_inputs_has_narrow_adders() {
+    let sum = |guard: &str, error: &str| {
+        let body = format!(
+            "int sum = 0;
+            for (int i = 0; i < 20; i++) {{ int x = number(); if ({guard}) sum += x; }}
+            if ({error}) reach_error();"
+        );
+        search(0, "int number(void);", &body)
+    };
+    let bug = sum("x > 0 && x < 9", "sum == 160");
+    assert!(matches!(bug.verdict, Verdict::False(_)));
+    assert!(bug.count("Number of SAT variables") < 2_500);
+    assert_eq!(sum("x >= 0 && x < 9", "sum < 0").verdict, Verdict::True);
+    for guard in ["x < 9", "x >= -1 && x < 9", "x > 0"] {
+        assert!(matches!(sum(guard, "sum < 0").verdict, Verdict::False(_)), "{guard}");
+    }
+}

@@ -11,7 +11,7 @@ use numeric::Interval;
 
 use crate::error::{Result, gave_up};
 use crate::executor::Executor;
-use crate::state::{Origin, State};
+use crate::state::{ObjectId, Origin, State};
 use crate::term::polynomial::{Atom, Poly};
 use crate::term::store::{AtomKind, CondId, TermStore};
 
@@ -79,7 +79,14 @@ impl Executor<'_> {
             if modular { Ok(value) } else { executor.fit(state, value, ty) }
         };
         match expr.kind {
-            ExprKind::Const(value) => Ok(Poly::constant(value)),
+            ExprKind::Const(value) => match self.program.as_address(id) {
+                // The address of a function is only compared.
+                Some((object, offset)) if self.program.objects[object.index()].size > 0 => {
+                    let base = self.terms.atom(AtomKind::Base(object.index() as ObjectId));
+                    Poly::atom(base).offset(offset.into())
+                }
+                _ => Ok(Poly::constant(value)),
+            },
             ExprKind::Var(var) => match state.vars.get(&var) {
                 Some(value) => Ok(value.clone()),
                 None => {
@@ -200,7 +207,20 @@ impl Executor<'_> {
         }
     }
 
-    /// Compares an address with null or with an address in the same object.
+    /// An integer, or an address of a static object, as an unsigned number of the width of pointers.
+    fn as_number(&mut self, state: &State, value: &Poly) -> Result<Option<Poly>> {
+        let Ok(base) = self.base(value) else { return Ok(None) };
+        let mut number = value.clone();
+        if let Some(base) = base {
+            let AtomKind::Base(object) = *self.terms.kind(base) else { return Ok(None) };
+            let Some(declared) = self.program.objects.get(object as usize) else { return Ok(None) };
+            number = number.minus(&Poly::atom(base))?.offset(declared.addr.into())?;
+        }
+        self.fit(state, number, self.program.machine.size_type()).map(Some)
+    }
+
+    /// Compares an address with null or with an address in the same object. Addresses of static
+    /// objects may also be compared with each other and with numbers.
     fn compare_addresses(
         &mut self,
         state: &State,
@@ -224,6 +244,11 @@ impl Executor<'_> {
             .base(pointer)?
             .filter(|base| other.as_constant() == Some(0) || self.base(other) == Ok(Some(*base)));
         let Some(base) = same else {
+            if (!self.guess || self.terms.has_address(other))
+                && let (Some(a), Some(b)) = (self.as_number(state, a)?, self.as_number(state, b)?)
+            {
+                return self.compare(state, op, &a, &b);
+            }
             if self.guess {
                 // One pointer is still unsolved.
                 let (a, b) = (self.terms.without_addresses(a)?, self.terms.without_addresses(b)?);

@@ -21,10 +21,15 @@ impl Executor<'_> {
         let (AtomKind::Base(object) | AtomKind::Row(object, _)) = *self.terms.kind(base) else {
             return Ok(false);
         };
-        state
-            .objects
-            .get(&object)
-            .map_or(Ok(false), |extent| self.in_bounds(state, distance, 0, &extent.size))
+        self.size(state, object).map_or(Ok(false), |size| self.in_bounds(state, distance, 0, &size))
+    }
+
+    /// The size in bytes of a static object, or of one that is allocated in a state.
+    fn size(&self, state: &State, object: ObjectId) -> Option<Poly> {
+        match self.program.objects.get(object as usize) {
+            Some(declared) => Some(Poly::constant(declared.size.into())),
+            None => Some(state.objects.get(&object)?.size.clone()),
+        }
     }
 
     /// Whether `distance..distance + length` provably lies in `0..size`.
@@ -98,20 +103,17 @@ impl Executor<'_> {
                     };
                     (row, distance) = (Some(number), rest);
                 } else if !self.guess
-                    && !self.inside_new(state, (object, row.is_some()), region, &distance, bytes)?
+                    && !self.is_inside(state, (object, row.is_some()), region, &distance, bytes)?
                 {
                     return gave_up("an access may be out of bounds");
                 }
                 (object, row, distance)
             }
-            None => {
-                match (self.fixed(state, &address, region, bytes)?, state.objects.keys().next()) {
-                    (Some((object, distance)), _) => (object, None, distance),
-                    // A later pass solves the pointer.
-                    (None, Some(&object)) if self.guess => (object, None, address),
-                    _ => return gave_up("an access may be out of bounds"),
-                }
-            }
+            None => match self.fixed_objects(region).chain(state.objects.keys().copied()).next() {
+                // A later pass solves the pointer.
+                Some(object) if self.guess => (object, None, address),
+                _ => return gave_up("an access may be out of bounds"),
+            },
         };
         let column = if self.terms.is_multiple(&distance, bytes)? {
             distance.over(bytes)?
@@ -167,8 +169,8 @@ impl Executor<'_> {
         self.holds(state, fits)
     }
 
-    /// Whether an access to an allocated object is in bounds, or cannot alias any other object.
-    fn inside_new(
+    /// Whether an access is in bounds, or cannot alias any other object.
+    fn is_inside(
         &mut self,
         state: &State,
         (object, is_row): (ObjectId, bool),
@@ -176,10 +178,12 @@ impl Executor<'_> {
         distance: &Poly,
         bytes: i128,
     ) -> Result<bool> {
-        let Some(Extent { size, .. }) = state.objects.get(&object) else {
-            return Ok(false);
-        };
-        let inside = self.in_bounds(state, distance, bytes, size)?;
+        let Some(size) = self.size(state, object) else { return Ok(false) };
+        let inside = self.in_bounds(state, distance, bytes, &size)?;
+        if !state.objects.contains_key(&object) {
+            // A loop is taken to write only the static objects of its regions.
+            return Ok(inside && self.fixed_objects(region).any(|listed| listed == object));
+        }
         if is_row {
             // An offset beyond the pitch would alias the next row.
             return Ok(inside && self.fits(state, &distance.offset(bytes)?)?);
@@ -187,30 +191,6 @@ impl Executor<'_> {
         let alone = state.objects.len() == 1 && self.program.region(region).objects.is_empty();
         let space = Poly::constant(self.program.machine.size_type().max() + 1);
         Ok(inside || alone && self.in_bounds(state, distance, bytes, &space)?)
-    }
-
-    /// The static object that provably contains an access, and the offset in it.
-    fn fixed(
-        &mut self,
-        state: &State,
-        address: &Poly,
-        region: RegionId,
-        bytes: i128,
-    ) -> Result<Option<(ObjectId, Poly)>> {
-        let program = self.program;
-        let mut candidates: Vec<ObjectId> = self.fixed_objects(region).collect();
-        let constant = address.constant_part();
-        let start = |id: ObjectId| i128::from(program.objects[id as usize].addr);
-        candidates.sort_by_key(|id| (start(*id) - constant).abs());
-        for id in candidates.into_iter().take(3) {
-            let object = &program.objects[id as usize];
-            let distance = address.offset(-i128::from(object.addr))?;
-            let size = Poly::constant(object.size.into());
-            if self.guess || self.in_bounds(state, &distance, bytes, &size)? {
-                return Ok(Some((id, distance)));
-            }
-        }
-        Ok(None)
     }
 
     /// The shape of a new object. A size that is a product indicates rows, also for heap objects

@@ -440,3 +440,12 @@ fn conditions_may_add_up() {
     right_and_wrong(body, "i + 1 < 1000", "i + 1 < 999");
     right_and_wrong(body, "i + 1 < 1000", "i < 1000");
 }
+
+#[test]
+fn addresses_of_static_objects_keep_their_objects() {
+    let body = "int *to = a, *from = b - 1500;
+        for (int i = 0; i < 1000; i++) if (to != from + 1500) to[i] = from[i + 1500] + 1;
+        for (int i = 0; i < 1000; i++) check(a[i] == 1);";
+    right_and_wrong(body, "from = b", "from = a");
+    right_and_wrong(body, "i + 1500]", "i + 1501]");
+}

@@ -36,7 +36,7 @@ fn accesses(manager: &mut Manager, steps: &Segments, first_only: bool, written: 
             Op::Store { addr, region, .. } if written => (addr, region),
             _ => continue,
         };
-        let access = steps.pointers.access(steps.unrolling.program(), region, addr);
+        let access = steps.pointers.access(steps.unrolling.program(), addr);
         let Some(term) = access.and_then(|access| access.index.term(manager)) else { continue };
         let Some(memory) = region_symbol(manager, region) else { continue };
         let term = steps.unrolling.path(id).instantiate(&mut manager.terms, term);

@@ -1,20 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Decomposition of address expressions into a base pointer, scaled indices and an offset.
+//! Decomposition of address expressions into an object or a pointer, scaled indices and an offset.
 
 use std::collections::BTreeSet;
 
-use cfa::Program;
 use cfa::eval::eval;
-use cfa::ids::{ExprId, RegionId, VarId};
-use cfa::ir::{BinOp, ExprKind, IntTy, Object};
+use cfa::ids::{ExprId, ObjectId, VarId};
+use cfa::ir::{BinOp, ExprKind, IntTy};
+use cfa::{PointerExpr, Program};
 use cpa_predicate::Manager;
 use rustc_hash::FxHashMap;
 use smt::{BvBin, TermId};
 
 use crate::terms::{INDEX, apply, inverse, number, pointer_bits, resize, variable};
-
-/// A constant within this many bytes of an object is presumed to address it.
-const NEAR: i128 = 64;
 
 /// The base address of an array or cell.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -184,66 +181,86 @@ impl Index {
     }
 }
 
-/// An address as a constant plus presumed pointers plus scaled indices.
-#[derive(Default)]
+/// What an address starts from.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Root {
+    Object(ObjectId),
+    Pointer(VarId),
+}
+
+impl Root {
+    pub(super) fn base(self, program: &Program) -> Base {
+        match self {
+            Root::Object(object) => Base::Address(program.objects[object.index()].addr.into()),
+            Root::Pointer(var) => Base::Pointer(var),
+        }
+    }
+
+    /// The number of elements of `stride` bytes, if it is known.
+    pub(super) fn length(self, program: &Program, stride: i128) -> Option<i128> {
+        match self {
+            Root::Object(object) => Some(i128::from(program.objects[object.index()].size) / stride),
+            Root::Pointer(_) => None,
+        }
+    }
+}
+
+/// An address: `a[i].y` is the object `a` with the offset `8 * i + 4`.
 pub(super) struct Address {
-    pub(super) constant: i128,
-    pub(super) pointers: Vec<(VarId, ExprId)>,
-    pub(super) scaled: Vec<Summand>,
+    pub(super) root: Root,
+    pub(super) offset: Bytes,
 }
 
 impl Address {
-    pub(super) fn of(program: &Program, id: ExprId) -> Self {
-        let mut address = Self::default();
-        split(program, id, 1, &mut address);
-        address
-    }
-
-    /// Reclassifies the selected presumed pointers as unscaled indices.
-    pub(super) fn demote(&mut self, select: impl Fn(VarId) -> bool) {
-        let indices = self.pointers.extract_if(.., |(var, _)| select(*var));
-        self.scaled.extend(indices.map(|(_, id)| Summand { factor: 1, product: vec![id] }));
+    /// `None` unless the expression is a declared object or a variable, with any offsets.
+    pub(super) fn of(program: &Program, id: ExprId) -> Option<Self> {
+        if let Some(PointerExpr::Offset { base, index, scale }) = program.as_pointer(id) {
+            let mut address = Self::of(program, base)?;
+            address.offset.add(program, index, scale.into());
+            return Some(address);
+        }
+        let (root, constant) = match (program.as_address(id), &program.exprs.get(id).kind) {
+            (Some((object, offset)), _) => (Root::Object(object), offset.into()),
+            (None, &ExprKind::Var(var)) => (Root::Pointer(var), 0),
+            (None, _) => return None,
+        };
+        Some(Self { root, offset: Bytes { constant, scaled: Vec::new() } })
     }
 }
 
-/// The object that an address with this constant part refers to. In `a[i - 1]`, the constant lies
-/// before the object, possibly inside another.
-pub(super) fn object_at(program: &Program, region: RegionId, constant: i128) -> Option<&Object> {
-    let distance = |object: &&Object| {
-        let (start, end) =
-            (i128::from(object.addr), i128::from(object.addr) + i128::from(object.size));
-        if constant < start { start - constant } else { (constant - end + 1).max(0) }
-    };
-    let of_region = program.objects.iter().filter(|object| object.region == region);
-    let near = of_region.filter(|object| distance(object) <= NEAR).min_by_key(distance);
-    near.or_else(|| program.objects.iter().find(|object| distance(object) == 0))
+/// A number of bytes, as a constant plus scaled indices.
+#[derive(Default)]
+pub(super) struct Bytes {
+    pub(super) constant: i128,
+    pub(super) scaled: Vec<Summand>,
 }
 
-/// Adds `factor * id` to an address.
-fn split(program: &Program, id: ExprId, factor: i128, out: &mut Address) {
-    let expr = program.exprs.get(id);
-    let constant = |id: ExprId| program.exprs.as_const(id).map(|value| signed(value, expr.ty));
-    match expr.kind {
-        ExprKind::Const(value) => out.constant += factor * signed_if_negative(value, expr.ty),
-        ExprKind::Binary(BinOp::Add, a, b) => {
-            split(program, a, factor, out);
-            split(program, b, factor, out);
-        }
-        ExprKind::Binary(BinOp::Sub, a, b) if constant(b).is_some() => {
-            split(program, a, factor, out);
-            out.constant -= factor * constant(b).unwrap_or(0);
-        }
-        ExprKind::Binary(BinOp::Mul, a, b) => match (constant(a), constant(b)) {
-            (_, Some(by)) => split_scaled(program, a, factor * by, out),
-            (Some(by), _) => split_scaled(program, b, factor * by, out),
-            _ => {
-                let mut part = Summand { factor, product: Vec::new() };
-                multiply(program, id, &mut part);
-                out.scaled.push(part);
+impl Bytes {
+    /// Adds `factor * id`.
+    pub(super) fn add(&mut self, program: &Program, id: ExprId, factor: i128) {
+        let expr = program.exprs.get(id);
+        let constant = |id: ExprId| program.exprs.as_const(id).map(|value| signed(value, expr.ty));
+        match expr.kind {
+            ExprKind::Const(value) => self.constant += factor * signed(value, expr.ty),
+            ExprKind::Binary(BinOp::Add, a, b) => {
+                self.add(program, a, factor);
+                self.add(program, b, factor);
             }
-        },
-        ExprKind::Var(var) if factor == 1 => out.pointers.push((var, id)),
-        _ => out.scaled.push(Summand { factor, product: vec![as_number(program, id)] }),
+            ExprKind::Binary(BinOp::Sub, a, b) if constant(b).is_some() => {
+                self.add(program, a, factor);
+                self.add(program, b, -factor);
+            }
+            ExprKind::Binary(BinOp::Mul, a, b) => match (constant(a), constant(b)) {
+                (_, Some(by)) => self.add(program, a, factor * by),
+                (Some(by), _) => self.add(program, b, factor * by),
+                _ => {
+                    let mut part = Summand { factor, product: Vec::new() };
+                    multiply(program, id, &mut part);
+                    self.scaled.push(part);
+                }
+            },
+            _ => self.scaled.push(Summand { factor, product: vec![as_number(program, id)] }),
+        }
     }
 }
 
@@ -255,17 +272,6 @@ fn as_number(program: &Program, id: ExprId) -> ExprId {
             if of.signed && !ty.signed && of.bits == ty.bits { inner } else { id }
         }
         _ => id,
-    }
-}
-
-/// Like [`split`], but a variable is an index rather than a pointer.
-fn split_scaled(program: &Program, id: ExprId, factor: i128, out: &mut Address) {
-    match program.exprs.get(id).kind {
-        ExprKind::Binary(BinOp::Add | BinOp::Sub | BinOp::Mul, ..) => {
-            split(program, id, factor, out)
-        }
-        ExprKind::Const(value) => out.constant += factor * value,
-        _ => out.scaled.push(Summand { factor, product: vec![as_number(program, id)] }),
     }
 }
 
@@ -284,9 +290,4 @@ fn multiply(program: &Program, id: ExprId, part: &mut Summand) {
 
 fn signed(value: i128, ty: IntTy) -> i128 {
     IntTy { signed: true, ..ty }.wrap(value)
-}
-
-/// Reads constants near the top of the address space as negative offsets.
-fn signed_if_negative(value: i128, ty: IntTy) -> i128 {
-    if value > ty.max() - (1 << 24) { signed(value, ty) } else { value }
 }

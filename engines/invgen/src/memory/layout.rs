@@ -11,7 +11,7 @@ use cpa_predicate::Manager;
 use rustc_hash::FxHashMap;
 use smt::{BvBin, Sort, SymId, TermId};
 
-use crate::memory::address::{Address, Base, Index, Summand};
+use crate::memory::address::{Address, Base, Bytes, Index, Root, Summand};
 use crate::memory::pointers::{Access, Pointers};
 use crate::syntax::{definition, single_assignment_variables};
 use crate::terms::{INDEX_TY, apply, pointer_bits, resize};
@@ -118,7 +118,7 @@ impl Layout {
         for (addr, region, ty) in accesses(program) {
             if let Some(addr) = program.exprs.as_const(addr) {
                 layout.cell(Cell { region, base: Base::Address(addr), offset: 0, ty });
-            } else if let Some(access) = pointers.access(program, region, addr) {
+            } else if let Some(access) = pointers.access(program, addr) {
                 layout.access(program, access, region, ty);
             }
         }
@@ -142,17 +142,17 @@ impl Layout {
     fn cells_of_objects(&mut self, program: &Program) {
         let single_assignment = single_assignment_variables(program);
         for (addr, region, ty) in accesses(program) {
-            let parts = Address::of(program, addr);
-            if let ([(var, _)], []) = (&parts.pointers[..], &parts.scaled[..])
-                && single_assignment.contains(var)
+            if let Some(Address { root: Root::Pointer(var), offset }) = Address::of(program, addr)
+                && offset.scaled.is_empty()
+                && single_assignment.contains(&var)
             {
-                self.cell(Cell { region, base: Base::Pointer(*var), offset: parts.constant, ty });
+                self.cell(Cell { region, base: Base::Pointer(var), offset: offset.constant, ty });
             }
         }
     }
 
     fn access(&mut self, program: &Program, access: Access, region: RegionId, ty: IntTy) {
-        let Access { base, offset, stride, index, lengths } = access;
+        let Access { base, offset, stride, index, length } = access;
         if stride < i128::from(ty.bits / 8) {
             return;
         }
@@ -174,7 +174,7 @@ impl Layout {
                     ty,
                     indices,
                     uses: vec![index],
-                    lengths,
+                    lengths: Vec::from_iter(length),
                     sizes: Vec::new(),
                 });
             }
@@ -185,8 +185,8 @@ impl Layout {
     fn find_sizes(&mut self, program: &Program) {
         for edge in &program.edges {
             let Op::Alloc { var, size, .. } = edge.op else { continue };
-            let mut parts = Address::of(program, definition(program, size));
-            parts.demote(|_| true);
+            let mut parts = Bytes::default();
+            parts.add(program, definition(program, size), 1);
             for array in self.arrays.iter_mut().filter(|array| array.base == Base::Pointer(var)) {
                 let stride = array.stride;
                 if parts.scaled.iter().all(|part| part.factor % stride == 0)
@@ -213,7 +213,9 @@ impl Layout {
             for &(_, value) in sources.iter().filter(|(var, _)| *var == pointer) {
                 let base = match program.exprs.get(value).kind {
                     ExprKind::Var(var) => Base::Pointer(var),
-                    ExprKind::Const(addr) if addr != 0 => Base::Address(addr),
+                    ExprKind::Const(addr) if program.as_address(value).is_some() => {
+                        Base::Address(addr)
+                    }
                     _ => continue,
                 };
                 let alias = Array { base, ..array.clone() };
@@ -278,6 +280,15 @@ mod tests {
         assert_eq!((a.stride, products(&a.sizes[0])), (4, vec![2]), "m times n elements");
         assert_eq!(a.uses[0].rows().count(), 1, "a row begins at i times n");
         assert_eq!((b.stride, products(&b.sizes[0])), (2, vec![1]));
+    }
+
+    #[test]
+    fn an_access_belongs_to_its_array_whatever_its_constant_part() {
+        let found = layout(
+            "int a[900], b[40]; int main(int i) { int *p = i ? a : b; return *p + (b - 500)[i]; }",
+        );
+        let [b] = &found.arrays[..] else { panic!("{found:?}") };
+        assert_eq!((b.lengths[0], b.uses[0].constant), (40, -500));
     }
 
     #[test]

@@ -6,8 +6,9 @@ use std::sync::Arc;
 use cfa::builder::Finished;
 use cfa::location::LineTable;
 use cfa::names::LoopStatement;
-use cfa::objects::{Origin, Uninstrumented};
-use cfa::{FuncId, Guard, Loops, Module, NodeId, Options, Program, Span, UndefinedFunctions};
+use cfa::{
+    Derivation, FuncId, Guard, Loops, Module, NodeId, Options, Program, Span, UndefinedFunctions,
+};
 use cfa_passes::{Annotations, Flattened, NeedsExternalsInMemory, Sites};
 
 use super::Lower;
@@ -87,16 +88,18 @@ impl Lower<'_> {
         };
         let statement = |it: LoopStatement| Some(LoopStatement { head: map(it.head)?, ..it });
         let guards = flat.guards.iter().map(|(guard, at)| (located(guard.clone()), *at));
-        let uninstrumented = Uninstrumented {
+        let derivation = Derivation {
             nodes: finished.map[..flat.uninstrumented.graph.len()].to_vec(),
             guards: guards.collect(),
             input_edges: input_edges(&flat.uninstrumented, &finished),
             module: flat.uninstrumented,
+            replay_graph: flat.replay_graph,
         };
         let mut program = Program {
-            guards: uninstrumented.guards.iter().map(|(guard, _)| guard.clone()).collect(),
-            uninstrumented: Some(uninstrumented.into()),
-            origin: flat.origin.map(|module| origin(module, &finished, &flat.guards).into()),
+            guards: derivation.guards.iter().map(|(guard, _)| guard.clone()).collect(),
+            derivation: derivation.into(),
+            is_exact: true,
+            pointers: flat.pointers.into(),
             heap_counter: flat.heap_counter,
             machine: self.machine,
             options: options.clone(),
@@ -174,16 +177,4 @@ fn input_edges(module: &Module, finished: &Finished) -> rustc_hash::FxHashMap<cf
         }
     }
     edges
-}
-
-/// Relates a module to the finished graph that the passes have made of it.
-fn origin(module: Module, finished: &Finished, guards: &[(Guard, usize)]) -> Origin {
-    let own_edges = finished.edge_map[..module.graph.edges.len()].iter().enumerate();
-    let target = |guard: &Guard| finished.map[guard.target?.index()];
-    Origin {
-        edges: own_edges.filter_map(|(at, &id)| Some((id?, at))).collect(),
-        nodes: finished.map[..module.graph.len()].to_vec(),
-        guards: guards.iter().filter_map(|(guard, at)| Some((target(guard)?, *at))).collect(),
-        module,
-    }
 }

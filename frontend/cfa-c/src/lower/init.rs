@@ -4,7 +4,7 @@
 use c_sema::initialisers::{self, Step, Subobject, flexible_room};
 use c_sema::padding;
 use cfa::ids::{ExprId, RegionId};
-use cfa::ir::Op;
+use cfa::ir::{IntTy, Op};
 
 use crate::ast::{Expr, ExprRef, Range};
 use crate::layout::{leaves, non_atomic, size_align};
@@ -251,8 +251,49 @@ impl<'a> Lower<'a> {
         {
             return;
         }
-        self.write(&target.lvalue, value, range);
+        if !self.fill_static_bits(target, value, filled, range) {
+            self.write(&target.lvalue, value, range);
+        }
         self.note(target, filled);
+    }
+
+    /// Initialises a bit-field of a static object without loading its storage unit, if the contents
+    /// of that are known. Adjacent fields thus become one store of a constant. Returns whether it did.
+    fn fill_static_bits(
+        &mut self,
+        target: &Target,
+        value: ExprId,
+        filled: &Filled,
+        range: Range,
+    ) -> bool {
+        let (&Place::Memory(addr), Some(bits), Some(number)) =
+            (&target.lvalue.place, target.lvalue.bits, self.exprs.as_const(value))
+        else {
+            return false;
+        };
+        let field = IntTy { bits: bits.width, ..self.exprs.ty(value) };
+        let is_zeroed = self.before_start && filled.background == Background::Zeroed;
+        if !is_zeroed || bits.bytes.is_some() || field.wrap(number) != number {
+            return false;
+        }
+        if let Some(last) = self.graph.edges.last()
+            && let Op::Store { addr: stored_at, value: old, region } = last.op
+            && (last.dst, stored_at, self.exprs.ty(old)) == (self.cur, addr, bits.unit)
+            && self.exprs.as_const(old).is_some()
+        {
+            let value = self.insert_bits(old, value, bits.shift, bits.width);
+            let last = self.graph.edges.len() - 1;
+            self.graph.edges[last].op = Op::Store { addr, value, region };
+            return true;
+        }
+        let bytes_before = self.shift_in(bits.unit.bits, bits.shift, bits.width) / 8;
+        if filled.end + u64::from(bytes_before) > target.offset {
+            return false;
+        }
+        let zero = self.exprs.constant(bits.unit, 0);
+        let unit = self.insert_bits(zero, value, bits.shift, bits.width);
+        self.store_at(&target.lvalue.place, unit, range);
+        true
     }
 
     fn note(&self, target: &Target, filled: &mut Filled) {

@@ -32,11 +32,11 @@ const BYTE: IntTy = IntTy { bits: 8, signed: false };
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Bits {
     /// The unsigned storage unit that contains the field.
-    unit: IntTy,
+    pub(super) unit: IntTy,
     /// The number of bytes of the unit that exist, if they are accessed one by one.
-    bytes: Option<u32>,
+    pub(super) bytes: Option<u32>,
     /// The lowest bit.
-    shift: u32,
+    pub(super) shift: u32,
     /// The bits of its first byte that precede it.
     pub(super) preceding: u32,
     pub(super) width: u32,

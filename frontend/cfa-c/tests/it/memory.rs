@@ -375,3 +375,30 @@ fn subtracting_an_offset_that_may_be_an_address_keeps_the_region() {
         check(access, &text, 7, 7);
     }
 }
+
+#[test]
+fn adjacent_bit_fields_of_a_static_object_are_one_store() {
+    let program = crate::load(
+        "struct { unsigned a : 2, b : 1, c : 3; } t[] = {{1, 0, 2}, {0, 1, 7}};
+        int main(int i) { return t[i].c; }",
+    );
+    let stored = program.edges.iter().filter_map(|edge| match edge.op {
+        Op::Store { value, .. } => Some(program.exprs.as_const(value)),
+        _ => None,
+    });
+    assert_eq!(Vec::from_iter(stored), [Some(0b010_001), Some(0b111_100)]);
+}
+
+#[test]
+fn a_program_knows_the_object_and_the_index_of_an_address() {
+    let program = crate::load("int a[9], b[9]; int main(int i) { return (b - 20)[i] + a[0]; }");
+    let indexed = program.edges.iter().find_map(|edge| match edge.op {
+        Op::Load { addr, .. } if program.as_address(addr).is_none() => program.as_pointer(addr),
+        _ => None,
+    });
+    let Some(cfa::PointerExpr::Offset { base, scale: 4, .. }) = indexed else {
+        panic!("{indexed:?}")
+    };
+    let (object, offset) = program.as_address(base).unwrap();
+    assert_eq!((&*program.objects[object.index()].name, offset), ("b", -80));
+}

@@ -4,8 +4,7 @@
 use std::collections::BTreeMap;
 
 use cfa::builder::Adjacency;
-use cfa::objects::Uninstrumented;
-use cfa::{EdgeId, IntTy, NodeId, ObjectId, ObjectOp, Op, VarId};
+use cfa::{Derivation, EdgeId, IntTy, NodeId, ObjectId, ObjectOp, Op, VarId};
 
 use super::{Machine, Stop};
 use crate::objects::{Provenance, Range, Value};
@@ -79,9 +78,9 @@ pub struct Execution<'p> {
 
 impl<'p> Execution<'p> {
     /// An execution at the start of a module, whose graph has the edges `leaving`.
-    pub fn new(ir: &'p Uninstrumented, leaving: &'p Adjacency, inputs: &'p RunInputs) -> Self {
+    pub fn new(ir: &'p Derivation, leaving: &'p Adjacency, inputs: &'p RunInputs) -> Self {
         let module = &ir.module;
-        let mut machine = Machine::new(module, &ir.input_edges, &inputs.values, &inputs.memory);
+        let mut machine = Machine::new(ir, &module.graph, &inputs.values, &inputs.memory);
         machine.objects.input_provenance = Provenance::None;
         let declared = (0..module.objects.len()).map(ObjectId::new);
         let creators = declared.map(Creator::Declaration).collect();

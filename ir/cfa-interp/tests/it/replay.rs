@@ -196,7 +196,9 @@ fn a_store_that_a_pass_has_lost_is_noticed() {
     let (cex, target) = (walk(&program, &[false], &[]), error(&program));
     let result = replay(&program, &cex, target);
     assert!(matches!(result, Err(ReplayError::Objects { .. })), "{result:?}");
-    program.origin = None;
+    let path_program = program.path_program(&program.edge_ids().collect());
+    assert_eq!(replay(&path_program, &cex, target), result);
+    program.is_exact = false;
     assert_eq!(replay(&program, &cex, target), Ok(()));
 }
 

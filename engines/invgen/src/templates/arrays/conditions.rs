@@ -147,17 +147,15 @@ impl Templates<'_> {
         let pointers = Pointers::of(program);
         for edge in &program.edges {
             match edge.op {
-                Op::Load { var, addr, region } => {
-                    let Some(access) = pointers.access(program, region, addr) else { continue };
+                Op::Load { var, addr, .. } => {
+                    let Some(access) = pointers.access(program, addr) else { continue };
                     let origin =
                         Origin::Element(access.base, access.index.without_conversions(program));
                     // A variable with other definitions need not hold this element.
                     let certain = written[&var] == 1;
                     origins.insert(var, if certain { origin } else { Origin::Somewhere });
                 }
-                Op::Store { value, addr, region }
-                    if pointers.access(program, region, addr).is_some() =>
-                {
+                Op::Store { value, addr, .. } if pointers.access(program, addr).is_some() => {
                     if let Some(var) = program.exprs.converted_var(value) {
                         origins.entry(var).or_insert(Origin::Somewhere);
                     }
