@@ -14,7 +14,7 @@ use crate::loops::Loops;
 use crate::machine_model::{Dialect, MachineModel};
 use crate::marks::Mark;
 use crate::names::{Declaration, LoopStatement};
-use crate::objects::{Module, PointerExpr};
+use crate::objects::PointerExpr;
 use crate::roles::FunctionRole;
 use crate::sites::LoopSites;
 

@@ -127,13 +127,23 @@ impl Session {
             (Some(Dump::Blocks), _) => Blocks::find(program, config.partitioning()).dump(program),
             _ if let Some(place) = &args.state_at => self.states_at(program, place)?,
             _ if args.explain_schedule => {
-                self.verifier().explain(program, &Check::all(program, &input.property))?.join("\n")
+                let verifier = Verifier { until: self.until(), ..self.verifier() };
+                verifier.explain(program, &Check::all(program, &input.property))?.join("\n")
             }
             (_, Some(witness)) => {
                 return Ok(Some(Reply::Result(self.validate(program, witness)?.into())));
             }
             (_, None) => return self.verify(program),
         })))
+    }
+
+    /// When the verification of the checks ends.
+    fn until(&self) -> Until {
+        if self.args.input.spec.is_some() || self.args.stop_on_fail {
+            Until::FirstViolation
+        } else {
+            Until::AllDecided
+        }
     }
 
     /// A verifier for a single verdict, limited to the resources that the process has left.
@@ -290,9 +300,7 @@ impl Session {
         if args.stats || args.report.is_some() {
             verifier.shutdown_grace = Some(STATISTICS_GRACE);
         }
-        if args.input.spec.is_none() && !args.stop_on_fail {
-            verifier.until = Until::AllDecided;
-        }
+        verifier.until = self.until();
         let mut verification = verifier.verify(program, &checks, &self.cancel)?;
         let Some(ledger) = self.close_ledger(Some(&mut verification)) else { return Ok(None) };
         let log = verification.searches.iter().flat_map(|search| search.log.clone()).collect();

@@ -8,6 +8,7 @@ use cfa::ir::{BinOp, ExprKind, HavocOrigin, Op};
 use cfa::{ExprId, Program};
 use cfa_analysis::CallGraph;
 
+use crate::Until;
 use crate::config::choice;
 
 choice! {
@@ -50,8 +51,30 @@ choice! {
 const INLINING_FACTOR: u64 = 32;
 /// The reachable operations from which a program has [`Feature::Large`].
 const MANY_OPERATIONS: usize = 2000;
+/// With more edges, a program has [`Feature::ManyChecks`] even if only assertions are checked.
+const MANY_EDGES: usize = 2000;
 
-/// The features of a program.
+/// The features that [`run_features`] may find.
+pub(crate) const RUN_FEATURES: [Feature; 3] =
+    [Feature::Unwind, Feature::FirstViolation, Feature::ManyChecks];
+
+/// The features of a run, which are known without a scan of the program.
+pub(crate) fn run_features(program: &Program, until: Until) -> BTreeSet<Feature> {
+    let mut found = BTreeSet::new();
+    if program.options.unwinding.default.is_some() {
+        found.insert(Feature::Unwind);
+    }
+    if until == Until::FirstViolation {
+        found.insert(Feature::FirstViolation);
+    }
+    let is_large = until == Until::AllDecided && program.edges.len() > MANY_EDGES;
+    if program.checks_run_time_errors() || is_large {
+        found.insert(Feature::ManyChecks);
+    }
+    found
+}
+
+/// The syntactic features of a program.
 pub fn features(program: &Program) -> BTreeSet<Feature> {
     let mut found = BTreeSet::new();
     let seen = vec![false; program.exprs.len()];
@@ -59,10 +82,7 @@ pub fn features(program: &Program) -> BTreeSet<Feature> {
     if program.checks_run_time_errors() {
         found.insert(Feature::Guards);
     }
-    if program.options.unwinding.default.is_some() {
-        found.insert(Feature::Unwind);
-    }
-    if found.contains(&Feature::Unwind) || program.options.frame_slots.is_some() {
+    if program.options.unwinding.default.is_some() || program.options.frame_slots.is_some() {
         found.insert(Feature::Bounded);
     }
     if !functions.is_disjoint(&CallGraph::new(program).recursive()) {

@@ -10,17 +10,13 @@ use cfa::{NodeId, Program, Slice};
 use cpa_core::{CancelToken, Check, Cx, Facts, Invariants, Outcome, Verdict};
 
 use crate::decisions::Decisions;
-use crate::domains::Analyser;
-use crate::features::{Feature, features};
+use crate::features::{Feature, features, run_features};
 use crate::opening::Passes;
 use crate::portfolio::Handover;
 use crate::resources::Meter;
 use crate::schedule::Schedule;
 use crate::search::Run;
 use crate::{Config, Error, Observer, Preemption, SearchReport, Verification};
-
-/// With more edges, a program has [`Feature::ManyChecks`] even if only assertions are checked.
-const LARGE_PROGRAM: usize = 2_000;
 
 /// Timeout for finding invariants after a proof.
 const INVARIANT_TIMEOUT: Duration = Duration::from_secs(2);
@@ -168,22 +164,14 @@ impl Verifier {
         let sliced = slice.as_ref().map_or(program, |slice| &slice.program);
         let mut lines = schedule.explain(&self.features(sliced));
         if let Some(opening) = &schedule.opening {
-            lines.splice(1..1, opening.explain(&self.features(program)));
+            lines.splice(1..1, opening.explain(&run_features(program, self.until)));
         }
         Ok(lines)
     }
 
     /// The features of a program, and those of a run on it.
     pub(crate) fn features(&self, program: &Program) -> BTreeSet<Feature> {
-        let mut found = features(program);
-        if self.until == Until::FirstViolation {
-            found.insert(Feature::FirstViolation);
-        }
-        let is_large = self.until == Until::AllDecided && program.edges.len() > LARGE_PROGRAM;
-        if found.contains(&Feature::Guards) || is_large {
-            found.insert(Feature::ManyChecks);
-        }
-        found
+        &features(program) | &run_features(program, self.until)
     }
 
     /// The slice to analyse, if slicing is enabled and removes something.
@@ -197,7 +185,7 @@ impl Run<'_> {
     fn follow_schedule(&mut self, cx: &Cx, checks: &[&Check]) -> Result<(), Error> {
         let program = self.decisions.program;
         if let Some(opening) = self.schedule.opening.clone() {
-            let features = self.verifier.features(program);
+            let features = run_features(program, self.verifier.until);
             if opening.applies(&features) {
                 return self.open_and_search(cx, &opening, &features);
             }

@@ -12,7 +12,7 @@ use serde::{Deserialize, Deserializer, de::Error as _};
 
 use crate::config::{OptionValue, Technique, parse};
 use crate::error::require;
-use crate::features::Feature;
+use crate::features::{Feature, RUN_FEATURES};
 use crate::{Config, Error};
 
 const DEFAULT: &str = include_str!("../schedules/default.toml");
@@ -141,6 +141,14 @@ impl Opening {
             matches!(named[..], [Stage { config, once: false, .. }]
                 if config.algorithm == Technique::AbstractInterpretation && !config.loop_abstraction),
             "it must name one stage, which has the preset absint and does not run only once",
+        )?;
+        let turns = self.turns.iter().flat_map(|turn| &turn.when.0);
+        let is_of_run = |name: &String| {
+            RUN_FEATURES.iter().any(|feature| feature.show() == name.trim_start_matches('!'))
+        };
+        require(
+            self.when.0.iter().chain(turns).all(is_of_run),
+            "it can depend only on the features unwind, first-violation and many-checks",
         )?;
         let has_share = |turn: &Turn| (0.0..=1.0).contains(&turn.share);
         require(self.turns.iter().all(has_share), "a share must lie between 0 and 1")?;
@@ -305,6 +313,7 @@ mod tests {
             (STAGE.replace("value", "default"), "single analysis"),
             (opening("value", "passes = 1, share = 0.5"), "the preset absint"),
             (opening("absint", "passes = 1, share = 2"), "between 0 and 1"),
+            (opening("absint", "passes = 1, share = 1, when = ['loops']"), "only on the features"),
             (opening("absint", "share = 0.5"), "must ask for a pass"),
         ] {
             let error = Schedule::parse(&text).unwrap_err().to_string();

@@ -51,10 +51,12 @@ const BITS: &str = "int main(void) {
     return 100 / (x % 4 + 1);
 }";
 
-/// The modular pass leaves the division open.
-const CALL: &str = "int divisor;
-    void step(int n) { if (n > 0) step(n - 1); }
-    int main(void) { divisor = 4; step(__VERIFIER_nondet_int()); return 100 / divisor; }";
+/// Only a pass that unrolls the loop proves the division.
+const SQUARES: &str = "int main(void) {
+    int sum = 0;
+    for (int i = 0; i < 5; i++) sum += i * i;
+    return 100 / (sum - 29);
+}";
 
 #[test]
 fn no_pass_runs_after_the_one_that_proves_all_checks() {
@@ -82,7 +84,7 @@ fn no_pass_is_repeated_by_the_search_for_dead_code_after_a_violation() {
 
 #[test]
 fn a_pass_that_ends_within_a_search_proves_its_checks() {
-    let (result, passes) = run(CALL, &schedule("search", "{ passes = 1, share = 1 }"));
+    let (result, passes) = run(SQUARES, &schedule("search", "{ passes = 1, share = 1 }"));
     assert!(passes.len() > 1, "{passes:?}");
     assert_eq!(*result.outcome.verdict(), Verdict::True);
     assert_eq!(result.into_decisive().found_by.as_deref(), Some("passes"));

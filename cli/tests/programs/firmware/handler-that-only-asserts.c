@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --target arm-none-eabi --device-memory 0x40000000-0x5fffffff,0xe000e000+0x1000
+// run: --verbose --target arm-none-eabi --device-memory 0x40000000-0x5fffffff,0xe000e000+0x1000
 // output: --interrupt check
 // output: blocked [assertion]
 #include <assert.h>

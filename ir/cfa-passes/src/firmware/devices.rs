@@ -8,8 +8,8 @@
 use cfa::firmware::External;
 use cfa::objects::{Check, Query};
 use cfa::{
-    BinOp, CmpOp, ExprId, ExprKind, Fault, HavocOrigin, MARGIN, Module, ObjectOp, Op, Operands,
-    Options, PointerExpr, VarId,
+    BinOp, CmpOp, ExprId, ExprKind, Fault, HavocOrigin, MARGIN, Module, ObjectId, ObjectOp, Op,
+    Operands, Options, PointerExpr, VarId,
 };
 use cfa_analysis::memory::{Carrier, Tainted, taint};
 
@@ -45,7 +45,7 @@ pub(super) fn redirect(
     let is_checked = options.faults.contains(&Fault::InvalidPointer);
     let registers = Registers {
         bits,
-        addresses: addresses(&survey.module),
+        addresses: addresses(&survey.module, &holders_of_addresses(module)),
         has_equal_priorities: unmodelled::has_equal_priorities(module, &annotations.interrupts),
     };
     for at in survey.select(module, annotations, may_reach_device) {
@@ -86,22 +86,28 @@ fn numbers(module: &Module) -> Tainted {
     taint(module, &edges, seeds.collect(), |id, operand| carries_address(exprs, id, operand))
 }
 
-/// What may hold the address of an object through which a device can affect the program: one that is
-/// writable, a function, or a constant that holds an address, such as a descriptor.
-fn addresses(module: &Module) -> Tainted {
-    let (exprs, edges) = (&module.exprs, module.reachable_edges());
-    let mut hold_addresses = FxHashSet::default();
-    for &at in &edges {
-        if let Op::Store { addr, value, .. } = module.graph.edges[at].op
-            && exprs.as_const(value).is_none()
+/// The declared objects into which something other than a number is stored. A survey would not show
+/// the stores that the program never reads.
+fn holders_of_addresses(module: &Module) -> FxHashSet<ObjectId> {
+    let mut found = FxHashSet::default();
+    for edge in &module.graph.edges {
+        if let Op::Store { addr, value, .. } = edge.op
+            && module.exprs.as_const(value).is_none()
         {
-            hold_addresses.extend(exprs.as_address(addr).map(|(object, _)| object));
+            found.extend(module.exprs.as_address(addr).map(|(object, _)| object));
         }
     }
+    found
+}
+
+/// What may hold the address of an object through which a device can affect the program: one that is
+/// writable, a function, or a constant that holds an address, such as a descriptor.
+fn addresses(module: &Module, holders: &FxHashSet<ObjectId>) -> Tainted {
+    let (exprs, edges) = (&module.exprs, module.reachable_edges());
     let has_effect = |&id: &ExprId| {
         exprs.as_address(id).is_some_and(|(id, _)| {
             let object = &module.objects[id.index()];
-            !object.constant || object.size == 0 || hold_addresses.contains(&id)
+            !object.constant || object.size == 0 || holders.contains(&id)
         })
     };
     let mut seeds = Vec::from_iter(exprs.ids().filter(has_effect).map(Carrier::Expr));
