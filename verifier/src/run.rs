@@ -10,6 +10,7 @@ use cfa::{NodeId, Program, Slice};
 use cpa_core::{CancelToken, Check, Cx, Facts, Invariants, Outcome, Verdict};
 
 use crate::decisions::Decisions;
+use crate::domains::Analyser;
 use crate::features::{Feature, features, run_features};
 use crate::opening::Passes;
 use crate::portfolio::Handover;

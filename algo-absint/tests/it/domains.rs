@@ -253,13 +253,12 @@ fn load(text: &str, hole: &str, categories: &[Category]) -> (Arc<Program>, BTree
 fn proves<D: Interpretable>(text: &str, holes: [&str; 2], categories: &[Category]) -> [bool; 2] {
     holes.map(|hole| {
         let ((program, targets), cx) = (load(text, hole, categories), Cx::unlimited());
-        let check = Some(Arc::new(SelfCheck::new(&cx, &program, Vec::new())));
-        let mut analyser =
-            Analyser::<D>::new(&program).unwrap().induction_checked_by(check.as_ref());
+        let check = Arc::new(SelfCheck::new(&cx, &program, Vec::new()));
+        let mut analyser = Analyser::<D>::new(&program).unwrap().induction_checked_by(Some(&check));
         for &precision in &PRECISIONS[..6] {
             analyser.refine(&cx, precision).unwrap();
         }
-        assert!(check.unwrap().tested().passes >= 6);
+        assert!(check.tested().passes >= 6);
         let feasible = analyser.feasible();
         !targets.iter().any(|&target| feasible.reaches(&program, target))
     })
