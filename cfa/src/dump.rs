@@ -1,25 +1,41 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Text and Graphviz output of programs.
+//! Text and Graphviz output of programs, and text output of their modules.
 
 use std::fmt::Write as _;
 
+use crate::exprs::Exprs;
 use crate::floats;
-use crate::ids::{EdgeId, ExprId, FuncId};
+use crate::ids::{EdgeId, ExprId, FuncId, RegionId, VarId};
 use crate::ir::{
-    AllocKind, BinOp, CmpOp, ExprKind, FloatFn, FloatOp, FloatTy, HavocOrigin, Op, UnOp,
+    AllocKind, BinOp, CmpOp, Edge, ExprKind, FloatFn, FloatOp, FloatTy, Function, HavocOrigin,
+    Object, Op, Region, UnOp, Var,
 };
+use crate::objects::{Check, Module, ObjectOp, PointerExpr, Query};
 use crate::program::Program;
 
-impl Program {
+/// The precedence level of `+`; see [`Printer::write_expr`].
+const SUM: u32 = 11;
+
+/// Prints the expressions and operations of a program or of a module.
+struct Printer<'p> {
+    exprs: &'p Exprs,
+    vars: &'p [Var],
+    funcs: &'p [Function],
+    objects: &'p [Object],
+    /// None in a module, which has no shadow memory.
+    regions: &'p [Region],
+}
+
+impl Printer<'_> {
     /// An expression in C's notation.
-    pub fn display_expr(&self, id: ExprId) -> String {
+    fn display_expr(&self, id: ExprId) -> String {
         let mut out = String::new();
         self.write_expr(&mut out, id, 0);
         out
     }
 
     /// An operation: `[x < 10]` for assumptions, `x = y + 1;` for assignments.
-    pub fn display_op(&self, op: &Op) -> String {
+    fn display_op(&self, op: &Op) -> String {
         match op {
             Op::Skip => "skip".to_owned(),
             Op::Assume { cond, truth } => format!("[{}]", self.display_cond(*cond, *truth)),
@@ -48,13 +64,13 @@ impl Program {
                 let args: Vec<String> = args.iter().map(|arg| self.display_expr(*arg)).collect();
                 let result =
                     result.map(|var| format!("{} = ", self.var(var).name)).unwrap_or_default();
-                format!("{result}call {}({})", self.func(*callee).name, args.join(", "))
+                format!("{result}call {}({})", self.funcs[callee.index()].name, args.join(", "))
             }
-            Op::Load { var, addr, region } if self.region(*region).shadow => {
+            Op::Load { var, addr, region } if self.is_shadow(*region) => {
                 let (var, addr) = (&self.var(*var).name, self.display_expr(*addr));
                 format!("{var} = shadow{}[{addr}]", region.index())
             }
-            Op::Store { addr, value, region } if self.region(*region).shadow => {
+            Op::Store { addr, value, region } if self.is_shadow(*region) => {
                 let [addr, value] = [addr, value].map(|expr| self.display_expr(*expr));
                 format!("shadow{}[{addr}] = {value}", region.index())
             }
@@ -80,7 +96,7 @@ impl Program {
                 format!("memset({}, 0, {})", self.display_expr(*addr), self.display_expr(*size))
             }
             Op::Unsupported { construct } => format!("unsupported: {construct}"),
-            Op::Object(_) => crate::removed_by_passes(),
+            Op::Object(op) => self.display_object_op(op),
         }
     }
 
@@ -91,7 +107,7 @@ impl Program {
     }
 
     /// A condition or its negation, written as a comparison.
-    pub fn display_cond(&self, cond: ExprId, truth: bool) -> String {
+    fn display_cond(&self, cond: ExprId, truth: bool) -> String {
         let expr = self.exprs.get(cond);
         match expr.kind {
             ExprKind::Cmp(op, a, b) => {
@@ -222,7 +238,7 @@ impl Program {
             ExprKind::FloatToFloat(from, a) => {
                 self.write_function(out, &format!("to{}", suffix(from.other())), Some(from), &[a]);
             }
-            ExprKind::Pointer(_) => crate::removed_by_passes(),
+            ExprKind::Pointer(pointer) => self.write_pointer(out, pointer),
         }
         if level < outer {
             out.push(')');
@@ -253,6 +269,146 @@ impl Program {
         self.write_expr(out, a, level);
         let _ = write!(out, " {op} ");
         self.write_expr(out, b, level + 1);
+    }
+
+    fn var(&self, var: VarId) -> &Var {
+        &self.vars[var.index()]
+    }
+
+    fn is_shadow(&self, region: RegionId) -> bool {
+        self.regions.get(region.index()).is_some_and(|region| region.shadow)
+    }
+
+    /// A name with its arguments in parentheses.
+    fn display_call(&self, name: &str, args: &[ExprId]) -> String {
+        let mut out = String::new();
+        self.write_function(&mut out, name, None, args);
+        out
+    }
+
+    fn write_pointer(&self, out: &mut String, pointer: PointerExpr) {
+        match pointer {
+            PointerExpr::Address(object, 0) => {
+                let _ = write!(out, "&{}", self.objects[object.index()].name);
+            }
+            PointerExpr::Address(object, offset) => {
+                let _ = write!(out, "&{} + {offset}", self.objects[object.index()].name);
+            }
+            PointerExpr::Offset { base, index, scale } => {
+                self.write_expr(out, base, SUM);
+                out.push_str(" + ");
+                self.write_expr(out, index, SUM + 1);
+                if scale != 1 {
+                    let _ = write!(out, " * {scale}");
+                }
+            }
+            PointerExpr::Distance(a, b) => self.write_function(out, "distance", None, &[a, b]),
+            PointerExpr::Expose(pointer) => self.write_function(out, "expose", None, &[pointer]),
+        }
+    }
+
+    fn display_object_op(&self, op: &ObjectOp) -> String {
+        match *op {
+            ObjectOp::Check(check) => format!("check {}", self.display_check(check)),
+            ObjectOp::Copy { to, from, size, .. } => self.display_call("copy", &[to, from, size]),
+            ObjectOp::Fill { to, value, size } => self.display_call("fill", &[to, value, size]),
+            ObjectOp::Query { var, pointer, query } => {
+                let query = match query {
+                    Query::Object => self.display_call("object", &[pointer]),
+                    Query::Offset => self.display_call("offset", &[pointer]),
+                    Query::Size => self.display_call("size", &[pointer]),
+                    Query::DynamicSize => self.display_call("dynamic_size", &[pointer]),
+                    Query::IsUnknown => self.display_call("is_unknown", &[pointer]),
+                    Query::IsDevice { bytes } => self.display_call("is_device", &[pointer, bytes]),
+                    Query::Accessible { bytes, write } => {
+                        self.display_call(access_name(write), &[pointer, bytes])
+                    }
+                };
+                format!("{} = {query}", self.var(var).name)
+            }
+            ObjectOp::StorageLive(object) => {
+                format!("begin_lifetime(&{})", self.objects[object.index()].name)
+            }
+            ObjectOp::StorageDead(pointer) => self.display_call("end_lifetime", &[pointer]),
+            ObjectOp::Close(stream) => self.display_call("close", &[stream]),
+            ObjectOp::When(cond, ref op) => {
+                format!("if {}: {}", self.display_cond(cond, true), self.display_op(op))
+            }
+            ObjectOp::UnlessSameObject(pointers, ref op) => {
+                let cond = self.display_call("same_object", &pointers);
+                format!("unless {cond}: {}", self.display_op(op))
+            }
+        }
+    }
+
+    fn display_check(&self, check: Check) -> String {
+        match check {
+            Check::Guard { fault, cond, .. } => {
+                format!("{} if {}", fault.name(), self.display_cond(cond, true))
+            }
+            Check::Access { pointer, bytes, write } => {
+                self.display_call(access_name(write), &[pointer, bytes])
+            }
+            Check::Disjoint { pointers, bytes } => {
+                self.display_call("disjoint", &[pointers[0], bytes[0], pointers[1], bytes[1]])
+            }
+            Check::Freeable(pointer) => self.display_call("freeable", &[pointer]),
+            Check::Stream(pointer) => self.display_call("is_stream", &[pointer]),
+            Check::SameObject(pointers) => self.display_call("same_object", &pointers),
+            Check::NoWrap(pointer) => self.display_call("does_not_wrap", &[pointer]),
+            Check::InBounds(pointer) => self.display_call("in_bounds", &[pointer]),
+            Check::Initialised(value) => self.display_call("initialised", &[value]),
+            Check::NoLeaks(_) => "no_leaks()".to_owned(),
+        }
+    }
+}
+
+fn access_name(write: bool) -> &'static str {
+    if write { "writable" } else { "readable" }
+}
+
+impl Program {
+    fn printer(&self) -> Printer<'_> {
+        let Self { exprs, vars, funcs, objects, regions, .. } = self;
+        Printer { exprs, vars, funcs, objects, regions }
+    }
+
+    /// An expression in C's notation.
+    pub fn display_expr(&self, id: ExprId) -> String {
+        self.printer().display_expr(id)
+    }
+
+    /// An operation: `[x < 10]` for assumptions, `x = y + 1` for assignments.
+    pub fn display_op(&self, op: &Op) -> String {
+        self.printer().display_op(op)
+    }
+
+    /// A condition or its negation, written as a comparison.
+    pub fn display_cond(&self, cond: ExprId, truth: bool) -> String {
+        self.printer().display_cond(cond, truth)
+    }
+
+    /// The module of the program as text: the edges of each function that may run, in the order of
+    /// their creation. Its nodes have other numbers than those of the program.
+    pub fn dump_module(&self) -> String {
+        let module = &self.derivation.module;
+        let Module { exprs, vars, funcs, objects, .. } = module;
+        let printer = Printer { exprs, vars, funcs, objects, regions: &[] };
+        let mut edges = module.reachable_edges();
+        edges.sort_by_key(|&at| module.func_of(at));
+        let mut out = format!("entry {}\n", module.start);
+        for edges in edges.chunk_by(|&a, &b| module.func_of(a) == module.func_of(b)) {
+            let function = &funcs[module.func_of(edges[0]).index()];
+            if let Some(body) = function.body {
+                let _ = writeln!(out, "{}: {} .. {}", function.name, body.entry, body.exit);
+            }
+            for &at in edges {
+                let Edge { src, dst, op, span } = &module.graph.edges[at];
+                let (op, place) = (printer.display_op(op), self.location(*span));
+                let _ = writeln!(out, "  {src} -> {dst}: {op}   // {place}");
+            }
+        }
+        out
     }
 
     /// One line for an edge: `n3 -> n5: [x < 10]   // file:line:column`.
@@ -341,7 +497,7 @@ fn level(kind: &ExprKind) -> u32 {
         ExprKind::Unary(..) | ExprKind::Not(_) | ExprKind::Cast(_) => 13,
         ExprKind::Binary(op, ..) => match op {
             BinOp::Mul | BinOp::MulOverflows | BinOp::Div | BinOp::Rem => 12,
-            BinOp::Add | BinOp::Sub => 11,
+            BinOp::Add | BinOp::Sub => SUM,
             BinOp::Shl | BinOp::Shr => 10,
             BinOp::BitAnd => 5,
             BinOp::BitXor => 4,
@@ -358,7 +514,9 @@ fn level(kind: &ExprKind) -> u32 {
         | ExprKind::FloatFromInt(..)
         | ExprKind::FloatToInt(..)
         | ExprKind::FloatToFloat(..) => 15,
-        ExprKind::Pointer(_) => crate::removed_by_passes(),
+        ExprKind::Pointer(PointerExpr::Address(_, 0)) => 13,
+        ExprKind::Pointer(PointerExpr::Address(..) | PointerExpr::Offset { .. }) => SUM,
+        ExprKind::Pointer(PointerExpr::Distance(..) | PointerExpr::Expose(_)) => 15,
     }
 }
 

@@ -27,7 +27,9 @@ pub(crate) enum DumpFormat {
 /// What can be dumped.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, ValueEnum)]
 pub(crate) enum Dump {
-    /// The control-flow automaton.
+    /// The control-flow automaton in which pointers are objects and offsets, and checks are operations.
+    Module,
+    /// The control-flow automaton in which pointers are integers, and checks are branches.
     Cfa,
     /// The blocks of block-abstraction memoization.
     Blocks,

@@ -121,7 +121,9 @@ impl Results<'_> {
     /// The text that `--dump` prints before the result.
     pub(crate) fn dump(&self, summary: &Summary) -> String {
         let (text, name) = match self.args.dump {
-            None | Some(Dump::Cfa | Dump::Blocks | Dump::Queries) => return String::new(),
+            None | Some(Dump::Module | Dump::Cfa | Dump::Blocks | Dump::Queries) => {
+                return String::new();
+            }
             Some(Dump::Arg) => (self.views().dump, "abstract states"),
             Some(Dump::Predicates) => (self.views().predicates, "predicates"),
             Some(Dump::Invariants) => (invariants(summary), "invariants"),

@@ -119,6 +119,8 @@ impl Session {
         let Some(program) = &program else { return Ok(Some(Reply::Text(String::new()))) };
         require_calls(program, &args.input.enforce_contract, &options.entry)?;
         Ok(Some(Reply::Text(match (args.dump, &args.validate_witness) {
+            (Some(Dump::Module), _) if args.format == DumpFormat::Text => program.dump_module(),
+            (Some(Dump::Module), _) => Err("a module is printed as text only".to_owned())?,
             (Some(Dump::Cfa), _) if !config.summarize => dump::write(program, args.format),
             (Some(Dump::Cfa), _) if args.format == DumpFormat::Text => {
                 SummarizedCfa::new(program, &program.targets(&input.property)).dump(program)

@@ -74,6 +74,13 @@ fn the_guide_for_cbmc() {
 }
 
 #[test]
+fn the_program_of_the_architecture() {
+    let page = include_str!("../../../docs/ARCHITECTURE.md");
+    assert!(page.contains(include_str!("../../../examples/fill-bug.c")));
+    check_in(".", page);
+}
+
+#[test]
 fn builds_tasks_and_line_markers() {
     check(include_str!("projects.md"));
 }
