@@ -9,6 +9,7 @@ use std::process::{Command, ExitStatus, Stdio};
 use std::thread;
 use std::time::{Duration, Instant};
 
+use c_sema::substitution::Decisions;
 use cfa::ir::Linkage;
 use cfa::{Architecture, Fault, MachineModel, Program, Property};
 use cpa_core::Counterexample;
@@ -28,6 +29,7 @@ const FREESTANDING: &str = include_str!("freestanding.c");
 pub(crate) fn confirm(
     program: &Program,
     input: &Input,
+    substituted: &Decisions,
     counterexample: &Counterexample,
     harness: &Harness,
 ) -> Result<String, String> {
@@ -35,7 +37,7 @@ pub(crate) fn confirm(
         return Err(obstacle);
     }
     let (emulator, folder) = (emulator(program.machine)?, WorkDir::new()?);
-    let sources = sources(program, &input.property, counterexample, harness, &folder)?;
+    let sources = sources(program, substituted, &input.property, counterexample, harness, &folder)?;
     let executable = folder.0.path().join("run");
     let mut how = compile(&input.units, program.machine, harness, &sources, &folder, &executable)?;
     let mut command = Command::new(&executable);
@@ -91,22 +93,21 @@ fn emulator(machine: MachineModel) -> Result<Option<String>, String> {
 }
 
 /// Comments for a harness on what else it takes to compile the program by hand.
-pub(crate) fn build_notes(program: &Program, input: &Input) -> String {
+pub(crate) fn build_notes(program: &Program, input: &Input, substituted: &Decisions) -> String {
     let mut notes = String::new();
-    for ((Unit { compiler, .. }, read), loaded) in
-        input.units.iter().zip(&input.sources).zip(&program.sources)
+    for ((Unit { compiler, .. }, changes), read) in
+        input.units.iter().zip(&substituted.units).zip(&program.sources)
     {
         let mut flags = compiler.preprocessor.clone();
         flags.extend(compiler.flags().into_iter().filter(|flag| flag != "-m64"));
         if !flags.is_empty() {
             notes += &format!("// Compile {:?} with {:?}.\n", read.name, flags.join(" "));
         }
-        let generated = loaded.text.rsplit_once(crate::entry::MARKER);
-        if generated.is_some() {
+        if read.text.contains(crate::entry::MARKER) {
             notes +=
                 &format!("// In place of {:?}, compile the file of --write-harness.\n", read.name);
         }
-        if read.text != generated.map_or(&*loaded.text, |(own, _)| own) {
+        if !changes.is_empty() {
             notes += &format!("// Functions of {:?} were substituted; use --confirm.\n", read.name);
         }
     }
@@ -135,6 +136,7 @@ impl WorkDir {
 /// The harness, whose functions come first, and the files of the program.
 fn sources(
     program: &Program,
+    substituted: &Decisions,
     property: &Property,
     counterexample: &Counterexample,
     harness: &Harness,
@@ -145,21 +147,20 @@ fn sources(
     let at =
         |name: &str| program.labels.iter().any(|(label, node)| &**label == name && *node == end);
     let label = property.labels.iter().find(|name| at(name));
-    for (number, source) in program.sources.iter().enumerate() {
-        let own = !source.name.starts_with('<');
+    let printed =
+        substituted.print(&program.sources, &program.options).map_err(|error| error.to_string())?;
+    for (number, source) in printed.into_iter().enumerate() {
         let text = match label {
-            Some(label) if own => with_visible_label(&source.text, label),
-            _ => source.text.clone(),
+            Some(label) => with_visible_label(&source.text, label),
+            None => source.text,
         };
-        if own {
-            let mut text =
-                format!("#line 1 {:?}\n{}", source.name, text.trim_start_matches('\u{feff}'));
-            let entry = program.func(program.main);
-            if entry.linkage == Linkage::Internal && entry.span.file as usize == number {
-                text += &format!("\n__asm__(\".globl {}\");\n", entry.name);
-            }
-            files.push(folder.file(&format!("program{number}.c"), &text)?);
+        let mut text =
+            format!("#line 1 {:?}\n{}", source.name, text.trim_start_matches('\u{feff}'));
+        let entry = program.func(program.main);
+        if entry.linkage == Linkage::Internal && entry.span.file as usize == number {
+            text += &format!("\n__asm__(\".globl {}\");\n", entry.name);
         }
+        files.push(folder.file(&format!("program{number}.c"), &text)?);
     }
     Ok(files)
 }

@@ -7,13 +7,12 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
 
+use c_syntax::ast::Range;
 use c_syntax::tokens::{Token, tokenize};
 use cfa::assertions::REPLACEABLE_HANDLERS;
 use cfa::location::LineTable;
-use cfa::{Options, Program, Source};
-use cfa_c::UnreachableCode;
+use cfa::{Options, Source};
 use itertools::Itertools;
 use project::{Body, Dependencies, Description, Layout};
 use verifier::Config;
@@ -22,37 +21,28 @@ use crate::args::Args;
 use crate::compiler::{Compiler, is_built_in};
 use crate::entry::Linkable;
 use crate::input::{self, Input};
-use crate::{Failure, VERSION, output};
+use crate::{VERSION, output};
 
-/// Prints the description of a program, and lowers it only if standard input then has a line.
-pub(crate) fn load(
-    linkable: &Linkable<'_>,
-    args: &Args,
-    config: &Config,
-) -> Result<Option<Arc<Program>>, Failure> {
-    let Linkable { input, sources, options, assumptions } = linkable;
-    let proceed = |unreachable: &UnreachableCode| {
-        let text = serde_json::to_string(&describe(linkable, unreachable, args, config));
-        output::print(&text.expect("it has only strings as keys")).is_ok()
-            && std::io::stdin().lines().next().is_some()
-    };
-    let program = cfa_c::load_reachable_if(sources, options, proceed)?;
-    Ok(program.map(|program| input.with_assumptions(program, assumptions.clone())))
+/// Prints the description of a program. Returns whether standard input then has a line, which asks
+/// for its verification.
+pub(crate) fn announce(linkable: &Linkable<'_>, args: &Args, config: &Config) -> bool {
+    let text = serde_json::to_string(&describe(linkable, args, config));
+    output::print(&text.expect("it has only strings as keys")).is_ok()
+        && std::io::stdin().lines().next().is_some()
 }
 
-fn describe(
-    linkable: &Linkable<'_>,
-    unreachable: &UnreachableCode,
-    args: &Args,
-    config: &Config,
-) -> Description {
-    let Linkable { input, sources, options, assumptions } = linkable;
+fn describe(linkable: &Linkable<'_>, args: &Args, config: &Config) -> Description {
+    let Linkable { input, sources, options, assumptions, decisions, linked } = linkable;
+    let mut unreachable = linked.unreachable_code();
     let markers = Vec::from_iter(input.sources.iter().flat_map(|it| entered_files(&it.text)));
     let system_headers = markers.iter().filter(|it| it.is_system).map(|it| it.name.clone());
     let mut code = Code { system_headers: system_headers.collect(), ..Code::default() };
     code.calls_handlers = args.input.spec.is_some();
-    for (source, bodies) in sources.iter().zip(&unreachable.bodies) {
-        code.add(source, bodies, options);
+    for (file, (source, changes)) in sources.iter().zip(&decisions.units).enumerate() {
+        let removed = Vec::from_iter(changes.removed_bodies());
+        code.add(source, &unreachable.bodies[file], &removed, options);
+        let changes = changes.describe(&source.text).into_iter();
+        unreachable.effects.extend(changes.map(|change| format!("in {file}, {change}")));
     }
     let Input { property, categories, remarks, .. } = input;
     let texts = Vec::from_iter(files_with_options(args, config).map(|path| input::read(&path)));
@@ -114,8 +104,14 @@ struct Code {
 }
 
 impl Code {
-    /// Adds a unit without its `unreachable` bodies, which are sorted.
-    fn add(&mut self, source: &Source, unreachable: &[(u32, u32)], options: &Options) {
+    /// Adds a unit without its `unreachable` bodies, and those that options have `removed`.
+    fn add(
+        &mut self,
+        source: &Source,
+        unreachable: &[Range],
+        removed: &[Range],
+        options: &Options,
+    ) {
         let table = LineTable::new(&source.text, options.line_markers);
         let place = |token: &Token<'_>| {
             let (file, line, _) = table.place(token.start as u32);
@@ -125,17 +121,20 @@ impl Code {
         self.text += &format!("\0unit {unit}");
         let tokens = tokenize(&source.text);
         let (mut rest, mut kept) = (&tokens[..], Vec::new());
-        for &(start, end) in unreachable {
+        for &(start, end) in unreachable.iter().chain(removed).sorted().dedup() {
             let (before, after) =
                 rest.split_at(rest.partition_point(|it| it.start < start as usize));
             let (body, after) = after.split_at(after.partition_point(|it| it.start < end as usize));
             kept.extend_from_slice(before);
-            let is_kept = affects_symbols(body);
+            let is_removed = removed.contains(&(start, end));
+            let is_kept = !is_removed && affects_symbols(body);
             kept.extend(body.iter().filter(|it| is_kept || it.directive().is_some()));
             if !is_kept {
                 kept.extend(body.first().map(|&first| Token { text: "{}", ..first }));
             }
-            self.add_unreached(body.iter().filter(|it| it.text == ";").map(place));
+            if !is_removed {
+                self.add_unreached(body.iter().filter(|it| it.text == ";").map(place));
+            }
             rest = after;
         }
         kept.extend_from_slice(rest);

@@ -1,16 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Entry functions that need a harness: fuzz targets, and functions with pointers or preconditions.
 
+use std::borrow::Cow;
 use std::path::Path;
 use std::sync::Arc;
 
-use c_harness::{Bounds, FUZZ_TARGET, Harness};
+use c_harness::{Bounds, FUZZ_TARGET, Harness, Trees};
+use c_sema::substitution::Decisions;
 use cfa::{Category, Options, Program, Source};
+use cfa_c::{Kept, Linked};
 use cpa_core::Counterexample;
 use report::inputs::{Input as RunInput, Origin, inputs};
 
 use crate::args::Args;
-use crate::input::{Input, Loader, REPLACES};
+use crate::input::{Input, Parsed, REPLACES};
 use crate::{Failure, output};
 
 /// The line marker that precedes a generated harness in the text of its unit.
@@ -27,22 +30,25 @@ pub(crate) enum Caller {
     Fuzzer,
 }
 
-/// The sources after substitutions, with the function at which verification starts.
+/// The trees after substitutions, with the function at which verification starts.
 pub(crate) struct Entry<'a> {
     input: &'a Input,
-    sources: Vec<Source>,
-    options: Options,
+    parsed: Parsed<'a>,
     harness: Option<Harness>,
 }
 
 impl<'a> Entry<'a> {
     /// Chooses the entry function, and generates a harness for it if it needs one.
-    pub(crate) fn new(input: &'a Input, options: &Options, args: &Args) -> Result<Self, Failure> {
-        let (sources, mut options) = input.substitute(options)?;
+    pub(crate) fn new(
+        input: &'a Input,
+        mut parsed: Parsed<'a>,
+        args: &Args,
+    ) -> Result<Self, Failure> {
+        let Parsed { asts, options, .. } = &mut parsed;
         if args.input.entry_function.is_none()
             && options.entry == "main"
-            && c_harness::defines(&sources, FUZZ_TARGET)
-            && !c_harness::defines(&sources, "main")
+            && c_harness::defines(asts, FUZZ_TARGET)
+            && !c_harness::defines(asts, "main")
         {
             options.entry = FUZZ_TARGET.into();
         }
@@ -61,17 +67,15 @@ impl<'a> Entry<'a> {
             {
                 None
             }
-            _ => c_harness::generate(&sources, &options, bounds)
+            _ => c_harness::generate(Trees { sources: &input.sources, asts, options }, bounds)
                 .map_err(|error| Failure::Input(error.to_string()))?,
         };
         let harness = harness.filter(|harness| harness.is_needed || args.write_harness.is_some());
-        let entry = Self { input, sources, options, harness };
-        entry.reject_unused_options(args)?;
-        Ok(entry)
+        Self { input, parsed, harness }.reject_unused_options(args)
     }
 
-    fn reject_unused_options(&self, args: &Args) -> Result<(), Failure> {
-        let (name, caller) = (&self.options.entry, self.caller());
+    fn reject_unused_options(self, args: &Args) -> Result<Self, Failure> {
+        let (name, caller) = (self.parsed.options.entry.clone(), self.caller());
         let unused = [
             ("--max-len", args.max_len.is_some() && caller == Caller::Startup),
             ("--max-depth", args.max_depth.is_some() && caller == Caller::Startup),
@@ -79,10 +83,10 @@ impl<'a> Entry<'a> {
             ("--crash-file", args.crash_file.is_some() && caller != Caller::Fuzzer),
         ];
         let Some((option, _)) = unused.iter().find(|(_, is_unused)| *is_unused) else {
-            return Ok(());
+            return Ok(self);
         };
         // A missing function or a syntax error is the better explanation.
-        cfa_c::load_reachable(&self.sources, &self.options)?;
+        self.load(Kept::Reachable, |_| true)?;
         Err(Failure::Usage(match *option {
             "--crash-file" => format!("{option} needs the entry '{FUZZ_TARGET}', not '{name}'"),
             _ => format!(
@@ -95,21 +99,40 @@ impl<'a> Entry<'a> {
     pub(crate) fn caller(&self) -> Caller {
         match self.harness {
             None => Caller::Startup,
-            Some(_) if self.options.entry == FUZZ_TARGET => Caller::Fuzzer,
+            Some(_) if self.parsed.options.entry == FUZZ_TARGET => Caller::Fuzzer,
             Some(_) => Caller::Harness,
         }
     }
 
-    /// Appends the harness to its unit.
-    pub(crate) fn into_linkable(self) -> Linkable<'a> {
-        let Self { input, mut sources, mut options, harness } = self;
-        let mut assumptions = Vec::new();
-        if let Some(harness) = harness {
-            sources[harness.unit].text.extend([MARKER, &harness.text]);
-            (options.entry, options.line_markers) = (harness.entry, true);
-            assumptions = harness.assumptions;
+    /// Appends the harness to its unit, and links the program. Lowers it if `proceed` agrees.
+    pub(crate) fn load(
+        self,
+        kept: Kept,
+        proceed: impl FnOnce(&Linkable<'_>) -> bool,
+    ) -> Result<Option<Arc<Program>>, Failure> {
+        let Self { input, parsed: Parsed { asts, mut options, decisions }, harness } = self;
+        let (mut sources, mut assumptions) = (Cow::Borrowed(&input.sources[..]), Vec::new());
+        if let Some(harness) = &harness {
+            sources.to_mut()[harness.unit].text.extend([MARKER, &harness.text]);
+            (options.entry, options.line_markers) = (harness.entry.clone(), true);
+            assumptions.clone_from(&harness.assumptions);
         }
-        Linkable { input, sources, options, assumptions }
+        // The trees may now borrow from the harness too.
+        let mut asts = asts;
+        if let Some(Harness { unit, typedefs, .. }) = &harness {
+            let (source, start) = (&sources[*unit], input.sources[*unit].text.len());
+            let typedefs = Vec::from_iter(typedefs.iter().map(String::as_str));
+            let ast = std::mem::take(&mut asts[*unit]);
+            asts[*unit] = c_syntax::parse_appended(ast, &source.text, start, &typedefs)
+                .map_err(|error| error.locate(source, true))?;
+        }
+        let (sources, options) = (&*sources, &options);
+        let linked = cfa_c::link(sources, options, asts, kept)?;
+        let linkable = Linkable { input, sources, options, assumptions, decisions, linked };
+        if !proceed(&linkable) {
+            return Ok(None);
+        }
+        Ok(Some(input.with_assumptions(linkable.linked.lower()?, linkable.assumptions)))
     }
 
     /// Writes the harness as a file that includes its unit. Returns how to verify it.
@@ -135,7 +158,7 @@ impl<'a> Entry<'a> {
         let included = pathdiff::diff_paths(&unit, directory).unwrap_or(unit);
 
         let Harness { text, entry, assumptions, .. } = harness;
-        let name = &self.options.entry;
+        let name = &self.parsed.options.entry;
         let assumptions: String = assumptions
             .iter()
             .map(|text| format!("\n   - {}", text.replace("*/", "* /")))
@@ -153,19 +176,15 @@ impl<'a> Entry<'a> {
     }
 }
 
-/// The sources with the harness, and what that assumes.
+/// A program with its harness, before it is lowered.
 pub(crate) struct Linkable<'a> {
     pub(crate) input: &'a Input,
-    pub(crate) sources: Vec<Source>,
-    pub(crate) options: Options,
+    pub(crate) sources: &'a [Source],
+    pub(crate) options: &'a Options,
+    /// What the harness assumes.
     pub(crate) assumptions: Vec<String>,
-}
-
-impl Linkable<'_> {
-    /// Parses, links and lowers the program.
-    pub(crate) fn load(self, loader: Loader) -> Result<Arc<Program>, Failure> {
-        self.input.link(&self.sources, &self.options, loader, self.assumptions)
-    }
+    pub(crate) decisions: &'a Decisions,
+    pub(crate) linked: Linked<'a>,
 }
 
 /// The bytes that a counterexample gives to a fuzz target.

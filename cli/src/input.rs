@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Reads the program and the property.
 
-mod attributes;
 mod database;
 pub(crate) mod firmware;
 pub(crate) mod flags;
@@ -20,15 +19,16 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
+use c_sema::substitution::{Decisions, Substitutions};
+use c_syntax::ast::{Ast, Range};
 use c_syntax::check_pragmas::CheckPragmas;
 use c_syntax::error::ParseError;
-use c_syntax::substitution::Substitutions;
 use c_syntax::tokens::{Token, tokenize};
 use cfa::location::LineTable;
 use cfa::{
     Allocation, Category, Fault, NodeId, Options, Program, Property, Source, UndefinedFunctions,
 };
-use cfa_c::LoadError;
+use cfa_c::{Kept, LoadError};
 use report::summary::Summary;
 use report::verdict::VerdictLine;
 use verifier::Config;
@@ -54,7 +54,7 @@ pub(crate) struct Input {
     pub(crate) enforceable: Option<Vec<String>>,
     pub(crate) substitutions: Substitutions,
     pub(crate) remarks: Remarks,
-    /// The preprocessed text of each unit, before substitutions.
+    /// The preprocessed text of each unit.
     pub(crate) sources: Vec<Source>,
     pub(crate) options: Options,
     /// Whether a compiler has decided the target and the dialect.
@@ -64,6 +64,14 @@ pub(crate) struct Input {
     spec: Option<String>,
     /// What is checked otherwise.
     pub(crate) categories: Vec<Category>,
+}
+
+/// The syntax trees of a program after the substitutions.
+pub(crate) struct Parsed<'a> {
+    pub(crate) asts: Vec<Ast<'a>>,
+    /// The options, with the new name of the entry function.
+    pub(crate) options: Options,
+    pub(crate) decisions: &'a Decisions,
 }
 
 /// What a program is read for.
@@ -245,28 +253,66 @@ impl Input {
         called.into_iter().filter(|&name| !has_meaning(name)).map(str::to_owned).collect()
     }
 
-    /// Applies the substitutions, then parses, links and lowers the program.
-    pub(crate) fn load(&self, options: &Options, loader: Loader) -> Result<Arc<Program>, Failure> {
-        let (sources, options) = self.substitute(options)?;
-        self.link(&sources, &options, loader, Vec::new())
-    }
-
-    /// The sources after the substitutions, and the options with the new name of the entry function.
-    pub(crate) fn substitute(&self, options: &Options) -> Result<(Vec<Source>, Options), Failure> {
-        let mut sources = self.sources.clone();
-        let entry = self.substitutions.apply(&mut sources, options, c_libc::names::is_function)?;
-        Ok((sources, Options { entry, ..options.clone() }))
-    }
-
-    /// Parses, links and lowers edited sources, which rely on further assumptions.
-    pub(crate) fn link(
+    /// Parses sources, applies the substitutions to their trees, and passes those to `then`.
+    ///
+    /// If only reachable code is `kept`, the bodies that seem unreachable are skipped. That is a
+    /// guess, so all of it is repeated with them if `then` fails.
+    pub(crate) fn with_trees<T>(
         &self,
         sources: &[Source],
         options: &Options,
-        loader: Loader,
-        assumptions: Vec<String>,
+        kept: Kept,
+        mut then: impl FnMut(Parsed<'_>) -> Result<T, Failure>,
+    ) -> Result<T, Failure> {
+        let mut attempt = |skipped: &[Vec<Range>]| {
+            let asts = cfa_c::parse(sources, options, skipped)?;
+            let decisions =
+                self.substitutions.decide(sources, &asts, options, c_libc::names::is_function)?;
+            // The trees may now borrow new names from the decisions.
+            let mut asts = asts;
+            for ((changes, ast), source) in decisions.units.iter().zip(&mut asts).zip(sources) {
+                changes.apply(ast, &source.text);
+            }
+            let options = Options { entry: decisions.entry.clone(), ..options.clone() };
+            then(Parsed { asts, options, decisions: &decisions })
+        };
+        if kept == Kept::All || self.substitutions.may_change(sources, options) {
+            return attempt(&[]);
+        }
+        let roots = [c_harness::FUZZ_TARGET, c_harness::FUZZ_INITIALISER];
+        attempt(&cfa_c::unused_bodies(sources, options, &roots)?).or_else(|_| attempt(&[]))
+    }
+
+    /// Loads the reachable code of instrumented copies of the sources, with the substitutions.
+    pub(crate) fn load_instrumented(
+        &self,
+        sources: &[Source],
+        options: &Options,
     ) -> Result<Arc<Program>, Failure> {
-        Ok(self.with_assumptions(loader(sources, options)?, assumptions))
+        self.with_trees(sources, options, Kept::Reachable, |Parsed { asts, options, .. }| {
+            Ok(Arc::new(cfa_c::link(sources, &options, asts, Kept::Reachable)?.lower()?))
+        })
+    }
+
+    /// Sources with the substitutions as C text, and the options with the new name of the entry
+    /// function.
+    pub(crate) fn printed(
+        &self,
+        sources: &[Source],
+        options: &Options,
+    ) -> Result<(Vec<Source>, Options), Failure> {
+        if !self.substitutions.may_change(sources, options) {
+            return Ok((sources.to_vec(), options.clone()));
+        }
+        self.with_trees(sources, options, Kept::All, |Parsed { options, decisions, .. }| {
+            Ok((decisions.print(sources, &options)?, options))
+        })
+    }
+
+    /// Loads the printed program, whose text can be edited for another tool.
+    pub(crate) fn load(&self, options: &Options, loader: Loader) -> Result<Arc<Program>, Failure> {
+        let (sources, options) = self.printed(&self.sources, options)?;
+        Ok(self.with_assumptions(loader(&sources, &options)?, Vec::new()))
     }
 
     /// A program with the assumptions of the input, and further ones.

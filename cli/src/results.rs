@@ -6,6 +6,7 @@ use std::fs;
 use std::path::Path;
 use std::time::{Duration, SystemTime};
 
+use c_sema::substitution::Decisions;
 use cfa::assertions::{self, AssertionFunction};
 use cfa::{Program, Property};
 use cfa_analysis::CallGraph;
@@ -41,6 +42,7 @@ pub(crate) struct Results<'a> {
     pub args: &'a Args,
     pub limits: &'a Limits,
     pub caller: Caller,
+    pub substituted: &'a Decisions,
 }
 
 impl Results<'_> {
@@ -173,7 +175,7 @@ impl Results<'_> {
         });
         for (number, (violation, run)) in (1..).zip(violations) {
             let mut harness = harness::harness(program, property, run);
-            harness.text += &build_notes(program, self.input);
+            harness.text += &build_notes(program, self.input, self.substituted);
             match &args.harness {
                 Some(path) if number == 1 => write(path, &harness.text)?,
                 Some(path) => write(&path.with_extension(format!("{number}.c")), &harness.text)?,
@@ -181,7 +183,7 @@ impl Results<'_> {
             }
             violation.confirmation =
                 args.confirm.then(|| match self.limits.has_time(Duration::ZERO) {
-                    true => confirm(program, self.input, run, &harness),
+                    true => confirm(program, self.input, self.substituted, run, &harness),
                     false => Err(Stop::Timeout.to_string()),
                 });
         }

@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 //! One invocation of `cpa-verify`, from the input to what is printed.
 
+use std::ops::ControlFlow;
 use std::path::Path;
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
+use c_sema::substitution::Decisions;
 use cfa::{Program, Property, SummarizedCfa};
 use cfa_analysis::Blocks;
+use cfa_c::Kept;
 use cpa_core::{CancelToken, Check, Metric, Outcome, Reason, Statistics, Stop};
 use report::summary::Summary;
 use report::verdict::VerdictLine;
@@ -49,6 +52,7 @@ pub(crate) struct Session {
     pub(crate) monitor: Arc<Monitor>,
     /// Known once the sources are parsed.
     caller: OnceLock<Caller>,
+    substituted: OnceLock<Decisions>,
     /// With `--self-check`, known once the program is loaded.
     self_check: OnceLock<Arc<SelfCheck>>,
 }
@@ -91,6 +95,7 @@ impl Session {
             limit_reached,
             monitor,
             caller: OnceLock::new(),
+            substituted: OnceLock::new(),
             self_check: OnceLock::new(),
         })
     }
@@ -100,23 +105,17 @@ impl Session {
         let Self { args, input, config, .. } = self;
         self.begin_phase(Phase::Loading, "reading the program");
         let needs_all = args.dump.is_some() || args.validate_witness.is_some();
-        let loader = if needs_all { cfa_c::load } else { cfa_c::load_reachable };
+        let kept =
+            if needs_all || args.write_harness.is_some() { Kept::All } else { Kept::Reachable };
         let options = cfa::Options {
             loop_sites: config.needs_loop_sites(),
             marks_restrictions: !needs_all && args.input.spec.is_none(),
             ..input.options.clone()
         };
-        let entry = Entry::new(input, &options, args)?;
-        if let Some(path) = &args.write_harness {
-            return Ok(Some(Reply::Text(entry.write(path)?)));
-        }
-        self.caller.get_or_init(|| entry.caller());
-        let linkable = entry.into_linkable();
-        let program = match args.describe {
-            true => description::load(&linkable, args, config)?,
-            false => Some(linkable.load(loader)?),
+        let program = &match self.load(&options, kept)? {
+            ControlFlow::Continue(program) => program,
+            ControlFlow::Break(text) => return Ok(Some(Reply::Text(text))),
         };
-        let Some(program) = &program else { return Ok(Some(Reply::Text(String::new()))) };
         require_calls(program, &args.input.enforce_contract, &options.entry)?;
         Ok(Some(Reply::Text(match (args.dump, &args.validate_witness) {
             (Some(Dump::Module), _) if args.format == DumpFormat::Text => program.dump_module(),
@@ -146,6 +145,31 @@ impl Session {
         } else {
             Until::AllDecided
         }
+    }
+
+    /// The program, or the reply to a request that ends before it is lowered.
+    fn load(
+        &self,
+        options: &cfa::Options,
+        kept: Kept,
+    ) -> Result<ControlFlow<String, Arc<Program>>, Failure> {
+        let Self { args, input, config, .. } = self;
+        let mut is_announced = !args.describe;
+        input.with_trees(&input.sources, options, kept, |parsed| {
+            let decisions = parsed.decisions;
+            let entry = Entry::new(input, parsed, args)?;
+            if let Some(path) = &args.write_harness {
+                return Ok(ControlFlow::Break(entry.write(path)?));
+            }
+            let caller = entry.caller();
+            let program = entry.load(kept, |linkable| {
+                std::mem::replace(&mut is_announced, true)
+                    || description::announce(linkable, args, config)
+            })?;
+            self.caller.get_or_init(|| caller);
+            self.substituted.get_or_init(|| decisions.clone());
+            Ok(program.map_or(ControlFlow::Break(String::new()), ControlFlow::Continue))
+        })
     }
 
     /// A verifier for a single verdict, limited to the resources that the process has left.
@@ -334,8 +358,19 @@ impl Session {
             None => SearchReport::new(Default::default(), ledger.outcome().unwrap_or_else(stopped)),
         };
         let caller = self.caller.get().copied().unwrap_or(Caller::Startup);
-        let results =
-            Results { program, property, input, ledger, search, observed, args, limits, caller };
+        let substituted = self.substituted.get_or_init(Decisions::default);
+        let results = Results {
+            program,
+            property,
+            input,
+            ledger,
+            search,
+            observed,
+            args,
+            limits,
+            caller,
+            substituted,
+        };
         let mut summary = results.summary()?;
         if args.confirm {
             self.begin_phase(Phase::Confirmation, "confirming the violations");

@@ -20,7 +20,6 @@ use report::witness::file_hash;
 use verifier::Config;
 
 use crate::Failure;
-use crate::input::load;
 use crate::session::Session;
 
 /// The result of a validation.
@@ -93,10 +92,13 @@ impl Validator<'_> {
             Ok(sources) => sources,
             Err(message) => return Ok(Validity::Unknown(message)),
         };
-        let mut program = match load(&sources, &self.program.options) {
-            Ok(program) => program,
-            Err(error) => return Ok(Validity::Rejected(format!("an invariant is not C: {error}"))),
-        };
+        let mut program =
+            match self.session.input.load_instrumented(&sources, &self.program.options) {
+                Ok(program) => program,
+                Err(error) => {
+                    return Ok(Validity::Rejected(format!("an invariant is not C: {error}")));
+                }
+            };
         let invariants = Property { calls: vec![VIOLATED.to_string()], ..Property::default() };
         let mut both = self.session.input.property.clone();
         both.calls.extend(invariants.calls.iter().cloned());
@@ -109,7 +111,7 @@ impl Validator<'_> {
             // The arithmetic of invariants wraps around, so a fault in one refutes nothing.
             Validity::Unknown(_) | Validity::Rejected(_) if program.checks_run_time_errors() => {
                 let options = Options { faults: Default::default(), ..program.options.clone() };
-                program = load(&sources, &options)?;
+                program = self.session.input.load_instrumented(&sources, &options)?;
             }
             Validity::Unknown(_) => {}
             decided => return Ok(decided),
@@ -175,7 +177,10 @@ impl Validator<'_> {
     ) -> Result<(Product, Arc<Program>), String> {
         let product =
             Product::new(self.program, &self.conclusive(self.program), waypoints, orders)?;
-        let program = load(&product.sources, &product.options)
+        let program = self
+            .session
+            .input
+            .load_instrumented(&product.sources, &product.options)
             .map_err(|error| format!("a constraint is not C: {error}"))?;
         Ok((product, program))
     }

@@ -3,10 +3,9 @@
 
 use std::collections::BTreeSet;
 
+use c_syntax::attribute_lists::{self, Attribute};
 use c_syntax::error::ParseError;
 use c_syntax::tokens::{Token, tokenize};
-
-use super::attributes::{self, Attribute};
 
 /// The attributes that are followed or refused where they are read.
 const INTERPRETED: &str = "address address_space alias aligned altivec always_inline
@@ -76,7 +75,7 @@ pub(super) fn notes(tokens: &[Token<'_>]) -> Result<BTreeSet<String>, ParseError
             ["clang", second, ..] if is_among(&[CLANG_PRAGMAS], second) => {}
             ["clang", "attribute", ..] => {
                 let inner = tokenize(&token.text[1..]);
-                for attribute in attributes::find(&inner) {
+                for attribute in attribute_lists::find(&inner) {
                     if is_among(&[INTERPRETED], attribute.name) {
                         let construct =
                             format!("'{}' in '#pragma clang attribute'", attribute.name);
@@ -99,7 +98,7 @@ pub(super) fn notes(tokens: &[Token<'_>]) -> Result<BTreeSet<String>, ParseError
     }
     // Headers repeat a few attributes thousands of times.
     let mut seen = BTreeSet::new();
-    for attribute in attributes::find(tokens) {
+    for attribute in attribute_lists::find(tokens) {
         if seen.insert((attribute.vendor, attribute.name)) {
             notes.extend(note_on(&attribute));
         }

@@ -2,10 +2,10 @@
 //! The compiler options in `#pragma GCC optimize` and in the attribute `optimize`.
 
 use c_syntax::annotations::changes_layout;
+use c_syntax::attribute_lists::{self, options_in};
 use c_syntax::error::ParseError;
 use c_syntax::tokens::{Token, tokenize};
 
-use super::attributes::{self, options_in};
 use super::flags;
 
 /// The options of one pragma or attribute, separated by commas.
@@ -29,7 +29,7 @@ pub(super) fn validate(
             lists.push(OptionList { start: token.start, options, is_pragma: true });
         }
     }
-    for attribute in attributes::find(tokens) {
+    for attribute in attribute_lists::find(tokens) {
         if attribute.name == "optimize" {
             let options = options_in(attribute.operands);
             lists.push(OptionList { start: attribute.start, options, is_pragma: false });

@@ -6,11 +6,11 @@
 
 use std::collections::BTreeSet;
 
+use c_syntax::attribute_lists::{self, options_in};
 use c_syntax::error::ParseError;
 use c_syntax::tokens::{Token, tokenize};
 use cfa::{Architecture, Dialect, MachineModel};
 
-use super::attributes::{self, options_in};
 use super::{Remarks, flags};
 
 /// The beginnings of the options that may bring an instruction for fused multiply-add.
@@ -60,7 +60,7 @@ pub(super) fn apply(
         }
         let Some(name) = function_name(item) else { continue };
         // Such a function, like those of the intrinsics, is compiled with the options of its caller.
-        if attributes::find(item).iter().any(|attribute| attribute.name == "always_inline")
+        if attribute_lists::find(item).iter().any(|attribute| attribute.name == "always_inline")
             && !values.get_or_insert_with(|| uncalled_words(tokens)).contains(name)
         {
             continue;
@@ -134,7 +134,7 @@ fn may_select_x87(option: &str, machine: MachineModel) -> bool {
 
 fn in_attributes(tokens: &[Token<'_>]) -> Vec<OptionList> {
     let mut lists = Vec::new();
-    for attribute in attributes::find(tokens) {
+    for attribute in attribute_lists::find(tokens) {
         if ["target", "target_clones"].contains(&attribute.name) {
             let options = options_in(attribute.operands);
             lists.push(OptionList { start: attribute.start, options });

@@ -83,11 +83,8 @@ impl Unit<'_> {
             let Ok(read) = compiler(Mode::Preprocess, text) else { return false };
             let mut sources = self.input.sources.clone();
             sources[self.index] = cfa::Source { name: self.source.name.clone(), text: read };
-            self.input
-                .substitutions
-                .apply(&mut sources, &self.input.options, c_libc::names::is_function)
-                .is_ok()
-                && same_tokens(&sources[self.index].text, &preprocessed)
+            let printed = self.input.printed(&sources, &self.input.options);
+            printed.is_ok_and(|(sources, _)| same_tokens(&sources[self.index].text, &preprocessed))
         };
         let obstacle = "macros or directives prevent an equivalent edit of the source file";
         let text = match emitter.candidates(self.original).into_iter().find(is_valid) {

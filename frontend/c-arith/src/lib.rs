@@ -21,6 +21,8 @@
 //!
 //! | Modules | Role |
 //! |---|---|
+//! | `dispatch` | literals, conversions and operators for any type |
+//! | `pointers` | pointer arithmetic and subscripts, with their checks |
 //! | `scalar`, `guards`, `float_guards` | operators on single words, and their checks |
 //! | `bit_precise`, `bits` | `_BitInt`; counts and permutations of bits |
 //! | `operators` | multiword operators: dispatch on types |
@@ -30,24 +32,28 @@
 mod bit_precise;
 mod bits;
 mod circuit;
+mod dispatch;
 mod elementwise;
 mod float_guards;
 mod guards;
 mod integer;
 mod operators;
 mod pair;
+mod pointers;
 mod real;
 mod scalar;
 mod softfloat;
 
 pub use bit_precise::{bit_precise_arithmetic, convert_to_bit_precise, without_padding};
 pub use bits::{BitFunction, Digit, End, bit_function};
+pub use dispatch::{conversion, numeric_literal, scalar_operator, unary_arithmetic};
 pub use elementwise::{shuffle, value_of_elements};
 pub use float_guards::check_float_result;
 pub use guards::{check_cast, check_truncation, overflows};
 pub use guards::{check_conversion, check_narrowing, check_negation, check_operator};
 pub use integer::{exact_arithmetic, saturated};
 pub use operators::{arithmetic, convert, extended_constant, unary};
+pub use pointers::{check_alignment, check_array_length, check_index, check_scaling, element};
 pub use real::{if_nearest, narrow_for_predicate, rint};
 pub use scalar::{common_format, float_arithmetic, float_as_integer, float_truth};
 pub use scalar::{in_format, integer_operator, negated};

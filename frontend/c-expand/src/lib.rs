@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The interface through which C operations are expanded to CFA edges.
 //!
-//! The lowering implements [`Emitter`]. Multiword arithmetic and library models use it, and know
-//! nothing of scopes, declarations or the layout of memory. [`Assumption`] and [`Sites`] are what the
+//! The lowering implements [`Emitter`]. Arithmetic, library models, and the accesses, copies and
+//! calling conventions here use it, and know nothing of statements or declarations.
+//! [`Assumption`] and [`Sites`] are what the
 //! lowering records beside the edges.
 //!
 //! ```
@@ -16,25 +17,48 @@
 //! ```
 
 mod assumptions;
+pub mod copies;
 mod interrupt_masks;
+pub mod places;
 mod sites;
+mod unsequenced;
 mod value;
+pub mod variadic;
+pub mod words;
 
+use c_sema::layout::Record;
 use c_sema::types::Type;
 use c_syntax::ast::Binary;
-use cfa::{ExprId, Exprs, Fault, HavocOrigin, MachineModel, NodeId, Op, Operands, VarId};
+use cfa::{
+    Construct, ExprId, Exprs, Fault, HavocOrigin, IntTy, MachineModel, NodeId, Op, Operands,
+    Options, Var, VarId,
+};
+use rustc_hash::FxHashMap;
 
 pub use assumptions::{Assumption, Assumptions};
 pub use interrupt_masks::{MASK_TYPE, access_mask};
 pub use sites::{Header, Sites};
+pub use unsequenced::{Code, InlinedEffects};
 pub use value::{Place, Slot, Val};
 
 /// Appends code for one construct of the source at a current node.
 pub trait Emitter {
     /// The expressions of the program.
     fn exprs(&mut self) -> &mut Exprs;
-    /// The data model.
-    fn machine(&self) -> MachineModel;
+    /// A variable of the program.
+    fn variable(&mut self, var: VarId) -> &mut Var;
+    /// The options of the program.
+    fn options(&self) -> &Options;
+    /// The structures and unions.
+    fn records(&self) -> &[Record];
+    /// The size of a type in bytes, if it is known.
+    fn size_of(&mut self, ty: &Type) -> Option<ExprId>;
+    /// Whether the code belongs to a function body, and not to a static initialiser there.
+    fn is_in_function(&self) -> bool;
+    /// Whether an address is null or that of a string literal or another constant object.
+    fn is_read_only(&self, address: ExprId) -> bool;
+    /// The constants that the temporaries of multiword values are bound to.
+    fn constant_words(&mut self) -> &mut FxHashMap<ExprId, ExprId>;
     /// Whether the code belongs to a static initialiser, which cannot branch.
     fn is_static(&self) -> bool;
     /// The floating-point rounding mode as in `<fenv.h>`, unless it is always to nearest here.
@@ -44,8 +68,24 @@ pub trait Emitter {
 
     /// A new variable of a scalar type.
     fn temporary(&mut self, ty: &Type) -> VarId;
+    /// A new variable that counterexamples know by a name.
+    fn named_temporary(&mut self, name: &str, ty: IntTy) -> VarId;
+    /// A new object in memory, which the caller must initialise.
+    fn temporary_object(&mut self, name: &str, ty: &Type) -> Place;
+    /// A placeholder value for use after an unsupported edge.
+    fn arbitrary(&mut self, ty: &Type) -> Val;
     /// Appends an operation.
     fn emit(&mut self, op: Op);
+    /// Appends an operation that no frame condition restricts.
+    fn emit_unchecked(&mut self, op: Op);
+    /// Assigns a value that has no other use, which may save its temporary.
+    fn set(&mut self, var: VarId, value: ExprId);
+    /// An expression, or a temporary with its value if it is too deep.
+    fn bounded(&mut self, value: ExprId) -> ExprId;
+    /// The current node.
+    fn current(&self) -> NodeId;
+    /// Joins two branches, each with its last node and its value, and returns the merged value.
+    fn join(&mut self, one: (NodeId, ExprId), other: (NodeId, ExprId), of: &Type) -> ExprId;
     /// A new node.
     fn fresh(&mut self) -> NodeId;
     /// Branches on whether `cond` is non-zero. A call of [`Emitter::resume`] must follow.
@@ -66,7 +106,17 @@ pub trait Emitter {
     fn is_checked(&self, fault: Fault) -> bool;
     /// Appends a check, if it is selected and `cond`, the condition of the fault, can hold.
     fn guard(&mut self, fault: Fault, cond: ExprId, operands: Operands);
+    /// Like [`Emitter::guard`], but the check is listed even if it cannot fail.
+    fn list_guard(&mut self, fault: Fault, cond: ExprId, operands: Operands);
+    /// Checks that bytes may be read or written, without accessing them.
+    fn check_access(&mut self, address: ExprId, bytes: ExprId, write: bool);
+    /// Makes it unsupported if a constant pointer has left an object that no file defines.
+    fn confine_to_symbol(&mut self, pointer: ExprId);
+    /// A pointer as an integer.
+    fn exposed(&mut self, pointer: ExprId) -> ExprId;
 
+    /// The bits and the type of a scalar; any other value is unsupported.
+    fn integer(&mut self, value: Val) -> (ExprId, Type);
     /// A binary operator of C, with its conversions and checks.
     fn arithmetic(&mut self, op: Binary, left: Val, right: Val) -> Val;
     /// A conversion as by a cast.
@@ -75,14 +125,40 @@ pub trait Emitter {
     fn condition(&mut self, value: Val) -> ExprId;
     /// An integer value after the integer promotions.
     fn promoted(&mut self, value: Val) -> ExprId;
-    /// The words of a scalar or vector value in address order.
+    /// See [`words::words`].
     fn words(&mut self, value: Val) -> Vec<ExprId>;
+    /// See [`words::value_of_words`].
+    fn value_of_words(&mut self, words: &[ExprId], ty: &Type) -> Val;
+    /// See [`words::reinterpret`].
+    fn reinterpret(&mut self, value: Val, to: &Type) -> Option<Val>;
     /// The words of a value after a conversion as by assignment, with its checks.
     fn assigned_words(&mut self, value: Val, to: &Type) -> Vec<ExprId>;
-    /// The value of an arithmetic or vector type that consists of the words, truncated as needed.
-    fn value_of_words(&mut self, words: &[ExprId], ty: &Type) -> Val;
-    /// The value of another type that has the same bytes; `None` if the sizes differ.
-    fn reinterpret(&mut self, value: Val, to: &Type) -> Option<Val>;
+
+    /// The data model.
+    fn machine(&self) -> MachineModel {
+        self.options().machine
+    }
+
+    /// A new variable of an integer type.
+    fn integer_temporary(&mut self, ty: IntTy) -> VarId {
+        self.temporary(&Type::Int(ty))
+    }
+
+    /// Appends an unsupported edge.
+    fn refuse(&mut self, construct: impl Into<Construct>)
+    where
+        Self: Sized,
+    {
+        self.emit(Op::Unsupported { construct: construct.into() });
+    }
+
+    /// Appends an unsupported edge on the branch where `cond` holds.
+    fn refuse_if(&mut self, cond: ExprId, construct: &str)
+    where
+        Self: Sized,
+    {
+        self.when(cond, |out| out.refuse(construct));
+    }
 
     /// A constant of a scalar type, given by its bits.
     fn constant(&mut self, value: i128, ty: Type) -> Val {

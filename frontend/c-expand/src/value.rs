@@ -4,7 +4,7 @@
 use std::rc::Rc;
 
 use c_sema::types::Type;
-use cfa::{ExprId, MachineModel, VarId};
+use cfa::{ExprId, Exprs, MachineModel, VarId};
 
 /// The result of lowering an expression.
 #[derive(Clone, Debug)]
@@ -21,6 +21,12 @@ pub enum Val {
 }
 
 impl Val {
+    /// An unmodelled value, described by its type.
+    pub fn opaque(ty: Type) -> Val {
+        let why = ty.describe().into();
+        Val::Opaque(ty, why)
+    }
+
     /// The C type.
     pub fn ty(&self) -> Type {
         match self {
@@ -54,6 +60,15 @@ impl Val {
         matches!(self, Val::Int(_, ty) | Val::Opaque(ty, _) if ty.is_pointer_like())
     }
 
+    /// The variables that are read when the value is used.
+    pub fn variables(&self, exprs: &Exprs) -> Vec<VarId> {
+        match self {
+            Val::Int(expr, _) | Val::Aggregate(Place::Memory(expr), _) => exprs.vars(*expr),
+            Val::Aggregate(Place::Vars(slots, _), _) => slots.iter().map(|slot| slot.var).collect(),
+            Val::Aggregate(Place::Unmodelled(_), _) | Val::Opaque(..) | Val::Void => Vec::new(),
+        }
+    }
+
     /// The target type of a pointer.
     pub fn pointee(&self) -> Option<&Type> {
         match self {
@@ -72,6 +87,17 @@ pub enum Place {
     Memory(ExprId),
     /// Unmodelled storage, with the diagnostic for an access.
     Unmodelled(Rc<str>),
+}
+
+impl Place {
+    /// The place at a byte offset.
+    pub fn offset(&self, exprs: &mut Exprs, bytes: u64) -> Place {
+        match self {
+            Place::Vars(slots, offset) => Place::Vars(slots.clone(), offset + bytes),
+            Place::Memory(addr) => Place::Memory(exprs.displace(*addr, i128::from(bytes))),
+            Place::Unmodelled(why) => Place::Unmodelled(why.clone()),
+        }
+    }
 }
 
 /// A variable that holds a part of an object.

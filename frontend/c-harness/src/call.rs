@@ -3,6 +3,7 @@
 
 use std::iter::successors;
 
+use c_sema::model::DeclarationKind;
 use c_syntax::ast::{Item, Param, StmtRef};
 use c_syntax::tokens::tokenize;
 use itertools::Itertools;
@@ -57,8 +58,11 @@ impl<'u, 'a> Callee<'u, 'a> {
         let name_of = |param: &Param<'a>| param.declarator.name().map(|(name, _)| name);
         let own = declarations.clone().filter_map(name_of);
         let mut code = Code::new(unit, own.clone().map(String::from).collect());
-        let hides =
-            |own: &str| own == name || LIBRARY.contains(&own) || unit.typedefs.contains_key(own);
+        let hides = |own: &str| {
+            own == name
+                || LIBRARY.contains(&own)
+                || unit.spelling(own, DeclarationKind::Typedef).is_some()
+        };
         let variable = |own| (own, if hides(own) { code.fresh(own) } else { own.into() });
         let variables = own.map(variable).collect();
         let params = declarations.map(|param| Parameter {
@@ -93,11 +97,15 @@ impl<'u, 'a> Callee<'u, 'a> {
         format!("{}({})", self.name, places.iter().map(|place| &place.text).join(", "))
     }
 
-    fn finish(mut builder: Builder<'_, '_>, unit: usize, is_needed: bool) -> Harness {
+    fn finish(&self, mut builder: Builder<'_, '_>, unit: usize, is_needed: bool) -> Harness {
         let entry = builder.code.fresh("cpa_harness");
         builder.code.define(&format!("void {entry}(void)"));
         let (text, assumptions) = (builder.code.finish(), builder.assumptions);
-        Harness { unit, text, entry, assumptions, is_needed }
+        let declarations = self.unit.model.declarations().map(|(_, declaration)| declaration);
+        let typedefs =
+            declarations.filter(|one| one.kind == DeclarationKind::Typedef && one.has_file_scope());
+        let typedefs = typedefs.map(|typedef| typedef.name.to_owned()).collect();
+        Harness { unit, text, typedefs, entry, assumptions, is_needed }
     }
 
     /// Calls a fuzz target as libFuzzer does: on a heap object of exactly the size of the input.
@@ -142,7 +150,7 @@ impl<'u, 'a> Callee<'u, 'a> {
             "'{}' is called once{first}, on a heap object of {size}, with any contents",
             self.name
         )];
-        Ok(Self::finish(builder, unit, true))
+        Ok(self.finish(builder, unit, true))
     }
 
     /// Calls any other function.
@@ -167,7 +175,7 @@ impl<'u, 'a> Callee<'u, 'a> {
                 _ => break,
             }
         }
-        Ok(Self::finish(builder, unit, has_pointers || !preconditions.is_empty()))
+        Ok(self.finish(builder, unit, has_pointers || !preconditions.is_empty()))
     }
 
     fn roles(&self) -> Vec<Role> {

@@ -45,7 +45,7 @@ impl<'u, 'a> Code<'u, 'a> {
         let numbered = (2..).map(|number| format!("{wanted}_{number}"));
         let name = std::iter::once(wanted.to_owned())
             .chain(numbered)
-            .find(|name| !self.unit.names.contains(name.as_str()) && !self.names.contains(name))
+            .find(|name| !self.unit.declares(name) && !self.names.contains(name))
             .expect("finitely many names are taken");
         self.names.insert(name.clone());
         name
@@ -53,7 +53,7 @@ impl<'u, 'a> Code<'u, 'a> {
 
     /// Declares a function unless the unit does.
     pub(crate) fn import(&mut self, name: &str, prototype: &str) {
-        if !self.unit.names.contains(name) {
+        if !self.unit.declares(name) {
             self.prototypes.insert(format!("{prototype};\n"));
         }
     }
@@ -154,7 +154,7 @@ impl<'u, 'a> Code<'u, 'a> {
     /// The declarations and definitions.
     pub(crate) fn finish(self) -> String {
         let mut text = String::new();
-        if !self.unit.names.contains("size_t") {
+        if !self.unit.declares("size_t") {
             let width = if self.unit.size_type().bits <= 32 { "int" } else { "long" };
             text += &format!("typedef unsigned {width} size_t;\n");
         }

@@ -5,7 +5,9 @@
 //! let text = "int sum(const int *values, unsigned count) { return count ? values[0] : 0; }";
 //! let sources = [cfa::Source { name: "sum.c".into(), text: text.into() }];
 //! let options = cfa::Options { entry: "sum".into(), ..cfa::Options::default() };
-//! let harness = c_harness::generate(&sources, &options, c_harness::Bounds::default())?.unwrap();
+//! let asts = [c_syntax::parse(text).unwrap()];
+//! let program = c_harness::Trees { sources: &sources, asts: &asts, options: &options };
+//! let harness = c_harness::generate(program, c_harness::Bounds::default())?.unwrap();
 //! assert_eq!(harness.assumptions[0], "input: 'values' points to 'count' elements");
 //! # Ok::<(), c_harness::Error>(())
 //! ```
@@ -35,6 +37,7 @@ mod roles;
 mod types;
 mod unit;
 
+use c_sema::SemanticModel;
 use c_syntax::annotations::Annotation;
 use c_syntax::ast::{Ast, Item, Storage};
 use cfa::{Options, Source};
@@ -45,7 +48,25 @@ use unit::Unit;
 /// The function that libFuzzer calls with each input.
 pub const FUZZ_TARGET: &str = "LLVMFuzzerTestOneInput";
 /// The function that libFuzzer calls first, if it is defined.
-const FUZZ_INITIALISER: &str = "LLVMFuzzerInitialize";
+pub const FUZZ_INITIALISER: &str = "LLVMFuzzerInitialize";
+
+/// The parsed units of a program.
+#[derive(Clone, Copy)]
+pub struct Trees<'a> {
+    /// The preprocessed sources.
+    pub sources: &'a [Source],
+    /// Their syntax trees, with at least the bodies that the entry function reaches.
+    pub asts: &'a [Ast<'a>],
+    /// The target, and the name of the entry function.
+    pub options: &'a Options,
+}
+
+impl<'a> Trees<'a> {
+    /// The model of one unit alone.
+    fn model(self, unit: usize) -> SemanticModel<'a> {
+        SemanticModel::of_unit(&self.asts[unit], &self.sources[unit].text, self.options)
+    }
+}
 
 /// The limits of the inputs.
 #[derive(Clone, Copy, Default, Debug)]
@@ -67,6 +88,8 @@ pub struct Harness {
     pub unit: usize,
     /// Declarations and definitions, without directives or macros.
     pub text: String,
+    /// The typedef names of the unit, without which the text cannot be parsed.
+    pub typedefs: Vec<String>,
     /// The name of its function, which takes no arguments.
     pub entry: String,
     /// What it builds and which preconditions it assumes, as clauses for the user.
@@ -89,34 +112,28 @@ struct Unsupported(String);
 
 /// The harness of [`Options::entry`], which for [`FUZZ_TARGET`] does what libFuzzer does.
 ///
-/// Returns `None` if the function has no parameters, and if the preprocessed sources do not define
-/// it uniquely or do not parse, which is for the front end to report.
+/// Returns `None` if the function has no parameters, and if the program does not define it uniquely,
+/// which is for the front end to report.
 ///
 /// # Errors
 ///
 /// A parameter is a `va_list` or involves a type without a name, the bounds permit too many
 /// objects, or a fuzz target has the wrong type.
-pub fn generate(
-    sources: &[Source],
-    options: &Options,
-    bounds: Bounds,
-) -> Result<Option<Harness>, Error> {
+pub fn generate(program: Trees<'_>, bounds: Bounds) -> Result<Option<Harness>, Error> {
+    let Trees { sources, asts, options } = program;
     let name = options.entry.as_str();
-    if name != FUZZ_TARGET && sources.iter().all(|it| is_never_given_parameters(&it.text, name)) {
-        return Ok(None);
-    }
-    let mut found = definitions(sources, name);
+    let mut found = definitions(asts, name);
     found.sort_by_key(|definition| definition.precedence);
-    let Definition { unit: index, ast, item, .. } = match &found[..] {
+    let Definition { unit: index, item, .. } = match &found[..] {
         [] => return Ok(None),
         [first, _, ..] if first.precedence == Precedence::Internal => return Ok(None),
         [first, ..] => first,
     };
-    let source = &sources[*index];
-    let unit = Unit::new(ast, &source.text, sources, options);
+    let (source, ast, model) = (&sources[*index], &asts[*index], program.model(*index));
+    let unit = Unit::new(model.unit(0, ast), program);
     let Some(callee) = Callee::new(&unit, &ast.items[*item]) else { return Ok(None) };
     let harness = match name {
-        FUZZ_TARGET => callee.fuzz_harness(*index, bounds, defines(sources, FUZZ_INITIALISER)),
+        FUZZ_TARGET => callee.fuzz_harness(*index, bounds, defines(asts, FUZZ_INITIALISER)),
         _ if callee.has_parameters() => callee.harness(*index, bounds),
         _ => return Ok(None),
     };
@@ -126,19 +143,9 @@ pub fn generate(
     })
 }
 
-/// Whether `()` or `(void)` follows a name wherever it occurs, which saves parsing the text.
-fn is_never_given_parameters(text: &str, name: &str) -> bool {
-    let is_marker =
-        |at: usize| text[text[..at].rfind('\n').map_or(0, |it| it + 1)..].starts_with('#');
-    text.match_indices(name).all(|(at, _)| {
-        let rest = text[at + name.len()..].trim_start();
-        rest.starts_with("()") || rest.starts_with("(void)") || is_marker(at)
-    })
-}
-
-/// Whether one of the preprocessed sources defines a function.
-pub fn defines(sources: &[Source], name: &str) -> bool {
-    !definitions(sources, name).is_empty()
+/// Whether one of the units defines a function.
+pub fn defines(asts: &[Ast<'_>], name: &str) -> bool {
+    !definitions(asts, name).is_empty()
 }
 
 /// Which of several definitions is the entry; the least wins.
@@ -149,18 +156,14 @@ enum Precedence {
     Internal,
 }
 
-struct Definition<'a> {
+struct Definition {
     unit: usize,
-    /// The unit, without the bodies of most other functions.
-    ast: Ast<'a>,
     item: usize,
     precedence: Precedence,
 }
 
-fn definitions<'a>(sources: &'a [Source], name: &str) -> Vec<Definition<'a>> {
-    let find = |(unit, source): (usize, &'a Source)| {
-        let skipped = c_syntax::lazy_parsing::other_bodies(&source.text, name)?;
-        let ast = c_syntax::parse_with_recovery(&source.text, skipped).ok()?;
+fn definitions(asts: &[Ast<'_>], name: &str) -> Vec<Definition> {
+    let find = |(unit, ast): (usize, &Ast<'_>)| {
         let (item, precedence) = ast.items.iter().enumerate().rev().find_map(|(index, item)| {
             let Item::Function { storage, declarator, .. } = item else { return None };
             let (_, (at, _)) = declarator.name().filter(|(own, _)| *own == name)?;
@@ -174,7 +177,7 @@ fn definitions<'a>(sources: &'a [Source], name: &str) -> Vec<Definition<'a>> {
             };
             Some((index, precedence))
         })?;
-        Some(Definition { unit, ast, item, precedence })
+        Some(Definition { unit, item, precedence })
     };
-    sources.iter().enumerate().filter_map(find).collect()
+    asts.iter().enumerate().filter_map(find).collect()
 }

@@ -5,9 +5,8 @@
 //! the call of a failure handler. The harness evaluates the condition a second time, so it must
 //! have no side effects, and nothing with side effects may precede it.
 
-use std::collections::BTreeSet;
-
-use c_syntax::ast::{Binary, Expr, ExprRef, Stmt, StmtRef, TypeSpec, Unary};
+use c_sema::model::DeclarationKind;
+use c_syntax::ast::{Binary, Expr, ExprRef, Stmt, StmtRef, Unary};
 use cfa::assertions::AssertionFunction;
 
 use crate::purity;
@@ -42,7 +41,7 @@ impl Precondition {
 /// a parameter: in a function that only asserts, the assertions are what is to be proved.
 pub(crate) fn find<'a>(unit: &Unit<'a>, body: StmtRef, params: &[&'a str]) -> Vec<Precondition> {
     let Stmt::Block(stmts) = unit.ast.stmt(body) else { return Vec::new() };
-    let mut scan = Scan { unit, params, locals: BTreeSet::new(), found: Vec::new() };
+    let mut scan = Scan { unit, params, found: Vec::new() };
     let mut rest = unit.ast.stmt_range(body);
     for stmt in stmts {
         let known = scan.found.len();
@@ -60,7 +59,6 @@ pub(crate) fn find<'a>(unit: &Unit<'a>, body: StmtRef, params: &[&'a str]) -> Ve
 struct Scan<'s, 'a> {
     unit: &'s Unit<'a>,
     params: &'s [&'a str],
-    locals: BTreeSet<&'a str>,
     found: Vec<Precondition>,
 }
 
@@ -72,10 +70,6 @@ impl Scan<'_, '_> {
             Stmt::Empty => true,
             Stmt::Expr(expr) => self.expr(*expr),
             Stmt::Decl(decl) => {
-                if let TypeSpec::Enum { items: Some(items), .. } = decl.spec.unqualified() {
-                    self.locals.extend(items.iter().map(|(name, _)| name));
-                }
-                self.locals.extend(decl.items.iter().filter_map(|item| Some(item.0.name()?.0)));
                 decl.items.iter().filter_map(|item| item.1).all(|value| self.is_pure(value))
             }
             Stmt::Block(stmts) => stmts.iter().all(|stmt| self.stmt(*stmt)),
@@ -128,12 +122,14 @@ impl Scan<'_, '_> {
         if let Expr::Unary(Unary::Not, operand) = self.unit.ast.expr(expr) {
             return self.require(*operand, !truth);
         }
-        let names = || self.unit.identifiers(self.unit.ast.expr_range(expr));
+        let (model, (start, end)) = (self.unit.model, self.unit.ast.expr_range(expr));
+        let names = || self.unit.identifiers((start, end));
+        let mut locals = model.locals_at(start).into_iter().map(|id| model.declaration(id));
+        let names_local = locals.any(|local| {
+            local.kind != DeclarationKind::Parameter && names().any(|name| name == local.name)
+        });
         let is_pure = self.is_pure(expr);
-        if is_pure
-            && names().any(|name| self.params.contains(&name))
-            && !names().any(|name| self.locals.contains(name))
-        {
+        if is_pure && names().any(|name| self.params.contains(&name)) && !names_local {
             self.found.push(Precondition { expr, truth });
         }
         is_pure
@@ -168,7 +164,7 @@ impl Scan<'_, '_> {
                 AssertionFunction::called(name, args.len())
                     == Some(AssertionFunction::FailureHandler)
                     || matches!(name, "abort" | "__builtin_trap" | "__builtin_unreachable")
-                    || (self.unit.noreturn.contains(name) && has_location)
+                    || (self.unit.is_noreturn(name) && has_location)
             }
             _ => false,
         }

@@ -3,7 +3,8 @@
 
 use std::collections::BTreeSet;
 
-use c_syntax::ast::{Expr, ExprRef, Item, Range, Stmt, Storage};
+use c_sema::model::DeclarationKind;
+use c_syntax::ast::{Expr, ExprRef, Item, Range, Storage};
 use cfa::assertions::AssertionFunction;
 
 use crate::definitions;
@@ -30,7 +31,7 @@ const BUILT_IN: [&str; 14] = [
 
 /// Whether a function is declared to inspect objects: it takes pointers, and all point to `const`.
 pub(crate) fn is_declared_as_query(unit: &Unit<'_>, name: &str) -> bool {
-    let Some(Type { kind: Kind::Function(function), .. }) = unit.functions.get(name) else {
+    let Some(Type { kind: Kind::Function(function), .. }) = unit.function(name) else {
         return false;
     };
     let params = Vec::from_iter(function.params.iter().map(Type::adjusted));
@@ -51,13 +52,14 @@ pub(crate) fn is_pure(caller: &Unit<'_>, function: &str) -> bool {
         if !seen.insert(name.clone()) {
             continue;
         }
-        let found = definitions(caller.sources, &name);
+        let found = definitions(caller.program.asts, &name);
         if found.is_empty() && !seems_pure {
             return false;
         }
         for definition in &found {
-            let text = &caller.sources[definition.unit].text;
-            let unit = Unit::new(&definition.ast, text, caller.sources, caller.options);
+            let model = caller.program.model(definition.unit);
+            let unit =
+                Unit::new(model.unit(0, &caller.program.asts[definition.unit]), caller.program);
             let Some(callees) = callees_if_pure(&unit, definition.item) else { return false };
             for callee in callees {
                 let seems_pure = BUILT_IN.contains(&callee)
@@ -73,40 +75,26 @@ pub(crate) fn is_pure(caller: &Unit<'_>, function: &str) -> bool {
 /// The functions that a definition calls; `None` if it may have another side effect.
 fn callees_if_pure<'a>(unit: &Unit<'a>, item: usize) -> Option<Vec<&'a str>> {
     let ast = unit.ast;
-    let Item::Function { declarator, body, .. } = &ast.items[item] else { return None };
+    let Item::Function { body, .. } = &ast.items[item] else { return None };
     let (start, end) = ast.stmt_range(*body);
     let is_inside = |range: Range| start <= range.0 && range.1 <= end;
-    let params = declarator.params().unwrap_or_default().iter();
-    let mut automatic =
-        BTreeSet::from_iter(params.filter_map(|param| Some(param.declarator.name()?.0)));
-    let mut lasting = BTreeSet::new();
-    for (stmt, range) in &ast.stmts {
-        if is_inside(*range)
-            && let Stmt::Decl(decl) = stmt
-        {
-            let names = decl.items.iter().filter_map(|item| Some(item.0.name()?.0));
-            if decl.storage == Storage::None {
-                automatic.extend(names);
-            } else {
-                lasting.extend(names);
-            }
-        }
-    }
-    // A name that is also that of a global may denote it in a part of the body.
-    let is_own = |name: &str| {
-        let is_global = unit.names.contains(name) && !unit.functions.contains_key(name);
-        automatic.contains(name) && !lasting.contains(name) && !is_global
-    };
     let mut callees = Vec::new();
     for (expr, _) in ast.exprs.iter().filter(|(_, range)| is_inside(*range)) {
         match *expr {
             Expr::Assign(_, target, _) | Expr::Update { target, .. }
-                if !variable(unit, target).is_some_and(is_own) =>
+                if !is_automatic(unit, target) =>
             {
                 return None;
             }
             Expr::Call(callee, _) => match *ast.expr(callee) {
-                Expr::Ident(name) if !automatic.contains(name) => callees.push(name),
+                Expr::Ident(name)
+                    if unit
+                        .model
+                        .referent(callee)
+                        .is_none_or(|one| one.kind == DeclarationKind::Function) =>
+                {
+                    callees.push(name)
+                }
                 _ => return None,
             },
             Expr::Assembly(_) => return None,
@@ -116,11 +104,12 @@ fn callees_if_pure<'a>(unit: &Unit<'a>, item: usize) -> Option<Vec<&'a str>> {
     Some(callees)
 }
 
-/// The variable of which an lvalue is a part, if no pointer or subscript is involved.
-fn variable<'a>(unit: &Unit<'a>, lvalue: ExprRef) -> Option<&'a str> {
+/// Whether an lvalue is a part of an automatic variable, with no pointer or subscript involved.
+fn is_automatic(unit: &Unit<'_>, lvalue: ExprRef) -> bool {
     match *unit.ast.expr(lvalue) {
-        Expr::Ident(name) => Some(name),
-        Expr::Member { object, arrow: false, .. } => variable(unit, object),
-        _ => None,
+        Expr::Member { object, arrow: false, .. } => is_automatic(unit, object),
+        _ => unit.model.referent(lvalue).is_some_and(|variable| {
+            !variable.has_file_scope() && variable.storage == Storage::None
+        }),
     }
 }

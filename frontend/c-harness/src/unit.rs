@@ -1,15 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The file scope of the translation unit to which a harness is appended.
+//! The declarations of a unit as the program spells them, which the semantic model finds.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
-use c_sema::types as sema;
+use c_sema::model::DeclarationKind;
+use c_sema::spelling::Spelling;
+use c_sema::{UnitModel, types as sema};
 use c_syntax::annotations::Annotation;
-use c_syntax::ast::{Ast, Declarator, ExprRef, Item, Range, Storage, TypeSpec};
+use c_syntax::ast::{Ast, Declarator, Expr, ExprRef, Param, Range, TypeSpec};
 use c_syntax::tokens::{Token, tokenize};
-use cfa::{FloatTy, IntTy, Options, Source};
+use cfa::{FloatTy, IntTy};
 
+use crate::Trees;
 use crate::types::{Function, Integer, Kind, Record, Type};
+
+/// The offset of the harness, which follows all declarations.
+const END: u32 = u32::MAX;
 
 /// New spellings of identifiers.
 pub(crate) type Renaming<'a> = BTreeMap<&'a str, String>;
@@ -25,105 +31,86 @@ pub(crate) struct Member<'a> {
 
 pub(crate) struct Unit<'a> {
     pub(crate) ast: &'a Ast<'a>,
+    pub(crate) model: UnitModel<'a>,
     /// All units of the program.
-    pub(crate) sources: &'a [Source],
-    pub(crate) options: &'a Options,
+    pub(crate) program: Trees<'a>,
     pub(crate) tokens: Vec<Token<'a>>,
-    /// The specifiers that define structures, unions and enumerations.
-    tags: BTreeMap<&'a str, &'a TypeSpec<'a>>,
-    pub(crate) typedefs: BTreeMap<&'a str, Type<'a>>,
-    pub(crate) functions: BTreeMap<&'a str, Type<'a>>,
-    pub(crate) noreturn: BTreeSet<&'a str>,
-    /// All ordinary identifiers.
-    pub(crate) names: BTreeSet<&'a str>,
 }
 
 impl<'a> Unit<'a> {
-    pub(crate) fn new(
-        ast: &'a Ast<'a>,
-        text: &'a str,
-        sources: &'a [Source],
-        options: &'a Options,
-    ) -> Self {
-        let mut tokens = tokenize(text);
+    pub(crate) fn new(model: UnitModel<'a>, program: Trees<'a>) -> Self {
+        let mut tokens = tokenize(model.text());
         tokens.retain(|token| token.directive().is_none());
-        let mut unit = Self {
-            ast,
-            sources,
-            options,
-            tokens,
-            tags: BTreeMap::new(),
-            typedefs: BTreeMap::new(),
-            functions: BTreeMap::new(),
-            noreturn: BTreeSet::new(),
-            names: BTreeSet::new(),
-        };
-        // The harness follows all declarations, so a typedef sees the later definition of its tag.
-        for item in &ast.items {
-            match item {
-                Item::Decl(decl) => unit.define_tags(&decl.spec),
-                Item::Function { spec, .. } => unit.define_tags(spec),
-            }
-        }
-        for item in &ast.items {
-            match item {
-                Item::Decl(decl) => {
-                    for (declarator, ..) in &decl.items {
-                        unit.declare(decl.storage, &decl.spec, declarator);
-                    }
-                }
-                Item::Function { storage, spec, declarator, .. } => {
-                    unit.declare(*storage, spec, declarator);
-                }
-            }
-        }
+        let mut unit = Self { ast: model.ast(), model, program, tokens };
+        unit.respell_callees();
         unit
     }
 
-    fn define_tags(&mut self, spec: &'a TypeSpec<'a>) {
-        match spec {
-            TypeSpec::Qualified(inner, _) | TypeSpec::Attributed(inner, _) => {
-                self.define_tags(inner);
+    /// Gives tokens the names that substitutions have given to their expressions.
+    fn respell_callees(&mut self) {
+        for &(ref expr, (start, end)) in &self.ast.exprs {
+            let Expr::Ident(name) = *expr else { continue };
+            let index =
+                |offset: u32| self.tokens.partition_point(|one| one.start < offset as usize);
+            let range = index(start)..index(end);
+            let mut words =
+                self.tokens[range].iter_mut().filter(|one| !matches!(one.text, "(" | ")"));
+            // The call of a cleanup function has the range of its variable, and an overload has its
+            // parameters in its name.
+            if let (Some(token), None) = (words.next(), words.next())
+                && !self.ast.cleanups.contains_key(&start)
+                && !name.contains('(')
+            {
+                token.text = name;
             }
-            TypeSpec::Record { tag, fields: Some(fields), .. } => {
-                self.tags.extend(tag.map(|tag| (tag, spec)));
-                fields.iter().for_each(|field| self.define_tags(&field.spec));
-            }
-            TypeSpec::Enum { tag, items: Some(items), .. } => {
-                self.tags.extend(tag.map(|tag| (tag, spec)));
-                self.names.extend(items.iter().map(|(name, _)| name));
-            }
-            _ => {}
         }
     }
 
-    fn declare(
-        &mut self,
-        storage: Storage,
-        spec: &'a TypeSpec<'a>,
-        declarator: &'a Declarator<'a>,
-    ) {
-        let Some((name, (at, _))) = declarator.name() else { return };
-        self.names.insert(name);
-        if self.ast.annotations.get(&at).is_some_and(|all| all.contains(&Annotation::Noreturn)) {
-            self.noreturn.insert(name);
+    /// Whether the unit declares an ordinary identifier at file scope.
+    pub(crate) fn declares(&self, name: &str) -> bool {
+        let kinds = [DeclarationKind::Function, DeclarationKind::Object];
+        match self.model.at_file_scope(name).map(|id| self.model.declaration(id).kind) {
+            // A function that only a block declares is not visible to a compiler.
+            Some(kind) if kinds.contains(&kind) => self.spelling(name, kind).is_some(),
+            found => found.is_some(),
         }
-        let ty = self.resolve(spec, declarator, &Renaming::new());
-        if storage == Storage::Typedef {
-            self.typedefs.insert(name, named(ty, name));
-        } else if let Kind::Function(_) = ty.kind {
-            self.functions.insert(name, ty);
-        }
+    }
+
+    /// How the last declaration of a name at file scope is written, if it is of this kind.
+    pub(crate) fn spelling(&self, name: &str, kind: DeclarationKind) -> Option<Spelling<'a>> {
+        self.model.spelling(name, kind, END)
+    }
+
+    /// The type of a declared function.
+    pub(crate) fn function(&self, name: &str) -> Option<Type<'a>> {
+        let Spelling { spec, declarator, .. } = self.spelling(name, DeclarationKind::Function)?;
+        Some(self.resolve(spec, declarator, &Renaming::new()))
+    }
+
+    /// Whether some declaration says that a function does not return.
+    pub(crate) fn is_noreturn(&self, name: &str) -> bool {
+        let earlier = |&id: &_| self.model.declaration(id).previous;
+        std::iter::successors(self.model.at_file_scope(name), earlier).any(|id| {
+            let annotations = self.ast.annotations.get(&self.model.declaration(id).at);
+            annotations.is_some_and(|all| all.contains(&Annotation::Noreturn))
+        })
     }
 
     /// The type that a declaration gives to its identifier.
     pub(crate) fn resolve(
         &self,
         spec: &'a TypeSpec<'a>,
-        mut declarator: &'a Declarator<'a>,
+        declarator: &'a Declarator<'a>,
         renaming: &Renaming<'_>,
     ) -> Type<'a> {
-        let mut ty = self.specified(spec);
+        self.spelled(Spelling { at: END, spec, declarator }, renaming)
+    }
+
+    /// The type of a declaration, which sees the typedefs before it. The harness follows all
+    /// declarations, so a typedef sees the later definition of its tag.
+    fn spelled(&self, spelling: Spelling<'a>, renaming: &Renaming<'_>) -> Type<'a> {
+        let Spelling { at, spec, mut declarator } = spelling;
+        let mut ty = self.specified(spec, at);
         loop {
             (ty, declarator) = match declarator {
                 Declarator::Name(..) | Declarator::Abstract => return ty,
@@ -137,7 +124,9 @@ impl<'a> Unit<'a> {
                 Declarator::Function(inner, params, is_variadic) => {
                     let params = params
                         .iter()
-                        .map(|param| self.resolve(&param.spec, &param.declarator, renaming))
+                        .map(|Param { spec, declarator, .. }| {
+                            self.spelled(Spelling { at, spec, declarator }, renaming)
+                        })
                         .filter(|ty| !matches!(ty.kind, Kind::Void))
                         .collect();
                     let function = Function { result: ty, params, is_variadic: *is_variadic };
@@ -147,24 +136,24 @@ impl<'a> Unit<'a> {
         }
     }
 
-    fn specified(&self, spec: &'a TypeSpec<'a>) -> Type<'a> {
-        let machine = self.options.machine;
+    fn specified(&self, spec: &'a TypeSpec<'a>, at: u32) -> Type<'a> {
+        let machine = self.model.machine();
         let tagged = |kind, keyword: &str, tag: Option<&str>| Type {
             name: tag.map(|tag| format!("{keyword} {tag}")),
             ..Type::unnamed(kind)
         };
-        let definition = |tag: Option<&str>| tag.and_then(|tag| self.tags.get(tag).copied());
+        let definition = |tag: Option<&str>| tag.and_then(|tag| self.model.tag_definition(tag));
         match spec {
             TypeSpec::Words(words) => {
                 let mut kind = basic(sema::keyword_type(words, machine));
                 if let (Kind::Integer(integer), ["char"]) = (&mut kind, &words[..]) {
                     integer.is_character = true;
-                    integer.ty.signed = !self.options.machine.unsigned_char;
+                    integer.ty.signed = !self.model.machine().unsigned_char;
                 }
                 Type { name: Some(words.join(" ")), ..Type::unnamed(kind) }
             }
-            TypeSpec::Name(name) => match self.typedefs.get(name) {
-                Some(ty) => ty.clone(),
+            TypeSpec::Name(name) => match self.model.spelling(name, DeclarationKind::Typedef, at) {
+                Some(typedef) => named(self.spelled(typedef, &Renaming::new()), name),
                 None => named(Type::unnamed(basic(sema::named_type(name, machine))), name),
             },
             TypeSpec::Record { union, tag, .. } => {
@@ -182,13 +171,16 @@ impl<'a> Unit<'a> {
                 }
                 _ => tagged(Kind::Incomplete, "enum", *tag),
             },
-            TypeSpec::Qualified(inner, qualifiers) => self.specified(inner).qualified(*qualifiers),
+            TypeSpec::Qualified(inner, qualifiers) => {
+                self.specified(inner, at).qualified(*qualifiers)
+            }
             TypeSpec::Attributed(inner, attribute) if attribute.mode.is_none() => {
-                self.specified(inner)
+                self.specified(inner, at)
             }
-            TypeSpec::TypeofType(name) => {
-                self.resolve(&name.spec, &name.declarator, &Renaming::new())
-            }
+            TypeSpec::TypeofType(name) => self.spelled(
+                Spelling { at, spec: &name.spec, declarator: &name.declarator },
+                &Renaming::new(),
+            ),
             TypeSpec::Attributed(..)
             | TypeSpec::BitInt { .. }
             | TypeSpec::Unqualified(_)
@@ -205,7 +197,11 @@ impl<'a> Unit<'a> {
             if field.declarators.is_empty()
                 && let TypeSpec::Record { tag: None, .. } = field.spec.unqualified()
             {
-                members.push(Member { name: None, ty: self.specified(&field.spec), width: None });
+                members.push(Member {
+                    name: None,
+                    ty: self.specified(&field.spec, END),
+                    width: None,
+                });
             }
             for (declarator, width) in &field.declarators {
                 let name = declarator.name().map(|(name, _)| name).filter(|name| !name.is_empty());
@@ -270,7 +266,7 @@ impl<'a> Unit<'a> {
 
     /// `size_t`.
     pub(crate) fn size_type(&self) -> IntTy {
-        self.options.machine.size_type()
+        self.model.machine().size_type()
     }
 }
 

@@ -5,7 +5,7 @@ use c_expand::{Emitter, Val};
 use c_sema::types::{FunctionType, Type};
 use c_syntax::ast::{Ast, ExprRef};
 use cfa::objects::{Check, Query};
-use cfa::{ExprId, Fault, HavocOrigin, IntTy, Operands, VarId};
+use cfa::{AllocKind, ExprId, Fault, HavocOrigin, IntTy, Operands, VarId};
 
 use crate::Usage;
 
@@ -37,8 +37,6 @@ pub trait Caller: Emitter + Sized {
     fn values_except(&mut self, skipped: &[usize]) -> Vec<Val>;
     /// The type of an expression, which is not evaluated.
     fn type_of(&mut self, at: ExprRef) -> Type;
-    /// The size of a type in bytes, if it is known.
-    fn size_of(&mut self, ty: &Type) -> Option<ExprId>;
     /// The width of the member that an expression selects, if it is a bit-field.
     fn bit_width(&mut self, member: ExprRef) -> Option<u32>;
     /// Marks the point at which a function is entered.
@@ -59,6 +57,8 @@ pub trait Caller: Emitter + Sized {
     /// A value of a scalar type that is chosen once per execution and `subject`.
     fn implementation_choice(&mut self, subject: &str, ty: &Type) -> ExprId;
 
+    /// A pointer to a new object of `size` bytes, which may have a stricter alignment.
+    fn allocate(&mut self, size: ExprId, kind: AllocKind, align: Option<u64>) -> ExprId;
     /// Loads a value; a structure is copied.
     fn read(&mut self, address: ExprId, ty: &Type) -> Val;
     /// Converts and stores a value.

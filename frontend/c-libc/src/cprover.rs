@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
-//! CBMC's predicates on pointers and overflow, and its uninterpreted functions.
+//! CBMC's predicates on pointers, overflow and structures, and its uninterpreted functions.
 
-use c_expand::Val;
+use c_expand::{Emitter, Val};
 use c_sema::types::{Type, common};
+use c_syntax::ast::Binary;
 use cfa::objects::Query;
 use cfa::{BinOp, CmpOp, HavocOrigin, IntTy, Op};
 
@@ -128,4 +129,33 @@ fn uninterpreted(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
         out.emit(Op::Assign { var, value });
     }
     Some(Val::Int(row[1], signature.ret.clone()))
+}
+
+/// Expands `==` or `!=` of two structures, which compares their members; `None` for other operands.
+pub fn compare_structures(
+    out: &mut impl Emitter,
+    op: Binary,
+    left: &Val,
+    right: &Val,
+) -> Option<Val> {
+    /// The most scalar members of structures that are compared.
+    const MAX_MEMBERS: usize = 64;
+    let (Val::Aggregate(one, ty @ Type::Record(_)), Val::Aggregate(other, same)) = (left, right)
+    else {
+        return None;
+    };
+    if !matches!(op, Binary::Eq | Binary::Ne) || ty != same {
+        return None;
+    }
+    let mut all = out.exprs().truth_const(true);
+    for leaf in c_sema::layout::leaves(ty, out.records(), out.machine(), MAX_MEMBERS)? {
+        let [one, other] = [one, other].map(|place| {
+            let place = place.offset(out.exprs(), leaf.offset);
+            c_expand::places::load(out, &place, leaf.ty, None)
+        });
+        let equal = out.exprs().cmp(cfa::CmpOp::Eq, one, other);
+        all = out.exprs().and(all, equal);
+    }
+    let holds = if op == Binary::Eq { all } else { out.exprs().not(all) };
+    Some(out.int_value(holds))
 }

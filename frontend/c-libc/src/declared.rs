@@ -6,9 +6,11 @@
 
 use std::fmt::Write;
 
-use c_sema::layout::{Leaf, Record, leaves, size_align};
+use c_sema::SemanticModel;
+use c_sema::layout::{Leaf, leaves, size_align};
+use c_sema::model::Tag;
 use c_sema::types::Type;
-use cfa::{IntTy, MachineModel};
+use cfa::IntTy;
 
 /// The tags of the structures, each with its members that are pointers.
 pub(crate) const STRUCTURES: [(&str, &[&str]); 5] = [
@@ -21,17 +23,6 @@ pub(crate) const STRUCTURES: [(&str, &[&str]); 5] = [
 
 /// The most scalars of a structure.
 const MAX_SCALARS: usize = 64;
-
-/// The types that the files of a program declare at file scope.
-#[derive(Default)]
-pub struct DeclaredTypes {
-    /// The structures and unions to which the types refer.
-    pub records: Vec<Record>,
-    /// The tags, once for each file that declares them.
-    pub tags: Vec<(String, Type)>,
-    /// The typedef names, likewise.
-    pub typedefs: Vec<(String, Type)>,
-}
 
 /// The C text for a structure of the program.
 pub(crate) struct Structure {
@@ -46,36 +37,34 @@ pub(crate) fn integer_name(ty: IntTy) -> String {
     format!("{}int{}_t", if ty.signed { "" } else { "u" }, ty.bits)
 }
 
-impl DeclaredTypes {
-    /// The integer type of a typedef name, by default `long`; `None` if the files disagree.
-    pub(crate) fn integer(&self, typedef: &str, machine: MachineModel) -> Option<IntTy> {
-        let declared = self.typedefs.iter().filter(|(name, _)| name == typedef);
-        let mut types = declared.map(|(_, ty)| ty.storage(machine));
-        let first = types.next().unwrap_or(Some(IntTy { bits: machine.long_bits, signed: true }));
-        first.filter(|_| types.all(|other| other == first))
-    }
-
-    /// The structure with a tag; `None` if no file defines it, or if two disagree.
-    pub(crate) fn structure(
-        &self,
-        tag: &str,
-        pointers: &[&str],
-        machine: MachineModel,
-    ) -> Option<Structure> {
-        let declared = self.tags.iter().filter(|(name, _)| name == tag);
-        let mut defined = declared.filter_map(|(_, ty)| {
-            let (size, _) = size_align(ty, &self.records, machine)?;
-            let scalars = leaves(ty, &self.records, machine, MAX_SCALARS);
-            Some(scalars.map(|scalars| structure(tag, pointers, size, &scalars)))
-        });
-        let first = defined.next()??;
-        defined
-            .all(|other| other.is_some_and(|it| it.definition == first.definition))
-            .then_some(first)
-    }
+/// The integer type of a typedef name, by default `long`; `None` if the files disagree.
+pub(crate) fn integer(model: &SemanticModel<'_>, typedef: &str) -> Option<IntTy> {
+    let machine = model.machine();
+    let mut types = model.typedefs(typedef).map(|ty| ty.storage(machine));
+    let first = types.next().unwrap_or(Some(IntTy { bits: machine.long_bits, signed: true }));
+    if types.all(|other| other == first) { first } else { None }
 }
 
-fn structure(tag: &str, pointers: &[&str], size: u64, scalars: &[Leaf]) -> Structure {
+/// The structure with a tag; `None` if no file defines it, or if two disagree.
+pub(crate) fn structure(
+    model: &SemanticModel<'_>,
+    tag: &str,
+    pointers: &[&str],
+) -> Option<Structure> {
+    let (records, machine) = (model.records(), model.machine());
+    let mut defined = model.tags(tag).filter_map(|declared| {
+        let &Tag::Record(index) = declared else { return None };
+        let (size, _) = size_align(&Type::Record(index), records, machine)?;
+        let scalars = leaves(&Type::Record(index), records, machine, MAX_SCALARS);
+        Some(scalars.map(|scalars| flattened(tag, pointers, size, &scalars)))
+    });
+    let first = defined.next()??;
+    defined
+        .all(|other| other.is_some_and(|other| other.definition == first.definition))
+        .then_some(first)
+}
+
+fn flattened(tag: &str, pointers: &[&str], size: u64, scalars: &[Leaf]) -> Structure {
     let mut definition = format!("struct {tag} {{");
     let mut filler = format!("void __fill_{tag}(struct {tag} *to) {{\n");
     let mut end = 0;

@@ -22,8 +22,11 @@
 //! | [`names`], `usage`, `results` | facts about functions and variables; how a program uses results |
 //! | `locale` | the programs that may leave the locale "C" |
 //! | `macros` | the expansions of `errno` and of the macros of `<ctype.h>` |
+//! | `startup` | the arguments of the entry function |
+//! | `undefined` | functions and objects that have neither a definition nor a model |
 //! | `links` | aliases, weak symbols and functions that do not return |
 //! | `caller` | the interface to the lowering |
+//! | `heap`, `intrinsics` | `malloc` and its relatives; what models in C cannot express |
 //! | `printf`, `scanf`, `sscanf`, `format` | formatted output and input |
 //! | `math`, `builtins`, `bits`, `overflow`, `atomic` | `<math.h>`, `<stdbit.h>` and type-generic builtins |
 //! | `cprover`, `cprover_arrays` | CBMC's predicates, uninterpreted functions and functions on arrays |
@@ -40,6 +43,8 @@ mod environment;
 mod format;
 mod format_checks;
 mod getopt;
+mod heap;
+mod intrinsics;
 mod links;
 mod locale;
 mod macros;
@@ -53,19 +58,22 @@ mod results;
 mod scanf;
 mod selection;
 mod sscanf;
+mod startup;
 mod streams;
 mod stubs;
+mod undefined;
 mod usage;
 
 use c_expand::Val;
 
 pub use atomic::atomic;
 pub use caller::{Call, Caller};
-pub use cprover::cprover;
-pub use declared::DeclaredTypes;
+pub use cprover::{compare_structures, cprover};
 pub use environment::{exposes_environment, uses_environment, variable};
 pub use format::{format_of, literal_format, may_be_written, may_use_percent_n};
 pub use getopt::OPTION_INVARIANT;
+pub use heap::allocation;
+pub use intrinsics::intrinsic;
 pub use links::Links;
 pub use locale::changes_locale;
 pub use macros::{character_table, errno_escapes, is_errno};
@@ -77,8 +85,10 @@ pub use results::unspecified_result;
 pub use scanf::{places_read, reads_characters, restricts_characters};
 pub use selection::{called_name, forget_inline_copies, imports, is_redirected, source};
 pub use selection::{fits_declaration, modelled_functions, reads_inputs};
+pub use startup::{EntryFunction, Step};
 pub use streams::{expect_open_stream, note_stream};
 pub use stubs::reading_functions;
+pub use undefined::{check_skipped_call, describe_undefined_functions, is_linker_symbol};
 pub use usage::{Usage, usages};
 
 /// Expands a call of a function without a body; `None`, and no code, if it has no such model.
@@ -88,6 +98,7 @@ pub fn expand(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
         overflow::with_carry,
         math::math,
         builtins::builtin,
+        builtins::division,
         bits::bits,
         scanf::scanning,
         sscanf::parsing,

@@ -193,6 +193,9 @@ pub fn belongs_to_implementation(name: &str) -> bool {
         || has_global_effects(rest)
 }
 
+/// `div` and its relatives.
+pub const DIVISIONS: [&str; 4] = ["div", "ldiv", "lldiv", "imaxdiv"];
+
 /// Whether a name is reserved for the harness language of CBMC.
 pub fn belongs_to_cbmc(name: &str) -> bool {
     name.strip_prefix("__CPROVER_").is_some_and(|rest| !rest.starts_with("file_local_"))

@@ -4,25 +4,25 @@
 //! There is one file per header. Definitions are separated by blank lines and contain none; `BYTES`
 //! and `BITS` instantiate a definition for each size of integers, and `CHAR` for `char` and
 //! `wchar_t`. The types `off_t`, `time_t` and `struct stat` and the like are the program's (`declared`). Models follow glibc on x86 and
-//! may call the intrinsics of `frontend/cfa-c/src/lower/intrinsic.rs`. Each one needs a differential test in
+//! may call the intrinsics of `intrinsics`. Each one needs a differential test in
 //! `frontend/cfa-c/tests/libc`.
 
-use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 
+use c_sema::SemanticModel;
 use c_sema::symbols::Symbols;
 use c_sema::types::{FunctionType, Type};
 use c_syntax::annotations::Annotation;
-use c_syntax::ast::{Ast, Decl, Expr, Item, Stmt, Storage};
+use c_syntax::ast::{Ast, Expr, Item, Stmt, Storage};
 use c_syntax::tokens::tokenize;
 use cfa::{IntTy, MachineModel, Source, plain_name};
 use rustc_hash::FxHashSet;
 
-use crate::declared::{DeclaredTypes, STRUCTURES, integer_name};
+use crate::declared::{self, STRUCTURES, integer_name};
 use crate::format::literal_format;
 use crate::usage::{Usage, usages};
-use crate::{environment, getopt, math, member_in, names, printf, scanf, sscanf, streams};
+use crate::{environment, getopt, heap, math, member_in, names, printf, scanf, sscanf, streams};
 
 /// The name of the source file that holds the definitions.
 pub(crate) const FILE: &str = "<library>";
@@ -184,7 +184,13 @@ pub fn modelled_functions() -> BTreeSet<String> {
     let in_c = definitions().into_keys().filter(|name| !plain_name(name).starts_with("__"));
     let formatted = printf::PRINTING.into_iter().chain(scanf::SCANNING.map(|(name, _)| name));
     let others = formatted.chain(tables().map(|(table, _)| table));
-    in_c.chain(others).chain(["sscanf"]).map(str::to_owned).chain(math::functions()).collect()
+    let ending = names::NORETURN
+        .iter()
+        .copied()
+        .filter(|name| !name.starts_with("__") && names::is_function(name));
+    let in_place = names::DIVISIONS.into_iter().chain(heap::FUNCTIONS.map(|(name, _)| name));
+    let in_place = in_place.chain(ending).chain(["sscanf", names::ERRNO_LOCATION]);
+    in_c.chain(others).chain(in_place).map(str::to_owned).chain(math::functions()).collect()
 }
 
 /// Whether the model of a function reads an input, directly or not.
@@ -256,7 +262,7 @@ pub fn forget_inline_copies(ast: &mut Ast<'_>, source: &str) {
     }
     let known = definitions();
     for item in &mut ast.items {
-        let Item::Function { storage, spec, declarator, body, range } = item else { continue };
+        let Item::Function { storage, declarator, body, .. } = item else { continue };
         let Some((name, name_range)) = declarator.name() else { continue };
         let body = ast.stmts[body.0 as usize].1;
         let annotations = ast.annotations.get(&name_range.0);
@@ -270,8 +276,7 @@ pub fn forget_inline_copies(ast: &mut Ast<'_>, source: &str) {
                 || known.contains_key(name)
                 || names::is_side_effect_free(name))
         {
-            let items = vec![(declarator.clone(), None, *range)];
-            *item = Item::Decl(Decl { storage: Storage::Extern, spec: spec.clone(), items });
+            item.remove_body();
         }
     }
 }
@@ -361,13 +366,11 @@ fn parsing_helpers(asts: &[Ast<'_>], machine: MachineModel) -> Vec<String> {
     formats.iter().flat_map(|format| sscanf::helpers(format, machine)).collect()
 }
 
-/// A translation unit with the models that the program needs, if any. `declared` is called only if
-/// a model needs a type of the program.
+/// A translation unit with the models that the program needs, if any.
 pub fn source(
     asts: &[Ast<'_>],
     symbols: &Symbols<'_>,
-    machine: MachineModel,
-    declared: impl Fn() -> DeclaredTypes,
+    model: &SemanticModel<'_>,
 ) -> Option<Source> {
     let mut called: BTreeSet<&str> = BTreeSet::new();
     for (file, ast) in asts.iter().enumerate() {
@@ -385,7 +388,7 @@ pub fn source(
     }
     let mut todo: Vec<&str> = called.into_iter().filter(|name| !symbols.defines(name)).collect();
     let helpers =
-        if todo.contains(&"sscanf") { parsing_helpers(asts, machine) } else { Vec::new() };
+        if todo.contains(&"sscanf") { parsing_helpers(asts, model.machine()) } else { Vec::new() };
     todo.extend(helpers.iter().map(String::as_str));
     let mut generated =
         if todo.contains(&"getenv") { environment::readers(asts) } else { Vec::new() };
@@ -415,7 +418,7 @@ pub fn source(
         chosen.extend(closure(&known, vec![names::CLOSE_DESCRIPTOR]));
     }
     let texts = chosen.values().copied().flatten().map(|text| (*text).to_owned());
-    let text = with_types(texts.collect(), machine, declared);
+    let text = with_types(texts.collect(), model);
     // Calls within glibc are bound to its own functions; only the allocator can be interposed.
     let is_hidden = |name: &str| {
         (chosen.contains_key(name) || ["exit", "abort"].contains(&name)) && symbols.defines(name)
@@ -436,19 +439,14 @@ fn has_words(text: &str, words: &str) -> bool {
 
 /// Joins definitions after the declarations that they need, and spells out the types that depend on the
 /// program. A definition that needs a type which the program lacks is left out.
-fn with_types(
-    mut texts: Vec<String>,
-    machine: MachineModel,
-    declared: impl Fn() -> DeclaredTypes,
-) -> String {
-    let declared = LazyCell::new(declared);
+fn with_types(mut texts: Vec<String>, model: &SemanticModel<'_>) -> String {
     let mut structures = String::new();
     for (tag, pointers) in STRUCTURES {
         let name = format!("struct {tag}");
         if !texts.iter().any(|text| has_words(text, &name)) {
             continue;
         }
-        let Some(structure) = declared.structure(tag, pointers, machine) else {
+        let Some(structure) = declared::structure(model, tag, pointers) else {
             texts.retain(|text| !has_words(text, &name));
             continue;
         };
@@ -457,12 +455,12 @@ fn with_types(
             texts.push(structure.filler);
         }
     }
-    let mut integers = vec![("wchar_t", IntTy { bits: 32, ..machine.wchar })];
+    let mut integers = vec![("wchar_t", IntTy { bits: 32, ..model.machine().wchar })];
     for typedef in ["off_t", "time_t"] {
         if !texts.iter().any(|text| has_words(text, typedef)) {
             continue;
         }
-        match declared.integer(typedef, machine) {
+        match declared::integer(model, typedef) {
             Some(ty) => integers.push((typedef, ty)),
             None => texts.retain(|text| !has_words(text, typedef)),
         }

@@ -1,26 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The types that specifiers and declarators denote (C17 6.7).
 
-use c_syntax::ast::{Alignment, Decl, Declarator, Item, Storage, TypeSpec};
+use c_syntax::ast::{Alignment, Decl, Declarator, ExprRef, TypeSpec};
 use c_syntax::attributes::{GREATEST, LayoutAttribute, Mode};
 use cfa::{Architecture, Compiler};
 
-use crate::environment::Evaluator;
-use crate::initialisers::completed_by;
+use crate::analyser::Analyser;
 use crate::layout::{clang_atomic, non_atomic, size_align};
-use crate::qualification::Qualifications;
+use crate::model::{CHECK_THE_MODEL, Reliance, RuntimeOperand};
 use crate::types::{Type, bit_precise, int, keyword_type, named_type};
 use crate::{enumerations, records};
 
-/// Resolves declarations in the current scope.
-pub trait Declarations<'a>: Evaluator<'a> {
+impl<'a> Analyser<'_, 'a> {
     /// The type denoted by the specifiers of a declaration.
-    fn declared_type(&mut self, decl: &'a Decl<'a>) -> Type {
+    pub(crate) fn declared_type(&mut self, decl: &Decl<'a>) -> Type {
         match (decl.spec.unqualified(), decl.items.as_slice()) {
             (spec, [(declarator, Some(init), _)]) if self.is_inferred(spec) => {
                 let ty = self.type_of(*init).decayed();
                 match declarator {
-                    Declarator::Name(..) => non_atomic(&ty, self.records()).clone(),
+                    Declarator::Name(..) => non_atomic(&ty, self.records).clone(),
                     _ => Type::Unknown("value of a type that 'auto' leaves open"),
                 }
             }
@@ -33,7 +31,7 @@ pub trait Declarations<'a>: Evaluator<'a> {
             (TypeSpec::Name("auto"), _) => Type::Unknown("value of a type that 'auto' leaves open"),
             // `struct s;` hides a tag of an outer scope (C17 6.7.2.3p7).
             (TypeSpec::Record { union, tag: Some(tag), fields: None, .. }, [])
-                if self.scopes().last().is_some_and(|scope| !scope.tags.contains_key(tag)) =>
+                if !self.innermost().tags.contains_key(tag) =>
             {
                 Type::Record(records::declare(self, *union, Some(tag)))
             }
@@ -42,29 +40,36 @@ pub trait Declarations<'a>: Evaluator<'a> {
     }
 
     /// Whether a specifier stands for the type of an initialiser.
-    fn is_inferred(&self, spec: &TypeSpec<'a>) -> bool {
+    pub(crate) fn is_inferred(&self, spec: &TypeSpec<'a>) -> bool {
         match spec.unqualified() {
-            TypeSpec::Name("auto") => self.options().dialect.is_c23(),
+            TypeSpec::Name("auto") => self.options.dialect.is_c23(),
             spec => matches!(spec, TypeSpec::Name("__auto_type")),
         }
     }
 
     /// Resolves a type specifier, declaring any records and enumerations in it.
-    fn spec_type(&mut self, spec: &'a TypeSpec<'a>) -> Type {
+    pub(crate) fn spec_type(&mut self, spec: &TypeSpec<'a>) -> Type {
+        if let TypeSpec::Record { tag, fields: Some(_), .. }
+        | TypeSpec::Enum { tag, items: Some(_), .. } = spec
+        {
+            self.note_definition(*tag);
+        }
         match spec {
             TypeSpec::Words(words) if words == &["char"] => Type::Int(self.machine().plain_char()),
             TypeSpec::Words(words) => keyword_type(words, self.machine())
                 .unwrap_or(Type::Unknown("value of an unknown type")),
             TypeSpec::Name(name) => {
-                (self.typedef(name).or_else(|| named_type(name, self.machine())))
+                let declared = self.typedef(name).map(|declaration| declaration.ty.clone());
+                declared
+                    .or_else(|| named_type(name, self.machine()))
                     .unwrap_or(Type::Unknown("value of an unknown type"))
             }
             TypeSpec::Unknown(what) => Type::Unknown(what),
             TypeSpec::TypeofValue(value) => {
-                let ty = self.type_of(*value);
-                // An operand of variably modified type is evaluated (C23 6.7.3.6).
+                self.unevaluated(*value);
+                let ty = self.model().type_of(*value);
                 if ty.is_variably_modified() {
-                    self.discard(*value);
+                    self.operands.push(RuntimeOperand::Typeof(*value));
                 }
                 ty
             }
@@ -83,32 +88,33 @@ pub trait Declarations<'a>: Evaluator<'a> {
             TypeSpec::Qualified(spec, qualifiers) => {
                 let (ty, machine) = (self.spec_type(spec), self.machine());
                 let is_padded =
-                    qualifiers.atomic && self.options().dialect.compiler == Compiler::Clang;
+                    qualifiers.atomic && self.options.dialect.compiler == Compiler::Clang;
                 if is_padded && matches!(ty, Type::Record(_)) {
-                    clang_atomic(&ty, self.records_mut(), machine)
+                    clang_atomic(&ty, self.records, machine)
                 } else {
                     ty
                 }
             }
             TypeSpec::Unqualified(spec) => {
                 let ty = self.spec_type(spec);
-                non_atomic(&ty, self.records()).clone()
+                non_atomic(&ty, self.records).clone()
             }
             TypeSpec::BitInt { signed, width } => match self.constant_value(*width) {
                 Some(bits) => bit_precise(bits, *signed, self.machine()),
                 None => Type::Unknown("_BitInt whose width is not a known constant"),
             },
-            TypeSpec::Enum { tag, items, underlying: Some(underlying), .. } => {
+            TypeSpec::Enum { at, tag, items, underlying: Some(underlying), .. } => {
                 enumerations::define_fixed(
                     self,
+                    *at,
                     *tag,
                     items.as_deref().unwrap_or_default(),
                     underlying,
                 )
             }
             TypeSpec::Enum { at, tag, items: None, .. } => enumerations::refer(self, *tag, *at),
-            TypeSpec::Enum { tag, items: Some(items), attribute, .. } => {
-                enumerations::define(self, *tag, items, *attribute)
+            TypeSpec::Enum { at, tag, items: Some(items), attribute, .. } => {
+                enumerations::define(self, *at, *tag, items, *attribute)
             }
             TypeSpec::StaticAssertion(condition, at) => {
                 self.static_assertion(*condition, *at);
@@ -118,7 +124,7 @@ pub trait Declarations<'a>: Evaluator<'a> {
     }
 
     /// Applies a declarator to a base type.
-    fn declarator_type(&mut self, base: Type, declarator: &'a Declarator<'a>) -> Type {
+    pub(crate) fn declarator_type(&mut self, base: Type, declarator: &Declarator<'a>) -> Type {
         match declarator {
             Declarator::Name(..) | Declarator::Abstract => base,
             Declarator::Pointer(inner, _) => {
@@ -139,9 +145,9 @@ pub trait Declarations<'a>: Evaluator<'a> {
     }
 
     /// Whether an object or member can have a type; reports it otherwise (C17 6.7p7, 6.7.2.1p3).
-    fn require_complete(&mut self, ty: &Type, declarator: &Declarator<'a>) -> bool {
+    pub(crate) fn require_complete(&mut self, ty: &Type, declarator: &Declarator<'a>) -> bool {
         let is_complete = match ty.innermost_element() {
-            Type::Record(index) => self.records()[*index].members.is_some(),
+            Type::Record(index) => self.records[*index].members.is_some(),
             Type::Void | Type::Function(_) => false,
             _ => true,
         };
@@ -152,35 +158,8 @@ pub trait Declarations<'a>: Evaluator<'a> {
         is_complete
     }
 
-    /// Completes an array type by a later declaration. A tentative definition that stays incomplete
-    /// has one element (C17 6.9.2p5).
-    fn completed_later(&mut self, name: &str, ty: Type, storage: Storage) -> Type {
-        let Type::Array(element, _) = ty else { return ty };
-        let mut tentative = storage != Storage::Extern;
-        for item in &self.ast().items {
-            let Item::Decl(decl) = item else { continue };
-            for (declarator, init, _) in &decl.items {
-                if declarator.name().is_none_or(|(other, _)| other != name) {
-                    continue;
-                }
-                let (found, _) = self.tentatively(|cx| {
-                    let base = cx.spec_type(&decl.spec);
-                    cx.declarator_type(base, declarator)
-                });
-                match completed_by(self, found, *init) {
-                    Type::Array(_, None) if init.is_none() => {
-                        tentative |= decl.storage != Storage::Extern
-                    }
-                    Type::Array(_, length) => return Type::Array(element, length),
-                    _ => return Type::Array(element, None),
-                }
-            }
-        }
-        Type::Array(element, tentative.then_some(1))
-    }
-
     /// The value of a requested alignment, if it is a constant power of two.
-    fn alignment_in_bytes(&mut self, request: Alignment) -> Option<u64> {
+    pub(crate) fn alignment_in_bytes(&mut self, request: Alignment) -> Option<u64> {
         let bytes = match request {
             Alignment::Bytes(GREATEST) => self.machine().greatest_align.into(),
             Alignment::Bytes(bytes) => bytes,
@@ -189,27 +168,44 @@ pub trait Declarations<'a>: Evaluator<'a> {
         bytes.is_power_of_two().then_some(bytes)
     }
 
-    /// Records the alignments that the declaration of the name at an offset requests.
-    fn request_alignment(&mut self, name: &'a str, at: u32) {
-        for request in self.ast().alignments.get(&at).into_iter().flatten() {
-            let bytes = self.alignment_in_bytes(*request);
-            let scope = self.innermost();
-            let known = scope.alignments.entry(name).or_insert(bytes);
-            *known = known.zip(bytes).map(|(known, bytes)| known.max(bytes));
-        }
+    /// The type of an expression, which is analysed first.
+    fn type_of(&mut self, at: ExprRef) -> Type {
+        self.expression(at);
+        self.model().type_of(at)
     }
 
-    /// The alignment of an object that is being declared, given that of its type.
-    fn object_alignment(&self, name: &str, natural: u64) -> u64 {
-        let requested = self.scopes().last().and_then(|scope| *scope.alignments.get(name)?);
-        requested.map_or(natural, |bytes| bytes.max(natural))
+    /// An array type. A length that is no known constant is evaluated at run time.
+    fn array_type(&mut self, element: Type, length: ExprRef) -> Type {
+        let Some(value) = self.constant_value(length) else {
+            self.operands.push(RuntimeOperand::Length { length, element: element.clone() });
+            return Type::Vla(element.into(), length);
+        };
+        if value < 0 {
+            let at = self.ast.expr_range(length).0;
+            self.reject(at, "an array of negative length", CHECK_THE_MODEL);
+        }
+        Type::Array(element.into(), u64::try_from(value).ok())
+    }
+
+    /// Evaluates the static assertion at an offset, and rejects it if it is false.
+    fn static_assertion(&mut self, condition: ExprRef, at: u32) {
+        self.unevaluated(condition);
+        match self.model().truth(condition) {
+            Some(true) => {}
+            Some(false) => {
+                let construct = format!("a static assertion that fails for {}", self.machine());
+                self.reject(at, construct, CHECK_THE_MODEL);
+            }
+            None => {
+                let range = self.ast.expr_range(condition);
+                self.tables.reliances.push((Reliance::StaticAssertion, range));
+            }
+        }
     }
 }
 
-impl<'a, T: Evaluator<'a>> Declarations<'a> for T {}
-
 /// Applies attributes to a type. Changing its alignment is unsupported.
-fn attributed<'a>(cx: &impl Evaluator<'a>, ty: Type, attribute: LayoutAttribute) -> Type {
+fn attributed(cx: &Analyser<'_, '_>, ty: Type, attribute: LayoutAttribute) -> Type {
     let changed = Type::Unknown("value of a type with an attribute");
     let ty = match (attribute.mode, ty) {
         (None, ty) => ty,
@@ -232,7 +228,7 @@ fn attributed<'a>(cx: &impl Evaluator<'a>, ty: Type, attribute: LayoutAttribute)
     };
     match attribute.alignment(cx.machine()) {
         Some(align)
-            if size_align(&ty, cx.records(), cx.machine()).is_none_or(|(_, own)| own != align) =>
+            if size_align(&ty, cx.records, cx.machine()).is_none_or(|(_, own)| own != align) =>
         {
             changed
         }

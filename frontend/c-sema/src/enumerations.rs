@@ -9,9 +9,8 @@ use c_syntax::attributes::LayoutAttribute;
 use cfa::{Compiler, IntTy};
 use rustc_hash::FxHashSet;
 
-use crate::declarations::Declarations;
-use crate::environment::{Evaluator, Tag};
-use crate::qualification::Qualifications;
+use crate::analyser::Analyser;
+use crate::model::{DeclarationId, DeclarationKind, Tag};
 use crate::qualifiers::{Qualification, Rank};
 use crate::types::{Type, int};
 
@@ -21,12 +20,13 @@ type Enumerator<'a> = (&'a str, Option<ExprRef>);
 /// Defines an enumeration. Its type is unsigned unless a value is negative, and is as wide as `int`
 /// if that suffices. With `packed` or short enumerations it has the fewest bits that do; other attributes make it unknown.
 pub(crate) fn define<'a>(
-    cx: &mut impl Evaluator<'a>,
+    cx: &mut Analyser<'_, 'a>,
+    at: u32,
     tag: Option<&'a str>,
     items: &[Enumerator<'a>],
     attribute: LayoutAttribute,
 ) -> Type {
-    let values = values(cx, items);
+    let (ids, values) = declare_all(cx, at, items);
     let holds_all =
         |ty: &IntTy| values.as_ref().is_some_and(|all| all.iter().all(|value| fits(*value, *ty)));
     let machine = cx.machine();
@@ -34,21 +34,20 @@ pub(crate) fn define<'a>(
     let widths = [8, 16, 32, 64].into_iter().filter(|&bits| bits >= least);
     let mut candidates = widths.flat_map(|bits| [false, true].map(|signed| IntTy { bits, signed }));
     let mut ty = candidates.find(holds_all).map_or(Type::Unknown("enumeration"), Type::Int);
-    let (dialect, is_wide) = (cx.options().dialect, !holds_all(&machine.int()));
+    let (dialect, is_wide) = (cx.options.dialect, !holds_all(&machine.int()));
     let keeps_int = !is_wide || !dialect.is_at_least(13, 20);
-    for (at, (name, _)) in items.iter().enumerate() {
-        let qualification = Qualification::Basic(Qualifiers::default(), Some(Rank::Int));
-        cx.innermost().qualifications.insert(name, qualification);
-        match (&ty, &values) {
-            (Type::Int(_), Some(values)) if keeps_int && fits(values[at], machine.int()) => {
-                cx.innermost()
-                    .retyped_in_c23
-                    .extend((is_wide && dialect.is_assumed).then_some(*name));
-                cx.bind_enumerator(name, Some(values[at]), Type::int(machine));
-            }
-            (Type::Int(_), Some(values)) => cx.bind_enumerator(name, Some(values[at]), ty.clone()),
-            _ => cx.bind_enumerator(name, None, ty.clone()),
+    for (position, id) in ids.into_iter().enumerate() {
+        let value = match (&ty, &values) {
+            (Type::Int(_), Some(values)) => Some(values[position]),
+            _ => None,
+        };
+        let is_int = keeps_int && value.is_some_and(|value| fits(value, machine.int()));
+        if is_int && is_wide && dialect.is_assumed {
+            cx.retyped_in_c23.insert(id);
         }
+        let declaration = &mut cx.tables.declarations[id.index()];
+        declaration.kind = DeclarationKind::Enumerator(value);
+        declaration.ty = if is_int { Type::int(machine) } else { ty.clone() };
     }
     if (LayoutAttribute { packed: false, ..attribute }) != LayoutAttribute::default() {
         ty = Type::Unknown("value of an enumeration with an attribute");
@@ -58,22 +57,23 @@ pub(crate) fn define<'a>(
             cx.innermost().tags.insert(tag, Tag::Enum(ty.clone()))
         && ty != int(machine.int_bits, false)
     {
-        cx.tables_mut().forward_enums.insert(first, ty.clone());
+        cx.forward_enums.insert(first, ty.clone());
     }
     ty
 }
 
 /// Declares or defines an enumeration with a fixed underlying type, which its constants have too.
 pub(crate) fn define_fixed<'a>(
-    cx: &mut impl Evaluator<'a>,
+    cx: &mut Analyser<'_, 'a>,
+    at: u32,
     tag: Option<&'a str>,
     items: &[Enumerator<'a>],
-    underlying: &'a TypeSpec<'a>,
+    underlying: &TypeSpec<'a>,
 ) -> Type {
     let ty = cx.spec_type(underlying);
     let qualification = cx.spec_qualification(underlying).rvalue();
     // Clang converts to such an enumeration by truncation, unlike to `bool`.
-    let own = match (&ty, cx.options().dialect.compiler) {
+    let own = match (&ty, cx.options.dialect.compiler) {
         (Type::Bool, Compiler::Clang) => Type::Unknown("enumeration over bool, with clang"),
         _ => ty.clone(),
     };
@@ -83,8 +83,8 @@ pub(crate) fn define_fixed<'a>(
         let value = explicit.map_or(next, |explicit| cx.constant_value(explicit));
         let value =
             value.filter(|value| ty.storage(cx.machine()).is_some_and(|ty| fits(*value, ty)));
-        cx.bind_enumerator(name, value, ty.clone());
-        cx.innermost().qualifications.insert(name, qualification.clone());
+        let id = declare(cx, name, at, value, ty.clone());
+        cx.tables.declarations[id.index()].qualification = qualification.clone();
         next = value.map(|value| value + 1);
     }
     own
@@ -92,54 +92,75 @@ pub(crate) fn define_fixed<'a>(
 
 /// The type of `enum tag` at an offset. Before its definition (a GNU extension) it is `unsigned`,
 /// unless an earlier pass has left its type in the tables.
-pub(crate) fn refer<'a>(cx: &mut impl Evaluator<'a>, tag: Option<&'a str>, at: u32) -> Type {
+pub(crate) fn refer<'a>(cx: &mut Analyser<'_, 'a>, tag: Option<&'a str>, at: u32) -> Type {
     let unsigned = int(cx.machine().int_bits, false);
     let Some(tag) = tag else { return unsigned };
     let first = match cx.find_tag(tag) {
-        Some(Tag::Enum(ty)) => return ty.clone(),
-        Some(Tag::ForwardEnum(first)) => *first,
+        Some(Tag::Enum(ty)) => return ty,
+        Some(Tag::ForwardEnum(first)) => first,
         Some(Tag::Record(_)) | None => {
-            let first = (cx.file(), at);
-            cx.innermost().tags.insert(tag, Tag::ForwardEnum(first));
-            first
+            cx.innermost().tags.insert(tag, Tag::ForwardEnum(at));
+            at
         }
     };
-    cx.tables().forward_enums.get(&first).cloned().unwrap_or(unsigned)
+    cx.forward_enums.get(&first).cloned().unwrap_or(unsigned)
 }
 
-/// The values of the enumerators; `None` if one is not constant or too large. Within the list, a
-/// constant outside the range of `int` has the type of its expression or predecessor, or 64 bits.
-fn values<'a>(cx: &mut impl Evaluator<'a>, items: &[Enumerator<'a>]) -> Option<Vec<i128>> {
-    let (mut value, mut ty) = (0, cx.machine().int());
-    let mut values = Vec::new();
-    for (name, explicit) in items {
+/// Declares the enumerators, and returns them with their values; `None` if one is not constant or
+/// too large. Within the list, a constant outside the range of `int` has the type of its expression
+/// or predecessor, or 64 bits.
+fn declare_all<'a>(
+    cx: &mut Analyser<'_, 'a>,
+    at: u32,
+    items: &[Enumerator<'a>],
+) -> (Vec<DeclarationId>, Option<Vec<i128>>) {
+    let int = cx.machine().int();
+    let (mut ids, mut values, mut next) = (Vec::new(), Vec::new(), Some((0, int)));
+    for &(name, explicit) in items {
         if let Some(explicit) = explicit {
-            (value, ty) = cx.typed_constant(*explicit)?;
+            let value = cx.constant_value(explicit);
+            next = value.zip(cx.model().value_type(explicit).storage(cx.machine()));
         }
-        ty = [cx.machine().int(), ty, IntTy { bits: 64, ..ty }]
-            .into_iter()
-            .find(|ty| fits(value, *ty))?;
-        cx.bind_enumerator(name, Some(value), Type::Int(ty));
+        let own = next.and_then(|(value, ty)| {
+            let mut types = [int, ty, IntTy { bits: 64, ..ty }].into_iter();
+            Some((value, types.find(|ty| fits(value, *ty))?))
+        });
+        let (value, ty) = own.unzip();
+        ids.push(declare(cx, name, at, value, ty.map_or(Type::Unknown("enumeration"), Type::Int)));
         values.push(value);
-        value += 1;
+        next = own.map(|(value, ty)| (value + 1, ty));
     }
-    Some(values)
+    (ids, values.into_iter().collect())
 }
 
 fn fits(value: i128, ty: IntTy) -> bool {
     ty.wrap(value) == value
 }
 
-/// Whether the type of the enumeration constant `name`, at a use of it, depends on the version of
-/// the compiler, and that is not known.
-pub fn depends_on_version<'a>(cx: &mut impl Evaluator<'a>, at: ExprRef, name: &str) -> bool {
-    let (file, ast) = (cx.file(), cx.ast());
-    cx.scope_of(name).is_some_and(|scope| scope.retyped_in_c23.contains(name))
-        && !cx.tables_mut().converted.entry(file).or_insert_with(|| converted(ast)).contains(&at.0)
+/// Declares a constant, whose value may be unknown, of the enumeration at an offset.
+fn declare<'a>(
+    cx: &mut Analyser<'_, 'a>,
+    name: &'a str,
+    at: u32,
+    value: Option<i128>,
+    ty: Type,
+) -> DeclarationId {
+    let qualification = Qualification::Basic(Qualifiers::default(), Some(Rank::Int));
+    let declaration = cx.named(name, at, DeclarationKind::Enumerator(value), ty, qualification);
+    cx.declare(declaration)
+}
+
+impl Analyser<'_, '_> {
+    /// Whether the type of a declaration, at a use of it, depends on the version of the compiler,
+    /// and that is not known.
+    pub(crate) fn has_version_dependent_type(&mut self, id: DeclarationId, at: ExprRef) -> bool {
+        self.retyped_in_c23.contains(&id)
+            && !self.converted.get_or_insert_with(|| converted(self.ast)).contains(&at)
+    }
 }
 
 /// Expressions that are immediately converted to a given type, so that only their values matter.
-fn converted(ast: &Ast<'_>) -> FxHashSet<u32> {
+fn converted(ast: &Ast<'_>) -> FxHashSet<ExprRef> {
     let initialisers = |decl: &Decl<'_>| match decl.spec.unqualified() {
         TypeSpec::Name("__auto_type" | "auto") => Vec::new(),
         _ => decl.items.iter().filter_map(|(_, init, _)| *init).collect(),
@@ -158,5 +179,5 @@ fn converted(ast: &Ast<'_>) -> FxHashSet<u32> {
         Item::Decl(decl) => initialisers(decl),
         Item::Function { .. } => Vec::new(),
     });
-    in_exprs.chain(in_stmts).chain(in_items).map(|at| at.0).collect()
+    in_exprs.chain(in_stmts).chain(in_items).collect()
 }

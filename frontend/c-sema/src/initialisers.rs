@@ -5,8 +5,8 @@ use c_syntax::ast::{Designator, Expr, ExprRef, InitItem};
 use c_syntax::strings::string;
 use rustc_hash::FxHashMap;
 
-use crate::environment::Evaluator;
 use crate::layout::{member_path, non_atomic, size_align};
+use crate::model::UnitModel;
 use crate::types::Type;
 
 /// The most elements that a range designator may cover.
@@ -39,17 +39,19 @@ pub enum Step {
     Repeat,
     /// The described construct is not supported.
     Unsupported(String),
+    /// The expression is a designator beyond the end of the array, which is invalid.
+    BeyondEnd,
 }
 
 /// Calls `visit` for each step in source order, with the initialiser that causes it.
 ///
 /// Returns the number of elements that an array of unknown length gets, be it the object or its
 /// flexible array member; `None` if the position of an initialiser is unknown.
-pub fn walk<'a, C: Evaluator<'a>>(
-    cx: &mut C,
+pub fn walk(
+    cx: UnitModel<'_>,
     ty: &Type,
     init: ExprRef,
-    visit: &mut dyn FnMut(&mut C, &Subobject, Step, ExprRef),
+    visit: &mut dyn FnMut(&Subobject, Step, ExprRef),
 ) -> Option<u64> {
     let object =
         Subobject { ty: ty.clone(), offset: 0, bits: None, is_placed: true, unions: vec![] };
@@ -59,40 +61,36 @@ pub fn walk<'a, C: Evaluator<'a>>(
 }
 
 /// An array without a length takes it from its initialiser.
-pub fn completed_by<'a>(cx: &mut impl Evaluator<'a>, ty: Type, init: Option<ExprRef>) -> Type {
+pub fn completed_by(cx: UnitModel<'_>, ty: Type, init: Option<ExprRef>) -> Type {
     let (Type::Array(element, None), Some(init)) = (&ty, init) else { return ty };
-    Type::Array(element.clone(), walk(cx, &ty, init, &mut |_, _, _, _| {}))
+    Type::Array(element.clone(), walk(cx, &ty, init, &mut |_, _, _| {}))
 }
 
 /// The size in bytes of a static object's initialised flexible array member, if known.
-pub fn flexible_room<'a>(
-    cx: &mut impl Evaluator<'a>,
-    ty: &Type,
-    init: Option<ExprRef>,
-) -> Option<u64> {
+pub fn flexible_room(cx: UnitModel<'_>, ty: &Type, init: Option<ExprRef>) -> Option<u64> {
     let (Type::Record(index), Some(init)) = (ty, init) else { return Some(0) };
     let (records, machine) = (cx.records(), cx.machine());
     let last = records[*index].members.iter().flatten().last();
     let Some(Type::Array(element, None)) = last.map(|member| &member.ty) else { return Some(0) };
     let (size, _) = size_align(element, records, machine)?;
-    walk(cx, ty, init, &mut |_, _, _, _| {})?.checked_mul(size)
+    walk(cx, ty, init, &mut |_, _, _| {})?.checked_mul(size)
 }
 
 /// A stack of nested aggregates, each with the index of the subobject at which to continue.
 type Levels = Vec<(Subobject, u64)>;
 
-struct Walk<'w, C> {
-    cx: &'w mut C,
-    visit: &'w mut dyn FnMut(&mut C, &Subobject, Step, ExprRef),
+struct Walk<'w, 'a> {
+    cx: UnitModel<'a>,
+    visit: &'w mut dyn FnMut(&Subobject, Step, ExprRef),
     /// The initialised member of each union, by offset and type.
     active: FxHashMap<(u64, usize), usize>,
     /// The result of [`walk`] so far.
     length: Option<u64>,
 }
 
-impl<'a, C: Evaluator<'a>> Walk<'_, C> {
+impl<'a> Walk<'_, 'a> {
     fn step(&mut self, target: &Subobject, step: Step, init: ExprRef) {
-        (self.visit)(self.cx, target, step, init);
+        (self.visit)(target, step, init);
     }
 
     /// Reports an initialiser of which it is unknown what it covers.
@@ -293,7 +291,7 @@ impl<'a, C: Evaluator<'a>> Walk<'_, C> {
                 levels.truncate(above);
                 match (part.ty.clone(), designator) {
                     (Type::Array(element, length), Designator::Index(from, to)) => {
-                        let mut index = |at| {
+                        let index = |at| {
                             let value = self
                                 .cx
                                 .constant_value(at)
@@ -305,11 +303,7 @@ impl<'a, C: Evaluator<'a>> Walk<'_, C> {
                         let to = to.map_or(Ok(from), index)?;
                         // A length of 0 is GNU's spelling of a flexible array member.
                         if length.is_some_and(|length| length > 0 && to >= length) {
-                            let (at, construct) = (
-                                self.cx.ast().expr_range(first).0,
-                                "a designator beyond the end of its array",
-                            );
-                            self.cx.reject(at, construct, "correct the index or the length");
+                            self.step(&part, Step::BeyondEnd, first);
                         }
                         if to.saturating_sub(from) > MAX_RANGE {
                             return Err("designator of many elements".into());

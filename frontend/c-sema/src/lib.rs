@@ -1,55 +1,77 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Semantic analysis of C: types, layout, constants and symbol resolution.
 //!
-//! ```
-//! use c_sema::{layout, types};
-//! use cfa::MachineModel;
+//! [`SemanticModel`] is the one place that says which declaration an identifier refers to, and what
+//! type a declaration or an expression has.
 //!
-//! let ty = types::keyword_type(&["long", "long"], MachineModel::ILP32).unwrap();
-//! assert_eq!(layout::size_align(&ty, &[], MachineModel::ILP32), Some((8, 4)));
+//! ```
+//! use c_sema::SemanticModel;
+//! use c_syntax::ast::{Expr, ExprRef};
+//!
+//! let text = "char x; long f(void) { short x[2 + 1]; return sizeof x; }";
+//! let (ast, options) = (c_syntax::parse(text).unwrap(), cfa::Options::default());
+//! let model = SemanticModel::of_unit(&ast, text, &options);
+//! let unit = model.unit(0, &ast);
+//! let size = (0..).map(ExprRef).find(|&at| matches!(ast.expr(at), Expr::SizeofValue(_)));
+//! assert_eq!(unit.constant_value(size.unwrap()), Some(6));
 //! ```
 //!
 //! # Modules
 //!
 //! | Modules | Role |
 //! |---|---|
+//! | [`model`] | the questions that can be asked about a unit |
+//! | `analyser` | the pass that answers them: scopes, declarations and statements |
+//! | `declarations`, `records`, `enumerations` | the types that specifiers and declarators denote |
+//! | [`expressions`], `qualification`, `builtins` | the types and qualifiers of expressions |
+//! | `selection`, [`overloads`] | what `_Generic` and `<tgmath.h>` select |
+//! | `constants` | the values of constant expressions |
 //! | [`types`], [`qualifiers`] | C types and conversions |
-//! | [`environment`] | scopes, tables, and the interface to the evaluation of expressions |
-//! | [`declarations`], [`records`], [`enumerations`] | the types that declarations denote |
-//! | [`qualification`], [`selection`], [`initialisers`] | qualifiers of expressions, `_Generic`, designators and brace elision |
-//! | [`overloads`] | the functions that `<tgmath.h>` selects |
-//! | [`constants`], [`padding`] | the values of `constexpr` objects; the bytes that initialisers leave |
+//! | [`initialisers`], [`padding`] | designators and brace elision; the bytes that initialisers leave |
 //! | [`layout`] | sizes, alignments and member offsets by the System V ABI |
 //! | [`compatibility`], [`declared`] | agreement of the types of declarations, calls and definitions |
 //! | [`parts`] | the scalar parts of an object, as C lvalues |
+//! | [`quantifiers`] | the bounds of CBMC's quantifiers |
 //! | [`assembly`] | what the template of inline assembly may do |
 //! | [`literals`] | values and types of constants |
-//! | [`symbols`] | linkage and ELF symbol resolution |
+//! | [`symbols`], [`extents`] | linkage and ELF symbol resolution; the storage of external objects |
 //! | [`undeclared`] | whether an identifier without a binding is an error |
 //! | [`preanalysis`] | address-taken variables, recursion and repeated code |
+//! | [`spelling`] | where the types at file scope are written |
+//! | [`substitution`] | stubs: the removal, replacement and export of functions |
 //! | [`reachability`] | removal of unreachable definitions |
 
+mod analyser;
 pub mod assembly;
-
+mod builtins;
 pub mod compatibility;
-pub mod constants;
-pub mod declarations;
+mod constants;
+mod declarations;
 pub mod declared;
-pub mod enumerations;
-pub mod environment;
+mod enumerations;
+pub mod expressions;
+pub mod extents;
 pub mod initialisers;
 pub mod interrupt_masks;
 pub mod layout;
 pub mod literals;
+pub mod model;
 pub mod overloads;
 pub mod padding;
 pub mod parts;
 pub mod preanalysis;
-pub mod qualification;
+mod qualification;
 pub mod qualifiers;
+pub mod quantifiers;
 pub mod reachability;
-pub mod records;
-pub mod selection;
+mod records;
+mod selection;
+pub mod spelling;
+pub mod substitution;
 pub mod symbols;
+#[cfg(test)]
+mod tests;
 pub mod types;
 pub mod undeclared;
+
+pub use model::{SemanticModel, UnitModel};

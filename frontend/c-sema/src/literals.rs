@@ -143,6 +143,28 @@ pub fn character(text: &str, machine: MachineModel) -> Option<(i128, Type)> {
     Some((value, ty))
 }
 
+/// The code units of a string as a literal for messages.
+pub fn quoted(units: &[i128], character: IntTy) -> String {
+    let shown = if character.bits == 8 {
+        String::from_utf8_lossy(&Vec::from_iter(units.iter().map(|&unit| unit as u8))).into_owned()
+    } else {
+        let of_unit = |unit: &i128| u32::try_from(*unit).ok().and_then(char::from_u32);
+        units.iter().map(|unit| of_unit(unit).unwrap_or('\u{fffd}')).collect()
+    };
+    format!("\"{}\"", shown.escape_debug())
+}
+
+/// The bytes of some code units in address order.
+pub fn bytes_of(units: &[i128], character: IntTy, machine: MachineModel) -> Vec<u8> {
+    let width = character.bits as usize / 8;
+    let mut bytes =
+        Vec::from_iter(units.iter().flat_map(|unit| unit.to_le_bytes().into_iter().take(width)));
+    if machine.big_endian {
+        bytes.chunks_mut(width).for_each(<[u8]>::reverse);
+    }
+    bytes
+}
+
 /// Like [`string`], with the target's plain `char` and `wchar_t`.
 pub fn string_of(text: &str, options: &Options) -> Option<(Vec<i128>, IntTy)> {
     let machine = options.machine;

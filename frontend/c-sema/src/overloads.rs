@@ -8,17 +8,17 @@ use c_syntax::ast::ExprRef;
 use cfa::{FloatTy, MachineModel};
 use itertools::Itertools;
 
-use crate::environment::Evaluator;
+use crate::model::UnitModel;
 use crate::types::{FunctionType, Type, common_arithmetic, promote};
 
-fn function_type<'a>(cx: &mut impl Evaluator<'a>, at: ExprRef) -> Option<Rc<FunctionType>> {
+fn function_type(cx: UnitModel<'_>, at: ExprRef) -> Option<Rc<FunctionType>> {
     if let Type::Function(ty) = cx.type_of(at) { Some(ty) } else { None }
 }
 
 /// The function that `__builtin_tgmath` selects from its first operands, and the operands that are
 /// its arguments; `None` if the choice is unknown.
 pub fn type_generic<'a>(
-    cx: &mut impl Evaluator<'a>,
+    cx: UnitModel<'_>,
     operands: &'a [ExprRef],
 ) -> Option<(ExprRef, &'a [ExprRef])> {
     let arity = function_type(cx, *operands.first()?)?.params.len();
@@ -67,8 +67,8 @@ struct Candidate {
 /// The overloads that are best for the arguments, with their result types. Several are left if they
 /// are declared repeatedly or their parameters have one representation; none if the choice is
 /// unknown, because it depends on other than arithmetic types or on the kind of `char`.
-pub fn best_overloads<'a>(
-    cx: &mut impl Evaluator<'a>,
+pub fn best_overloads(
+    cx: UnitModel<'_>,
     callees: &[ExprRef],
     args: &[ExprRef],
 ) -> Vec<(ExprRef, Type)> {

@@ -11,9 +11,9 @@ use c_syntax::ast::{Expr, ExprRef};
 use cfa::{MachineModel, ZeroedPadding};
 use rustc_hash::FxHashMap;
 
-use crate::environment::Evaluator;
 use crate::initialisers::{Step, walk};
 use crate::layout::{Record, size_align};
+use crate::model::UnitModel;
 use crate::types::Type;
 
 /// The bytes of a `long double` in the x87 format that hold its value.
@@ -89,7 +89,7 @@ pub fn gaps(ty: &Type, records: &[Record], machine: MachineModel, limit: usize) 
 }
 
 /// Whether a type may have padding that an initialiser must zero.
-pub fn is_zeroed<'a>(cx: &impl Evaluator<'a>, ty: &Type, init: ExprRef) -> bool {
+pub fn is_zeroed(cx: UnitModel<'_>, ty: &Type, init: ExprRef) -> bool {
     let has_padding = || !gaps(ty, cx.records(), cx.machine(), 1).is_empty();
     let is_empty = matches!(cx.ast().expr(init), Expr::Init(items) if items.is_empty());
     (is_empty || cx.options().dialect.zeroed_padding() == ZeroedPadding::All) && has_padding()
@@ -97,16 +97,16 @@ pub fn is_zeroed<'a>(cx: &impl Evaluator<'a>, ty: &Type, init: ExprRef) -> bool 
 
 /// Whether an initialiser gives every member and element a value, and yet covers only a part of a
 /// union.
-pub fn is_left_in_union<'a>(cx: &mut impl Evaluator<'a>, ty: &Type, init: ExprRef) -> bool {
+pub fn is_left_in_union(cx: UnitModel<'_>, ty: &Type, init: ExprRef) -> bool {
     if !has_union(ty, cx.records()) {
         return false;
     }
     let mut given = Given::default();
-    walk(cx, ty, init, &mut |cx, part, step, value| {
+    walk(cx, ty, init, &mut |part, step, value| {
         let is_string = matches!(cx.ast().expr(value), Expr::Str(_));
         match step {
             Step::Clear if !is_string => return,
-            Step::Repeat | Step::Unsupported(_) => return,
+            Step::Repeat | Step::Unsupported(_) | Step::BeyondEnd => return,
             Step::Clear | Step::Value | Step::Constant(_) => {}
         }
         let bit = u128::from(part.offset) * 8 + u128::from(part.bits.map_or(0, |(bit, _)| bit));
@@ -134,7 +134,7 @@ struct Given {
 impl Given {
     /// Whether a union in the part at an offset in bits is larger than its initialised member;
     /// `None` if something in the part has no initialiser.
-    fn leaves_bytes<'a>(&self, cx: &impl Evaluator<'a>, ty: &Type, bit: u128) -> Option<bool> {
+    fn leaves_bytes(&self, cx: UnitModel<'_>, ty: &Type, bit: u128) -> Option<bool> {
         let size = |ty: &Type| size_align(ty, cx.records(), cx.machine()).map(|(size, _)| size);
         if self.parts.get(&bit).is_some_and(|types| types.contains(ty))
             || matches!(ty, Type::Array(_, None))

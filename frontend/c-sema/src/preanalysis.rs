@@ -272,6 +272,69 @@ impl<'a> Preanalysis<'a> {
     }
 }
 
+/// Whether a label is defined in a range of a unit.
+pub fn has_label(ast: &Ast<'_>, label: &LabelName<'_>, (start, end): Range) -> bool {
+    ast.stmts.iter().any(|(stmt, range)| {
+        (start..end).contains(&range.0) && matches!(stmt, Stmt::Labeled(name, _) if name == label)
+    })
+}
+
+/// The number that CBMC gives to a loop statement of the function at an offset. Loops and backward
+/// jumps are numbered by their ends.
+pub fn loop_number(ast: &Ast<'_>, function: u32, statement: Range) -> usize {
+    let ends_earlier = |at: Range| function <= at.0 && (at.1, statement.0) < (statement.1, at.0);
+    let is_earlier_loop = |&&(ref stmt, at): &&(Stmt<'_>, Range)| match stmt {
+        _ if !ends_earlier(at) => false,
+        Stmt::Goto(label) => has_label(ast, label, (function, at.0)),
+        _ => matches!(stmt, Stmt::While(..) | Stmt::DoWhile(..) | Stmt::For { .. }),
+    };
+    ast.stmts.iter().filter(is_earlier_loop).count()
+}
+
+/// The identifiers in the values of the objects that an attribute puts into a section.
+pub fn names_in_sections<'a>(ast: &Ast<'a>) -> Vec<&'a str> {
+    let mut found = Vec::new();
+    for value in values_in_sections(ast) {
+        let (start, end) = ast.expr_range(value);
+        found.extend(ast.exprs.iter().filter_map(|(expr, range)| match *expr {
+            Expr::Ident(name) if (start..end).contains(&range.0) => Some(name),
+            _ => None,
+        }));
+    }
+    found
+}
+
+/// The initialisers of the objects that have a section, and the values that are assigned to them.
+fn values_in_sections(ast: &Ast<'_>) -> Vec<ExprRef> {
+    let mut values = Vec::new();
+    if ast.in_sections.is_empty() {
+        return values;
+    }
+    let globals = ast.items.iter().filter_map(|item| match item {
+        Item::Decl(decl) => Some(decl),
+        _ => None,
+    });
+    let locals = ast.stmts.iter().filter_map(|(stmt, _)| match stmt {
+        Stmt::Decl(decl) => Some(&**decl),
+        _ => None,
+    });
+    for (declarator, initialiser, _) in globals.chain(locals).flat_map(|decl| &decl.items) {
+        if declarator.name().is_some_and(|(name, _)| ast.in_sections.contains(&name)) {
+            values.extend(initialiser);
+        }
+    }
+    for (expr, _) in &ast.exprs {
+        let Expr::Assign(None, mut target, value) = *expr else { continue };
+        while let Expr::Index(object, _) | Expr::Member { object, .. } = *ast.expr(target) {
+            target = object;
+        }
+        if matches!(ast.expr(target), Expr::Ident(name) if ast.in_sections.contains(name)) {
+            values.push(value);
+        }
+    }
+    values
+}
+
 /// Whether `name` is a variant of `va_start`.
 pub fn is_va_start(name: &str) -> bool {
     matches!(name, "__builtin_va_start" | "__builtin_stdarg_start" | "__builtin_c23_va_start")

@@ -1,34 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The qualifiers of declared names and of expressions.
 
-use c_syntax::ast::{Binary, Expr, ExprRef, Qualifiers, Stmt, TypeName, TypeSpec, Unary};
+use c_syntax::ast::{Binary, Expr, ExprRef, Qualifiers, Stmt, TypeSpec, Unary};
 
-use crate::environment::Evaluator;
+use crate::analyser::Analyser;
 use crate::layout::{Member, Record};
 use crate::literals::is_unsigned_text;
+use crate::model::UnitModel;
 use crate::qualifiers::{Qualification, Rank};
 use crate::types::Type;
 
-/// Computes qualifiers in the current scope.
-pub trait Qualifications<'a>: Evaluator<'a> {
-    /// The qualifiers of a declared name.
-    fn name_qualification(&self, name: &str) -> Qualification {
-        self.scopes()
-            .iter()
-            .rev()
-            .find_map(|scope| scope.qualifications.get(name))
-            .cloned()
-            .unwrap_or_default()
-    }
-
+impl<'a> Analyser<'_, 'a> {
     /// The qualifiers of the type that specifiers denote.
-    fn spec_qualification(&self, spec: &TypeSpec<'a>) -> Qualification {
+    pub(crate) fn spec_qualification(&self, spec: &TypeSpec<'a>) -> Qualification {
         match spec {
-            TypeSpec::Name(name @ "bool") if self.scope_of(name).is_none() => {
+            TypeSpec::Name(name @ "bool") if self.lookup(name).is_none() => {
                 Qualification::Basic(Qualifiers::default(), Some(Rank::Int))
             }
             TypeSpec::BitInt { .. } => Qualification::Basic(Qualifiers::default(), Some(Rank::Int)),
-            TypeSpec::Name(name) => self.name_qualification(name),
+            TypeSpec::Name(name) => {
+                self.typedef(name).map(|typedef| typedef.qualification.clone()).unwrap_or_default()
+            }
             TypeSpec::Qualified(spec, qualifiers) => {
                 self.spec_qualification(spec).with(*qualifiers)
             }
@@ -36,8 +28,10 @@ pub trait Qualifications<'a>: Evaluator<'a> {
                 Qualification::default().with(self.spec_qualification(spec).top())
             }
             TypeSpec::Attributed(spec, _) => self.spec_qualification(spec),
-            TypeSpec::TypeofValue(value) => self.qualification(*value),
-            TypeSpec::TypeofType(name) => self.type_qualification(name),
+            TypeSpec::TypeofValue(value) => self.model().qualification(*value),
+            TypeSpec::TypeofType(name) => {
+                self.spec_qualification(&name.spec).derive(&name.declarator)
+            }
             TypeSpec::Unqualified(spec) => {
                 self.spec_qualification(spec).with_only(Qualifiers::default())
             }
@@ -52,20 +46,17 @@ pub trait Qualifications<'a>: Evaluator<'a> {
             }
         }
     }
+}
 
-    /// The qualifiers of a type name.
-    fn type_qualification(&self, name: &TypeName<'a>) -> Qualification {
-        self.spec_qualification(&name.spec).derive(&name.declarator)
-    }
-
-    /// The qualifiers of an expression that has been evaluated.
-    fn qualification(&self, at: ExprRef) -> Qualification {
-        if let Some(known) = self.tables().qualifications.get(&(self.file(), at.0)) {
-            return known.clone();
-        }
+impl UnitModel<'_> {
+    /// The qualifiers of the type of an expression.
+    pub fn qualification(self, at: ExprRef) -> Qualification {
+        let at = self.chosen(at);
+        let written =
+            || self.written_type(at).map(|name| name.qualification.clone()).unwrap_or_default();
         let of = |operand: &ExprRef| self.qualification(*operand);
         match self.ast().expr(at) {
-            Expr::Ident(name @ "nullptr") if self.scope_of(name).is_none() => {
+            Expr::Ident("nullptr") if self.resolve(at).is_none() => {
                 Qualification::Basic(Qualifiers::default(), Some(Rank::NullPointer)).pointer()
             }
             Expr::Str(text) if text.starts_with('"') || text.starts_with("u8") => {
@@ -76,7 +67,14 @@ pub trait Qualifications<'a>: Evaluator<'a> {
                 };
                 Qualification::Array(Qualification::Basic(Qualifiers::default(), Some(rank)).into())
             }
-            Expr::Ident(name) => self.name_qualification(name),
+            Expr::Ident(_) => {
+                self.referent(at).map(|name| name.qualification.clone()).unwrap_or_default()
+            }
+            &Expr::Member { object, field, arrow } => {
+                let whole = if arrow { of(&object).target() } else { of(&object) };
+                let record = self.accessed_type(object, arrow);
+                member_qualification(self.records, &record, &whole, field).unwrap_or_default()
+            }
             Expr::Unary(Unary::Deref, pointer) => of(pointer).target(),
             Expr::Unary(Unary::AddrOf, object) => of(object).pointer(),
             Expr::Index(array, index) => of(array).join(&of(index)).target(),
@@ -97,8 +95,8 @@ pub trait Qualifications<'a>: Evaluator<'a> {
                 Qualification::Function(result) => result.rvalue(),
                 _ => Qualification::default(),
             },
-            Expr::Cast(name, _) => self.type_qualification(name).rvalue(),
-            Expr::Compound(name, _) => self.type_qualification(name),
+            Expr::Cast(..) => written().rvalue(),
+            Expr::Compound(..) => written(),
             Expr::Block(stmts) => match stmts.last().map(|last| self.ast().stmt(*last)) {
                 Some(Stmt::Expr(value)) => of(value).rvalue(),
                 _ => Qualification::default(),
@@ -107,45 +105,23 @@ pub trait Qualifications<'a>: Evaluator<'a> {
         }
     }
 
-    /// Keeps the qualifiers of an expression beyond the scope of its names.
-    fn remember_qualification(&mut self, at: ExprRef, qualification: Qualification) {
-        let key = (self.file(), at.0);
-        self.tables_mut().qualifications.insert(key, qualification);
-    }
-
-    /// Records the qualifiers of the member access `at`, whose structure has type `record`.
-    fn qualify_member(&mut self, at: ExprRef, record: &Type) {
-        if let Expr::Member { object, field, arrow } = self.ast().expr(at) {
-            let whole = self.qualification(*object);
-            let found = member_qualification(
-                self,
-                record,
-                &if *arrow { whole.target() } else { whole },
-                field,
-            );
-            self.remember_qualification(at, found.unwrap_or_default());
-        }
-    }
-
     /// Whether a structure or union has a volatile member at any depth.
-    fn has_volatile_member(&self, ty: &Type) -> bool {
+    pub fn has_volatile_member(self, ty: &Type) -> bool {
         members(self.records(), ty)
             .iter()
             .any(|m| m.qualification.top().volatile || self.has_volatile_member(&m.ty))
     }
 }
 
-impl<'a, T: Evaluator<'a>> Qualifications<'a> for T {}
-
-fn member_qualification<'a>(
-    cx: &impl Evaluator<'a>,
+fn member_qualification(
+    records: &[Record],
     record: &Type,
     whole: &Qualification,
     field: &str,
 ) -> Option<Qualification> {
-    let found = members(cx.records(), record).iter().find_map(|member| match &member.name {
+    let found = members(records, record).iter().find_map(|member| match &member.name {
         Some(name) => (name == field).then(|| member.qualification.clone()),
-        None => member_qualification(cx, &member.ty, &member.qualification, field),
+        None => member_qualification(records, &member.ty, &member.qualification, field),
     });
     Some(found?.with(Qualifiers { atomic: false, ..whole.top() }))
 }

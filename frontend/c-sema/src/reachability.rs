@@ -4,11 +4,12 @@
 //! over-approximates the references. A definition with a static assertion is kept, so that it is
 //! evaluated.
 
+use std::collections::BTreeSet;
+
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::symbols::{SymbolKey, Symbols};
-use c_syntax::annotations::Annotation;
-use c_syntax::ast::{Ast, Decl, Declarator, Expr, Item, Range, Stmt, Storage, Unary};
+use c_syntax::ast::{Ast, Declarator, Expr, Item, Range, Storage, Unary};
 
 /// A function body or the initialiser of an object.
 struct Section<'a> {
@@ -20,9 +21,46 @@ struct Section<'a> {
     is_entry: bool,
 }
 
+/// The code that [`prune`] has removed.
+#[derive(Debug)]
+pub struct UnreachableCode {
+    /// For each source, the bodies of those functions in ascending order.
+    pub bodies: Vec<Vec<Range>>,
+    /// A text for each fact about a symbol to which the expressions in them may contribute.
+    pub effects: BTreeSet<String>,
+}
+
+impl UnreachableCode {
+    /// Describes the `bodies` that have been removed from the trees.
+    pub fn new(asts: &[Ast<'_>], symbols: &Symbols<'_>, bodies: Vec<Vec<Range>>) -> Self {
+        let mut effects = BTreeSet::new();
+        for (file, ast) in asts.iter().enumerate() {
+            for &name in &ast.taken_in_removed_code {
+                if symbols.get(symbols.key(file, name)).is_some() {
+                    effects.insert(format!("{file} takes the address of {name}"));
+                }
+            }
+            for (expr, _) in &ast.exprs {
+                let Expr::Ident(name) = *expr else { continue };
+                if symbols.has_divergent_inline(file, name) {
+                    effects.insert(format!("{file} has another definition of {name}"));
+                }
+                if symbols.external(name).is_some() && symbols.has_only_weak_references(name) {
+                    effects.insert(format!("{name} is weak"));
+                }
+            }
+        }
+        Self { bodies, effects }
+    }
+}
+
 /// Reduces unreachable functions to declarations and removes unreachable initialised objects. The
-/// external symbols `roots` count as reachable.
-pub fn prune<'a>(asts: &mut [Ast<'a>], symbols: &Symbols<'a>, roots: &[&'a str]) {
+/// external symbols `roots` count as reachable. Returns the removed function bodies of each unit.
+pub fn prune<'a>(
+    asts: &mut [Ast<'a>],
+    symbols: &Symbols<'a>,
+    roots: &[&'a str],
+) -> Vec<Vec<Range>> {
     let mut all: Vec<_> =
         asts.iter().enumerate().map(|(file, ast)| sections(file, ast, symbols)).collect();
     let live = live_symbols(asts, &all, symbols, roots);
@@ -37,10 +75,7 @@ pub fn prune<'a>(asts: &mut [Ast<'a>], symbols: &Symbols<'a>, roots: &[&'a str])
         let is_dead = |at| section_at(dead, at).is_some();
         for item in &mut ast.items {
             match item {
-                Item::Function { storage, spec, declarator, range, .. } if is_dead(range.1 - 1) => {
-                    let items = vec![(declarator.clone(), None, *range)];
-                    *item = Item::Decl(Decl { storage: *storage, spec: spec.clone(), items });
-                }
+                Item::Function { range, .. } if is_dead(range.1 - 1) => item.remove_body(),
                 Item::Decl(decl) if decl.storage != Storage::Typedef => {
                     decl.items.retain(|(declarator, ..)| {
                         let name = declarator.name();
@@ -56,16 +91,12 @@ pub fn prune<'a>(asts: &mut [Ast<'a>], symbols: &Symbols<'a>, roots: &[&'a str])
                 ast.taken_in_removed_code.extend(names);
             }
         }
-        // Whole-program analyses scan the arenas.
-        for (expr, _) in ast.exprs.iter_mut().filter(|(_, range)| is_dead(range.0)) {
-            *expr = Expr::Other("unreachable code");
-        }
-        for (stmt, _) in ast.stmts.iter_mut().filter(|(_, range)| is_dead(range.0)) {
-            *stmt = Stmt::Empty;
-        }
-        ast.links.retain(|(at, link)| !(matches!(link, Annotation::Cleanup(_)) && is_dead(*at)));
-        ast.errors.retain(|error| !is_dead(error.at));
+        ast.erase(is_dead);
     }
+    let bodies = |dead: &Vec<Section<'_>>| {
+        dead.iter().filter(|one| one.is_function).map(|one| one.range).collect()
+    };
+    all.iter().map(bodies).collect()
 }
 
 /// The sections of a unit in source order.

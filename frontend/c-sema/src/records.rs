@@ -5,40 +5,36 @@ use c_syntax::ast::{Decl, ExprRef, Field, Item, TypeSpec};
 use cfa::{BitFields, IntTy, Packing};
 use itertools::Itertools;
 
-use crate::declarations::Declarations;
-use crate::environment::{CHECK_THE_MODEL, Evaluator, Tag};
+use crate::analyser::Analyser;
 use crate::layout::{Attributes, Member, Record, lay_out};
-use crate::qualification::Qualifications;
+use crate::model::{CHECK_THE_MODEL, Tag};
 use crate::types::Type;
 
 /// Declares an incomplete structure or union in the current scope.
-pub(crate) fn declare<'a>(cx: &mut impl Evaluator<'a>, union: bool, tag: Option<&'a str>) -> usize {
-    let index = cx.records().len();
-    cx.records_mut().push(Record { union, members: None, layout: None });
+pub(crate) fn declare<'a>(cx: &mut Analyser<'_, 'a>, union: bool, tag: Option<&'a str>) -> usize {
+    let index = cx.records.len();
+    cx.records.push(Record { union, members: None, layout: None });
     cx.innermost().tags.extend(tag.map(|tag| (tag, Tag::Record(index))));
     index
 }
 
 /// The type of a specifier `struct` or `union`, which it declares or defines.
-pub(crate) fn resolve<'a>(cx: &mut impl Evaluator<'a>, spec: &'a TypeSpec<'a>) -> Type {
+pub(crate) fn resolve<'a>(cx: &mut Analyser<'_, 'a>, spec: &TypeSpec<'a>) -> Type {
     let &TypeSpec::Record { at, union, tag, ref fields, pack, packed, align } = spec else {
         unreachable!("callers pass the specifier of a record")
     };
-    if let Some(index) = cx.tables().completed.get(&(cx.file(), at)) {
-        return Type::Record(*index);
-    }
     let visible = match (tag, fields) {
         (None, _) => None,
         (Some(tag), None) => cx.find_tag(tag),
         // A definition completes only a type of its own scope.
-        (Some(tag), Some(_)) => cx.scopes().last().and_then(|scope| scope.tags.get(tag)),
+        (Some(tag), Some(_)) => cx.innermost().tags.get(tag).cloned(),
     };
     let earlier = match tag.and_then(|tag| cx.find_tag(tag)) {
-        Some(&Tag::Record(index)) if cx.options().dialect.is_c23() => Some(index),
+        Some(Tag::Record(index)) if cx.options.dialect.is_c23() => Some(index),
         _ => None,
     };
     let index = match visible {
-        Some(&Tag::Record(index)) if fields.is_none() || cx.records()[index].members.is_none() => {
+        Some(Tag::Record(index)) if fields.is_none() || cx.records[index].members.is_none() => {
             index
         }
         _ => declare(cx, union, tag),
@@ -50,7 +46,7 @@ pub(crate) fn resolve<'a>(cx: &mut impl Evaluator<'a>, spec: &'a TypeSpec<'a>) -
         for field in fields {
             known &= add_members(cx, field, &mut members);
         }
-        if cx.records()[index].members.is_some() {
+        if cx.records[index].members.is_some() {
             cx.reject(at, "a structure or union that is defined again within itself", "rename one");
             return Type::Record(index);
         }
@@ -70,14 +66,13 @@ pub(crate) fn resolve<'a>(cx: &mut impl Evaluator<'a>, spec: &'a TypeSpec<'a>) -
             member.packed |= packed || machine.packing == Packing::Packed;
         }
         let is_dense = limit.is_some() || machine.bit_fields == BitFields::Contiguous;
-        cx.tables_mut().packed_fields |=
+        cx.tables.has_packed_fields |=
             members.iter().any(|member| member.width.is_some() && (member.packed || is_dense));
         let attributes = Attributes { union, limit, least: requested.flatten() };
-        let layout = lay_out(&mut members, attributes, cx.records(), machine);
+        let layout = lay_out(&mut members, attributes, cx.records, machine);
         let layout = if known { layout } else { None };
-        cx.records_mut()[index] = Record { union, members: Some(members), layout };
-        if let Some(earlier) = earlier.filter(|&earlier| is_repeated(cx.records(), earlier, index))
-        {
+        cx.records[index] = Record { union, members: Some(members), layout };
+        if let Some(earlier) = earlier.filter(|&earlier| is_repeated(cx.records, earlier, index)) {
             cx.innermost().tags.extend(tag.map(|tag| (tag, Tag::Record(earlier))));
             return Type::Record(earlier);
         }
@@ -108,8 +103,8 @@ fn is_repeated(records: &[Record], earlier: usize, later: usize) -> bool {
 
 /// Appends the members that a field declares; returns whether their layout is known.
 fn add_members<'a>(
-    cx: &mut impl Evaluator<'a>,
-    field: &'a Field<'a>,
+    cx: &mut Analyser<'_, 'a>,
+    field: &Field<'a>,
     members: &mut Vec<Member>,
 ) -> bool {
     let base = cx.spec_type(&field.spec);
@@ -157,7 +152,7 @@ fn add_members<'a>(
         known &= width != Some(None);
         let attribute = field.attributes.get(at).copied().unwrap_or_default();
         // clang places an aligned bit-field by other rules than gcc.
-        let is_gcc = cx.options().dialect.compiler == cfa::Compiler::Gcc;
+        let is_gcc = cx.options.dialect.compiler == cfa::Compiler::Gcc;
         known &= is_gcc || width.is_none() || attribute.aligned.is_none();
         members.push(Member {
             name: declarator.name().map(|(name, _)| name.to_owned()),
@@ -174,7 +169,7 @@ fn add_members<'a>(
 
 /// Whether an integer type is spelt with `signed`, also through typedefs at file scope, or is an
 /// enumeration; `None` if that is unknown.
-fn says_signed<'a>(cx: &impl Evaluator<'a>, spec: &TypeSpec<'a>) -> Option<bool> {
+fn says_signed<'a>(cx: &Analyser<'_, 'a>, spec: &TypeSpec<'a>) -> Option<bool> {
     match spec.unqualified() {
         TypeSpec::Words(words) => Some(words.contains(&"signed")),
         TypeSpec::Enum { .. } | TypeSpec::BitInt { .. } => Some(true),
@@ -185,7 +180,7 @@ fn says_signed<'a>(cx: &impl Evaluator<'a>, spec: &TypeSpec<'a>) -> Option<bool>
                     .iter()
                     .any(|(declarator, ..)| declarator.name().is_some_and(|it| it.0 == *name))
             };
-            cx.ast().items.iter().find_map(|item| match item {
+            cx.ast.items.iter().find_map(|item| match item {
                 Item::Decl(decl) if declares(decl) => Some(says_signed(cx, &decl.spec)),
                 _ => None,
             })?
@@ -195,41 +190,14 @@ fn says_signed<'a>(cx: &impl Evaluator<'a>, spec: &TypeSpec<'a>) -> Option<bool>
 }
 
 /// The width of a bit-field, if it is a valid constant and the type is modelled.
-fn bit_width<'a>(cx: &mut impl Evaluator<'a>, width: ExprRef, ty: &Type) -> Option<u32> {
+fn bit_width<'a>(cx: &mut Analyser<'_, 'a>, width: ExprRef, ty: &Type) -> Option<u32> {
     let bits = cx.constant_value(width)?;
     let room = ty.storage(cx.machine())?.bits;
     let Some(bits) = u32::try_from(bits).ok().filter(|bits| *bits <= room) else {
         let construct = "a bit-field whose width is negative or exceeds its type";
-        cx.reject(cx.ast().expr_range(width).0, construct, CHECK_THE_MODEL);
+        cx.reject(cx.ast.expr_range(width).0, construct, CHECK_THE_MODEL);
         return None;
     };
 
     Some(bits)
-}
-
-/// Completes the record type of an object at file scope from a later definition. The type stays
-/// incomplete if it depends on intervening declarations.
-pub fn complete<'a>(cx: &mut impl Evaluator<'a>, index: usize) {
-    let union = cx.records()[index].union;
-    let mut specs = cx.ast().items.iter().map(|item| {
-        let (Item::Decl(Decl { spec, .. }) | Item::Function { spec, .. }) = item;
-        spec.unqualified()
-    });
-    let definition = specs.find_map(|spec| match *spec {
-        TypeSpec::Record { at, union: other, tag: Some(tag), fields: Some(_), .. }
-            if other == union
-                && matches!(cx.find_tag(tag), Some(Tag::Record(found)) if *found == index) =>
-        {
-            Some((spec, at))
-        }
-        _ => None,
-    });
-    let Some((spec, at)) = definition else { return };
-    let (_, is_valid) = cx.tentatively(|cx| resolve(cx, spec));
-    if is_valid && cx.records()[index].layout.is_some() {
-        let position = (cx.file(), at);
-        cx.tables_mut().completed.insert(position, index);
-    } else {
-        cx.records_mut()[index] = Record { union, members: None, layout: None };
-    }
 }

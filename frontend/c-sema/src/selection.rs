@@ -3,106 +3,88 @@
 
 use c_syntax::ast::{Binary, Expr, ExprRef, Qualifiers, Query, TypeName, Unary};
 
+use crate::analyser::Analyser;
 use crate::compatibility::are_compatible;
-use crate::environment::Evaluator;
 use crate::layout::non_atomic;
-use crate::qualification::Qualifications;
+use crate::model::{UnitModel, WrittenType};
 use crate::qualifiers::{Qualification, Rank};
 use crate::types::Type;
 
 /// The depth of operands up to which ranks are computed, which bounds the recursion.
 const MAX_DEPTH: u32 = 200;
 
-/// Resolves the expressions that stand for one of their operands.
-pub trait Selection<'a>: Evaluator<'a> {
-    /// The operand that `_Generic` or `__builtin_choose_expr` selects; any other expression is
-    /// returned as it is.
-    fn chosen(&mut self, at: ExprRef) -> ExprRef {
-        if let Some(value) = self.selected(at) {
-            return self.chosen(value);
-        }
-        if let Expr::Call(callee, args) = self.ast().expr(at)
-            && let (Expr::Ident("__builtin_choose_expr"), [cond, yes, no]) =
-                (self.ast().expr(*callee), &args[..])
-            && let Some(cond) = self.constant_value(*cond)
-        {
-            return self.chosen(if cond != 0 { *yes } else { *no });
-        }
-        at
-    }
-
-    /// The expression that a generic selection selects, if that is known.
-    fn selected(&mut self, at: ExprRef) -> Option<ExprRef> {
-        let Expr::Generic(control, associations) = self.ast().expr(at) else { return None };
-        let control = self.chosen(*control);
-        let ty = self.type_of(control).decayed();
-        let ty = non_atomic(&ty, self.records()).clone();
-        if self.is_bit_field(control) {
-            return None;
-        }
-        let own = match ty {
-            Type::Pointer(_) => self.qualification(control).rvalue(),
-            _ => Qualification::Basic(Qualifiers::default(), rank_of(self, control, 0)),
-        };
-        let mut candidates = Vec::new();
+impl<'a> Analyser<'_, 'a> {
+    /// Analyses the generic selection `at`.
+    pub(crate) fn generic(
+        &mut self,
+        at: ExprRef,
+        control: ExprRef,
+        associations: &[(Option<TypeName<'a>>, ExprRef)],
+    ) {
+        self.unevaluated(control);
+        let (first, mut resolved) = (self.operands.len(), Vec::new());
         for (name, value) in associations {
-            let matches = name.as_ref().and_then(|name| {
-                let (other, theirs) = self.full_type(name);
-                if theirs.top() != Qualifiers::default() {
-                    return Some(false);
-                }
-                are_compatible((&ty, &own), (&other, &theirs), self.machine())
-            });
-            match matches {
-                Some(true) => {
-                    candidates = vec![*value];
-                    break;
-                }
-                Some(false) => {}
-                None => candidates.push(*value),
-            }
+            resolved.push((name.as_ref().map(|name| self.type_name(name)), *value));
+            self.expression(*value);
         }
-        // In a valid program, exactly one association applies.
-        let [value] = candidates[..] else { return None };
-        self.type_of(value);
-        self.remember_qualification(at, self.qualification(value));
-        Some(value)
-    }
-
-    /// Whether an expression has the type of a bit-field.
-    fn is_bit_field(&mut self, at: ExprRef) -> bool {
-        match *self.ast().expr(at) {
-            Expr::Member { .. } => self.bit_field(at).is_some(),
-            Expr::Assign(_, target, _) | Expr::Update { target, .. } => self.is_bit_field(target),
-            _ => false,
+        self.operands.truncate(first);
+        match selected(self.model(), control, &resolved) {
+            Some(value) => self.select(at, value),
+            None => self.set_type(at, Type::Unknown("value of _Generic with these types")),
         }
-    }
-
-    /// The value of `_Maxof` or `_Minof` for a type, if it is an integer type of up to 64 bits.
-    fn limit_of(&self, query: Query, ty: &Type) -> Option<i128> {
-        let range = match ty {
-            Type::Bool => cfa::IntTy { bits: 1, signed: false },
-            _ => ty.integer().filter(|range| range.bits <= 64)?,
-        };
-        Some(if query == Query::Max { range.max() } else { range.min() })
-    }
-
-    /// The type and the qualifiers of a type name that is not evaluated.
-    fn full_type(&mut self, name: &'a TypeName<'a>) -> (Type, Qualification) {
-        (self.unevaluated_type(name), self.type_qualification(name))
     }
 }
 
-impl<'a, T: Evaluator<'a>> Selection<'a> for T {}
+/// The expression that a generic selection selects, if that is known.
+fn selected(
+    cx: UnitModel<'_>,
+    control: ExprRef,
+    associations: &[(Option<WrittenType>, ExprRef)],
+) -> Option<ExprRef> {
+    let control = cx.chosen(control);
+    let ty = non_atomic(&cx.type_of(control), cx.records()).decayed();
+    if is_bit_field(cx, control) {
+        return None;
+    }
+    let own = match ty {
+        Type::Pointer(_) => cx.qualification(control).rvalue(),
+        _ => Qualification::Basic(Qualifiers::default(), rank_of(cx, control, 0)),
+    };
+    let mut candidates = Vec::new();
+    for (written, value) in associations {
+        let matches = written.as_ref().and_then(|other| {
+            if other.qualification.top() != Qualifiers::default() {
+                return Some(false);
+            }
+            are_compatible((&ty, &own), (&other.ty, &other.qualification), cx.machine())
+        });
+        match matches {
+            Some(true) => return Some(*value),
+            Some(false) => {}
+            None => candidates.push(*value),
+        }
+    }
+    // In a valid program, exactly one association applies.
+    let [value] = candidates[..] else { return None };
+    Some(value)
+}
+
+/// Whether an expression has the type of a bit-field.
+fn is_bit_field(cx: UnitModel<'_>, at: ExprRef) -> bool {
+    match *cx.ast().expr(at) {
+        Expr::Assign(_, target, _) | Expr::Update { target, .. } => is_bit_field(cx, target),
+        _ => cx.bit_width(at).is_some(),
+    }
+}
 
 /// The rank of an arithmetic expression.
-fn rank_of<'a>(cx: &mut impl Evaluator<'a>, at: ExprRef, depth: u32) -> Option<Rank> {
+fn rank_of(cx: UnitModel<'_>, at: ExprRef, depth: u32) -> Option<Rank> {
     use Binary::{Add, BitAnd, BitOr, BitXor, Div, Mul, Rem, Shl, Shr, Sub};
-    if depth > MAX_DEPTH || cx.is_bit_field(at) {
+    if depth > MAX_DEPTH || is_bit_field(cx, at) {
         return None;
     }
     let expr = cx.ast().expr(at);
-    let mut promoted = |operand| Some(rank_of(cx, operand, depth + 1)?.max(Rank::Int));
+    let promoted = |operand| Some(rank_of(cx, operand, depth + 1)?.max(Rank::Int));
     match *expr {
         Expr::Number(text) => {
             [Rank::Int, Rank::Long, Rank::LongLong].get(text.matches(['l', 'L']).count()).copied()

@@ -6,8 +6,8 @@
 
 use std::rc::Rc;
 
+use c_syntax::ast::ExprRef;
 use cfa::MachineModel;
-use cfa::ids::ExprId;
 use cfa::ir::{FloatTy, IntTy};
 
 /// A C type after removal of typedefs and qualifiers; enumerations are integers.
@@ -37,9 +37,8 @@ pub enum Type {
     Pointer(Rc<Type>),
     /// An array, with its length if complete.
     Array(Rc<Type>, Option<u64>),
-    /// An array of variable length; the expression has the type of `sizeof` and reads a variable
-    /// that is written only where the type is declared.
-    Vla(Rc<Type>, ExprId),
+    /// An array whose length is not a known constant, with the expression that gives it.
+    Vla(Rc<Type>, ExprRef),
     /// Index in the table of structures and unions.
     Record(usize),
     /// A function.

@@ -12,11 +12,11 @@ use crate::attributes::LayoutAttribute;
 use crate::error::ParseError;
 
 /// Index of an expression in [`Ast::exprs`].
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct ExprRef(pub u32);
 
 /// Index of a statement in [`Ast::stmts`].
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub struct StmtRef(pub u32);
 
 /// A half-open range of byte offsets in the source.
@@ -257,6 +257,17 @@ impl<'a> Declarator<'a> {
         }
     }
 
+    /// The declared name, for renaming it.
+    pub fn name_mut(&mut self) -> Option<(&mut &'a str, Range)> {
+        match self {
+            Declarator::Name(name, range) => Some((name, *range)),
+            Declarator::Abstract => None,
+            Declarator::Pointer(inner, _)
+            | Declarator::Array(inner, _)
+            | Declarator::Function(inner, ..) => inner.name_mut(),
+        }
+    }
+
     /// The parameters of the declared function.
     pub fn params(&self) -> Option<&[Param<'a>]> {
         match self {
@@ -266,17 +277,6 @@ impl<'a> Declarator<'a> {
             },
             Declarator::Pointer(inner, _) | Declarator::Array(inner, _) => inner.params(),
             Declarator::Name(..) | Declarator::Abstract => None,
-        }
-    }
-
-    /// Whether some array in it has a length.
-    pub fn has_length(&self) -> bool {
-        match self {
-            Declarator::Name(..) | Declarator::Abstract => false,
-            Declarator::Array(_, Some(_)) => true,
-            Declarator::Pointer(inner, _)
-            | Declarator::Array(inner, None)
-            | Declarator::Function(inner, ..) => inner.has_length(),
         }
     }
 
@@ -363,6 +363,16 @@ pub enum Item<'a> {
     },
 }
 
+impl Item<'_> {
+    /// Reduces a function definition to a declaration. See also [`Ast::erase`].
+    pub fn remove_body(&mut self) {
+        if let Item::Function { storage, spec, declarator, range, .. } = self {
+            let items = vec![(declarator.clone(), None, *range)];
+            *self = Item::Decl(Decl { storage: *storage, spec: spec.clone(), items });
+        }
+    }
+}
+
 #[derive(Clone, Debug, Default)]
 pub struct Ast<'a> {
     pub exprs: Vec<(Expr<'a>, Range)>,
@@ -430,6 +440,20 @@ impl<'a> Ast<'a> {
             }
         }
         found
+    }
+
+    /// Empties the expressions and statements at the offsets of removed code, since whole-program
+    /// analyses scan the arenas.
+    pub fn erase(&mut self, is_removed: impl Fn(u32) -> bool) {
+        for (expr, _) in self.exprs.iter_mut().filter(|(_, range)| is_removed(range.0)) {
+            *expr = Expr::Other("unreachable code");
+        }
+        for (stmt, _) in self.stmts.iter_mut().filter(|(_, range)| is_removed(range.0)) {
+            *stmt = Stmt::Empty;
+        }
+        self.links
+            .retain(|(at, link)| !(matches!(link, Annotation::Cleanup(_)) && is_removed(*at)));
+        self.errors.retain(|error| !is_removed(error.at));
     }
 
     pub fn expr_range(&self, at: ExprRef) -> Range {

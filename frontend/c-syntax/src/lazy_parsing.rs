@@ -104,29 +104,6 @@ pub fn unused_bodies(sources: &[Source], roots: &[&str]) -> Vec<Vec<Range>> {
     functions.into_iter().map(unused).collect()
 }
 
-/// The function bodies of a text that cannot be that of `name`; `None` if that is all of them.
-pub fn other_bodies(text: &str, name: &str) -> Option<Vec<Range>> {
-    let prepass::Prepass { base, bodies, .. } =
-        prepass::scan(text.contains(name).then_some(text)?).ok()?;
-    let (mut others, mut done) = (Vec::new(), 0);
-    for &(start, end) in &bodies {
-        let between = base.get(done..start as usize).unwrap_or_default();
-        let mut depth = 0;
-        let semicolon = between.iter().rposition(|&c| {
-            depth += i32::from(c == b'}') - i32::from(c == b'{');
-            c == b';' && depth == 0
-        });
-        let last = &between[semicolon.map_or(0, |at| at + 1)..];
-        // The parameter declarations of an old-style definition end with semicolons.
-        let head = if last.trim_ascii().is_empty() { between } else { last };
-        if words(head).all(|word| word != name.as_bytes()) {
-            others.push((start, end));
-        }
-        done = end as usize;
-    }
-    (others.len() < bodies.len()).then_some(others)
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;

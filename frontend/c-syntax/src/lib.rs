@@ -13,27 +13,30 @@
 //! | Modules | Role |
 //! |---|---|
 //! | `prepass`, `text` | rewriting of GNU and legacy syntax, with an offset map |
-//! | [`attributes`], [`annotations`] | attributes and pragmas that affect layout or symbols |
+//! | [`attribute_lists`], [`attributes`], [`annotations`] | attributes and pragmas; those that affect layout or symbols |
 //! | [`check_pragmas`] | pragmas that turn checks on and off |
 //! | `parse`, `grammar`, `tree` | tree-sitter driver and a compact copy of its tree |
 //! | `repair` | resolution of the typedef-name ambiguity |
 //! | `builder`, [`ast`], `prefix_notation` | AST construction, definition and printing |
 //! | [`strings`], `embed` | escape sequences and encodings; the data of `#embed` |
 //! | [`lazy_parsing`], [`unused_declarations`] | function bodies and prototypes that need not be parsed |
-//! | [`substitution`], [`tokens`] | removal and replacement of functions, source to source |
+//! | [`tokens`], [`edit`], [`mangling`] | tokens; edits of text; external names for static functions |
 //! | [`parallel`] | work on several translation units at once |
 //! | [`sites`] | statements, branches and calls, for instrumentation |
 //! | [`error`] | diagnostics of the whole front end |
 
 pub mod annotations;
 pub mod ast;
+pub mod attribute_lists;
 pub mod attributes;
 mod builder;
 pub mod check_pragmas;
+pub mod edit;
 mod embed;
 pub mod error;
 mod grammar;
 pub mod lazy_parsing;
+pub mod mangling;
 pub mod parallel;
 mod parse;
 mod prefix_notation;
@@ -41,7 +44,6 @@ mod prepass;
 mod repair;
 pub mod sites;
 pub mod strings;
-pub mod substitution;
 mod text;
 pub mod tokens;
 mod tree;
@@ -119,13 +121,29 @@ pub fn parse(text: &str) -> Result<Ast<'_>, ParseError> {
     parse_without(text, &[], &Grammar::new())
 }
 
+/// Extends the tree of a unit by the items that have been appended to its `text` from offset `start`
+/// on, given the typedef names at file scope. The earlier text is not parsed again.
+///
+/// # Errors
+///
+/// The first syntax error in the new text.
+pub fn parse_appended<'a>(
+    ast: Ast<'a>,
+    text: &'a str,
+    start: usize,
+    typedefs: &[&str],
+) -> Result<Ast<'a>, ParseError> {
+    let appended = " ".repeat(start) + &text[start..];
+    builder::build(ast, &parse::parse_with(&appended, &[], typedefs, &Grammar::new(), 0)?, text)
+}
+
 /// Parses a file as if the function bodies `skipped` were empty.
 fn parse_without<'a>(
     text: &'a str,
     skipped: &[Range],
     grammar: &Grammar,
 ) -> Result<Ast<'a>, ParseError> {
-    builder::build(&parse::parse(text, skipped, grammar)?, text)
+    builder::build(Ast::default(), &parse::parse(text, skipped, grammar)?, text)
 }
 
 /// Parses a file, deferring the syntax errors in function bodies. A skipped body counts as one.

@@ -41,7 +41,7 @@ pub(crate) fn parse<'g>(
 }
 
 /// Parses a source with predeclared typedef names. `depth` is the nesting depth of `typeof`.
-fn parse_with<'s, 'g>(
+pub(crate) fn parse_with<'s, 'g>(
     source: &'s str,
     skipped: &[(u32, u32)],
     known: &[&'s str],
@@ -64,7 +64,7 @@ fn parse_with<'s, 'g>(
         let raw = parser.parse(&text.bytes, reusable.as_ref()).expect("no cancellation is set");
         let tree = Tree::new(&raw, grammar);
         let before = edits.changes();
-        let names = repair::check(&tree, &text, source, known, grammar, &mut edits)?;
+        let names = repair::check(&tree, &text, source, known, depth > 0, grammar, &mut edits)?;
         if edits.changes() == before {
             let prepass::Prepass {
                 layout_attributes,

@@ -102,12 +102,14 @@ impl Role {
 /// The typedef names of the file, in any scope.
 pub(crate) type TypeNames<'s> = Vec<&'s str>;
 
-/// Checks a tree for misparses; `known` holds predeclared typedef names.
+/// Checks a tree for misparses; `known` holds predeclared typedef names. `fragments` says that the
+/// text consists of the operands of `typeof`.
 pub(crate) fn check<'s>(
     tree: &Tree<'_>,
     text: &Text,
     source: &'s str,
     known: &[&'s str],
+    fragments: bool,
     grammar: &Grammar,
     edits: &mut Edits,
 ) -> Result<TypeNames<'s>, ParseError> {
@@ -118,7 +120,7 @@ pub(crate) fn check<'s>(
         typedefs: BUILTIN_TYPES.iter().chain(known).map(|name| (*name, true)).collect(),
         undo: Vec::new(),
         declared_types: Vec::new(),
-        fragments: !known.is_empty(),
+        fragments,
         roles: grammar.kinds().map(Role::of).collect(),
         ancestors: Vec::new(),
         error: None,

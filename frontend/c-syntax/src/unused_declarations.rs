@@ -10,8 +10,8 @@ use cfa::Source;
 use rustc_hash::FxHashMap;
 
 use crate::lazy_parsing::{starts_with_type, words};
+use crate::mangling::MANGLED;
 use crate::prepass::{self, Prepass};
-use crate::substitution::MANGLED;
 
 /// The keywords without a leading underscore that a parenthesis may follow in a declaration.
 const KEYWORDS: &str = "alignas asm bool char const double extern float inline int long restrict \

@@ -12,22 +12,17 @@
 //! The resulting [`Program`] satisfies the invariants of [`cfa::ir`], which debug builds check.
 //! Parsing is in [`c_syntax`], semantic analysis in [`c_sema`], the library in [`c_libc`].
 //!
-//! # Modules
-//!
-//! | Modules | Role |
-//! |---|---|
-//! | `lower` | translation to the object-level IR, on which `cfa-passes` then runs |
+//! [`load`] consists of [`parse`], [`link`] and [`Linked::lower`]. Between the first two, a caller may
+//! change the trees, as for stubs and harnesses.
 
 mod lower;
 
-use std::collections::BTreeSet;
-
-use c_sema::{layout, literals, qualifiers, reachability, symbols, types};
+use c_sema::{SemanticModel, layout, literals, qualifiers, reachability, symbols, types};
 use c_syntax::{annotations, ast, error, lazy_parsing};
 use cfa::{Options, Program, Source, verify};
 
+pub use c_libc::modelled_functions;
 pub use error::LoadError;
-pub use lower::libc::modelled_functions;
 
 /// Parses, links and lowers preprocessed translation units, given in link order.
 ///
@@ -37,7 +32,7 @@ pub use lower::libc::modelled_functions;
 /// and files of 2 GiB or more. A construct that parses but is not modelled is not an error: it
 /// becomes an [`Unsupported`](cfa::ir::Op::Unsupported) edge.
 pub fn load(sources: &[Source], options: &Options) -> Result<Program, LoadError> {
-    link(sources, options, &[], |_, _| {})
+    link(sources, options, parse(sources, options, &[])?, Kept::All)?.lower()
 }
 
 /// Like [`load`], but without the definitions that the entry function, constructors, destructors
@@ -47,80 +42,29 @@ pub fn load(sources: &[Source], options: &Options) -> Result<Program, LoadError>
 ///
 /// Those of [`load`], except for syntax errors in the bodies of unreachable functions.
 pub fn load_reachable(sources: &[Source], options: &Options) -> Result<Program, LoadError> {
-    let unused = unused_bodies(sources, options)?;
-    link(sources, options, &unused, prune).or_else(|_| link(sources, options, &[], prune))
+    let load = |skipped| {
+        link(sources, options, parse(sources, options, skipped)?, Kept::Reachable)?.lower()
+    };
+    load(&unused_bodies(sources, options, &[])?).or_else(|_| load(&[]))
 }
 
-/// The code that [`load_reachable`] leaves out.
-#[derive(Debug, Default)]
-pub struct UnreachableCode {
-    /// For each source, the bodies of those functions in ascending order.
-    pub bodies: Vec<Vec<ast::Range>>,
-    /// A text for each fact about a symbol to which the expressions in them may contribute.
-    pub effects: BTreeSet<String>,
-}
-
-/// Like [`load_reachable`], but shows `proceed` what is left out, and lowers the rest only if it agrees.
+/// A guess at the function bodies of each source that neither the entry function nor one of `roots`
+/// reaches. If [`link`] fails without them, they must be parsed after all.
 ///
 /// # Errors
 ///
-/// Those of [`load_reachable`].
-pub fn load_reachable_if(
+/// A file has 2 GiB or more.
+pub fn unused_bodies(
     sources: &[Source],
     options: &Options,
-    proceed: impl FnOnce(&UnreachableCode) -> bool,
-) -> Result<Option<Program>, LoadError> {
-    let find = |skipped: &[Vec<ast::Range>]| {
-        let mut asts = parse(sources, options, skipped)?;
-        let mut found =
-            UnreachableCode { bodies: asts.iter().map(bodies).collect(), ..Default::default() };
-        let symbols = resolve(sources, options, &mut asts, prune)?;
-        for (file, ast) in asts.iter().enumerate() {
-            let reachable = BTreeSet::from_iter(bodies(ast));
-            found.bodies[file].retain(|body| !reachable.contains(body));
-            for &name in &ast.taken_in_removed_code {
-                if symbols.get(symbols.key(file, name)).is_some() {
-                    found.effects.insert(format!("{file} takes the address of {name}"));
-                }
-            }
-            for (expr, _) in &ast.exprs {
-                let ast::Expr::Ident(name) = *expr else { continue };
-                if symbols.has_divergent_inline(file, name) {
-                    found.effects.insert(format!("{file} has another definition of {name}"));
-                }
-                if symbols.external(name).is_some() && symbols.has_only_weak_references(name) {
-                    found.effects.insert(format!("{name} is weak"));
-                }
-            }
-        }
-        Ok((asts, symbols, found))
-    };
-    let (asts, symbols, found) =
-        find(&unused_bodies(sources, options)?).or_else(|_: LoadError| find(&[]))?;
-    proceed(&found).then(|| lower_with_library(sources, options, asts, &symbols)).transpose()
-}
-
-fn bodies(ast: &ast::Ast<'_>) -> Vec<ast::Range> {
-    let body = |item: &ast::Item<'_>| match item {
-        ast::Item::Function { body, .. } => Some(ast.stmt_range(*body)),
-        ast::Item::Decl(_) => None,
-    };
-    ast.items.iter().filter_map(body).collect()
-}
-
-fn unused_bodies(sources: &[Source], options: &Options) -> Result<Vec<Vec<ast::Range>>, LoadError> {
+    roots: &[&str],
+) -> Result<Vec<Vec<ast::Range>>, LoadError> {
     check_lengths(sources)?;
-    let mut roots: Vec<&str> = c_libc::imports().collect();
-    roots.push(&options.entry);
-    roots.extend(options.firmware.handlers.iter().map(|handler| &*handler.name));
-    Ok(lazy_parsing::unused_bodies(sources, &roots))
-}
-
-/// What is done to the syntax trees once their symbols are known.
-type Pruning = for<'a> fn(&mut [ast::Ast<'a>], &symbols::Symbols<'a>);
-
-fn prune<'a>(asts: &mut [ast::Ast<'a>], symbols: &symbols::Symbols<'a>) {
-    reachability::prune(asts, symbols, &Vec::from_iter(c_libc::imports()));
+    let mut all: Vec<&str> = c_libc::imports().collect();
+    all.push(&options.entry);
+    all.extend(roots);
+    all.extend(options.firmware.handlers.iter().map(|handler| &*handler.name));
+    Ok(lazy_parsing::unused_bodies(sources, &all))
 }
 
 fn check_lengths(sources: &[Source]) -> Result<(), LoadError> {
@@ -128,7 +72,12 @@ fn check_lengths(sources: &[Source]) -> Result<(), LoadError> {
     long.map_or(Ok(()), |source| Err(LoadError::TooLong(source.name.clone())))
 }
 
-fn parse<'a>(
+/// The syntax trees of the sources, without the `skipped` bodies of each.
+///
+/// # Errors
+///
+/// A syntax error outside function bodies; [`link`] reports the others.
+pub fn parse<'a>(
     sources: &'a [Source],
     options: &'a Options,
     skipped: &[Vec<ast::Range>],
@@ -154,53 +103,83 @@ fn parse<'a>(
     c_syntax::parallel::map(sources.len(), parse_unit).into_iter().collect()
 }
 
-fn resolve<'a>(
+/// The definitions that are linked.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Kept {
+    /// All of them.
+    All,
+    /// Those that [`load_reachable`] keeps.
+    Reachable,
+}
+
+/// Translation units whose symbols are resolved.
+pub struct Linked<'a> {
     sources: &'a [Source],
     options: &'a Options,
-    parsed: &mut [ast::Ast<'a>],
-    prune: Pruning,
-) -> Result<symbols::Symbols<'a>, LoadError> {
-    let symbols = symbols::Symbols::resolve(sources, parsed, options);
-    symbols.iter().for_each(|symbols| prune(parsed, symbols));
-    for (source, ast) in sources.iter().zip(&*parsed) {
+    asts: Vec<ast::Ast<'a>>,
+    symbols: symbols::Symbols<'a>,
+    /// For each source, the bodies of the functions that are not kept.
+    removed: Vec<Vec<ast::Range>>,
+}
+
+/// Resolves the symbols of the trees of the sources.
+///
+/// # Errors
+///
+/// Syntax errors in the bodies that are kept, conflicting symbols, and a missing entry function.
+pub fn link<'a>(
+    sources: &'a [Source],
+    options: &'a Options,
+    mut asts: Vec<ast::Ast<'a>>,
+    kept: Kept,
+) -> Result<Linked<'a>, LoadError> {
+    let symbols = symbols::Symbols::resolve(sources, &asts, options);
+    let removed = match (&symbols, kept) {
+        (Ok(symbols), Kept::Reachable) => {
+            reachability::prune(&mut asts, symbols, &Vec::from_iter(c_libc::imports()))
+        }
+        _ => vec![Vec::new(); asts.len()],
+    };
+    for (source, ast) in sources.iter().zip(&asts) {
         if let Some(error) = ast.errors.first() {
             return Err(error.clone().locate(source, options.line_markers));
         }
     }
-    symbols
+    Ok(Linked { sources, options, asts, symbols: symbols?, removed })
 }
 
-fn link(
-    sources: &[Source],
-    options: &Options,
-    skipped: &[Vec<ast::Range>],
-    prune: Pruning,
-) -> Result<Program, LoadError> {
-    let mut parsed = parse(sources, options, skipped)?;
-    let symbols = resolve(sources, options, &mut parsed, prune)?;
-    lower_with_library(sources, options, parsed, &symbols)
-}
+impl Linked<'_> {
+    /// The code that is left out.
+    pub fn unreachable_code(&self) -> reachability::UnreachableCode {
+        reachability::UnreachableCode::new(&self.asts, &self.symbols, self.removed.clone())
+    }
 
-fn lower_with_library(
-    sources: &[Source],
-    options: &Options,
-    parsed: Vec<ast::Ast<'_>>,
-    symbols: &symbols::Symbols<'_>,
-) -> Result<Program, LoadError> {
-    let declared = || lower::declared_types(sources, &parsed, symbols, options);
-    let library = c_libc::source(&parsed, symbols, options.machine, declared);
-    let mut all = sources.to_vec();
-    all.extend(library);
-    // The trees may now borrow from the library too.
-    let mut parsed = parsed;
-    if let Some(library) = all.get(sources.len()) {
-        parsed.push(c_syntax::parse(&library.text).expect("the library can be read"));
+    /// Analyses the units, adds the models of the C library that they need, and lowers all of them.
+    ///
+    /// # Errors
+    ///
+    /// False static assertions, invalid types and statements, and missing interrupt handlers.
+    pub fn lower(self) -> Result<Program, LoadError> {
+        let Self { sources, options, asts, symbols, .. } = self;
+        let mut model = SemanticModel::new(options);
+        for (ast, source) in asts.iter().zip(sources) {
+            model.add(ast, &source.text);
+        }
+        let mut all = sources.to_vec();
+        all.extend(c_libc::source(&asts, &symbols, &model));
+        // The trees and the model may now borrow from the library too.
+        let (mut asts, mut model) = (asts, model);
+        if let Some(library) = all.get(sources.len()) {
+            let ast = c_syntax::parse(&library.text).expect("the library can be read");
+            model.add(&ast, &library.text);
+            asts.push(ast);
+        }
+        let program = lower::lower(&all, &asts, &symbols, &model, sources.len(), options)?;
+        if cfg!(debug_assertions)
+            && let Err(problem) = verify::verify(&program)
+        {
+            panic!("the lowering broke an invariant: {problem}");
+        }
+        Ok(program)
     }
-    let program = lower::lower(&all, &parsed, symbols, sources.len(), options)?;
-    if cfg!(debug_assertions)
-        && let Err(problem) = verify::verify(&program)
-    {
-        panic!("the lowering broke an invariant: {problem}");
-    }
-    Ok(program)
 }

@@ -6,6 +6,7 @@
 //! preserved. The result is safe iff the program is safe and the invariants hold, and the
 //! assertions strengthen the induction hypothesis of k-induction.
 
+use c_syntax::edit::{Edit, applied};
 use c_syntax::sites::{Site, SiteKind, sites};
 use cfa::names::LoopStatement;
 use cfa::{Program, Source};
@@ -16,13 +17,6 @@ use crate::source::SourceMap;
 
 /// The function that is called where an invariant does not hold.
 pub const VIOLATED: &str = "__cpa_invariant_violated";
-
-/// Replaces `replaced` bytes at offset `at` with `text`.
-pub(crate) struct Edit {
-    pub(crate) at: usize,
-    pub(crate) replaced: usize,
-    pub(crate) text: String,
-}
 
 /// The user's sources with an assertion for each claim.
 ///
@@ -96,18 +90,6 @@ pub(crate) fn edited_sources(
 
 fn check(value: &str) -> String {
     format!("if (!({value})) {VIOLATED}(); ")
-}
-
-fn applied(text: &str, mut edits: Vec<Edit>) -> String {
-    edits.sort_by_key(|edit| edit.at);
-    let mut result = String::new();
-    let mut done = 0;
-    for edit in edits {
-        result.push_str(&text[done..edit.at]);
-        result.push_str(&edit.text);
-        done = edit.at + edit.replaced;
-    }
-    result + &text[done..]
 }
 
 /// The loop whose keyword is at a location; the leftmost on the line if no column is given.

@@ -10,6 +10,7 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
+use c_syntax::edit::Edit;
 use c_syntax::sites::{Site, SiteKind, sites};
 use cfa::{Program, Source, Span};
 use cpa_core::{Check, CheckKind, Counterexample};
@@ -17,7 +18,7 @@ use itertools::Itertools;
 
 use crate::constraint::{pure_expression, required_result};
 use crate::final_state::final_state;
-use crate::instrument::{Edit, edited_sources, is_at};
+use crate::instrument::{edited_sources, is_at};
 use crate::lint::{Action, Waypoint, WaypointKind, WitnessLocation};
 use crate::source::SourceMap;
 

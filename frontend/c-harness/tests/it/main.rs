@@ -1,14 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 //! What is built for a signature. Verdicts on harnesses are in `cli/tests/programs/entries`.
 
-use c_harness::{Bounds, Harness, generate};
+use c_harness::{Bounds, Harness, Trees, generate};
 use cfa::{MachineModel, Options, Source};
 use expect_test::{Expect, expect};
 
 fn harness(texts: &[&str], bounds: Bounds) -> Option<Harness> {
     let source = |text: &&str| Source { name: "a.c".into(), text: (*text).into() };
     let options = Options { entry: "f".into(), machine: MachineModel::LP64, ..Options::default() };
-    generate(&Vec::from_iter(texts.iter().map(source)), &options, bounds).unwrap()
+    let sources = Vec::from_iter(texts.iter().map(source));
+    let asts = Vec::from_iter(texts.iter().map(|text| c_syntax::parse(text).unwrap()));
+    generate(Trees { sources: &sources, asts: &asts, options: &options }, bounds).unwrap()
 }
 
 /// Lists each definition with the assumptions that are specific to its function `f`.

@@ -21,8 +21,13 @@ use crate::text::{Text, identifier_at};
 use crate::tree::Node;
 use rustc_hash::FxHashMap;
 
-pub(crate) fn build<'a>(parsed: &Parsed<'_>, source: &'a str) -> Result<Ast<'a>, ParseError> {
-    let (mut ast, mut typeofs) = (Ast::default(), FxHashMap::default());
+/// Adds the items of a parsed text to a tree.
+pub(crate) fn build<'a>(
+    mut ast: Ast<'a>,
+    parsed: &Parsed<'_>,
+    source: &'a str,
+) -> Result<Ast<'a>, ParseError> {
+    let mut typeofs = FxHashMap::default();
     let mut fragments = Vec::new();
     let mut next = &parsed.typeofs;
     while let Some(found) = next {
@@ -51,7 +56,7 @@ pub(crate) fn build<'a>(parsed: &Parsed<'_>, source: &'a str) -> Result<Ast<'a>,
         builder.item(node)?;
     }
     builder.distinguish_overloads();
-    builder.ast.links = parsed.links.clone();
+    builder.ast.links.extend(parsed.links.iter().cloned());
     Ok(builder.ast)
 }
 

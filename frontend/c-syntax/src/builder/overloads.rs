@@ -42,7 +42,7 @@ fn rename<'a>(ast: &mut Ast<'a>, source: &'a str) -> FxHashMap<&'a str, Vec<(&'a
             Item::Function { declarator, .. } => vec![declarator],
             Item::Decl(decl) => decl.items.iter_mut().map(|(declarator, ..)| declarator).collect(),
         };
-        for (name, start) in declarators.into_iter().filter_map(declared_name) {
+        for (name, (start, _)) in declarators.into_iter().filter_map(Declarator::name_mut) {
             let links = ast.annotations.get(&start);
             if links.is_some_and(|links| links.contains(&Annotation::Overloadable)) {
                 let signature = through_parameters(&source[start as usize..]);
@@ -52,16 +52,6 @@ fn rename<'a>(ast: &mut Ast<'a>, source: &'a str) -> FxHashMap<&'a str, Vec<(&'a
         }
     }
     overloads
-}
-
-fn declared_name<'d, 'a>(declarator: &'d mut Declarator<'a>) -> Option<(&'d mut &'a str, u32)> {
-    match declarator {
-        Declarator::Name(name, range) => Some((name, range.0)),
-        Declarator::Abstract => None,
-        Declarator::Pointer(inner, _)
-        | Declarator::Array(inner, _)
-        | Declarator::Function(inner, ..) => declared_name(inner),
-    }
 }
 
 /// A text through its first group in parentheses.

@@ -2,6 +2,8 @@
 //! Structures and unions as values. Small ones are passed in variables. A large argument is passed
 //! by address and copied by the callee, and a large result is written through a hidden parameter.
 
+use c_expand::copies;
+
 use crate::ast::{ExprRef, Range};
 use crate::layout::leaves;
 use crate::types::Type;
@@ -13,17 +15,31 @@ impl Lower<'_> {
     /// Whether values of a type are passed in memory.
     pub(super) fn is_large(&self, ty: &Type) -> bool {
         matches!(ty, Type::Record(index) if self.records[*index].layout.is_some())
-            && leaves(ty, &self.records, self.machine, PARTS).is_none()
+            && leaves(ty, self.records, self.machine, PARTS).is_none()
+    }
+
+    /// See [`copies::copy`].
+    pub(super) fn copy(&mut self, to: &Place, from: &Place, ty: &Type, range: Range) {
+        copies::copy(&mut self.emitter(range), to, from, ty);
+    }
+
+    /// See [`copies::unit_of`].
+    pub(super) fn unit_of(&self, ty: &Type) -> u32 {
+        copies::unit_of(ty, self.records, self.machine)
     }
 
     /// Temporary storage for a structure of any size.
     pub(super) fn value_place(&mut self, ty: &Type, range: Range) -> Place {
-        if self.is_large(ty) { self.temporary_object(ty, range) } else { self.temporary_place(ty) }
+        if self.is_large(ty) {
+            self.temporary_object("(value)", ty, range)
+        } else {
+            self.temporary_place(ty)
+        }
     }
 
     /// An unnamed object in memory, which the caller must initialise.
-    pub(super) fn temporary_object(&mut self, ty: &Type, range: Range) -> Place {
-        let (binding, lifetime) = self.local_binding("(value)", ty.clone(), true, true, range.0);
+    pub(super) fn temporary_object(&mut self, name: &str, ty: &Type, range: Range) -> Place {
+        let (binding, lifetime) = self.local_binding(name, ty.clone(), true, true, range.0, None);
         self.start_lifetime(&lifetime, true, range);
         match binding {
             Binding::Place(place, _) => place,
@@ -69,7 +85,8 @@ impl Lower<'_> {
         {
             return self.convert(value, to, range);
         }
-        let (binding, lifetime) = self.local_binding("(value)", to.clone(), false, false, range.0);
+        let (binding, lifetime) =
+            self.local_binding("(value)", to.clone(), false, false, range.0, None);
         let Binding::Place(place, _) = binding else { return self.convert(value, to, range) };
         self.start_lifetime(&lifetime, false, range);
         if let Val::Aggregate(from, ty) = &value {

@@ -5,7 +5,7 @@
 use c_sema::compatibility::{Agreement, CallSite, disagree};
 use cfa::{Fault, FuncId, Operands};
 
-use crate::ast::Range;
+use crate::ast::{ExprRef, Range};
 use crate::types::{FunctionType, Type};
 
 use super::call::Call;
@@ -26,7 +26,7 @@ impl<'a> Lower<'a> {
         CallSite { ty, arguments, uses_result }.agreement(
             &callee,
             old_style,
-            &self.records,
+            self.records,
             self.machine,
         )
     }
@@ -67,15 +67,14 @@ impl<'a> Lower<'a> {
 
     /// Checks the use of an object that another unit defines. Weak objects are exempt: they are
     /// commonly overridden by longer arrays.
-    pub(super) fn check_declared_type(&mut self, name: &str, range: Range) {
-        let scope = self.scopes.iter().rfind(|scope| scope.names.contains_key(name));
-        let Some(scope) = scope.filter(|_| self.is_checked(Fault::IncompatibleObject)) else {
-            return;
-        };
-        if let (Some(&name), Binding::Place(_, ty)) = (scope.linked.get(name), &scope.names[name])
-            && let key = self.symbols.key(self.file, name)
+    pub(super) fn check_declared_type(&mut self, at: ExprRef, range: Range) {
+        if self.is_checked(Fault::IncompatibleObject)
+            && let Some(declaration) = self.unit().referent(at)
+            && declaration.has_linkage()
+            && let Some(Binding::Place(_, ty)) = self.binding(at)
+            && let key = self.symbols.key(self.file, declaration.name)
             && self.symbols.get(key).is_some_and(|symbol| !symbol.weak)
-            && self.declared.objects.get(&key).is_some_and(|own| disagree(ty, own, &self.records))
+            && self.declared.objects.get(&key).is_some_and(|own| disagree(ty, own, self.records))
         {
             let always = self.exprs.truth_const(true);
             self.guard(Fault::IncompatibleObject, always, Operands::None, range);

@@ -123,7 +123,7 @@ impl<'a> Lower<'a> {
             outputs.push(output);
         }
         for &(constraint, operand) in &assembly.inputs {
-            let value = if is_memory(constraint) && self.is_lvalue(operand) {
+            let value = if is_memory(constraint) && self.unit().is_lvalue(operand) {
                 let input = self.lvalue(operand);
                 if !is_barrier {
                     self.check_operand(&input, false, range);

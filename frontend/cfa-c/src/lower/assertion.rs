@@ -22,7 +22,7 @@ impl Lower<'_> {
         let ast = self.ast();
         if let (Expr::Cast(_, zero), Expr::Call(callee, _)) = (ast.expr(yes), ast.expr(no))
             && let (Expr::Number("0"), Expr::Ident("abort")) = (ast.expr(*zero), ast.expr(*callee))
-            && self.type_of(yes) == Type::Void
+            && self.unit().type_of(yes) == Type::Void
         {
             let site = self.call_site(FAILURE, range);
             let value = lower(self, no);

@@ -4,32 +4,25 @@
 use cfa::ids::{ExprId, VarId};
 use cfa::ir::Op;
 
-use crate::ast::{Binary, Expr, ExprRef, Range};
+use crate::ast::{Binary, ExprRef, Range};
 use crate::types::Type;
 
 use super::checks::Use;
 use super::lvalue::Place;
 use super::{Binding, Lower, Val};
 
-use super::expr::opaque;
-
 impl Lower<'_> {
     /// The variable that an expression names, if it is a single one.
     pub(super) fn target(&mut self, at: ExprRef) -> Option<(VarId, Type)> {
-        match self.ast().expr(at) {
-            Expr::Ident(name) => match self.lookup(name) {
-                Some(Binding::Var(var, ty)) if !self.is_volatile_input(at) => {
-                    Some((*var, ty.clone()))
-                }
-                _ => None,
-            },
+        match self.binding(at)? {
+            Binding::Var(var, ty) if !self.is_volatile_input(at) => Some((*var, ty.clone())),
             _ => None,
         }
     }
 
     /// Whether an expression names an opaque variable.
     fn is_opaque_variable(&self, at: ExprRef) -> bool {
-        matches!(self.ast().expr(at), Expr::Ident(name) if matches!(self.lookup(name), Some(Binding::Opaque(_))))
+        matches!(self.binding(at), Some(Binding::Opaque(_)))
     }
 
     pub(super) fn assign(
@@ -117,13 +110,13 @@ impl Lower<'_> {
         if let [Val::Int(addr, _)] = pending {
             target.place = Place::Memory(addr);
         }
-        let ty = crate::layout::non_atomic(&target.ty, &self.records).clone();
+        let ty = crate::layout::non_atomic(&target.ty, self.records).clone();
         match (&target.place, value) {
             (Place::Unmodelled(why), _) => {
                 if !self.is_opaque_variable(left) {
                     self.unsupported(&**why, range);
                 }
-                opaque(ty)
+                Val::opaque(ty)
             }
             (place, Val::Aggregate(from, from_ty))
                 if from_ty == ty && op.is_none() && !ty.is_multiword() =>
@@ -146,7 +139,7 @@ impl Lower<'_> {
                 }
                 if ty.storage(self.machine).is_none() {
                     self.unsupported(format!("assignment to a {}", ty.describe()), range);
-                    return opaque(ty);
+                    return Val::opaque(ty);
                 }
                 if let (Val::Int(value, from), Type::Int(to) | Type::BitInt(to), Some(bits)) =
                     (&value, &ty, &target.bits)
@@ -189,7 +182,7 @@ impl Lower<'_> {
             let lvalue = self.lvalue(target);
             let ty = lvalue.ty.clone();
             if ty.is_multiword() {
-                let old = self.read_multiword(&lvalue.place, &ty, range);
+                let old = c_expand::words::read(&mut self.emitter(range), &lvalue.place, &ty);
                 self.check_read(target, &old);
                 let new = self.stepped(op, old.clone(), range);
                 let new = self.write_multiword(&lvalue, new, range);
@@ -200,7 +193,7 @@ impl Lower<'_> {
                     self.unsupported("increment of a value of an unsupported type", range);
                     return self.arbitrary(&ty);
                 }
-                return opaque(ty);
+                return Val::opaque(ty);
             }
             let begin = lvalue.is_atomic.then(|| self.node_of_its_own(range));
             let mut old = self.rvalue(lvalue.clone(), range);

@@ -2,7 +2,6 @@
 //! Function calls, direct and through pointers: dispatch to a body, a model, an input or an
 //! undefined function.
 
-use c_sema::selection::Selection;
 use std::sync::Arc;
 
 use c_libc::Usage;
@@ -17,7 +16,6 @@ use itertools::Itertools;
 use crate::ast::{Expr, ExprRef, Range, Unary};
 use crate::types::{FunctionType, Type, int};
 
-use super::expr::opaque;
 use super::lvalue::{Lvalue, Place, Slot};
 use super::unsequenced::{OperandBoundary, OperandStart};
 use super::{Binding, Lower, Val};
@@ -42,15 +40,22 @@ impl<'a> Lower<'a> {
         }
         let usage = self.libc.usages[self.file][callee.0 as usize];
         // `(*f)(x)` and `(&f)(x)` are `f(x)` for the name of a function.
-        let mut direct = self.selected(callee).unwrap_or(callee);
+        let mut direct = self.unit().selected(callee).unwrap_or(callee);
         while let Expr::Unary(Unary::Deref | Unary::AddrOf, inner) = self.ast().expr(direct) {
             direct = *inner;
         }
         if let Expr::Ident(name) = self.ast().expr(direct) {
             let name: &'a str = name;
-            let func = match self.lookup(name) {
+            let func = match self.binding(direct) {
                 Some(Binding::Func(func)) => Some((self.with_body(name, *func), Some(*func))),
                 Some(_) => None,
+                None if self
+                    .unit()
+                    .referent(direct)
+                    .is_some_and(|declared| !declared.has_linkage()) =>
+                {
+                    None
+                }
                 None => match self.externals.get(name).or_else(|| self.counterpart(name)) {
                     Some(Binding::Func(func)) if self.funcs[func.index()].body.is_some() => {
                         Some((Some(*func), None))
@@ -61,7 +66,7 @@ impl<'a> Lower<'a> {
             if let Some(why) = func.and_then(|_| self.links.alias(self.file, name)) {
                 return self.unsupported_value(format!("call of {why}"), range);
             }
-            self.note_reference(name, range);
+            self.note_reference(direct, name, range);
             let call = |func| Call { name, func, args, evaluated: None, usage, range };
             match func {
                 Some((Some(func), _)) => return self.call_body(func, &call(Some(func))),
@@ -174,7 +179,7 @@ impl<'a> Lower<'a> {
         match result {
             Some(place) => self.rvalue(Lvalue::new(place, ty.ret.clone()), range),
             None if ty.ret == Type::Void => Val::Void,
-            None => opaque(ty.ret.clone()),
+            None => Val::opaque(ty.ret.clone()),
         }
     }
 
@@ -321,9 +326,13 @@ impl<'a> Lower<'a> {
             }
         }
         if signature.arguments.is_some() {
-            passed.push(self.variable_arguments(others, range));
+            let array = c_expand::variadic::variable_arguments(&mut self.emitter(range), others);
+            let object = self.exprs.as_address(array).map(|(object, _)| object);
+            self.annotations.sequencing.argument_arrays.extend(object);
+            passed.push(array);
         }
-        let large = signature.ret_address.map(|_| self.temporary_object(&signature.ret, range));
+        let large =
+            signature.ret_address.map(|_| self.temporary_object("(value)", &signature.ret, range));
         match large {
             Some(Place::Memory(address)) => passed.push(address),
             Some(_) => {
@@ -355,7 +364,7 @@ impl<'a> Lower<'a> {
                 Val::Aggregate(place, signature.ret)
             }
             (None, None) if signature.ret == Type::Void => Val::Void,
-            (None, None) => opaque(signature.ret),
+            (None, None) => Val::opaque(signature.ret),
         }
     }
 
@@ -375,9 +384,6 @@ impl<'a> Lower<'a> {
             return value;
         }
         if let Some(value) = self.cprover(call).or_else(|| self.contract_intrinsic(call)) {
-            return value;
-        }
-        if let Some(value) = self.compile_time(name, args, range) {
             return value;
         }
         if name.starts_with("__builtin_va_") || name == "__builtin_c23_va_start" {
@@ -408,7 +414,7 @@ impl<'a> Lower<'a> {
         // String literals need no storage here.
         let is_text = |arg: &ExprRef| match self.ast().expr(*arg) {
             Expr::Str(_) => true,
-            Expr::Ident(name) => name.starts_with("__") && self.lookup(name).is_none(),
+            Expr::Ident(name) => name.starts_with("__") && self.unit().resolve(*arg).is_none(),
             _ => false,
         };
         let texts: Vec<bool> = (args.iter().enumerate())
@@ -435,7 +441,7 @@ impl<'a> Lower<'a> {
             return match func.map(|func| self.signatures[func.index()].ret.clone()) {
                 Some(ty) if ty.storage(self.machine).is_some() => self.constant(0, ty),
                 Some(Type::Void) => Val::Void,
-                Some(ty) => opaque(ty),
+                Some(ty) => Val::opaque(ty),
                 None => self.constant(0, Type::int(self.machine)),
             };
         }
@@ -502,7 +508,11 @@ impl<'a> Lower<'a> {
             return Val::Void;
         }
         if ty.is_multiword() {
-            return self.unmodelled_words(&format!("result of '{name}'"), &ty, range);
+            return c_expand::words::unmodelled(
+                &mut self.emitter(range),
+                &format!("result of '{name}'"),
+                &ty,
+            );
         }
         let Some(storage) = ty.storage(self.machine) else {
             return self.any_value(HavocOrigin::Output { function: name.into() }, &ty, range);

@@ -5,7 +5,7 @@ use c_libc::Caller;
 use c_sema::types::Type;
 use c_syntax::ast::ExprRef;
 use cfa::objects::{Check, Query};
-use cfa::{ExprId, Fault, HavocOrigin, IntTy, VarId};
+use cfa::{AllocKind, ExprId, Fault, HavocOrigin, IntTy, VarId};
 
 use super::call::Call;
 use super::emitter::{Construct, forward};
@@ -55,11 +55,15 @@ impl<'a> Caller for Construct<'_, 'a, Call<'_, 'a>> {
     }
 
     fn type_of(&mut self, at: ExprRef) -> Type {
-        self.lower.type_of(at)
+        self.lower.unit().type_of(at)
     }
 
-    fn size_of(&mut self, ty: &Type) -> Option<ExprId> {
-        self.lower.size_of(ty)
+    fn allocate(&mut self, size: ExprId, kind: AllocKind, align: Option<u64>) -> ExprId {
+        let (word, lower) = (self.lower.machine.size_type(), &mut *self.lower);
+        let var = lower.temporary(word);
+        lower.memory.alignments.extend(align.map(|bytes| (lower.graph.edges.len(), bytes)));
+        lower.alloc(var, size, kind, self.range);
+        lower.exprs.var(var, word)
     }
 
     fn state(&mut self, types: Vec<IntTy>) -> Vec<VarId> {
@@ -67,7 +71,7 @@ impl<'a> Caller for Construct<'_, 'a, Call<'_, 'a>> {
     }
 
     fn bit_width(&mut self, member: ExprRef) -> Option<u32> {
-        Some(self.lower.unevaluated(|lower| lower.lvalue(member)).bits?.width)
+        self.lower.unit().bit_width(member)
     }
 
     fn call_site(&mut self, name: &str) {
@@ -116,7 +120,7 @@ impl<'a> Caller for Construct<'_, 'a, Call<'_, 'a>> {
     fn unsequenced_writes(&mut self, emit: impl FnOnce(&mut Self)) {
         let begin = self.lower.graph.edges.len();
         emit(self);
-        self.lower.scans.push(begin..self.lower.graph.edges.len());
+        self.lower.inlined.scans.push(begin..self.lower.graph.edges.len());
     }
 
     fn literal_length(&self, address: ExprId, bits: u32) -> Option<usize> {

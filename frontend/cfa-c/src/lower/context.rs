@@ -7,7 +7,7 @@ use std::sync::Arc;
 use cfa::ids::{ExprId, FuncId, NodeId, VarId};
 use rustc_hash::FxHashMap;
 
-use crate::ast::{LabelName, Range};
+use crate::ast::{ExprRef, LabelName, Range};
 use crate::types::Type;
 
 use super::object::LifetimeStart;
@@ -30,6 +30,19 @@ pub(super) struct Switch {
     pub(super) unsupported: bool,
 }
 
+/// A block, which bounds the lifetimes of its objects.
+pub(super) struct Block {
+    pub(super) range: Range,
+    /// Whether it is that of a statement expression.
+    pub(super) has_value: bool,
+}
+
+impl Block {
+    pub(super) fn of(range: Range) -> Self {
+        Self { range, has_value: false }
+    }
+}
+
 /// The function that is being lowered.
 pub(super) struct Cx<'a> {
     pub(super) func: FuncId,
@@ -43,6 +56,11 @@ pub(super) struct Cx<'a> {
     /// The hidden parameter for a large result.
     pub(super) ret_address: Option<VarId>,
     pub(super) exit: NodeId,
+    /// The open blocks: the whole definition, its body, and those within that.
+    pub(super) blocks: Vec<Block>,
+    /// The values of the lengths of variable-length arrays. Each reads a variable that is written
+    /// only where its type is declared.
+    pub(super) lengths: FxHashMap<ExprRef, ExprId>,
     pub(super) labels: FxHashMap<LabelName<'a>, Label>,
     pub(super) breaks: Vec<NodeId>,
     pub(super) continues: Vec<NodeId>,
@@ -77,6 +95,8 @@ impl Cx<'_> {
             arguments: None,
             ret_address: None,
             exit,
+            blocks: Vec::new(),
+            lengths: FxHashMap::default(),
             labels: FxHashMap::default(),
             breaks: Vec::new(),
             continues: Vec::new(),
@@ -113,14 +133,4 @@ impl Cx<'_> {
         }
         found
     }
-}
-
-/// Decisions that depend on analyses of the finished graph, and so require another pass.
-#[derive(Clone, Default)]
-pub(super) struct Feedback {
-    /// The types of the enumerations that are used before their definitions and are not `unsigned`.
-    pub(super) forward_enums: FxHashMap<c_sema::environment::Position, Type>,
-    /// Whether all objects with external linkage lie in memory, because the program dereferences a
-    /// pointer from the environment, which may point to any of them.
-    pub(super) externals_in_memory: bool,
 }

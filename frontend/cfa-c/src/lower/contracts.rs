@@ -28,7 +28,6 @@
 
 use c_expand::{Assumption, Emitter};
 use c_libc::names::{DELIVER_SIGNAL, LONGJMP, NORETURN, SETJMP};
-use c_sema::environment::Environment;
 use cfa::objects::{CopyShape, Query};
 use cfa::{
     AllocKind, BinOp, CmpOp, ExprId, Fault, FuncId, HavocOrigin, ObjectOp, Op, Operands, Role,
@@ -139,7 +138,7 @@ impl<'a> Lower<'a> {
             }
             ("save", &[target, value]) => self.save(target, value, range),
             ("adopt", &[target, value]) => {
-                if matches!(self.type_of(target), Type::Pointer(_)) {
+                if matches!(self.unit().type_of(target), Type::Pointer(_)) {
                     self.assign(None, target, value, range);
                 }
             }
@@ -150,7 +149,7 @@ impl<'a> Lower<'a> {
                 });
             }
             ("size", &[target]) => {
-                let ty = self.type_of(target);
+                let ty = self.unit().type_of(target);
                 if matches!(ty, Type::Void | Type::Function(_)) {
                     let remedy = "name the bytes with __CPROVER_object_upto";
                     self.reject(range.0, "a target without a size", remedy);
@@ -159,10 +158,10 @@ impl<'a> Lower<'a> {
             }
             ("is_array", &[target]) => {
                 let is_array =
-                    matches!(self.type_of(target), Type::Array(_, Some(_)) | Type::Vla(..));
+                    matches!(self.unit().type_of(target), Type::Array(_, Some(_)) | Type::Vla(..));
                 return Some(self.constant(is_array.into(), Type::int(self.machine)));
             }
-            ("object", &[target]) if matches!(self.type_of(target), Type::Pointer(_)) => {
+            ("object", &[target]) if matches!(self.unit().type_of(target), Type::Pointer(_)) => {
                 let value = self.word(target, range);
                 return Some(Val::Int(self.query(Query::Object, value, range), Type::Int(word)));
             }
@@ -177,7 +176,7 @@ impl<'a> Lower<'a> {
                 return Some(self.read(var, &pointer));
             }
             ("frame_push" | "frame_pop", &[id]) => {
-                let id = self.constant_value(id)?;
+                let id = self.unit().constant_value(id)?;
                 self.switch_frame(id, name == "frame_push", range);
             }
             ("loop_begin", locals) => {
@@ -200,7 +199,7 @@ impl<'a> Lower<'a> {
                 self.emit(Op::Assign { var, value }, range);
             }
             ("frame_may_write" | "frame_may_free", &[slot, start, ref size @ ..]) => {
-                let slot = usize::try_from(self.constant_value(slot)?).ok()?;
+                let slot = usize::try_from(self.unit().constant_value(slot)?).ok()?;
                 let (start, size) =
                     (self.word(start, range), size.first().map(|&it| self.word(it, range)));
                 self.set_slot(slot, start, size, range)?;
@@ -288,7 +287,7 @@ impl<'a> Lower<'a> {
         let (state, word) = (self.clause_state(range), self.machine.size_type());
         let mut counts = self.exprs.var(state.depth, word);
         if let Some(counter) = counter
-            && matches!(self.type_of(counter), Type::Int(_))
+            && matches!(self.unit().type_of(counter), Type::Int(_))
         {
             let value = self.value(counter);
             let value = self.integer(value, range).0;
@@ -340,7 +339,8 @@ impl<'a> Lower<'a> {
     }
 
     fn save(&mut self, target: ExprRef, value: ExprRef, range: Range) {
-        let source = self.is_lvalue(value).then(|| self.unevaluated(|lower| lower.lvalue(value)));
+        let source =
+            self.unit().is_lvalue(value).then(|| self.unevaluated(|lower| lower.lvalue(value)));
         if source.is_none_or(|it| it.bits.is_some() || matches!(it.place, Place::Vars(..))) {
             self.assign(None, target, value, range);
             return;
@@ -353,7 +353,7 @@ impl<'a> Lower<'a> {
         let after = self.emitter(range).enter_if(is_readable);
         match to.place {
             Place::Memory(to)
-                if leaves(&from.ty, &self.records, self.machine, MAX_PARTS).is_none() =>
+                if leaves(&from.ty, self.records, self.machine, MAX_PARTS).is_none() =>
             {
                 let shape = CopyShape::Units(self.unit_of(&from.ty));
                 self.emit(ObjectOp::Copy { to, from: *address, size: bytes, shape }.into(), range);
@@ -381,7 +381,7 @@ impl<'a> Lower<'a> {
             return;
         }
         let limit = if matches!(target.place, Place::Vars(..)) { usize::MAX } else { MAX_PARTS };
-        match (leaves(&target.ty, &self.records, self.machine, limit), &target.place) {
+        match (leaves(&target.ty, self.records, self.machine, limit), &target.place) {
             (Some(parts), _) => {
                 for part in parts {
                     let (var, place) =

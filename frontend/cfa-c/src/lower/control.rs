@@ -60,7 +60,7 @@ impl<'a> Lower<'a> {
 
     fn is_expect(&self, callee: ExprRef) -> bool {
         matches!(self.ast().expr(callee), Expr::Ident("__builtin_expect"))
-            && self.lookup("__builtin_expect").is_none()
+            && self.unit().resolve(callee).is_none()
     }
 
     fn branch_chain(

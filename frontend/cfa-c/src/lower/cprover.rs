@@ -1,15 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The harness language of CBMC: implication, bounded quantifiers and equality of structures.
 
-use cfa::{BinOp, CmpOp, IntTy, Op, Scope as VarScope, VarId};
+use c_sema::quantifiers::{self, Bounds};
+use cfa::{BinOp, IntTy, Op, Scope as VarScope, VarId};
 
 use super::call::Call;
-use super::{Init, Lower, Rank, Scope, Val};
-use crate::ast::{Binary, Expr, ExprRef, Range, Stmt, Unary};
+use super::{Init, Lower, Rank, Val};
+use crate::ast::{Expr, ExprRef, Range};
 use crate::types::Type;
-
-/// The most scalar members of structures that are compared.
-const MAX_MEMBERS: usize = 64;
 
 const UNBOUNDED: &str = "quantifier that does not start with bounds for its variable";
 
@@ -22,10 +20,9 @@ impl<'a> Lower<'a> {
         };
         match (name, call.args) {
             (name @ ("forall" | "exists"), &[block]) => {
-                let depth = self.scopes.len();
-                self.scopes.push(Scope::of(call.range));
+                self.cx.blocks.push(super::Block::of(call.range));
                 let value = self.quantifier(name == "forall", block, call.range);
-                self.scopes.truncate(depth);
+                self.cx.blocks.pop();
                 Some(value.unwrap_or_else(|| self.unsupported_value(UNBOUNDED, call.range)))
             }
             _ => {
@@ -33,47 +30,6 @@ impl<'a> Lower<'a> {
                 c_libc::cprover(&mut out, name, &call)
             }
         }
-    }
-
-    /// Lowers `==` or `!=` of two structures, which compares their members.
-    pub(super) fn compare_structures(
-        &mut self,
-        op: Binary,
-        left: &Val,
-        right: &Val,
-        range: Range,
-    ) -> Option<Val> {
-        let (
-            Binary::Eq | Binary::Ne,
-            Val::Aggregate(a, ty @ Type::Record(_)),
-            Val::Aggregate(b, same),
-        ) = (op, left, right)
-        else {
-            return None;
-        };
-        let mut all = self.exprs.truth_const(true);
-        for leaf in crate::layout::leaves(ty, &self.records, self.machine, MAX_MEMBERS)
-            .filter(|_| ty == same)?
-        {
-            let [a, b] = [a, b].map(|place| {
-                let place = self.offset_place(place, leaf.offset);
-                self.load(&place, leaf.ty, None, range)
-            });
-            let equal = self.exprs.cmp(CmpOp::Eq, a, b);
-            all = self.exprs.and(all, equal);
-        }
-        let holds = if op == Binary::Eq { all } else { self.exprs.not(all) };
-        Some(self.int_value(holds))
-    }
-
-    /// Whether what was parsed as `left ?: right` is `left ==> right`.
-    pub(super) fn is_implication(&self, left: ExprRef, right: ExprRef) -> bool {
-        let between = self.expr_range(left).1 as usize..self.expr_range(right).0 as usize;
-        self.sources[self.file]
-            .text
-            .as_bytes()
-            .get(between)
-            .is_some_and(|text| c_syntax::without_comments(text).contains("==>"))
     }
 
     pub(super) fn implication(&mut self, left: ExprRef, right: ExprRef, range: Range) -> Val {
@@ -91,73 +47,27 @@ impl<'a> Lower<'a> {
 
     /// Lowers `forall { T x; low <= x && x < high && .. ==> e }`, or its dual, to a loop.
     fn quantifier(&mut self, is_universal: bool, block: ExprRef, range: Range) -> Option<Val> {
-        let Expr::Block(stmts) = self.ast().expr(block) else { return None };
-        let (Stmt::Decl(decl), &Stmt::Expr(body)) =
-            (self.ast().stmt(*stmts.first()?), self.ast().stmt(*stmts.get(1)?))
-        else {
+        let unit = self.unit();
+        let (decl, body) = quantifiers::parts(self.ast(), block)?;
+        let (variable, alive) = (unit.declared_by(&decl.items.first()?.0)?, self.cx.alive);
+        self.unevaluated(|lower| lower.declaration(decl));
+        self.cx.alive = alive;
+        let &super::Binding::Var(var, Type::Int(ty)) = self.binding_of(variable)? else {
             return None;
         };
-        let body = match self.ast().expr(body) {
-            Expr::Block(only)
-                if let [only] = only[..]
-                    && let Stmt::Expr(inner) = *self.ast().stmt(only) =>
-            {
-                inner
-            }
-            _ => body,
-        };
-        let (name, alive) = (decl.items.first()?.0.name()?.0, self.cx.alive);
-        self.unevaluated(|lower| lower.local_declaration(decl));
-        self.cx.alive = alive;
-        let &super::Binding::Var(var, Type::Int(ty)) = self.lookup(name)? else { return None };
         if let Expr::Cond(premise, None, conclusion) = *self.ast().expr(body)
             && !is_universal
-            && self.is_implication(premise, conclusion)
+            && self.unit().is_implication(premise, conclusion)
         {
             // The implication holds for a value that fails its premise.
             self.require_failure(var, ty.max(), (premise, true), range);
             return Some(self.constant(1, Type::int(self.machine)));
         }
-        // The parts of the body, each with the truth that it has for the values that matter.
-        let mut open = vec![match *self.ast().expr(body) {
-            Expr::Cond(premise, None, conclusion)
-                if is_universal && self.is_implication(premise, conclusion) =>
-            {
-                (premise, true)
-            }
-            _ => (body, !is_universal),
-        }];
-        let (mut start, mut limit) = ((!ty.signed).then(|| self.exprs.constant(ty, 0)), None);
-        while let Some((part, truth)) = open.pop() {
-            let (less, greater) = match (self.ast().expr(part), truth) {
-                (&Expr::Binary(Binary::And, left, right), true)
-                | (&Expr::Binary(Binary::Or, left, right), false) => {
-                    open.extend([(right, truth), (left, truth)]);
-                    continue;
-                }
-                (&Expr::Unary(Unary::Not, inner), _) => {
-                    open.push((inner, !truth));
-                    continue;
-                }
-                (&Expr::Binary(Binary::Lt | Binary::Le, less, greater), true)
-                | (&Expr::Binary(Binary::Gt | Binary::Ge, greater, less), true)
-                | (&Expr::Binary(Binary::Lt | Binary::Le, greater, less), false)
-                | (&Expr::Binary(Binary::Gt | Binary::Ge, less, greater), false) => (less, greater),
-                _ => break,
-            };
-            let is_bound = |variable, other| {
-                matches!(self.ast().expr(variable), Expr::Ident(own) if *own == name)
-                    && !self.mentions(other, name)
-            };
-            if is_bound(less, greater) {
-                limit.get_or_insert((part, truth));
-            } else if is_bound(greater, less) && self.type_of(less) == Type::Int(ty)
-                || matches!(self.ast().expr(less), Expr::Number("0"))
-                    && matches!(self.ast().expr(greater), Expr::Ident(own) if *own == name)
-            {
-                let value = self.value(less);
-                start = Some(self.convert_int(value, &Type::Int(ty), range));
-            }
+        let Bounds { starts, limit } = quantifiers::bounds(unit, variable, body, is_universal);
+        let mut start = (!ty.signed).then(|| self.exprs.constant(ty, 0));
+        for least in starts {
+            let value = self.value(least);
+            start = Some(self.convert_int(value, &Type::Int(ty), range));
         }
         let (limit, [head, test, next, step, exhausted, found]) =
             (limit?, [(); 6].map(|()| self.fresh()));

@@ -1,47 +1,107 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Lowering of declarations, and of operands that are not evaluated.
+//! Lowering of declarations in blocks, of the lengths of arrays, and of static initialisers.
 
-use c_sema::declarations::Declarations;
-use c_sema::initialisers::{completed_by, flexible_room};
-use c_sema::qualification::Qualifications;
+use c_sema::initialisers::flexible_room;
+use c_sema::model::{Declaration, DeclarationId, DeclarationKind, RuntimeOperand, TypeSite};
 use cfa::builder::Adjacency;
 use cfa::ids::{ExprId, NodeId};
-use cfa::ir::{HavocOrigin, Op, Scope as VarScope};
+use cfa::ir::{BinOp, HavocOrigin, Op, Scope as VarScope};
 
-use crate::ast::{Decl, Expr, ExprRef, Range, Storage, TypeName};
+use crate::ast::{Decl, Expr, ExprRef, Range, Storage};
+use crate::layout::size_align;
 use crate::types::Type;
 
 use super::lvalue::{Place, Slot};
-use super::{Binding, Init, Lower, Rank};
+use super::{Binding, Init, Lower, Rank, Val};
 
 impl<'a> Lower<'a> {
-    /// A declaration at file scope.
-    pub(super) fn file_declaration(&mut self, decl: &'a Decl<'a>) {
-        let base = self.declared_type(decl);
-        for (declarator, init, range) in &decl.items {
-            let Some((name, name_range)) = declarator.name() else { continue };
-            let ty = self.declarator_type(base.clone(), declarator);
-            self.qualify(&decl.spec, declarator, *init);
-            c_sema::constants::define(self, declarator, &ty, *init);
-            match (decl.storage, ty) {
-                (Storage::Typedef, ty) => self.bind(name, Binding::Typedef(ty), Some(name_range.1)),
-                (storage, Type::Function(ty)) => {
-                    self.declare_function(name, &ty, storage, name_range);
+    /// Allocates and initialises the objects of a declaration, and declares its functions.
+    pub(super) fn declaration(&mut self, decl: &'a Decl<'a>) {
+        let unit = self.unit();
+        for (declarator, _, range) in &decl.items {
+            let (Some(id), Some((_, name_range))) =
+                (unit.declared_by(declarator), declarator.name())
+            else {
+                continue;
+            };
+            let declaration = unit.declaration(id);
+            self.evaluate_type(TypeSite::Declarator(id));
+            match (declaration.kind, &declaration.ty) {
+                (DeclarationKind::Typedef, _) => {}
+                (_, Type::Function(ty)) => {
+                    self.declare_function(id, ty, name_range);
                 }
-                (storage, ty) => self.global(name, ty, storage, *init, *range),
+                _ if declaration.has_linkage() => self.global(id, *range),
+                _ if decl.storage == Storage::Static => self.static_local(id, name_range, *range),
+                _ => {
+                    self.local(id, *range);
+                    self.register_cleanup(declaration);
+                }
             }
         }
+    }
+
+    /// Evaluates the lengths of the variable-length arrays in a construct, and saves them.
+    pub(super) fn evaluate_type(&mut self, site: TypeSite) {
+        if self.at_file_scope() {
+            return;
+        }
+        for operand in self.unit().runtime_operands(site) {
+            match *operand {
+                RuntimeOperand::Typeof(operand) => self.discard(operand),
+                RuntimeOperand::Length { length, ref element } => self.save_length(length, element),
+            }
+        }
+    }
+
+    fn save_length(&mut self, length: ExprRef, element: &Type) {
+        let range = self.expr_range(length);
+        let value = match self.value(length).standard(self.machine) {
+            Val::Int(value, Type::Int(_) | Type::Bool) => value,
+            _ => return self.unsupported("array length of this type", range),
+        };
+        c_arith::check_array_length(&mut self.emitter(range), value, element);
+        let value = self.exprs.cast(value, self.machine.size_type());
+        let saved = self.saved(value, range);
+        self.cx.lengths.insert(length, saved);
+    }
+
+    /// The size of a type in bytes as an expression; `None` if it has no known size.
+    pub(super) fn size_of(&mut self, ty: &Type) -> Option<ExprId> {
+        let size_ty = self.machine.size_type();
+        if let Some((size, _)) = size_align(ty, self.records, self.machine) {
+            return Some(self.exprs.constant(size_ty, i128::from(size)));
+        }
+        match ty {
+            Type::Vla(element, length) => {
+                let size = self.size_of(element)?;
+                Some(self.exprs.binary(BinOp::Mul, *self.cx.lengths.get(length)?, size))
+            }
+            Type::Array(element, Some(length)) => {
+                let size = self.size_of(element)?;
+                let length = self.exprs.constant(size_ty, i128::from(*length));
+                Some(self.exprs.binary(BinOp::Mul, length, size))
+            }
+            _ => None,
+        }
+    }
+
+    /// Evaluates the type name in an expression, and returns its type.
+    pub(super) fn written_type(&mut self, at: ExprRef) -> Type {
+        self.evaluate_type(TypeSite::TypeName(at));
+        self.unit().written_type(at).expect("the model covers all expressions").ty.clone()
     }
 
     /// Records the initialisation of an object with static storage duration.
     pub(super) fn static_init(
         &mut self,
-        name: &str,
+        declaration: &Declaration<'a>,
         binding: &Binding,
         is_extern: bool,
-        init: Option<ExprRef>,
         range: Range,
     ) {
+        let (name, is_constant) = (declaration.name, declaration.qualification.top().constant);
+        let init = if is_extern { None } else { declaration.initialiser };
         let (place, ty) = match binding {
             Binding::Var(var, ty) => {
                 (Place::Vars([Slot { offset: 0, var: *var }].into(), 0), ty.clone())
@@ -68,7 +128,7 @@ impl<'a> Lower<'a> {
             && !self.options.initialised_statics.iter().any(|it| it == name);
         let is_arbitrary = (is_nondet || self.ast().uninitialised.contains(&name))
             && self.file < self.library
-            && !self.name_qualification(name).top().constant;
+            && !is_constant;
         let ops = self.captured(|lower| match init {
             // An undefined external object has an arbitrary value, as all memory has initially.
             _ if is_arbitrary || rank == Rank::Declared => {
@@ -188,49 +248,30 @@ impl<'a> Lower<'a> {
         self.convert_implicitly(value, ty, range)
     }
 
-    /// A declaration in a block.
-    pub(super) fn local_declaration(&mut self, decl: &'a Decl<'a>) {
-        let base = self.declared_type(decl);
-        for (declarator, init, range) in &decl.items {
-            let Some((name, name_range)) = declarator.name() else { continue };
-            let ty = self.declarator_type(base.clone(), declarator);
-            self.qualify(&decl.spec, declarator, *init);
-            c_sema::constants::define(self, declarator, &ty, *init);
-            match (decl.storage, ty) {
-                (Storage::Typedef, ty) => self.bind(name, Binding::Typedef(ty), Some(name_range.1)),
-                (storage, Type::Function(ty)) => {
-                    self.declare_function(name, &ty, storage, name_range);
-                }
-                (Storage::Extern, ty) => self.global(name, ty, Storage::Extern, None, *range),
-                (_, ty) if !self.require_complete(&ty, declarator) => {}
-                (Storage::Static, ty) => {
-                    let ty = completed_by(self, ty, *init);
-                    let full = format!("{}::{name}", self.cx.name);
-                    let taken = self.preemptible
-                        || self.preanalysis.is_taken(name, (self.file, self.cx.start));
-                    let more = flexible_room(self, &ty, *init);
-                    let binding = self.static_binding(&full, name, ty, taken, more);
-                    self.set_role(&binding, cfa::Role::StaticLocal);
-                    self.bind(name, binding.clone(), Some(name_range.1));
-                    self.static_init(name, &binding, false, *init, *range);
-                    self.protect_constant(name, &binding);
-                }
-                (Storage::None, ty) => {
-                    self.local(name, ty, *init, *range);
-                    self.register_cleanup(name_range.0);
-                }
-            }
-        }
+    fn static_local(&mut self, id: DeclarationId, name_range: Range, range: Range) {
+        let (unit, declaration) = (self.unit(), self.unit().declaration(id));
+        let (name, ty) = (declaration.name, declaration.ty.clone());
+        let full = format!("{}::{name}", self.cx.name);
+        let taken = self.preemptible || self.preanalysis.is_taken(name, (self.file, self.cx.start));
+        let more = flexible_room(unit, &ty, declaration.initialiser);
+        let binding =
+            self.static_binding(&full, name, ty, taken, more, unit.requested_alignment(id));
+        self.set_role(&binding, cfa::Role::StaticLocal);
+        self.bind(id, binding.clone(), name_range.1);
+        self.static_init(declaration, &binding, false, range);
+        self.protect_constant(declaration, &binding);
     }
 
-    fn local(&mut self, name: &'a str, ty: Type, init: Option<ExprRef>, range: Range) {
-        let ty = completed_by(self, ty, init);
+    fn local(&mut self, id: DeclarationId, range: Range) {
+        let Declaration { name, ref ty, initialiser: init, .. } = *self.unit().declaration(id);
         let taken = self.preanalysis.is_taken(name, (self.file, self.cx.start));
-        let is_complete = init.is_some_and(|init| !self.leaves_union(&ty, init));
-        let (binding, lifetime) = self.local_binding(name, ty, is_complete, taken, range.0);
-        self.bind(name, binding.clone(), Some(range.1));
+        let is_complete = init.is_some_and(|init| !self.leaves_union(ty, init));
+        let align = self.unit().requested_alignment(id);
+        let (binding, lifetime) =
+            self.local_binding(name, ty.clone(), is_complete, taken, range.0, align);
+        self.bind(id, binding.clone(), range.1);
         // `int x = x;`: the new variable has no value yet.
-        let filled = is_complete && init.is_some_and(|init| !self.mentions(init, name));
+        let filled = is_complete && init.is_some_and(|init| !self.unit().mentions(init, name));
         self.start_lifetime(&lifetime, filled, range);
         self.cx.alive = self.cx.declared(lifetime);
         match (binding, init) {
@@ -246,19 +287,6 @@ impl<'a> Lower<'a> {
                 self.value(init);
             }
         }
-    }
-
-    /// Whether `name` occurs textually in an expression, even as a member or within a string.
-    pub(super) fn mentions(&self, at: ExprRef, name: &str) -> bool {
-        let (start, end) = self.expr_range(at);
-        let text = &self.sources[self.file].text[start as usize..end as usize];
-        text.split(|c: char| !c.is_ascii_alphanumeric() && c != '_' && c != '$')
-            .any(|word| word == name)
-    }
-
-    /// The value of a constant expression.
-    pub(super) fn constant_value(&mut self, at: ExprRef) -> Option<i128> {
-        c_sema::environment::Evaluator::constant_value(self, at)
     }
 
     /// Lowers an unevaluated operand at an unreachable node.
@@ -282,21 +310,5 @@ impl<'a> Lower<'a> {
             Op::Assign { var, .. } => !self.vars[var.index()].temporary,
             _ => true,
         })
-    }
-
-    /// The operand type of `sizeof`. Variable lengths are evaluated (C11 6.5.3.4), and may have
-    /// side effects even if their value is known.
-    pub(super) fn sized_type(&mut self, name: &'a TypeName<'a>) -> Type {
-        let lower = |lower: &mut Self| {
-            let base = lower.spec_type(&name.spec);
-            lower.declarator_type(base, &name.declarator)
-        };
-        let mut ty = Type::Void;
-        let effects = self.has_effects(|lowered| ty = lower(lowered));
-        if !matches!(ty, Type::Pointer(_)) && (effects || ty.is_variably_modified()) {
-            lower(self)
-        } else {
-            ty
-        }
     }
 }

@@ -1,11 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The lowering as an [`Emitter`], for the crates that expand operators and library calls.
 
-use c_expand::{Assumption, Emitter, Val};
+use c_expand::{Assumption, Emitter, Place, Val};
+use c_sema::layout::Record;
 use c_sema::types::Type;
 use c_syntax::annotations::Annotation;
 use c_syntax::ast::{Binary, Range};
-use cfa::{ExprId, Exprs, Fault, HavocOrigin, IntTy, MachineModel, NodeId, Op, Operands, VarId};
+use cfa::{
+    ExprId, ExprKind, Exprs, Fault, HavocOrigin, IntTy, NodeId, Op, Operands, Options, Scope, Var,
+    VarId,
+};
+use rustc_hash::FxHashMap;
 
 use super::Lower;
 
@@ -47,16 +52,73 @@ impl<Syntax> Emitter for Construct<'_, '_, Syntax> {
         fn promoted(value: Val) -> ExprId = promoted;
         fn words(value: Val) -> Vec<ExprId> = words;
         fn assigned_words(value: Val, to: &Type) -> Vec<ExprId> = assigned_words;
-        fn value_of_words(words: &[ExprId], ty: &Type) -> Val = value_of_words;
-        fn reinterpret(value: Val, to: &Type) -> Option<Val> = reinterpret;
+        fn emit_unchecked(op: Op) = emit_unchecked;
+        fn set(var: VarId, value: ExprId) = store;
+        fn bounded(value: ExprId) -> ExprId = bounded;
+        fn join(one: (NodeId, ExprId), other: (NodeId, ExprId), of: &Type) -> ExprId = join;
+        fn temporary_object(name: &str, ty: &Type) -> Place = temporary_object;
+        fn list_guard(fault: Fault, cond: ExprId, operands: Operands) = guard;
+        fn check_access(address: ExprId, bytes: ExprId, write: bool) = check_range;
+        fn confine_to_symbol(pointer: ExprId) = confine_to_symbol;
+        fn exposed(pointer: ExprId) -> ExprId = exposed;
+        fn integer(value: Val) -> (ExprId, Type) = integer;
     }
 
     fn exprs(&mut self) -> &mut Exprs {
         &mut self.lower.exprs
     }
 
-    fn machine(&self) -> MachineModel {
-        self.lower.machine
+    fn variable(&mut self, var: VarId) -> &mut Var {
+        &mut self.lower.vars[var.index()]
+    }
+
+    fn options(&self) -> &Options {
+        self.lower.options
+    }
+
+    fn records(&self) -> &[Record] {
+        self.lower.records
+    }
+
+    fn size_of(&mut self, ty: &Type) -> Option<ExprId> {
+        self.lower.size_of(ty)
+    }
+
+    fn is_in_function(&self) -> bool {
+        !self.lower.before_start && !self.lower.at_file_scope()
+    }
+
+    fn is_read_only(&self, mut address: ExprId) -> bool {
+        if let ExprKind::Cast(pointer) = self.lower.exprs.get(address).kind {
+            address = pointer;
+        }
+        self.lower.exprs.as_const(address) == Some(0)
+            || self.lower.declared_object(address).is_some_and(|one| one.constant && one.size > 0)
+    }
+
+    fn constant_words(&mut self) -> &mut FxHashMap<ExprId, ExprId> {
+        &mut self.lower.multiword.constants
+    }
+
+    fn named_temporary(&mut self, name: &str, ty: IntTy) -> VarId {
+        let name = format!("{}::{name}", self.lower.cx.name);
+        self.lower.new_var(&name, ty, Scope::Local(self.lower.cx.func), true)
+    }
+
+    fn arbitrary(&mut self, ty: &Type) -> Val {
+        self.lower.arbitrary(ty)
+    }
+
+    fn value_of_words(&mut self, words: &[ExprId], ty: &Type) -> Val {
+        c_expand::words::value_of_words(self, words, ty)
+    }
+
+    fn reinterpret(&mut self, value: Val, to: &Type) -> Option<Val> {
+        c_expand::words::reinterpret(self, value, to)
+    }
+
+    fn current(&self) -> NodeId {
+        self.lower.cur
     }
 
     fn is_static(&self) -> bool {
@@ -94,7 +156,7 @@ impl<Syntax> Emitter for Construct<'_, '_, Syntax> {
 
     fn unmodelled(&mut self, what: &str, ty: &Type) -> Val {
         if ty.is_multiword() {
-            return self.lower.unmodelled_words(what, ty, self.range);
+            return c_expand::words::unmodelled(self, what, ty);
         }
         self.lower.havoc(HavocOrigin::Unmodelled { what: what.into() }, ty, self.range)
     }

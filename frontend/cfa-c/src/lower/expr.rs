@@ -2,18 +2,18 @@
 //! Lowering of expressions. Side effects become edges at the current node; the result is a pure
 //! expression that stays valid until one of its variables is written.
 
-use c_sema::declarations::Declarations;
-use c_sema::selection::Selection;
+use c_sema::expressions::{INT_ENUMERATORS, is_function_name, predefined_constant};
+use c_sema::model::{Declaration, DeclarationKind, WrittenType};
 use cfa::ids::{ExprId, VarId};
-use cfa::ir::{IntTy, Op, Scope as VarScope, UnOp};
+use cfa::ir::{Op, Scope as VarScope};
 
-use crate::ast::{Binary, Designator, Expr, ExprRef, Range, TypeName, Unary};
-use crate::literals::{self, Number};
+use crate::ast::{Binary, Designator, Expr, ExprRef, Range, Unary};
+use crate::literals;
 use crate::types::{Type, promote};
 
 use super::lvalue::{Lvalue, Place};
 use super::unsequenced::{OperandBoundary, OperandStart};
-use super::{Binding, DEPTH_LIMIT, Lower, Val};
+use super::{DEPTH_LIMIT, Lower, Val};
 
 impl<'a> Lower<'a> {
     /// The value of an expression.
@@ -26,13 +26,13 @@ impl<'a> Lower<'a> {
     }
 
     fn evaluate(&mut self, at: ExprRef) -> Val {
-        if let Some((bits, ty)) = c_sema::constants::value(self, at) {
+        if let Some((bits, ty)) = self.unit().named_constant(at) {
             return self.constant(bits, ty);
         }
         let range = self.expr_range(at);
         match self.ast().expr(at) {
             Expr::Number(text) => match literals::number(text, self.machine) {
-                Some(number) => self.numeric_literal(number, range),
+                Some(number) => c_arith::numeric_literal(&mut self.emitter(range), number),
                 None => self.unsupported_value(format!("the number '{text}'"), range),
             },
             Expr::Char(text) => match literals::character(text, self.machine) {
@@ -59,47 +59,40 @@ impl<'a> Lower<'a> {
                 }
                 self.value(*last)
             }
-            Expr::Call(callee, args) => self.call(*callee, args, range),
-            Expr::Cast(to, arg) => {
-                let base = self.spec_type(&to.spec);
-                let to = self.declarator_type(base, &to.declarator);
+            Expr::Call(callee, args) => {
+                self.compile_time(at, *callee).unwrap_or_else(|| self.call(*callee, args, range))
+            }
+            Expr::Cast(_, arg) => {
+                let to = self.written_type(at);
                 let value = self.value(*arg);
                 c_arith::check_cast(&mut self.emitter(range), &value, &to);
                 self.cast(value, &to, range)
             }
             Expr::SizeofValue(arg) => {
-                let mark = self.graph.edges.len();
-                let mut ty = self.type_of(*arg);
-                if ty == Type::VaList && matches!(self.ast().expr(*arg), Expr::Ident(_)) {
-                    // On x86-64, a parameter of this type is a pointer.
-                    ty = Type::Unknown(ty.describe());
-                }
-                // The construct that makes the type unknown is the one to report.
-                let mut ops = self.graph.edges[mark..].iter().map(|edge| &edge.op);
-                if let Type::Unknown(_) = ty
-                    && let Some(cause) = ops.find(|op| matches!(op, Op::Unsupported { .. }))
-                {
-                    self.emit(cause.clone(), range);
-                    return self.arbitrary(&Type::Int(self.machine.size_type()));
-                }
-                if matches!(ty, Type::Vla(..)) && self.is_lvalue(*arg) {
-                    // An operand of variable-length array type is evaluated (C11 6.5.3.4).
-                    ty = self.lvalue(*arg).ty;
+                let ty = self.unit().sized_type(*arg);
+                // An operand of variable-length array type is evaluated (C11 6.5.3.4).
+                if matches!(ty, Type::Vla(..)) {
+                    self.lvalue(*arg);
                 }
                 self.sizeof(&ty, range)
             }
             Expr::SizeofType(name) => {
-                let ty = self.sized_type(name);
+                let ty = match self.unit().written_type(at) {
+                    Some(WrittenType { ty: ty @ Type::Pointer(_), .. }) => ty.clone(),
+                    _ => self.written_type(at),
+                };
                 self.sizeof(&ty, name.range)
             }
-            Expr::Generic(..) => match self.selected(at) {
+            Expr::Generic(..) => match self.unit().selected(at) {
                 Some(value) => self.value(value),
                 None => self.unsupported_value("_Generic with these types", range),
             },
-            Expr::Query(query, spec) => self.query_type(*query, spec, range),
-            Expr::AlignofValue(operand) => self.align_of_value(*operand, range),
-            Expr::AlignofType(name) => self.align_of(at, name),
-            Expr::Offsetof(name, path) => self.offset_of(name, path, range),
+            Expr::Query(query, _) => self.query_type(at, *query),
+            Expr::AlignofValue(_) => {
+                self.known_constant(at, || "alignment of this expression".into())
+            }
+            Expr::AlignofType(_) => self.known_constant(at, || "alignment of this type".into()),
+            Expr::Offsetof(_, path) => self.offset_of(at, path, range),
             Expr::Index(table, index) => match self.character(*table, index, range) {
                 Some(value) => value,
                 None => {
@@ -119,26 +112,6 @@ impl<'a> Lower<'a> {
         }
     }
 
-    fn numeric_literal(&mut self, number: Number, range: Range) -> Val {
-        match number {
-            Number::Int(value, ty) => self.constant(value, Type::Int(ty)),
-            Number::BitPrecise(_, Type::Unknown(what)) => self.unsupported_value(what, range),
-            Number::BitPrecise(value, ty) => self.constant(value, ty),
-            Number::Float(bits, ty) if ty.is_multiword() => {
-                c_arith::extended_constant(&mut self.emitter(range), bits.cast_unsigned())
-            }
-            Number::Float(bits, ty) => self.constant(bits, ty),
-            Number::Imaginary(number) => {
-                let parts = vec![
-                    self.constant(0, Type::int(self.machine)),
-                    self.numeric_literal(*number, range),
-                ];
-                let ty = Type::Complex(parts[1].ty().into());
-                c_arith::value_of_elements(&mut self.emitter(range), parts, &ty)
-            }
-        }
-    }
-
     /// Evaluates an expression for its side effects.
     pub(super) fn discard(&mut self, at: ExprRef) {
         self.mark_unread(at);
@@ -152,9 +125,8 @@ impl<'a> Lower<'a> {
                     self.discard(*part);
                 }
             }
-            Expr::Cast(to, arg) => {
-                let base = self.spec_type(&to.spec);
-                let to = self.declarator_type(base, &to.declarator);
+            Expr::Cast(_, arg) => {
+                let to = self.written_type(at);
                 if to == Type::Void {
                     return self.discard(*arg);
                 }
@@ -267,7 +239,7 @@ impl<'a> Lower<'a> {
                 let var = self.typed_temporary(ty);
                 Val::Int(self.exprs.var(var, storage), ty.clone())
             }
-            None => opaque(ty.clone()),
+            None => Val::opaque(ty.clone()),
         }
     }
 
@@ -277,47 +249,35 @@ impl<'a> Lower<'a> {
     }
 
     fn identifier(&mut self, at: ExprRef, name: &str, range: Range) -> Val {
-        match self.lookup(name).cloned() {
-            Some(Binding::Var(var, ty)) if !self.is_volatile_input(at) => self.read(var, &ty),
-            Some(Binding::Const(value, ty)) => {
-                if c_sema::enumerations::depends_on_version(self, at, name) {
-                    self.rely_on_dialect(
-                        "an enumeration constant that fits into int has type int",
-                        range,
-                    );
-                }
-                self.constant(value, ty)
-            }
-            Some(Binding::Var(..) | Binding::Place(..) | Binding::Opaque(_) | Binding::Func(_)) => {
-                let lvalue = self.lvalue(at);
-                self.rvalue(lvalue, range)
-            }
-            Some(Binding::Typedef(_)) => {
-                self.unsupported_value(format!("the type '{name}' as a value"), range)
-            }
-            None => match name {
-                "true" | "false" => self.constant((name == "true").into(), Type::Bool),
-                "NULL" | "nullptr" => self.constant(0, Type::Pointer(Type::Void.into())),
-                "__CPROVER_max_malloc_size" => self.constant(
-                    self.machine.largest_object().into(),
-                    Type::Int(self.machine.size_type()),
-                ),
-                "__func__" | "__FUNCTION__" | "__PRETTY_FUNCTION__" => {
-                    let lvalue = self.lvalue(at);
-                    self.rvalue(lvalue, range)
-                }
-                _ => {
-                    self.undeclared(name, range);
-                    self.arbitrary(&Type::int(self.machine))
-                }
-            },
+        let unit = self.unit();
+        if let Some((var, ty)) = self.target(at) {
+            return self.read(var, &ty);
         }
+        if let Some(Declaration { kind: DeclarationKind::Enumerator(Some(value)), ty, .. }) =
+            unit.referent(at)
+        {
+            if unit.depends_on_version(at) {
+                self.rely_on_dialect(INT_ENUMERATORS, range);
+            }
+            return self.constant(*value, ty.clone());
+        }
+        if self.binding(at).is_none()
+            && unit.referent(at).is_none_or(Declaration::has_linkage)
+            && let Some((value, ty)) = predefined_constant(name, self.machine)
+        {
+            return self.constant(value, ty);
+        }
+        if unit.resolve(at).is_none() && !is_function_name(name) {
+            self.undeclared(name, range);
+            return self.arbitrary(&Type::int(self.machine));
+        }
+        let lvalue = self.lvalue(at);
+        self.rvalue(lvalue, range)
     }
 
     /// `offsetof(T, a.b[1])`.
-    fn offset_of(&mut self, name: &'a TypeName<'a>, path: &[Designator<'a>], range: Range) -> Val {
-        let base = self.spec_type(&name.spec);
-        let ty = self.declarator_type(base, &name.declarator);
+    fn offset_of(&mut self, expr: ExprRef, path: &[Designator<'a>], range: Range) -> Val {
+        let ty = self.written_type(expr);
         let size_type = self.machine.size_type();
         let mut at = Lvalue::new(Place::Memory(self.exprs.constant(size_type, 0)), ty);
         for step in path {
@@ -328,7 +288,13 @@ impl<'a> Lower<'a> {
                     let index = self.value(*index);
                     match at.place {
                         Place::Memory(addr) => {
-                            let addr = self.element(addr, index, &element, false, range);
+                            let addr = c_arith::element(
+                                &mut self.emitter(range),
+                                addr,
+                                index,
+                                &element,
+                                false,
+                            );
                             Some(Lvalue::new(Place::Memory(addr), (*element).clone()))
                         }
                         _ => None,
@@ -384,71 +350,7 @@ impl<'a> Lower<'a> {
 
     /// Conversion as if by assignment or cast.
     pub(super) fn convert(&mut self, value: Val, to: &Type, range: Range) -> Val {
-        if let Type::BitInt(exact) = *to {
-            return c_arith::convert_to_bit_precise(&mut self.emitter(range), value, exact);
-        }
-        match (to, value.standard(self.machine)) {
-            (Type::Void, _) => Val::Void,
-            (Type::VaList, value @ Val::Int(_, Type::VaList)) => value,
-            (Type::VaList, _) | (_, Val::Int(_, Type::VaList)) => {
-                self.unsupported_value("conversion of a variable argument list", range);
-                self.arbitrary(to)
-            }
-            (Type::Record(_), Val::Aggregate(place, ty)) if ty == *to => Val::Aggregate(place, ty),
-            (_, value)
-                if to.is_multiword()
-                    || (value.is_multiword() && to.storage(self.machine).is_some()) =>
-            {
-                c_arith::convert(&mut self.emitter(range), value, to)
-            }
-            (Type::Float(..), value @ Val::Int(..)) if to.format().is_some() => {
-                let format = to.format().expect("checked by the guard");
-                Val::Int(c_arith::in_format(&mut self.emitter(range), value, format), to.clone())
-            }
-            (Type::Bool | Type::Int(_), value) => {
-                let (expr, from) = self.integer(value, range);
-                let storage = to.storage(self.machine).expect("an integer type");
-                if let Some(format) = from.format() {
-                    if *to != Type::Bool {
-                        c_arith::check_truncation(&mut self.emitter(range), expr, format, storage);
-                    }
-                    return Val::Int(
-                        c_arith::float_as_integer(
-                            &mut self.emitter(range),
-                            expr,
-                            format,
-                            to,
-                            storage,
-                        ),
-                        to.clone(),
-                    );
-                }
-                let expr = match from {
-                    Type::Pointer(_) if *to != Type::Bool => self.exposed(expr, range),
-                    _ => expr,
-                };
-                let expr = match from {
-                    // gcc sign-extends pointers to wider integers, whatever their signedness.
-                    Type::Pointer(_) if storage.bits > self.machine.pointer_bits => self
-                        .exprs
-                        .cast(expr, IntTy { bits: self.machine.pointer_bits, signed: true }),
-                    _ => expr,
-                };
-                let expr = if *to == Type::Bool && from != Type::Bool {
-                    let truth = self.exprs.truth(expr);
-                    self.exprs.cast(truth, storage)
-                } else {
-                    self.exprs.cast(expr, storage)
-                };
-                Val::Int(expr, to.clone())
-            }
-            // A signed integer is sign-extended first, as gcc does.
-            (Type::Pointer(_), Val::Int(expr, _)) => {
-                Val::Int(self.exprs.cast(expr, self.machine.size_type()), to.clone())
-            }
-            (_, Val::Opaque(_, why)) => Val::Opaque(to.clone(), why),
-            _ => opaque(to.clone()),
-        }
+        c_arith::conversion(&mut self.emitter(range), value, to)
     }
 
     /// Converts and returns the expression; the type is an integer or pointer type.
@@ -457,50 +359,6 @@ impl<'a> Lower<'a> {
             Val::Int(expr, Type::VaList) if *to == Type::VaList => expr,
             value => self.integer(value, range).0,
         }
-    }
-
-    /// The type of an expression that is not evaluated.
-    pub(super) fn type_of(&mut self, at: ExprRef) -> Type {
-        let at = self.chosen(at);
-        // Compilers disagree on the type of a bit-field's value.
-        if let Expr::Comma(parts) = self.ast().expr(at)
-            && let Some(&last) = parts.last()
-            && matches!(self.ast().expr(last), Expr::Member { .. })
-            && self.unevaluated(|lower| lower.lvalue(last)).bits.is_some()
-        {
-            return Type::Unknown("bit-field after a comma operator");
-        }
-        if let Expr::Str(text) = self.ast().expr(at) {
-            return match literals::string_of(text, self.options) {
-                Some((units, ty)) => {
-                    Type::Array(Type::Int(ty).into(), Some(units.len() as u64 + 1))
-                }
-                None => Type::Unknown("string literal with unknown characters"),
-            };
-        }
-        // The condition does not affect the type, so it may be unsupported. glibc's `assert` asks
-        // for `sizeof((condition) ? 1 : 0)`.
-        if let Expr::Cond(_, Some(yes), no) = *self.ast().expr(at)
-            && [yes, no].iter().all(|branch| matches!(self.ast().expr(*branch), Expr::Number(_)))
-            && let (Type::Int(yes), Type::Int(no)) = (self.type_of(yes), self.type_of(no))
-        {
-            return Type::Int(crate::types::common(yes, no, self.machine));
-        }
-        let mark = self.graph.edges.len();
-        let ty = self.unevaluated(|lower| {
-            if lower.is_lvalue(at) {
-                return lower.lvalue(at).ty;
-            }
-            match lower.value(at) {
-                Val::Int(_, ty) | Val::Aggregate(_, ty) | Val::Opaque(ty, _) => ty,
-                Val::Void => Type::Void,
-            }
-        });
-        // The type of a call through a pointer does not depend on the callee.
-        let unknown = self.graph.edges[mark..].iter().any(
-            |edge| matches!(&edge.op, Op::Unsupported { construct } if *construct != cfa::Construct::InvalidCallee),
-        );
-        if unknown { Type::Unknown("value of an unknown type") } else { ty }
     }
 
     fn sizeof(&mut self, ty: &Type, range: Range) -> Val {
@@ -615,37 +473,7 @@ impl<'a> Lower<'a> {
 
             Unary::Plus | Unary::Neg | Unary::BitNot => {
                 let value = self.value(arg);
-                if value.is_multiword() || value.is_bit_precise() {
-                    return c_arith::unary(&mut self.emitter(range), op, value);
-                }
-                if let Val::Opaque(ty, why) = &value
-                    && ty.is_float()
-                    && op != Unary::BitNot
-                {
-                    return Val::Opaque(ty.clone(), why.clone());
-                }
-                if let Val::Int(expr, ty) = &value
-                    && let Some(format) = ty.format()
-                    && op != Unary::BitNot
-                {
-                    let expr = if op == Unary::Neg {
-                        c_arith::negated(&mut self.emitter(range), *expr, format)
-                    } else {
-                        *expr
-                    };
-                    return Val::Int(self.bounded(expr, range), ty.clone());
-                }
-                let expr = self.promoted(value, range);
-                let expr = match op {
-                    Unary::Neg => {
-                        c_arith::check_negation(&mut self.emitter(range), expr);
-                        self.exprs.unary(UnOp::Neg, expr)
-                    }
-                    Unary::BitNot => self.exprs.unary(UnOp::BitNot, expr),
-                    _ => expr,
-                };
-                let expr = self.bounded(expr, range);
-                Val::Int(expr, Type::Int(self.exprs.ty(expr)))
+                c_arith::unary_arithmetic(&mut self.emitter(range), op, value)
             }
             Unary::Deref => {
                 self.mark_use(at, super::checks::Use::Read);
@@ -660,10 +488,4 @@ impl<'a> Lower<'a> {
 fn expect_int(value: Val) -> (ExprId, Type) {
     let Val::Int(expr, ty) = value else { unreachable!("made as an integer") };
     (expr, ty)
-}
-
-/// An opaque value, described by its type.
-pub(super) fn opaque(ty: Type) -> Val {
-    let why = ty.describe().into();
-    Val::Opaque(ty, why)
 }

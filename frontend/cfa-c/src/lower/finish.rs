@@ -141,7 +141,7 @@ impl Lower<'_> {
         let mut all = std::mem::take(&mut self.annotations);
         all.scopes.has_exit_handlers = self.has_exit_handlers();
         all.arguments = self.argument_vector(main);
-        all.externals_in_memory = self.feedback.externals_in_memory;
+        all.externals_in_memory = self.externals_in_memory;
         all.isolated = self.options.undefined_functions == UndefinedFunctions::Competition
             && !self.undefined.is_empty()
             && !self.checks.has_memory();

@@ -3,46 +3,15 @@
 
 use c_libc::names::DELIVER_SIGNAL;
 use c_sema::interrupt_masks::MaskAccess;
-use c_sema::qualification::Qualifications;
+use c_sema::preanalysis::names_in_sections;
 use cfa::firmware::Handler;
 use cfa::{Architecture, Construct, FuncId, NodeId, Op, Scope};
 
-use crate::ast::{Ast, Expr, ExprRef, Item, Range, Stmt};
+use crate::ast::{Ast, Expr, ExprRef, Item, Range};
 use crate::error::LoadError;
 use crate::types::Type;
 
 use super::{Binding, Init, Lower, Rank, Val};
-
-/// The initialisers of the objects that have a section, and the values that are assigned to them.
-fn values_in_sections(ast: &Ast<'_>) -> Vec<ExprRef> {
-    let mut values = Vec::new();
-    if ast.in_sections.is_empty() {
-        return values;
-    }
-    let globals = ast.items.iter().filter_map(|item| match item {
-        Item::Decl(decl) => Some(decl),
-        _ => None,
-    });
-    let locals = ast.stmts.iter().filter_map(|(stmt, _)| match stmt {
-        Stmt::Decl(decl) => Some(&**decl),
-        _ => None,
-    });
-    for (declarator, initialiser, _) in globals.chain(locals).flat_map(|decl| &decl.items) {
-        if declarator.name().is_some_and(|(name, _)| ast.in_sections.contains(&name)) {
-            values.extend(initialiser);
-        }
-    }
-    for (expr, _) in &ast.exprs {
-        let Expr::Assign(None, mut target, value) = *expr else { continue };
-        while let Expr::Index(object, _) | Expr::Member { object, .. } = *ast.expr(target) {
-            target = object;
-        }
-        if matches!(ast.expr(target), Expr::Ident(name) if ast.in_sections.contains(name)) {
-            values.push(value);
-        }
-    }
-    values
-}
 
 impl Lower<'_> {
     /// Whether a handler may interrupt the program. Its static variables are then objects, so that
@@ -109,16 +78,11 @@ impl Lower<'_> {
     fn functions_in_tables(&self) -> Vec<FuncId> {
         let mut found = Vec::new();
         for (file, ast) in self.asts.iter().enumerate() {
-            for value in values_in_sections(ast) {
-                let (start, end) = ast.expr_range(value);
-                for (expr, range) in &ast.exprs {
-                    if let Expr::Ident(name) = expr
-                        && (start..end).contains(&range.0)
-                        && let Some(&Binding::Func(func)) =
-                            self.symbol_binding(self.symbols.key(file, name))
-                    {
-                        found.push(func);
-                    }
+            for name in names_in_sections(ast) {
+                if let Some(&Binding::Func(func)) =
+                    self.symbol_binding(self.symbols.key(file, name))
+                {
+                    found.push(func);
                 }
             }
         }
@@ -183,7 +147,7 @@ impl Lower<'_> {
     pub(super) fn is_volatile_input(&self, lvalue: ExprRef) -> bool {
         self.options.firmware.volatile_inputs
             && !self.before_start
-            && self.qualification(lvalue).top().volatile
+            && self.unit().qualification(lvalue).top().volatile
     }
 
     /// Ends the atomic operation that starts at `begin`, if there is one.

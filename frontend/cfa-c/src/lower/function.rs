@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Lowering of function definitions: parameters, results and bodies.
 
-use c_sema::declarations::Declarations;
 use std::rc::Rc;
 
 use crate::ast::{Param, Range};
 use crate::error::ParseError;
 use crate::layout::{leaves, split};
 use crate::types::{FunctionType, Type};
+use c_sema::model::{DeclarationId, TypeSite};
 use cfa::ids::FuncId;
 use cfa::ir::{Body, HavocOrigin, Op, Scope as VarScope, Span};
 
 use super::context::Cx;
 use super::lvalue::{PARTS, Place, Slot};
-use super::{Binding, Lower, Pending};
+use super::{Binding, Block, Lower, Pending};
 
 impl<'a> Lower<'a> {
     /// Creates the variables and the entry and exit nodes of a function definition.
@@ -45,7 +45,7 @@ impl<'a> Lower<'a> {
                     .into()
                 }
                 None => {
-                    let parts = leaves(ty, &self.records, self.machine, PARTS).unwrap_or_default();
+                    let parts = leaves(ty, self.records, self.machine, PARTS).unwrap_or_default();
                     self.slots(&full, &parts, VarScope::Local(func))
                 }
             };
@@ -63,7 +63,7 @@ impl<'a> Lower<'a> {
         });
         let ret_parts = match &ty.ret {
             ret if matches!(ret, Type::Record(_)) || ret.is_multiword() => {
-                leaves(&ty.ret, &self.records, self.machine, PARTS)
+                leaves(&ty.ret, self.records, self.machine, PARTS)
                     .map(|parts| self.slots(&ret_name, &parts, VarScope::Global))
             }
             _ => None,
@@ -115,28 +115,29 @@ impl<'a> Lower<'a> {
         }
         self.annotations.scopes.returns.insert(self.cx.exit);
         self.cur = body.entry;
-        self.enter_function(pending.params, pending.range);
+        self.cx.blocks.push(Block::of(pending.range));
         self.cx.start = pending.range.0;
         self.cx.arguments = signature.arguments.filter(|_| !is_main);
         self.cx.ret_address = signature.ret_address.filter(|_| !is_main);
         for (param, (ty, slots)) in
             pending.params.iter().zip(signature.params.iter().zip(&signature.vars))
         {
-            if let Some((name, range)) = param.declarator.name() {
-                self.qualify(&param.spec, &param.declarator, None);
+            if let (Some(id), Some((_, range))) =
+                (self.unit().declared_by(&param.declarator), param.declarator.name())
+            {
                 // No caller provides the object.
                 let slots = if is_main && self.is_large(ty) { &Rc::default() } else { slots };
                 if is_main && !slots.is_empty() {
                     self.normalise_booleans(&Place::Vars(slots.clone(), 0), ty, range);
                 }
-                self.parameter(name, param, ty, slots, range);
+                self.parameter(id, slots, range);
             }
         }
         if is_main {
             self.run_hooks(false, (pending.range.0, pending.range.0));
         }
         self.stmt(pending.body)?;
-        self.scopes.pop();
+        self.cx.blocks.pop();
         let end = (pending.range.1.saturating_sub(1), pending.range.1);
         let op = match self.cx.ret_var {
             // C11 5.1.2.2.3: reaching the end of main returns 0.
@@ -157,40 +158,36 @@ impl<'a> Lower<'a> {
     }
 
     /// Binds a parameter, copying it to memory if it needs an address.
-    fn parameter(
-        &mut self,
-        name: &'a str,
-        param: &'a Param<'a>,
-        ty: &Type,
-        slots: &Rc<[Slot]>,
-        range: Range,
-    ) {
-        let mut ty = ty.clone();
+    fn parameter(&mut self, id: DeclarationId, slots: &Rc<[Slot]>, range: Range) {
+        let (declaration, site) = (self.unit().declaration(id), TypeSite::Declarator(id));
+        let (name, ty) = (declaration.name, declaration.ty.clone());
         if ty.is_variably_modified() {
-            // Variable array sizes are evaluated on each call.
-            let base = self.spec_type(&param.spec);
-            ty = self.declarator_type(base, &param.declarator).decayed();
-        } else if param.declarator.has_length() {
+            self.evaluate_type(site);
+        } else if !self.unit().runtime_operands(site).is_empty() {
+            // The length of an array that has become a pointer matters only by its effects and reads.
             let mark = self.graph.edges.len();
-            let effects = self.has_effects(|lower| {
-                let base = lower.spec_type(&param.spec);
-                lower.declarator_type(base, &param.declarator);
-            });
+            let has_effects = self.has_effects(|lower| lower.evaluate_type(site));
             let reads = self.graph.edges[mark..].iter().any(|edge| edge.op.accessed().is_some());
-            if effects || reads {
-                let base = self.spec_type(&param.spec);
-                self.declarator_type(base, &param.declarator);
+            if has_effects || reads {
+                self.evaluate_type(site);
             }
         }
         let taken = self.preanalysis.is_taken(name, (self.file, self.cx.start));
         let scalar = ty.storage(self.machine).is_some();
-        let in_variables = !taken && (scalar || split(&ty, &self.records, self.machine).is_some());
+        let in_variables = !taken && (scalar || split(&ty, self.records, self.machine).is_some());
         let binding = match slots.as_ref() {
-            [] if leaves(&ty, &self.records, self.machine, 0).is_none() => Binding::Opaque(ty),
+            [] if leaves(&ty, self.records, self.machine, 0).is_none() => Binding::Opaque(ty),
             [slot, ..] if in_variables && scalar => Binding::Var(slot.var, ty),
             _ if in_variables => Binding::Place(Place::Vars(slots.clone(), 0), ty),
             _ => {
-                let (binding, lifetime) = self.local_binding(name, ty, true, true, self.cx.start);
+                let (binding, lifetime) = self.local_binding(
+                    name,
+                    ty,
+                    true,
+                    true,
+                    self.cx.start,
+                    self.unit().requested_alignment(id),
+                );
                 self.start_lifetime(&lifetime, true, range);
                 if let Binding::Place(place, ty) = &binding {
                     let from = match self.is_large(ty) {
@@ -204,6 +201,6 @@ impl<'a> Lower<'a> {
                 binding
             }
         };
-        self.bind(name, binding, Some(range.1));
+        self.bind(id, binding, range.1);
     }
 }

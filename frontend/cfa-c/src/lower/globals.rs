@@ -33,8 +33,14 @@ impl Lower<'_> {
     pub(super) fn define_errno(&mut self) {
         let Some(func) = self.library_function("__errno_any") else { return };
         let escapes = self.asts.iter().any(errno_escapes);
-        let binding =
-            self.static_binding("(errno)", "errno", Type::int(self.machine), escapes, Some(0));
+        let binding = self.static_binding(
+            "(errno)",
+            "errno",
+            Type::int(self.machine),
+            escapes,
+            Some(0),
+            None,
+        );
         self.set_role(&binding, cfa::Role::Errno);
         let Some(errno) = lvalue_of(&binding) else { return };
         let ops = self.captured(|lower| lower.static_zero(&errno.place, &errno.ty, (0, 0)));
@@ -52,10 +58,6 @@ impl Lower<'_> {
     /// Gives `errno` an unmodelled value.
     pub(super) fn clobber_errno(&mut self, range: Range) {
         self.call_if_linked("__errno_any", Vec::new(), range);
-    }
-
-    pub(super) fn set_errno(&mut self, value: Val, range: Range) {
-        self.call_if_linked("__errno_set", vec![value], range);
     }
 
     /// A global variable that the program uses without defining it, and the index of its
@@ -98,7 +100,7 @@ impl Lower<'_> {
             });
             return;
         }
-        let Some(parts) = leaves(&lvalue.ty, &self.records, self.machine, PARTS) else {
+        let Some(parts) = leaves(&lvalue.ty, self.records, self.machine, PARTS) else {
             return self.unsupported(format!("'{name}' of the C library with this type"), range);
         };
         for part in parts {

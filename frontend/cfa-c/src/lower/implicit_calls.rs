@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The GNU attributes that call functions: `cleanup`, `constructor` and `destructor`.
 
-use crate::ast::{ExprRef, LabelName, Range, Stmt};
+use c_sema::model::Declaration;
+use c_sema::preanalysis::has_label;
+
+use crate::ast::{ExprRef, Range, Stmt};
 
 use super::assumptions::Assumption;
 use super::{Binding, Lower, Val};
@@ -19,13 +22,13 @@ pub(super) struct Cleanup {
 }
 
 impl<'a> Lower<'a> {
-    /// Registers the cleanup function, if any, of the local whose name is at an offset.
-    pub(super) fn register_cleanup(&mut self, at: u32) {
+    /// Registers the cleanup function, if any, of a local.
+    pub(super) fn register_cleanup(&mut self, &Declaration { at, scope, .. }: &Declaration<'a>) {
         let Some(&call) = self.ast().cleanups.get(&at) else { return };
         self.cx.cleanups.push(Cleanup {
             call,
-            visible: (at, self.scopes.last().expect("there is a scope").range.1),
-            scopes: self.scopes.len(),
+            visible: (at, scope.1),
+            scopes: self.cx.blocks.len(),
             breaks: self.cx.breaks.len(),
             continues: self.cx.continues.len(),
         });
@@ -33,19 +36,19 @@ impl<'a> Lower<'a> {
 
     fn run_cleanups(&mut self, leaves: impl Fn(&Cleanup) -> bool) {
         for cleanup in self.cx.cleanups.clone().into_iter().rev().filter(leaves) {
-            // Inner scopes may hide the variable or the function.
-            let inner = self.scopes.split_off(cleanup.scopes.min(self.scopes.len()));
+            // The temporaries of the call outlive the inner blocks.
+            let inner = self.cx.blocks.split_off(cleanup.scopes.min(self.cx.blocks.len()));
             self.discard(cleanup.call);
-            self.scopes.extend(inner);
+            self.cx.blocks.extend(inner);
         }
     }
 
     /// Leaves the innermost scope at its end.
     pub(super) fn leave_block(&mut self) {
-        let depth = self.scopes.len();
+        let depth = self.cx.blocks.len();
         self.run_cleanups(|cleanup| cleanup.scopes >= depth);
         self.cx.cleanups.retain(|cleanup| cleanup.scopes < depth);
-        self.scopes.pop();
+        self.cx.blocks.pop();
     }
 
     /// Runs the cleanup functions of the scopes that a `break`, `continue` or `goto` leaves.
@@ -55,8 +58,8 @@ impl<'a> Lower<'a> {
             Stmt::Break => self.run_cleanups(|cleanup| cleanup.breaks == breaks),
             Stmt::Continue => self.run_cleanups(|cleanup| cleanup.continues == continues),
             Stmt::Goto(label) => {
-                let stmts = &self.ast().stmts;
-                self.run_cleanups(|cleanup| !has_label(stmts, label, cleanup.visible));
+                let ast = self.ast();
+                self.run_cleanups(|cleanup| !has_label(ast, label, cleanup.visible));
             }
             _ => {}
         }
@@ -118,11 +121,4 @@ impl<'a> Lower<'a> {
             self.call_values(func, Vec::new(), range);
         }
     }
-}
-
-fn has_label(stmts: &[(Stmt<'_>, Range)], label: &LabelName<'_>, within: Range) -> bool {
-    stmts.iter().any(|(stmt, range)| {
-        (within.0..within.1).contains(&range.0)
-            && matches!(stmt, Stmt::Labeled(name, _) if name == label)
-    })
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Initialisers (C11 6.7.9): the stores of their values, and implicit zero-initialisation.
 
+use c_expand::places::{insert_bits, shift_in};
 use c_sema::initialisers::{self, Step, Subobject, flexible_room};
 use c_sema::padding;
 use cfa::ids::{ExprId, RegionId};
@@ -58,8 +59,8 @@ impl<'a> Lower<'a> {
         range: Range,
     ) {
         self.initialise_members(place, ty, init, is_static, range);
-        if !is_static && !padding::is_zeroed(self, ty, init) {
-            self.havoc_padding(place, ty, range);
+        if !is_static && !padding::is_zeroed(self.unit(), ty, init) {
+            c_expand::copies::havoc_padding(&mut self.emitter(range), place, ty);
         }
     }
 
@@ -76,13 +77,13 @@ impl<'a> Lower<'a> {
             return;
         }
         let limit = if matches!(place, Place::Vars(..)) { PARTS } else { MAX_ZEROED_LEAVES };
-        let parts = leaves(ty, &self.records, self.machine, limit);
+        let parts = leaves(ty, self.records, self.machine, limit);
         if let Place::Memory(addr) = place
             && (parts.is_none()
-                || ((is_static || padding::is_zeroed(self, ty, init))
+                || ((is_static || padding::is_zeroed(self.unit(), ty, init))
                     && ty.storage(self.machine).is_none()))
         {
-            match flexible_room(self, ty, Some(init)).filter(|_| is_static) {
+            match flexible_room(self.unit(), ty, Some(init)).filter(|_| is_static) {
                 Some(more @ 1..) => self.zero_flexible(*addr, ty, more, range),
                 _ => self.zero(*addr, ty, range),
             }
@@ -127,7 +128,7 @@ impl<'a> Lower<'a> {
         let is_automatic = !self.before_start && !self.at_file_scope() && self.file < self.library;
         let is_partial = is_automatic
             && (dialect.is_assumed || !clears)
-            && padding::is_left_in_union(self, ty, init);
+            && padding::is_left_in_union(self.unit(), ty, init);
         if is_partial && clears {
             self.rely_on_dialect("an initialiser clears a whole union", self.expr_range(init));
         }
@@ -144,7 +145,7 @@ impl<'a> Lower<'a> {
 
     /// Zeroes a structure and `more` bytes of its flexible array member.
     fn zero_flexible(&mut self, addr: ExprId, ty: &Type, more: u64, range: Range) {
-        let Some((size, _)) = size_align(ty, &self.records, self.machine) else { return };
+        let Some((size, _)) = size_align(ty, self.records, self.machine) else { return };
         let size = self.exprs.constant(self.machine.size_type(), i128::from(size + more));
         self.emit(Op::Zero { addr, size, region: RegionId::SHARED }, range);
     }
@@ -152,27 +153,31 @@ impl<'a> Lower<'a> {
     /// Stores the values of an initialiser in an object.
     fn fill(&mut self, place: &Place, ty: &Type, init: ExprRef, background: Background) -> Filled {
         let mut filled = Filled { ranges: Vec::new(), end: 0, background, begin: self.begin() };
-        initialisers::walk(self, ty, init, &mut |lower, part, step, init| {
-            let (target, range) = (lower.target_of(place, part), lower.expr_range(init));
+        initialisers::walk(self.unit(), ty, init, &mut |part, step, init| {
+            let (target, range) = (self.target_of(place, part), self.expr_range(init));
             match step {
-                Step::Clear => match (&target.lvalue.place, lower.ast().expr(init), background) {
+                Step::Clear => match (&target.lvalue.place, self.ast().expr(init), background) {
                     (&Place::Memory(addr), Expr::Str(_), Background::Indeterminate) => {
-                        lower.zero(addr, &part.ty, range)
+                        self.zero(addr, &part.ty, range)
                     }
-                    _ => lower.clear(&target, &filled, range),
+                    _ => self.clear(&target, &filled, range),
                 },
                 Step::Constant(value) => {
-                    if let Some(storage) = part.ty.storage(lower.machine) {
-                        let value = lower.exprs.constant(storage, storage.wrap(value));
-                        lower.fill_scalar(&target, value, &mut filled, range);
+                    if let Some(storage) = part.ty.storage(self.machine) {
+                        let value = self.exprs.constant(storage, storage.wrap(value));
+                        self.fill_scalar(&target, value, &mut filled, range);
                     }
                 }
-                Step::Value => lower.fill_value(&target, init, &mut filled, range),
-                Step::Repeat if lower.has_effects_within(init) => {
-                    lower.unsupported("value with effects for several elements", range)
+                Step::Value => self.fill_value(&target, init, &mut filled, range),
+                Step::Repeat if self.has_effects_within(init) => {
+                    self.unsupported("value with effects for several elements", range)
                 }
                 Step::Repeat => {}
-                Step::Unsupported(construct) => lower.unsupported(construct, range),
+                Step::Unsupported(construct) => self.unsupported(construct, range),
+                Step::BeyondEnd => {
+                    let construct = "a designator beyond the end of its array";
+                    self.reject(range.0, construct, "correct the index or the length");
+                }
             }
         });
         filled
@@ -191,7 +196,7 @@ impl<'a> Lower<'a> {
         let mut value = self.value(init);
         if let Type::Record(_) = ty {
             return match value {
-                Val::Aggregate(from, from_ty) if from_ty == *non_atomic(ty, &self.records) => {
+                Val::Aggregate(from, from_ty) if from_ty == *non_atomic(ty, self.records) => {
                     self.copy(&target.lvalue.place, &from, &from_ty, range);
                     self.note(target, filled);
                 }
@@ -239,7 +244,7 @@ impl<'a> Lower<'a> {
     fn end_of(&self, target: &Target) -> Option<u64> {
         let size = match target.lvalue.bits {
             Some(bits) => u64::from((bits.preceding + bits.width).div_ceil(8)),
-            None => size_align(&target.lvalue.ty, &self.records, self.machine)?.0,
+            None => size_align(&target.lvalue.ty, self.records, self.machine)?.0,
         };
         Some(target.offset + size)
     }
@@ -281,17 +286,17 @@ impl<'a> Lower<'a> {
             && (last.dst, stored_at, self.exprs.ty(old)) == (self.cur, addr, bits.unit)
             && self.exprs.as_const(old).is_some()
         {
-            let value = self.insert_bits(old, value, bits.shift, bits.width);
+            let value = insert_bits(&mut self.exprs, old, value, bits.shift, bits.width);
             let last = self.graph.edges.len() - 1;
             self.graph.edges[last].op = Op::Store { addr, value, region };
             return true;
         }
-        let bytes_before = self.shift_in(bits.unit.bits, bits.shift, bits.width) / 8;
+        let bytes_before = shift_in(self.machine, bits.unit.bits, bits.shift, bits.width) / 8;
         if filled.end + u64::from(bytes_before) > target.offset {
             return false;
         }
         let zero = self.exprs.constant(bits.unit, 0);
-        let unit = self.insert_bits(zero, value, bits.shift, bits.width);
+        let unit = insert_bits(&mut self.exprs, zero, value, bits.shift, bits.width);
         self.store_at(&target.lvalue.place, unit, range);
         true
     }

@@ -1,29 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The intrinsic functions that models in C can call.
-//!
-//! | Intrinsic | Meaning |
-//! |---|---|
-//! | `__unmodelled_T()` | any value of type `T`; no counterexample may depend on it |
-//! | `__choose_*()` | a [`Choice`] of the environment |
-//! | `__set_errno(v)`, `__clobber_errno()` | writes `errno`, if the program uses it |
-//! | `__set_global("x", v)`, `__clobber_global("x")` | the same for a variable of the library |
-//! | `__rounding_mode()`, `__set_rounding_mode(v)` | the floating-point rounding mode |
-//! | `__has_label("f", "g")` | whether a header selects the variant `g` of a function, as for a strict standard |
-//! | `__is_glibc()` | whether the C library of the target is glibc |
-//! | `__locale_effect(cond)` | 0; an unmodelled `int` if `cond` holds in a program that may leave the locale "C" |
-//! | `__over_approximate("what")` | nothing; proofs cover what follows, but no counterexample may pass |
-//! | `__has_checks()` | whether any run-time error is checked |
-//! | `__copy(to, from, n)`, `__fill(to, byte, n)` | the operations of the IR; the ranges must be checked |
-//! | `__new_stream()` | a pointer to a new `FILE` |
-//! | `__new_object(size, align)` | a pointer to a new object that lives until the process ends; its contents are inputs |
-//! | `__touch(buffer, size)` | nothing; a test harness reads the buffer, so that a sanitizer checks it |
-//! | `__unsupported("what")` | an unsupported edge |
+//! The intrinsics of the library models that need the state of the lowering. All are listed in
+//! `frontend/c-libc/src/intrinsics.rs`.
 
 use c_libc::literal_format;
 use c_libc::names::nondet_type;
 use cfa::ir::{AllocKind, HavocOrigin, Op};
-use cfa::objects::CopyShape;
-use cfa::{Choice, ObjectOp, Scope, VarId};
+use cfa::{Scope, VarId};
 
 use crate::ast::{ExprRef, Range};
 use crate::types::Type;
@@ -40,8 +22,9 @@ impl<'a> Lower<'a> {
         if self.file < self.library {
             return None;
         }
-        if let Some(choice) = Choice::of(name) {
-            return Some(self.choose(choice, range));
+        let (mut out, description) = self.library_call(call);
+        if let Some(value) = c_libc::intrinsic(&mut out, &description) {
+            return Some(value);
         }
         if let Some(suffix) = name.strip_prefix("__unmodelled_") {
             let caller = self.cx.name.clone();
@@ -54,12 +37,6 @@ impl<'a> Lower<'a> {
         let text =
             args.first().and_then(|arg| String::from_utf8(literal_format(self.ast(), *arg)?).ok());
         match name {
-            "__touch" => {}
-            "__clobber_errno" => self.clobber_errno(range),
-            "__set_errno" => {
-                let value = self.value(args[0]);
-                self.set_errno(value, range);
-            }
             "__set_global" | "__clobber_global" => {
                 let value = args.get(1).map(|value| self.value(*value));
                 self.write_global(&text?, value, range);
@@ -79,11 +56,6 @@ impl<'a> Lower<'a> {
                 let value = self.convert_int(mode, &Type::Int(cfa::IntTy::INT), range);
                 self.emit(Op::Assign { var, value }, range);
             }
-            "__is_big_endian" => {
-                return Some(
-                    self.constant(self.machine.big_endian.into(), Type::int(self.machine)),
-                );
-            }
             "__has_label" => {
                 let (function, wanted) = (text?, literal_format(self.ast(), args[1])?);
                 let labels =
@@ -91,42 +63,9 @@ impl<'a> Lower<'a> {
                 let is_selected = labels.map(str::as_bytes).any(|label| label == wanted);
                 return Some(self.constant(is_selected.into(), Type::int(self.machine)));
             }
-            "__is_glibc" => {
-                return Some(
-                    self.constant(self.machine.has_glibc().into(), Type::int(self.machine)),
-                );
-            }
             "__locale_effect" => return Some(self.locale_effect(args[0], range)),
-            "__over_approximate" => {
-                let origin = HavocOrigin::Unmodelled { what: text?.into() };
-                let passes = self.havoc(origin, &Type::Bool, range);
-                let passes = self.condition(passes, range);
-                c_expand::Emitter::enter_if(&mut self.emitter(range), passes);
-            }
             "__has_checks" => {
                 return Some(self.constant(self.checks.has_any().into(), Type::int(self.machine)));
-            }
-            "__copy" | "__fill" => {
-                let values = self.arguments(args, &[], range).into_iter();
-                let exprs = Vec::from_iter(values.map(|value| self.integer(value, range).0));
-                let [to, source, size] = exprs[..] else { return None };
-                let op = if name == "__copy" {
-                    ObjectOp::Copy { to, from: source, size, shape: CopyShape::Units(1) }
-                } else {
-                    let value = self.exprs.cast(source, cfa::IntTy { bits: 8, signed: false });
-                    ObjectOp::Fill { to, value, size }
-                };
-                self.emit(op.into(), range);
-            }
-            "__unsupported" => self.unsupported(text?, range),
-            "__new_object" => {
-                let pointer = Type::Pointer(Type::Void.into());
-                let (size, align) = (self.value(args[0]), self.constant_value(args[1])?);
-                let size = self.convert_int(size, &Type::Int(self.machine.size_type()), range);
-                let var = self.typed_temporary(&pointer);
-                self.memory.alignments.insert(self.graph.edges.len(), align as u64);
-                self.alloc(var, size, AllocKind::Static, range);
-                return Some(self.read(var, &pointer));
             }
             "__new_stream" => {
                 let pointer = Type::Pointer(Type::Void.into());
@@ -167,19 +106,6 @@ impl<'a> Lower<'a> {
         let [previous, value] = [var, stream].map(|var| self.exprs.var(var, ty));
         self.store_at(&Place::Memory(value), previous, range);
         self.emit(Op::Assign { var, value }, range);
-    }
-
-    /// Lets the environment make a choice.
-    pub(super) fn choose(&mut self, choice: Choice, range: Range) -> Val {
-        let ty = match choice {
-            Choice::AllocationFailure
-            | Choice::OpenFailure
-            | Choice::OutputFailure
-            | Choice::PosixlyCorrect => Type::Bool,
-            Choice::PartialOutput => Type::Int(self.machine.size_type()),
-            Choice::TimeZone | Choice::Implementation => Type::int(self.machine),
-        };
-        self.havoc(HavocOrigin::Nondet { function: choice.function().into() }, &ty, range)
     }
 
     /// The result of a function that is over-approximated by any value of a scalar type.

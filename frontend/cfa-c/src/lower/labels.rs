@@ -2,7 +2,6 @@
 //! Labels, `goto`, and GNU labels as values. A computed goto becomes a case split over the
 //! function's address-taken labels, which have addresses like functions.
 
-use c_sema::environment::Environment;
 use cfa::ids::NodeId;
 use cfa::ir::{CmpOp, Op, Scope as VarScope};
 

@@ -2,31 +2,25 @@
 //! Calls of the C library: dispatch to the models, results that C specifies only in part, `div`,
 //! the tables of `<ctype.h>`, and exit handlers.
 
-use std::collections::BTreeSet;
-
 use c_libc::names::{self, ERRNO_LOCATION, NORETURN};
 use c_libc::{Usage, format_of};
 use cfa::Choice;
 use cfa::ids::{ExprId, FuncId, NodeId};
 use cfa::ir::{HavocOrigin, Op, Scope as VarScope};
-use cfa::{Allocation, Options};
 use cfa::{ExprKind, PointerExpr, VarId};
 use cfa_passes::JumpCall;
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use crate::ast::{Ast, Binary, ExprRef, Range};
+use crate::ast::{Ast, ExprRef, Range};
 use crate::types::{FunctionType, Type};
 
 use super::assumptions::Assumption;
 use super::call::Call;
-use super::lvalue::{Lvalue, Place};
-use super::{Binding, Init, Lower, Rank, Val, heap};
-
-const DIVISIONS: [&str; 4] = ["div", "ldiv", "lldiv", "imaxdiv"];
+use super::lvalue::Place;
+use super::{Binding, Init, Lower, Rank, Val};
 
 /// The state of the lowering that concerns the C library.
 pub(super) struct Libc {
-    pub(super) allocation: Allocation,
     /// The result of [`c_libc::usages`] for each file.
     pub(super) usages: Vec<Vec<Usage>>,
     /// Where `errno` is, if the program uses it.
@@ -44,9 +38,8 @@ pub(super) struct Libc {
 }
 
 impl Libc {
-    pub(super) fn new(asts: &[Ast<'_>], options: &Options) -> Self {
+    pub(super) fn new(asts: &[Ast<'_>]) -> Self {
         Libc {
-            allocation: options.allocation,
             usages: asts.iter().map(c_libc::usages).collect(),
             errno: None,
             characters_restricted: c_libc::restricts_characters(asts),
@@ -56,19 +49,6 @@ impl Libc {
             choices: FxHashMap::default(),
         }
     }
-}
-
-/// The names of all functions of the C library that have a model. Helpers are left out.
-pub fn modelled_functions() -> BTreeSet<String> {
-    let names = (DIVISIONS.into_iter().chain([ERRNO_LOCATION]))
-        .chain(heap::FUNCTIONS.map(|(name, _)| name))
-        .chain(
-            NORETURN
-                .iter()
-                .copied()
-                .filter(|name| !name.starts_with("__") && names::is_function(name)),
-        );
-    names.map(str::to_owned).chain(c_libc::modelled_functions()).collect()
 }
 
 impl<'a> Lower<'a> {
@@ -233,15 +213,18 @@ impl<'a> Lower<'a> {
             self.call_site(call.name, call.range);
             return Some(Val::Int(addr, Type::Pointer(Type::int(self.machine).into())));
         }
-        let models = [Self::intrinsic, Self::allocation, Self::division, Self::long_jump];
+        let models = [Self::intrinsic, Self::long_jump];
         if let Some(value) = models.into_iter().find_map(|model| model(self, call)) {
             return Some(value);
         }
         let (mut out, description) = self.library_call(call);
+        if let Some(value) = c_libc::allocation(&mut out, &description) {
+            return Some(value);
+        }
         let Some(value) = c_libc::atomic(&mut out, &description) else {
             return c_libc::expand(&mut out, &description);
         };
-        self.atomic_writes.push(self.graph.edges.len());
+        self.inlined.atomic_writes.push(self.graph.edges.len());
         // The operation begins at its call site.
         let begin = self.calls.last().map(|&(_, node, _)| node).filter(|_| self.preemptible);
         self.end_atomic(begin, call.range);
@@ -368,37 +351,11 @@ impl<'a> Lower<'a> {
         Some(self.read(value, &int))
     }
 
-    /// `div` and its relatives: a structure with quotient and remainder.
-    fn division(&mut self, call: &Call<'_, 'a>) -> Option<Val> {
-        let Call { name, func, args, range, .. } = *call;
-        if !DIVISIONS.contains(&name) || args.len() != 2 {
-            return None;
-        }
-        let signature = self.signatures[func?.index()].clone();
-        let (ret @ Type::Record(_), [Type::Int(_), Type::Int(_)]) =
-            (&signature.ret, signature.params.as_slice())
-        else {
-            return None;
-        };
-        let place = self.temporary_place(ret);
-        let whole = Lvalue::new(place.clone(), ret.clone());
-        let (quot, rem) = (self.member_of(&whole, "quot")?, self.member_of(&whole, "rem")?);
-        let values = self.values(call, &signature.params);
-        self.call_site(name, range);
-        let [left, right] = values.try_into().ok()?;
-        for (op, target) in [(Binary::Div, quot), (Binary::Rem, rem)] {
-            let value = self.checked_arithmetic(op, left.clone(), right.clone(), range);
-            let value = self.convert_int(value, &target.ty, range);
-            self.write(&target, value, range);
-        }
-        Some(Val::Aggregate(place, ret.clone()))
-    }
-
     /// The model that computes the elements of the table in `(*__ctype_b_loc())[c]`, to which
     /// macros of `<ctype.h>` expand.
     fn character_table(&self, table: ExprRef) -> Option<FuncId> {
         let (accessor, model) = c_libc::character_table(self.ast(), table)?;
-        match self.lookup(accessor)? {
+        match self.binding_of(self.unit().at_file_scope(accessor)?)? {
             Binding::Func(func) if self.funcs[func.index()].body.is_none() => {
                 self.library_function(model)
             }

@@ -2,30 +2,21 @@
 //! Declarations with linkage. All declarations of a symbol share its storage or function, which
 //! each translation unit sees with the type that it declares (C17 6.2.7).
 
-use c_sema::compatibility::{self, composite};
-use c_sema::declarations::Declarations;
-use c_sema::initialisers::{completed_by, flexible_room};
+use c_sema::compatibility;
+use c_sema::extents::{Extent, extent_of};
+use c_sema::initialisers::flexible_room;
+use c_sema::model::{Declaration, DeclarationId};
 use cfa::ids::FuncId;
 use cfa::ir::{Function, Linkage, Op, Scope as VarScope};
-use rustc_hash::{FxHashMap, FxHashSet};
 
-use crate::ast::{ExprRef, Range, Storage};
-use crate::layout::size_align;
+use crate::ast::{Range, Storage};
+use crate::layout::{size_align, split};
 use crate::symbols::SymbolKey;
 use crate::types::{FunctionType, Type};
 
 use super::assumptions::Assumption;
 use super::lvalue::{Place, Slot};
 use super::{Binding, Init, Lower, Rank, Signature};
-
-/// The storage that external objects need, which only all their declarations determine.
-#[derive(Clone, Default)]
-pub(super) struct Extents<'a> {
-    /// Size and alignment in bytes: the maximum over the definitions.
-    largest: FxHashMap<&'a str, (u64, u64)>,
-    /// The objects whose declarations can share only bytes in memory.
-    disputed: FxHashSet<&'a str>,
-}
 
 impl<'a> Lower<'a> {
     fn symbol_key(&self, name: &'a str, storage: Storage) -> SymbolKey<'a> {
@@ -57,14 +48,14 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// Declares a function in the current scope; later declarations complete earlier ones.
+    /// Declares a function; later declarations complete earlier ones.
     pub(super) fn declare_function(
         &mut self,
-        name: &'a str,
+        id: DeclarationId,
         ty: &FunctionType,
-        storage: Storage,
         range: Range,
     ) -> FuncId {
+        let declaration @ &Declaration { name, storage, .. } = self.unit().declaration(id);
         let key = self.symbol_key(name, storage);
         let linkage = if key.unit.is_some() { Linkage::Internal } else { Linkage::External };
         let known = match self.symbol_binding(key) {
@@ -109,10 +100,10 @@ impl<'a> Lower<'a> {
         self.bind_symbol(key, Binding::Func(func));
         self.view_result(func, ty.ret.clone());
         self.declared.function(self.file, name, func, ty, range.0);
-        if matches!(self.lookup(name), Some(Binding::Func(_)) | None) {
-            self.scopes[0].names.insert(name, Binding::Func(func));
+        if declaration.has_file_scope() {
+            self.bindings[self.file][id.index()] = Some(Binding::Func(func));
         } else {
-            self.bind(name, Binding::Func(func), Some(range.1));
+            self.bind(id, Binding::Func(func), range.1);
         }
         func
     }
@@ -133,20 +124,14 @@ impl<'a> Lower<'a> {
 
     /// Whether two types have the same representation.
     pub(super) fn interchangeable(&self, left: &Type, right: &Type) -> bool {
-        compatibility::interchangeable(left, right, &self.records)
+        compatibility::interchangeable(left, right, self.records)
     }
 
-    /// Declares an object with linkage in the current scope.
-    pub(super) fn global(
-        &mut self,
-        name: &'a str,
-        ty: Type,
-        storage: Storage,
-        init: Option<ExprRef>,
-        range: Range,
-    ) {
-        let key = self.symbol_key(name, storage);
-        let ty = self.composite_type(name, ty, storage, init);
+    /// Declares an object with linkage.
+    pub(super) fn global(&mut self, id: DeclarationId, range: Range) {
+        let declaration = self.unit().declaration(id);
+        let Declaration { name, storage, initialiser: init, .. } = *declaration;
+        let (key, ty) = (self.symbol_key(name, storage), declaration.ty.clone());
         if c_libc::names::belongs_to_cbmc(name) {
             let is_own =
                 storage != Storage::Extern || self.symbols.definition(self.file, name).is_some();
@@ -155,36 +140,27 @@ impl<'a> Lower<'a> {
             }
             if name == "__CPROVER_rounding_mode" || !is_own {
                 let place = Place::Unmodelled(format!("CBMC's variable '{name}'").into());
-                return self.bind(name, Binding::Place(place, ty), Some(range.1));
+                return self.bind(id, Binding::Place(place, ty), range.1);
             }
         }
         if let Some(place) = self.unallocated(name) {
-            return self.bind(name, Binding::Place(place, ty), Some(range.1));
+            return self.bind(id, Binding::Place(place, ty), range.1);
         }
         let is_undefined = self.is_undefined_object(key);
         if is_undefined && let Some(place) = self.linker_symbol(key, &ty) {
-            return self.bind(name, Binding::Place(place, ty), Some(range.1));
+            return self.bind(id, Binding::Place(place, ty), range.1);
         }
-        let more = flexible_room(self, &ty, init);
         let defines = init.is_some() || storage != Storage::Extern;
-        let extent = size_align(&ty, &self.records, self.machine).zip(more);
-        let extent = extent.map(|((size, align), more)| (size.saturating_add(more), align));
-        if let Some((size, align)) = extent.filter(|_| defines && key.unit.is_none()) {
-            let largest = self.extents.largest.entry(key.name).or_default();
-            *largest = (largest.0.max(size), largest.1.max(align));
-        }
         let definition = self.symbols.get(key).and_then(|symbol| symbol.definition);
         let prevails =
             defines && definition.is_none_or(|found| found.span.file as usize == self.file);
         if prevails {
             self.declared.objects.insert(key, ty.clone());
         }
-        self.scopes.last_mut().expect("there is a scope").linked.insert(name);
         let binding = match self.symbol_binding(key).cloned() {
             Some(shared @ (Binding::Var(..) | Binding::Place(..))) => {
-                let fits = !prevails || self.has_room(&shared, extent);
+                let fits = !prevails || self.has_room(&shared, extent_of(self.unit(), declaration));
                 self.view(shared, &ty).filter(|_| fits).unwrap_or_else(|| {
-                    self.extents.disputed.insert(key.name);
                     let why = format!("'{name}', whose declarations differ in type or size");
                     if prevails {
                         // Other declarations would see the object without its initial value.
@@ -205,7 +181,7 @@ impl<'a> Lower<'a> {
                 binding
             }
             _ => {
-                let binding = self.allocate(key, ty, more);
+                let binding = self.allocate(key, id);
                 self.bind_symbol(key, binding.clone());
                 binding
             }
@@ -220,19 +196,26 @@ impl<'a> Lower<'a> {
                 self.annotations.undefined.insert(object);
             }
         }
-        self.bind(name, binding.clone(), Some(range.1));
-        self.static_init(name, &binding, !prevails, init.filter(|_| prevails), range);
+        self.bind(id, binding.clone(), range.1);
+        self.static_init(declaration, &binding, !prevails, range);
         if prevails {
-            self.protect_constant(name, &binding);
+            self.protect_constant(declaration, &binding);
         }
     }
 
     /// Allocates a symbol at its first declaration, whose type may be incomplete or overridden.
-    fn allocate(&mut self, key: SymbolKey<'a>, ty: Type, more: Option<u64>) -> Binding {
-        let own = size_align(&ty, &self.records, self.machine);
+    fn allocate(&mut self, key: SymbolKey<'a>, id: DeclarationId) -> Binding {
+        let (unit, declaration) = (self.unit(), self.unit().declaration(id));
+        let ty = declaration.ty.clone();
+        let is_scalar = ty.storage(self.machine).is_some();
+        let fits_variables = || {
+            !self.preanalysis.is_symbol_taken(key)
+                && (is_scalar || split(&ty, self.records, self.machine).is_some())
+        };
         if key.unit.is_none()
-            && let Some(&extent) = self.extents.largest.get(key.name)
-            && (own != Some(extent) || self.extents.disputed.contains(key.name))
+            && let Some(&Extent { largest: Some(extent), is_disputed }) = self.extents.get(key.name)
+            && (size_align(&ty, self.records, self.machine) != Some(extent)
+                || is_disputed && fits_variables())
         {
             let name = self.names.fresh(key.name);
             let addr = self.object(name, extent, VarScope::Global, false);
@@ -244,14 +227,14 @@ impl<'a> Lower<'a> {
                 ty,
             );
         }
-        let escapes = self.feedback.externals_in_memory
-            && key.unit.is_none()
-            && !self.calls_foreign_pointers();
+        let escapes =
+            self.externals_in_memory && key.unit.is_none() && !self.calls_foreign_pointers();
         let is_libc = || c_libc::names::GLOBALS.iter().any(|(name, _)| *name == key.name);
         let taken =
             escapes || self.preemptible && !is_libc() || self.preanalysis.is_symbol_taken(key);
-        let is_scalar = ty.storage(self.machine).is_some();
-        let binding = self.static_binding(key.name, key.name, ty, taken, more);
+        let more = flexible_room(unit, &ty, declaration.initialiser);
+        let binding =
+            self.static_binding(key.name, key.name, ty, taken, more, unit.requested_alignment(id));
         let is_public =
             key.unit.is_none() || self.symbols.get(key).is_some_and(|it| it.is_returned);
         if let Binding::Place(Place::Memory(address), _) = binding
@@ -290,32 +273,5 @@ impl<'a> Lower<'a> {
             _ => return None,
         };
         Some(Binding::Place(place, ty.clone()))
-    }
-
-    /// The type of an object, completed by its initialiser and the unit's other declarations.
-    fn composite_type(
-        &mut self,
-        name: &str,
-        ty: Type,
-        storage: Storage,
-        init: Option<ExprRef>,
-    ) -> Type {
-        let ty = match self.scopes[0].names.get(name) {
-            Some(Binding::Var(_, earlier) | Binding::Place(_, earlier)) => composite(ty, earlier),
-            _ => ty,
-        };
-        let mut ty = completed_by(self, ty, init);
-        if !self.at_file_scope() {
-            return ty;
-        }
-        if init.is_none() && matches!(ty, Type::Array(_, None)) {
-            ty = self.completed_later(name, ty, storage);
-        }
-        if let Type::Record(index) = ty.innermost_element()
-            && self.records[*index].members.is_none()
-        {
-            c_sema::records::complete(self, *index);
-        }
-        ty
     }
 }

@@ -17,13 +17,6 @@ use crate::types::Type;
 use super::Lower;
 use super::lvalue::Place;
 
-/// The symbols that ELF linkers provide, without their leading underscores.
-const PROVIDED: [&str; 6] =
-    ["etext", "edata", "end", "bss_start", "executable_start", "ehdr_start"];
-
-/// What ELF linkers put before the name of a section for its two ends.
-const SECTION_BOUNDS: [&str; 2] = ["__start_", "__stop_"];
-
 impl<'a> Lower<'a> {
     /// Whether neither the program nor the C library defines an object. In the competition's tasks,
     /// each declaration stands for a variable.
@@ -36,17 +29,9 @@ impl<'a> Lower<'a> {
 
     /// The place of an undefined object whose name or type is that of a linker's symbol.
     pub(super) fn linker_symbol(&self, key: SymbolKey<'a>, ty: &Type) -> Option<Place> {
-        let name = key.name;
-        let is_provided = PROVIDED.contains(&name.trim_start_matches('_'))
-            || SECTION_BOUNDS.iter().any(|prefix| name.starts_with(prefix));
-        // Linker scripts use the names that C reserves (C17 7.1.3).
-        let is_reserved = name.starts_with('_');
-        let is_address = match ty {
-            Type::Record(_) | Type::Array(_, None) | Type::Bool | Type::Float(..) => false,
-            Type::Array(_, Some(length)) => is_reserved || *length <= 1,
-            _ => is_reserved && self.preanalysis.is_symbol_taken(key),
-        };
-        (is_provided || is_address).then(|| Place::Unmodelled(describe_undefined(name).into()))
+        let is_symbol =
+            c_libc::is_linker_symbol(key.name, ty, self.preanalysis.is_symbol_taken(key));
+        is_symbol.then(|| Place::Unmodelled(describe_undefined(key.name).into()))
     }
 
     /// The undefined object that a constant pointer points to.

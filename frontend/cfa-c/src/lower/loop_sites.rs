@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Records loop statements and the names in scope there, if [`cfa::Options::loop_sites`] is set.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 
 pub(super) use c_expand::{Header, Sites};
 use c_sema::parts::{parts, scalar};
 use cfa::sites::{FileFunction, FileVariable, LoopSite, Visible, VisibleStorage};
-use rustc_hash::FxHashMap;
 
 use crate::ast::{Declarator, Item};
 use crate::types::Type;
@@ -20,21 +19,13 @@ impl<'a> Lower<'a> {
         if !self.sites.wanted() || self.file >= self.library {
             return;
         }
-        let mut locals: Vec<Visible> = Vec::new();
-        let mut seen: BTreeSet<&str> = BTreeSet::new();
-        let mut hidden = BTreeSet::new();
-        for scope in self.scopes[1..].iter().rev() {
-            let mut names: Vec<_> = scope.names.iter().collect();
-            names.sort_unstable_by_key(|(name, _)| **name);
-            for (name, binding) in names {
-                if !seen.insert(name) {
-                    continue;
-                }
-                match self.visible(name, binding) {
-                    Some(visible) => locals.push(visible),
-                    None => {
-                        hidden.insert((*name).to_owned());
-                    }
+        let (unit, mut locals, mut hidden) = (self.unit(), Vec::new(), BTreeSet::new());
+        for id in unit.locals_at(self.ast().stmt_range(header.body).0) {
+            let name = unit.declaration(id).name;
+            match self.binding_of(id).and_then(|binding| self.visible(name, binding)) {
+                Some(visible) => locals.push(visible),
+                None => {
+                    hidden.insert(name.to_owned());
                 }
             }
         }
@@ -71,7 +62,7 @@ impl<'a> Lower<'a> {
         let slots =
             self.signatures.iter().filter_map(|signature| signature.ret_parts.as_deref()).flatten();
         self.sites.result.return_slots.extend(slots.map(|slot| slot.var));
-        let mut declared: FxHashMap<&str, u32> = FxHashMap::default();
+        let mut declared: BTreeMap<&str, u32> = BTreeMap::new();
         for item in &self.ast().items {
             let declarators: Vec<_> = match item {
                 Item::Decl(decl) => decl.items.iter().map(|(declarator, ..)| declarator).collect(),
@@ -81,12 +72,11 @@ impl<'a> Lower<'a> {
                 declared.entry(name).or_insert(range.1);
             }
         }
-        let mut names: Vec<_> = self.scopes[0].names.iter().collect();
-        names.sort_unstable_by_key(|(name, _)| **name);
         let file = u32::try_from(self.file).expect("few files");
         let (mut variables, mut functions) = (Vec::new(), Vec::new());
-        for (name, binding) in names {
-            let Some(&declared) = declared.get(name) else { continue };
+        for (name, declared) in declared {
+            let last = self.unit().at_file_scope(name);
+            let Some(binding) = last.and_then(|id| self.binding_of(id)) else { continue };
             if let Some(variable) = self.visible(name, binding) {
                 variables.push(FileVariable { file, declared, variable });
             }
@@ -99,7 +89,7 @@ impl<'a> Lower<'a> {
                 functions.push(FileFunction {
                     file,
                     declared,
-                    name: (*name).to_owned(),
+                    name: name.to_owned(),
                     returns,
                     plain: signature.unspecified
                         || (signature.params.is_empty() && !signature.variadic),
@@ -125,10 +115,10 @@ impl<'a> Lower<'a> {
             }
             Binding::Place(..) => (VisibleStorage::Elsewhere, &Type::Void),
             Binding::Opaque(ty) => (VisibleStorage::Elsewhere, ty),
-            Binding::Typedef(_) | Binding::Func(_) | Binding::Const(..) => return None,
+            Binding::Func(_) => return None,
         };
         let in_memory = !matches!(storage, VisibleStorage::Vars(_));
-        let parts = parts(name, ty, in_memory, &self.records, self.machine);
+        let parts = parts(name, ty, in_memory, self.records, self.machine);
         Some(Visible { name: name.to_owned(), storage, parts })
     }
 }

@@ -6,41 +6,25 @@
 //! with bit-fields is a single variable, accessed by shifts and masks. Everything else is in
 //! memory.
 
-use c_sema::declarations::Declarations;
-use c_sema::qualification::Qualifications;
-use c_sema::selection::Selection;
 use std::rc::Rc;
 
+use c_expand::copies::MAX_GAPS;
+pub(super) use c_expand::places::PARTS;
+use c_expand::places::{self, Bits};
 pub(super) use c_expand::{Place, Slot};
-use cfa::ids::{ExprId, RegionId, VarId};
-use cfa::ir::{BinOp, FloatTy, HavocOrigin, IntTy, Op};
+use c_sema::expressions::{WIDE_BIT_FIELDS, bit_field_value, is_function_name};
+use c_sema::model::{Declaration, DeclarationKind, TypeSite};
+use c_sema::padding;
+use cfa::ids::ExprId;
+use cfa::ir::{FloatTy, HavocOrigin, IntTy};
 
 use crate::ast::{Expr, ExprRef, Range, Unary};
-use crate::layout::{Leaf, leaves, non_atomic};
+use crate::layout::{Leaf, non_atomic};
 use crate::types::{Type, int};
 
 use super::{Binding, Lower, Val};
 
-/// The maximum number of leaves in an unrolled copy.
-pub(super) const PARTS: usize = 256;
-
 const VOLATILE: HavocOrigin = HavocOrigin::External(cfa::firmware::External::Volatile);
-
-const BYTE: IntTy = IntTy { bits: 8, signed: false };
-
-/// The bits of a bit-field.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Bits {
-    /// The unsigned storage unit that contains the field.
-    pub(super) unit: IntTy,
-    /// The number of bytes of the unit that exist, if they are accessed one by one.
-    pub(super) bytes: Option<u32>,
-    /// The lowest bit.
-    pub(super) shift: u32,
-    /// The bits of its first byte that precede it.
-    pub(super) preceding: u32,
-    pub(super) width: u32,
-}
 
 #[derive(Clone, Debug)]
 pub(super) struct Lvalue {
@@ -69,13 +53,13 @@ impl<'a> Lower<'a> {
         let mut lvalue = self.designated_object(at);
         lvalue.is_input = self.is_volatile_input(at)
             && !matches!(lvalue.place, Place::Memory(address) if self.exprs.as_const(address).is_some());
-        lvalue.is_atomic = self.preemptible && self.qualification(at).top().atomic;
+        lvalue.is_atomic = self.preemptible && self.unit().qualification(at).top().atomic;
         self.note_lvalue(at, &lvalue);
         lvalue
     }
 
     fn designated_object(&mut self, at: ExprRef) -> Lvalue {
-        if let Some(value) = self.selected(at) {
+        if let Some(value) = self.unit().selected(at) {
             return self.lvalue(value);
         }
         if let Some(errno) = self.as_errno(at) {
@@ -83,12 +67,12 @@ impl<'a> Lower<'a> {
         }
         let range = self.expr_range(at);
         match self.ast().expr(at) {
-            Expr::Ident(name) => self.named(name, range),
+            Expr::Ident(name) => self.named(at, name, range),
             Expr::Unary(Unary::Deref, arg) => {
                 let value = self.value(*arg);
                 match value {
                     Val::Int(expr, Type::Pointer(inner)) => {
-                        self.check_alignment(expr, &inner, range);
+                        c_arith::check_alignment(&mut self.emitter(range), expr, &inner);
                         Lvalue::new(Place::Memory(expr), (*inner).clone())
                     }
                     Val::Opaque(Type::Pointer(inner), why) => {
@@ -104,7 +88,7 @@ impl<'a> Lower<'a> {
                 let begin = self.begin();
                 // An array may be a member of a packed structure.
                 let checks_alignment = self.is_checked(cfa::Fault::MisalignedAccess)
-                    && matches!(self.type_of(*array), Type::Pointer(_));
+                    && matches!(self.unit().type_of(*array), Type::Pointer(_));
                 let first = self.value(*array);
                 let mut pending = [self.subscripted(first, self.expr_range(*array))];
                 let (length, second) = (self.array_length(*array), *index);
@@ -118,9 +102,15 @@ impl<'a> Lower<'a> {
                     Val::Int(base, Type::Pointer(element)) => {
                         self.check_subscript(&index, length, &element, range);
                         if checks_alignment {
-                            self.check_alignment(base, &element, range);
+                            c_arith::check_alignment(&mut self.emitter(range), base, &element);
                         }
-                        let addr = self.element(base, index, &element, false, range);
+                        let addr = c_arith::element(
+                            &mut self.emitter(range),
+                            base,
+                            index,
+                            &element,
+                            false,
+                        );
                         Lvalue::new(Place::Memory(addr), (*element).clone())
                     }
                     Val::Opaque(Type::Pointer(element), why) => {
@@ -139,7 +129,7 @@ impl<'a> Lower<'a> {
                     }
                     match self.value(*object) {
                         Val::Int(expr, Type::Pointer(inner)) => {
-                            self.check_alignment(expr, &inner, range);
+                            c_arith::check_alignment(&mut self.emitter(range), expr, &inner);
                             Lvalue::new(Place::Memory(expr), (*inner).clone())
                         }
                         Val::Opaque(Type::Pointer(inner), why) => {
@@ -150,9 +140,6 @@ impl<'a> Lower<'a> {
                 } else {
                     self.lvalue(*object)
                 };
-                if self.has_qualifiers[self.file] {
-                    self.qualify_member(at, &record.ty);
-                }
                 match self.member_of(&record, field) {
                     Some(member) => member,
                     None => {
@@ -162,12 +149,10 @@ impl<'a> Lower<'a> {
                 }
             }
             Expr::Str(text) => self.string(text),
-            Expr::Compound(name, init) => {
-                let base = self.spec_type(&name.spec);
-                let ty = self.declarator_type(base, &name.declarator);
-                let literal = self.compound_literal(ty, *init, range);
-                let is_constant =
-                    self.spec_qualification(&name.spec).derive(&name.declarator).top().constant;
+            Expr::Compound(_, init) => {
+                self.evaluate_type(TypeSite::TypeName(at));
+                let literal = self.compound_literal(self.unit().type_of(at), *init, range);
+                let is_constant = self.unit().qualification(at).top().constant;
                 if is_constant && let Place::Memory(address) = literal.place {
                     self.note_literal(address, None);
                 }
@@ -190,22 +175,9 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// Whether an expression designates an object.
-    pub(super) fn is_lvalue(&self, at: ExprRef) -> bool {
-        match self.ast().expr(at) {
-            Expr::Ident(name @ ("true" | "false" | "nullptr")) if self.lookup(name).is_none() => {
-                false
-            }
-            Expr::Ident(name) => !matches!(self.lookup(name), Some(Binding::Const(..))),
-            Expr::Unary(Unary::Deref, _) | Expr::Index(..) | Expr::Member { .. } => true,
-            Expr::Str(_) | Expr::Compound(..) => true,
-            _ => false,
-        }
-    }
-
-    fn named(&mut self, name: &str, range: Range) -> Lvalue {
-        self.note_reference(name, range);
-        match self.lookup(name).cloned() {
+    fn named(&mut self, at: ExprRef, name: &str, range: Range) -> Lvalue {
+        self.note_reference(at, name, range);
+        match self.binding(at).cloned() {
             Some(Binding::Var(var, ty)) => {
                 Lvalue::new(Place::Vars(Rc::new([Slot { offset: 0, var }]), 0), ty)
             }
@@ -226,28 +198,41 @@ impl<'a> Lower<'a> {
                 let addr = self.function_address(func);
                 Lvalue::new(Place::Memory(addr), Type::Function(ty.into()))
             }
-            None if matches!(name, "__func__" | "__FUNCTION__" | "__PRETTY_FUNCTION__") => {
-                let text = self.cx.name.bytes().map(i128::from).collect();
-                self.string_object(text, self.plain_char)
-            }
-            None => {
-                self.undeclared(name, range);
-                Lvalue::unmodelled("no variable", Type::int(self.machine))
-            }
-            Some(Binding::Typedef(_) | Binding::Const(..)) => {
-                self.unsupported(format!("'{name}' in place of a variable"), range);
-                Lvalue::unmodelled("no variable", Type::int(self.machine))
-            }
+            None => match self.unit().referent(at) {
+                Some(Declaration { kind: DeclarationKind::Enumerator(None), ty, .. }) => {
+                    Lvalue::unmodelled(ty.describe(), ty.clone())
+                }
+                Some(_) => {
+                    self.unsupported(format!("'{name}' in place of a variable"), range);
+                    Lvalue::unmodelled("no variable", Type::int(self.machine))
+                }
+                None if is_function_name(name) => {
+                    let text = self.cx.name.bytes().map(i128::from).collect();
+                    self.string_object(text, self.plain_char)
+                }
+                None => {
+                    self.undeclared(name, range);
+                    Lvalue::unmodelled("no variable", Type::int(self.machine))
+                }
+            },
         }
     }
 
     /// Looks up a member, searching anonymous structures and unions too.
     pub(super) fn member_of(&mut self, record: &Lvalue, name: &str) -> Option<Lvalue> {
         let Type::Record(index) = record.ty else { return self.complex_part(record, name) };
-        let (bit, member) = crate::layout::find_member(&self.records, index, name)?;
+        let (bit, member) = crate::layout::find_member(self.records, index, name)?;
         let known = self.records[index].layout.is_some();
         let (ty, width) = (member.ty.clone(), member.width);
-        let gaps = if width.is_some() { self.padding_to_avoid(record) } else { Vec::new() };
+        // An access to a bit-field leaves out the padding, so that it depends on no unspecified byte.
+        // Where an interrupt may occur, the width of the access matters more.
+        let avoids_padding =
+            width.is_some() && !self.preemptible && matches!(record.place, Place::Memory(_));
+        let gaps = if avoids_padding {
+            padding::gaps(&record.ty, self.records, self.machine, MAX_GAPS)
+        } else {
+            Vec::new()
+        };
         Some(self.part(&record.place, bit, ty, width, known, &gaps))
     }
 
@@ -265,36 +250,38 @@ impl<'a> Lower<'a> {
             return Lvalue::unmodelled("member of a type whose layout is not known", ty);
         }
         let Some(width) = width else { return Lvalue::new(self.offset_place(whole, bit / 8), ty) };
-        let end = bit + u64::from(width) - 1;
-        let (bytes, preceding) = ((end / 8 - bit / 8 + 1) as u32, (bit % 8) as u32);
-        // On i386 a unit of 64 bits may begin at a multiple of 32.
-        let units = [(8u64, 8u64), (16, 16), (32, 32), (64, 64), (64, 32)];
-        let smallest = units.into_iter().find(|(unit, step)| end < bit / step * step + unit);
-        let has_padding = smallest.is_some_and(|(unit, step)| {
-            let start = bit / step * step / 8;
-            gaps.iter().any(|gap| start < gap.end && gap.start < start + unit / 8)
-        });
-        if (self.tables.packed_fields || has_padding) && bytes <= 8 {
-            let unit = IntTy { bits: 8 * bytes.next_power_of_two(), signed: false };
-            let shift = self.shift_in(8 * bytes, preceding, width);
-            let bits = Some(Bits { unit, bytes: Some(bytes), shift, preceding, width });
-            return Lvalue { bits, ..Lvalue::new(self.offset_place(whole, bit / 8), ty) };
-        }
-        let Some((unit, step)) = smallest else {
-            return Lvalue::unmodelled("bit-field across units", ty);
-        };
-        let place = self.offset_place(whole, bit / step * step / 8);
-        let unit = IntTy { bits: unit as u32, signed: false };
-        let shift = self.shift_in(unit.bits, (bit % step) as u32, width);
-        Lvalue {
-            bits: Some(Bits { unit, bytes: None, shift, preceding, width }),
-            ..Lvalue::new(place, ty)
+        match Bits::locate(self.machine, bit, width, self.model.has_packed_fields(), gaps) {
+            Some((offset, bits)) => {
+                Lvalue { bits: Some(bits), ..Lvalue::new(self.offset_place(whole, offset), ty) }
+            }
+            None => Lvalue::unmodelled("bit-field across units", ty),
         }
     }
 
-    /// The lowest bit of a part of an integer of `whole` bits, given its position in address order.
-    pub(super) fn shift_in(&self, whole: u32, position: u32, width: u32) -> u32 {
-        if self.machine.big_endian { whole - position - width } else { position }
+    /// See [`places::load`].
+    pub(super) fn load(
+        &mut self,
+        place: &Place,
+        ty: IntTy,
+        float: Option<FloatTy>,
+        range: Range,
+    ) -> ExprId {
+        places::load(&mut self.emitter(range), place, ty, float)
+    }
+
+    /// See [`places::store_at`].
+    pub(super) fn store_at(&mut self, place: &Place, value: ExprId, range: Range) {
+        places::store_at(&mut self.emitter(range), place, value);
+    }
+
+    /// See [`places::temporary_place`].
+    pub(super) fn temporary_place(&mut self, ty: &Type) -> Place {
+        places::temporary_place(&mut self.emitter((0, 0)), ty)
+    }
+
+    /// Adds a byte offset to a storage location.
+    pub(super) fn offset_place(&mut self, place: &Place, bytes: u64) -> Place {
+        place.offset(&mut self.exprs, bytes)
     }
 
     /// The value at an lvalue: a scalar is loaded, an array or function becomes its address.
@@ -304,11 +291,12 @@ impl<'a> Lower<'a> {
         match (&ty, place, storage, bits) {
             (_, Place::Unmodelled(why), ..) => Val::Opaque(ty.decayed(), why),
             (_, place, Some(storage), Some(bits)) => {
-                let mut unit = self.load_unit(&place, bits, range);
+                let mut unit = places::load_unit(&mut self.emitter(range), &place, bits);
                 if is_input {
                     unit = self.any_integer(VOLATILE, bits.unit, range);
                 }
-                let expr = self.extract_bits(unit, bits.shift, bits.width, storage);
+                let expr =
+                    places::extract_bits(&mut self.exprs, unit, bits.shift, bits.width, storage);
                 self.promoted_field(expr, ty, bits.width, range)
             }
             (_, place, Some(storage), None) => {
@@ -327,7 +315,7 @@ impl<'a> Lower<'a> {
             // alone moves to memory.
             (Type::Array(..), place @ Place::Vars(..), ..) => {
                 let (binding, lifetime) =
-                    self.local_binding("(array)", ty.clone(), true, true, range.0);
+                    self.local_binding("(array)", ty.clone(), true, true, range.0, None);
                 self.start_lifetime(&lifetime, true, range);
                 match binding {
                     Binding::Place(to @ Place::Memory(addr), _) => {
@@ -339,9 +327,11 @@ impl<'a> Lower<'a> {
                 }
             }
             (Type::Record(_) | Type::Vector(..), place, ..) => {
-                Val::Aggregate(place, non_atomic(&ty, &self.records).clone())
+                Val::Aggregate(place, non_atomic(&ty, self.records).clone())
             }
-            (_, place, ..) if ty.is_multiword() => self.read_multiword(&place, &ty, range),
+            (_, place, ..) if ty.is_multiword() => {
+                c_expand::words::read(&mut self.emitter(range), &place, &ty)
+            }
             (Type::Void, ..) => Val::Void,
             (_, Place::Memory(addr), ..) => {
                 self.size_of(&ty)
@@ -353,268 +343,48 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// The value of a bit-field after the integer promotions, which go by its width (C17
-    /// 6.3.1.1p2).
+    /// The value of a bit-field after the integer promotions.
     fn promoted_field(&mut self, value: ExprId, ty: Type, width: u32, range: Range) -> Val {
-        match ty {
-            Type::Int(declared) if width <= self.machine.int_bits => {
-                let bits = self.machine.int_bits;
-                let promoted = IntTy { bits, signed: width < bits || declared.signed };
-                Val::Int(self.exprs.cast(value, promoted), Type::Int(promoted))
-            }
-            // gcc computes in the width of the field, and clang in the declared type.
-            Type::Int(declared)
-                if width < declared.bits && self.options.dialect.compiler == cfa::Compiler::Gcc =>
-            {
-                self.rely_on_dialect("operators compute in the width of a wide bit-field", range);
-                let exact = Type::BitInt(IntTy { bits: width, ..declared });
-                let storage = exact.storage(self.machine).expect("a scalar type");
-                Val::Int(self.exprs.cast(value, storage), exact)
-            }
-            ty => Val::Int(value, ty),
+        let promoted = bit_field_value(&ty, width, self.options);
+        if let (Type::Int(_), Type::BitInt(_)) = (&ty, &promoted) {
+            self.rely_on_dialect(WIDE_BIT_FIELDS, range);
         }
-    }
-
-    fn load_unit(&mut self, place: &Place, bits: Bits, range: Range) -> ExprId {
-        let Some(bytes) = bits.bytes else { return self.load(place, bits.unit, None, range) };
-        let zero = self.exprs.constant(bits.unit, 0);
-        (0..bytes).fold(zero, |unit, at| {
-            let place = self.offset_place(place, at.into());
-            let byte = self.load(&place, BYTE, None, range);
-            self.insert_bits(unit, byte, self.shift_in(8 * bytes, 8 * at, 8), 8)
-        })
-    }
-
-    fn store_unit(&mut self, place: &Place, bits: Bits, unit: ExprId, range: Range) {
-        let Some(bytes) = bits.bytes else { return self.store_at(place, unit, range) };
-        let unit = self.saved(unit, range);
-        for at in 0..bytes {
-            let place = self.offset_place(place, at.into());
-            let byte = self.extract_bits(unit, self.shift_in(8 * bytes, 8 * at, 8), 8, BYTE);
-            self.store_at(&place, byte, range);
-        }
-    }
-
-    /// Extracts a bit-field from its storage unit.
-    fn extract_bits(&mut self, unit: ExprId, shift: u32, width: u32, storage: IntTy) -> ExprId {
-        let ty = self.exprs.ty(unit);
-        if !storage.signed {
-            let by = self.exprs.constant(ty, i128::from(shift));
-            let low = self.exprs.binary(BinOp::Shr, unit, by);
-            let mask = self.exprs.constant(ty, (1i128 << width) - 1);
-            let low = self.exprs.binary(BinOp::BitAnd, low, mask);
-            return self.exprs.cast(low, storage);
-        }
-        let signed = IntTy { bits: ty.bits, signed: true };
-        let unit = self.exprs.cast(unit, signed);
-        let up = self.exprs.constant(signed, i128::from(ty.bits - shift - width));
-        let high = self.exprs.binary(BinOp::Shl, unit, up);
-        let down = self.exprs.constant(signed, i128::from(ty.bits - width));
-        let value = self.exprs.binary(BinOp::Shr, high, down);
-        self.exprs.cast(value, storage)
-    }
-
-    /// The variable that contains an access, and the bit offset within it.
-    fn slot(&self, slots: &[Slot], offset: u64, bits: u32) -> Option<(VarId, u32)> {
-        slots.iter().find_map(|slot| {
-            let width = u64::from(self.vars[slot.var.index()].ty.bits);
-            let shift = offset.checked_sub(slot.offset)? * 8;
-            (shift + u64::from(bits) <= width)
-                .then(|| (slot.var, self.shift_in(width as u32, shift as u32, bits)))
-        })
-    }
-
-    /// Loads an integer of type `ty`.
-    pub(super) fn load(
-        &mut self,
-        place: &Place,
-        ty: IntTy,
-        float: Option<FloatTy>,
-        range: Range,
-    ) -> ExprId {
-        match place {
-            Place::Vars(slots, offset) => {
-                let Some((var, shift)) = self.slot(slots, *offset, ty.bits) else {
-                    return self.load_pieces(slots, *offset, ty, range);
-                };
-                let of_var = self.vars[var.index()].ty;
-                let value = self.exprs.var(var, of_var);
-                if of_var.bits == ty.bits {
-                    return self.exprs.cast(value, ty);
-                }
-                let unsigned = IntTy { bits: of_var.bits, signed: false };
-                let value = self.exprs.cast(value, unsigned);
-                let shift = self.exprs.constant(unsigned, i128::from(shift));
-                let value = self.exprs.binary(BinOp::Shr, value, shift);
-                self.exprs.cast(value, ty)
-            }
-            Place::Memory(addr) => {
-                let var = self.temporary(ty);
-                self.vars[var.index()].float = float;
-                self.emit(Op::Load { var, addr: *addr, region: RegionId::SHARED }, range);
-                let value = self.exprs.var(var, ty);
-                if self.machine.big_endian && ty.bits > 8 {
-                    // The pass `byte_order` reverses the bytes here if their order can be observed.
-                    self.emit(Op::Assign { var, value }, range);
-                }
-                value
-            }
-            Place::Unmodelled(why) => {
-                self.unsupported(&**why, range);
-                let var = self.temporary(ty);
-                self.exprs.var(var, ty)
-            }
-        }
-    }
-
-    /// Stores an integer; its type determines the access size.
-    pub(super) fn store_at(&mut self, place: &Place, value: ExprId, range: Range) {
-        let ty = self.exprs.ty(value);
-        match place {
-            Place::Vars(slots, offset) => {
-                let Some((var, shift)) = self.slot(slots, *offset, ty.bits) else {
-                    return self.store_pieces(slots, *offset, value, range);
-                };
-                let of_var = self.vars[var.index()].ty;
-                if of_var.bits == ty.bits {
-                    let value = self.exprs.cast(value, of_var);
-                    return self.store(var, value, range);
-                }
-                let old = self.exprs.var(var, of_var);
-                let unsigned = IntTy { bits: of_var.bits, signed: false };
-                let old = self.exprs.cast(old, unsigned);
-                let new = self.insert_bits(old, value, shift, ty.bits);
-                let value = self.exprs.cast(new, of_var);
-                let value = self.bounded(value, range);
-                self.emit(Op::Assign { var, value }, range);
-            }
-            Place::Memory(addr) => {
-                self.emit(Op::Store { addr: *addr, value, region: RegionId::SHARED }, range)
-            }
-            Place::Unmodelled(why) => self.unsupported(&**why, range),
-        }
-    }
-
-    /// Splits an access across variables: (variable, bit offset in it, bit offset in the value,
-    /// width). Returns `None` if some bytes are not covered.
-    fn pieces(
-        &self,
-        slots: &[Slot],
-        offset: u64,
-        bits: u32,
-    ) -> Option<Vec<(VarId, u32, u32, u32)>> {
-        let mut found = Vec::new();
-        let mut done = 0;
-        while done < bits {
-            let (var, shift) = self.slot(slots, offset + u64::from(done / 8), 8)?;
-            let whole = self.vars[var.index()].ty.bits;
-            let position = self.shift_in(whole, shift, 8);
-            let count = (whole - position).min(bits - done);
-            found.push((
-                var,
-                self.shift_in(whole, position, count),
-                self.shift_in(bits, done, count),
-                count,
-            ));
-            done += count;
-        }
-        Some(found)
-    }
-
-    /// Loads an integer that spans variables, as in a structure that is passed in equal-sized
-    /// chunks.
-    fn load_pieces(&mut self, slots: &[Slot], offset: u64, ty: IntTy, range: Range) -> ExprId {
-        let Some(pieces) = self.pieces(slots, offset, ty.bits) else {
-            self.unsupported("part of a structure", range);
-            let var = self.temporary(ty);
-            return self.exprs.var(var, ty);
-        };
-        let unsigned = IntTy { bits: ty.bits, signed: false };
-        let mut whole = self.exprs.constant(unsigned, 0);
-        for (var, shift, above, count) in pieces {
-            let of_var = self.vars[var.index()].ty;
-            let value = self.exprs.var(var, of_var);
-            let value =
-                self.extract_bits(value, shift, count, IntTy { bits: of_var.bits, signed: false });
-            let value = self.exprs.cast(value, unsigned);
-            whole = self.insert_bits(whole, value, above, count);
-        }
-        self.exprs.cast(whole, ty)
-    }
-
-    fn store_pieces(&mut self, slots: &[Slot], offset: u64, value: ExprId, range: Range) {
-        let ty = self.exprs.ty(value);
-        let Some(pieces) = self.pieces(slots, offset, ty.bits) else {
-            return self.unsupported("part of a structure", range);
-        };
-        // The value may read the variables being overwritten.
-        let value = self.saved(value, range);
-        let unsigned = IntTy { bits: ty.bits, signed: false };
-        let value = self.exprs.cast(value, unsigned);
-        for (var, shift, above, count) in pieces {
-            let of_var = self.vars[var.index()].ty;
-            let above = self.exprs.constant(unsigned, i128::from(above));
-            let part = self.exprs.binary(BinOp::Shr, value, above);
-            let old = self.exprs.var(var, of_var);
-            let old = self.exprs.cast(old, IntTy { bits: of_var.bits, signed: false });
-            let new = self.insert_bits(old, part, shift, count);
-            let value = self.exprs.cast(new, of_var);
-            self.emit(Op::Assign { var, value }, range);
-        }
-    }
-
-    /// Inserts the low `width` bits of `value` into `old` at bit `shift`.
-    pub(super) fn insert_bits(
-        &mut self,
-        old: ExprId,
-        value: ExprId,
-        shift: u32,
-        width: u32,
-    ) -> ExprId {
-        let ty = self.exprs.ty(old);
-        let ones = (1i128 << width) - 1;
-        let keep = self.exprs.constant(ty, !(ones << shift));
-        let old = self.exprs.binary(BinOp::BitAnd, old, keep);
-        let value = self.exprs.cast(value, ty);
-        let mask = self.exprs.constant(ty, ones);
-        let value = self.exprs.binary(BinOp::BitAnd, value, mask);
-        let by = self.exprs.constant(ty, i128::from(shift));
-        let value = self.exprs.binary(BinOp::Shl, value, by);
-        self.exprs.binary(BinOp::BitOr, old, value)
+        let storage = promoted.storage(self.machine).expect("a bit-field has a scalar type");
+        Val::Int(self.exprs.cast(value, storage), promoted)
     }
 
     /// Stores a scalar, already converted to the lvalue's type, and returns the stored value.
     pub(super) fn write(&mut self, lvalue: &Lvalue, value: ExprId, range: Range) -> Val {
+        let storage = self.exprs.ty(value);
         let Some(bits) = lvalue.bits else {
             if let Place::Vars(slots, offset) = &lvalue.place
-                && let Some((var, _)) = self.slot(slots, *offset, self.exprs.ty(value).bits)
-                && self.vars[var.index()].ty == self.exprs.ty(value)
+                && let Some((var, _)) =
+                    places::slot(&mut self.emitter(range), slots, *offset, storage.bits)
+                && self.vars[var.index()].ty == storage
             {
                 self.store(var, value, range);
                 return self.read(var, &lvalue.ty);
             }
             let overwritten = self.is_overwritten(value, &lvalue.place);
             self.store_at(&lvalue.place, value, range);
-            let ty = self.exprs.ty(value);
             let format = lvalue.ty.format();
             let value =
-                if overwritten { self.load(&lvalue.place, ty, format, range) } else { value };
+                if overwritten { self.load(&lvalue.place, storage, format, range) } else { value };
             return Val::Int(value, lvalue.ty.clone());
         };
-        let field = IntTy { bits: bits.width, ..self.exprs.ty(value) };
+        let field = IntTy { bits: bits.width, ..storage };
         c_arith::check_narrowing(&mut self.emitter(range), value, field);
         let overwritten = self.is_overwritten(value, &lvalue.place);
-        let old = self.load_unit(&lvalue.place, bits, range);
-        let new = self.insert_bits(old, value, bits.shift, bits.width);
+        let old = places::load_unit(&mut self.emitter(range), &lvalue.place, bits);
+        let new = places::insert_bits(&mut self.exprs, old, value, bits.shift, bits.width);
         let new = self.bounded(new, range);
-        self.store_unit(&lvalue.place, bits, new, range);
-        let storage = self.exprs.ty(value);
+        places::store_unit(&mut self.emitter(range), &lvalue.place, bits, new);
         let (unit, shift) = if overwritten {
-            (self.load_unit(&lvalue.place, bits, range), bits.shift)
+            (places::load_unit(&mut self.emitter(range), &lvalue.place, bits), bits.shift)
         } else {
             (self.exprs.cast(value, bits.unit), 0)
         };
-        let value = self.extract_bits(unit, shift, bits.width, storage);
+        let value = places::extract_bits(&mut self.exprs, unit, shift, bits.width, storage);
         self.promoted_field(value, lvalue.ty.clone(), bits.width, range)
     }
 
@@ -622,24 +392,6 @@ impl<'a> Lower<'a> {
     fn is_overwritten(&self, value: ExprId, place: &Place) -> bool {
         let Place::Vars(slots, _) = place else { return false };
         self.exprs.vars(value).iter().any(|var| slots.iter().any(|slot| slot.var == *var))
-    }
-
-    /// Temporaries for a value of structure type.
-    pub(super) fn temporary_place(&mut self, ty: &Type) -> Place {
-        match leaves(ty, &self.records, self.machine, PARTS) {
-            Some(parts) => {
-                let slots: Vec<Slot> = parts
-                    .iter()
-                    .map(|part| {
-                        let var = self.temporary(part.ty);
-                        self.vars[var.index()].float = part.float;
-                        Slot { offset: part.offset, var }
-                    })
-                    .collect();
-                Place::Vars(slots.into(), 0)
-            }
-            None => Place::Unmodelled(format!("value of a large {}", ty.describe()).into()),
-        }
     }
 
     /// Variables for the parts of an object.

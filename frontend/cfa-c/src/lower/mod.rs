@@ -6,14 +6,13 @@
 //! unmodelled type such as `_Float128` is *opaque*: it may be declared and copied, but any other
 //! use becomes an [`Op::Unsupported`] edge.
 
-mod addresses;
 mod aggregates;
 mod agreement;
-mod alignment;
 mod assembly;
 mod assertion;
 mod assign;
 mod assumptions;
+mod bindings;
 mod builtin;
 mod call;
 mod caller;
@@ -21,22 +20,19 @@ mod checks;
 mod context;
 mod contracts;
 mod control;
-mod copy;
 mod cprover;
 mod decl;
 mod emitter;
-mod evaluator;
 mod expr;
 mod finish;
 mod firmware;
 mod function;
 mod globals;
-mod heap;
 mod implicit_calls;
 mod init;
 mod intrinsic;
 mod labels;
-pub(crate) mod libc;
+mod libc;
 mod linkage;
 mod linker_symbols;
 mod loop_sites;
@@ -46,7 +42,6 @@ mod object;
 mod ops;
 mod qualifiers;
 mod restrictions;
-mod scope;
 mod side_effects;
 mod sorting;
 mod special_symbols;
@@ -58,7 +53,6 @@ mod unwinding;
 mod variables;
 mod variadic;
 
-use c_sema::declarations::Declarations;
 use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::sync::Arc;
@@ -66,8 +60,9 @@ use std::sync::Arc;
 use c_expand::Val;
 use c_libc::Links;
 use c_sema::declared::Declared;
-use c_sema::environment::{Position, Tables};
+use c_sema::extents::Extent;
 use c_sema::preanalysis::Preanalysis;
+use c_sema::{SemanticModel, UnitModel};
 use c_syntax::tokens::tokenize;
 use cfa::MachineModel;
 use cfa::builder::RawGraph;
@@ -86,19 +81,16 @@ use crate::layout::Record;
 use crate::symbols::{SymbolKey, Symbols};
 use crate::types::{FunctionType, Type};
 
-use context::{Alive, Cx, Feedback, Label, Switch};
-use linkage::Extents;
+use context::{Alive, Block, Cx, Label, Switch};
 use lvalue::{Place, Slot};
 use object::Memory;
-use scope::Scope;
 
 /// Deeper expressions are spilled to temporaries, so that recursive traversals are safe.
 const DEPTH_LIMIT: u32 = 200;
 
-/// The entity that an identifier denotes.
+/// Where the object or function of a declaration is.
 #[derive(Clone, Debug)]
 enum Binding {
-    Typedef(Type),
     /// A variable of scalar type.
     Var(VarId, Type),
     /// An object that is in memory or in several variables.
@@ -106,8 +98,6 @@ enum Binding {
     /// A variable of an unmodelled type.
     Opaque(Type),
     Func(FuncId),
-    /// An enumeration constant.
-    Const(i128, Type),
 }
 
 impl Binding {
@@ -184,18 +174,18 @@ struct Lower<'a> {
     vars: Vec<Var>,
     funcs: Vec<Function>,
     signatures: Vec<Signature>,
-    records: Vec<Record>,
-    tables: Tables,
-    /// The scope stack, starting with file scope.
-    scopes: Vec<Scope<'a>>,
-    /// The scopes of parameter lists that declare tags or constants, by first parameter.
-    prototypes: FxHashMap<Position, Scope<'a>>,
+    model: &'a SemanticModel<'a>,
+    records: &'a [Record],
+    /// The bindings of the declarations that have been lowered, by unit and declaration.
+    bindings: Vec<Vec<Option<Binding>>>,
+    /// The first violated constraint of C that the lowering has found.
+    error: Option<LoadError>,
     /// Objects and functions with external linkage.
     externals: FxHashMap<&'a str, Binding>,
     /// Objects and functions with internal linkage.
     internals: FxHashMap<SymbolKey<'a>, Binding>,
     symbols: &'a Symbols<'a>,
-    extents: Extents<'a>,
+    extents: FxHashMap<&'a str, Extent>,
     declared: Declared<'a>,
     /// Whether each file mentions `volatile`, `_Atomic` or `_Generic`.
     has_qualifiers: Vec<bool>,
@@ -226,14 +216,10 @@ struct Lower<'a> {
     annotations: Annotations,
     /// The number of operand groups so far.
     groups: usize,
-    /// The feedback of earlier passes.
-    feedback: Feedback,
-    /// The edge count after each `va_arg`.
-    lists_read: Vec<usize>,
-    /// The edge count after each atomic access.
-    atomic_writes: Vec<usize>,
-    /// The edges of `scanf` calls.
-    scans: Vec<std::ops::Range<usize>>,
+    /// Whether all objects with external linkage lie in memory, because the program dereferences a
+    /// pointer from the environment, which may point to any of them.
+    externals_in_memory: bool,
+    inlined: c_expand::InlinedEffects,
     /// The first file that defines library functions.
     library: usize,
     checks: checks::Checks,
@@ -248,7 +234,6 @@ struct Lower<'a> {
     sites: loop_sites::Sites,
     /// The bodyless functions whose behaviour is assumed.
     undefined: BTreeSet<String>,
-    environment: undefined::Environment,
     declarations: Vec<Declaration>,
     loop_statements: Vec<LoopStatement>,
 }
@@ -259,50 +244,24 @@ pub(crate) fn lower<'a>(
     sources: &'a [Source],
     asts: &'a [Ast<'a>],
     symbols: &'a Symbols<'a>,
+    model: &'a SemanticModel<'a>,
     library: usize,
     options: &'a Options,
 ) -> Result<Program, LoadError> {
-    let new = || lowering(sources, asts, symbols, library, options);
-    // An object is allocated at its first declaration, but a later unit may determine its size.
-    let mut extents = Extents::default();
-    if library > 1 && symbols.externals().any(|(_, symbol)| !symbol.is_function) {
-        let mut probe = new();
-        probe.file_scopes()?;
-        extents = probe.extents;
+    for (file, ast) in asts.iter().enumerate() {
+        if let Some(error) = model.unit(file, ast).error() {
+            return Err(error.clone().locate(&sources[file], options.line_markers));
+        }
     }
-    let mut feedback = Feedback::default();
+    // Only the passes find out whether that is needed.
+    let mut externals_in_memory = false;
     loop {
-        let pass = Lower { extents: extents.clone(), feedback: feedback.clone(), ..new() };
-        match pass.program(options)? {
+        let pass = lowering(sources, asts, symbols, model, library, options);
+        match (Lower { externals_in_memory, ..pass }).program()? {
             Ok(program) => return Ok(program),
-            Err(wanted) => feedback = wanted,
+            Err(NeedsExternalsInMemory) => externals_in_memory = true,
         }
     }
-}
-
-/// The types that translation units declare at file scope; none if they have an error.
-pub(crate) fn declared_types<'a>(
-    sources: &'a [Source],
-    asts: &'a [Ast<'a>],
-    symbols: &'a Symbols<'a>,
-    options: &'a Options,
-) -> c_libc::DeclaredTypes {
-    let mut probe = lowering(sources, asts, symbols, asts.len(), options);
-    let (_, scopes) = probe.file_scopes().unwrap_or_default();
-    let mut found = c_libc::DeclaredTypes { records: probe.records, ..Default::default() };
-    for scope in scopes.into_iter().flatten() {
-        for (name, tag) in scope.tags {
-            if let c_sema::environment::Tag::Record(record) = tag {
-                found.tags.push((name.to_owned(), Type::Record(record)));
-            }
-        }
-        for (name, binding) in scope.names {
-            if let Binding::Typedef(ty) = binding {
-                found.typedefs.push((name.to_owned(), ty));
-            }
-        }
-    }
-    found
 }
 
 /// The initial state of a lowering.
@@ -310,6 +269,7 @@ fn lowering<'a>(
     sources: &'a [Source],
     asts: &'a [Ast<'a>],
     symbols: &'a Symbols<'a>,
+    model: &'a SemanticModel<'a>,
     library: usize,
     options: &'a Options,
 ) -> Lower<'a> {
@@ -322,6 +282,7 @@ fn lowering<'a>(
         Some(_) => |_: &Ast<'_>, _: &str, _: &[ExprRef]| Vec::new(),
         None => c_libc::places_read,
     };
+    let units = asts.iter().enumerate().map(|(file, ast)| model.unit(file, ast));
     Lower {
         machine: options.machine,
         sources,
@@ -331,14 +292,18 @@ fn lowering<'a>(
         vars: Vec::new(),
         funcs: Vec::new(),
         signatures: Vec::new(),
-        records: Vec::new(),
-        tables: Tables::default(),
-        scopes: Vec::new(),
-        prototypes: FxHashMap::default(),
+        model,
+        records: model.records(),
+        bindings: units.clone().map(|unit| vec![None; unit.declarations().count()]).collect(),
+        error: None,
         externals: FxHashMap::default(),
         internals: FxHashMap::default(),
         symbols,
-        extents: Extents::default(),
+        extents: if library > 1 {
+            c_sema::extents::extents(units, symbols)
+        } else {
+            FxHashMap::default()
+        },
         declared: Declared::new(asts.len()),
         has_qualifiers: sources
             .iter()
@@ -365,47 +330,33 @@ fn lowering<'a>(
         evaluation_order: None,
         annotations: Annotations::default(),
         groups: 0,
-        feedback: Feedback::default(),
-        lists_read: Vec::new(),
-        atomic_writes: Vec::new(),
-        scans: Vec::new(),
+        externals_in_memory: false,
+        inlined: c_expand::InlinedEffects::default(),
         library,
         checks: checks::Checks::new(&options.faults, asts),
         applications: FxHashMap::default(),
         saved_frames: FxHashMap::default(),
         open_loops: Vec::new(),
-        libc: libc::Libc::new(asts, options),
+        libc: libc::Libc::new(asts),
         options,
         plain_char: options.machine.plain_char(),
         sites: loop_sites::Sites::new(options.loop_sites),
         undefined: BTreeSet::new(),
-        environment: undefined::Environment::default(),
         declarations: Vec::new(),
         loop_statements: Vec::new(),
     }
 }
 
 impl<'a> Lower<'a> {
-    /// Lowers the file-scope declarations; returns the function bodies and the scopes of each file.
-    fn file_scopes(&mut self) -> Result<(Vec<Pending<'a>>, Vec<Vec<Scope<'a>>>), LoadError> {
-        let mut pending = Vec::new();
-        let mut file_scopes = Vec::new();
+    /// Lowers all declarations at file scope and then all function bodies, and runs the passes.
+    fn program(mut self) -> Result<Result<Program, NeedsExternalsInMemory>, LoadError> {
+        let (options, mut pending) = (self.options, Vec::new());
+        self.preemptible = self.is_preemptible();
         for file in 0..self.asts.len() {
             self.file = file;
-            self.scopes = vec![Scope::of((0, u32::MAX))];
-            let found = self.collect().map_err(|error| self.locate(error))?;
-            pending.extend(found);
+            pending.extend(self.file_scope().map_err(|error| self.locate(error))?);
             self.record_file();
-            file_scopes.push(std::mem::take(&mut self.scopes));
         }
-        Ok((pending, file_scopes))
-    }
-
-    /// One pass of the lowering: the program, or the feedback with which it must be repeated.
-    fn program(mut self, options: &Options) -> Result<Result<Program, Feedback>, LoadError> {
-        self.tables.forward_enums = self.feedback.forward_enums.clone();
-        self.preemptible = self.is_preemptible();
-        let (pending, mut file_scopes) = self.file_scopes()?;
         let entry = self.symbols.entry();
         let is_entry = |f: &&Pending<'_>| {
             f.file == entry.file as usize && (f.range.0..f.range.1).contains(&entry.start)
@@ -421,20 +372,26 @@ impl<'a> Lower<'a> {
             if at == 0 || pending[at - 1].file != function.file {
                 self.view_results();
             }
-            self.scopes = std::mem::take(&mut file_scopes[function.file]);
             self.function(function, function.func == main).map_err(|error| self.locate(error))?;
-            file_scopes[function.file] = std::mem::take(&mut self.scopes);
         }
-        if let Some((file, error)) = self.tables.invalid {
-            return Err(error.locate(&self.sources[file], options.line_markers));
-        }
-        if self.feedback.forward_enums.is_empty() && !self.tables.forward_enums.is_empty() {
-            return Ok(Err(Feedback { forward_enums: self.tables.forward_enums, ..self.feedback }));
+        if let Some(error) = self.error {
+            return Err(error);
         }
         self.find_handlers()?;
-        let (start, feedback) = (self.initialisation(main), self.feedback.clone());
-        let repeat = |NeedsExternalsInMemory| Feedback { externals_in_memory: true, ..feedback };
-        Ok(self.finish(start, main, options).map_err(repeat))
+        let start = self.initialisation(main);
+        Ok(self.finish(start, main, options))
+    }
+
+    /// Reports invalid C at an offset. The lowering goes on, and keeps the first such error.
+    fn reject(&mut self, at: u32, construct: impl Into<String>, advice: &str) {
+        if self.error.is_none() {
+            self.error = Some(self.locate(ParseError::new(at, construct, advice)));
+        }
+    }
+
+    /// The model of the current unit.
+    fn unit(&self) -> UnitModel<'a> {
+        self.model.unit(self.file, self.ast())
     }
 
     fn locate(&self, error: ParseError) -> LoadError {
@@ -451,33 +408,35 @@ impl<'a> Lower<'a> {
     }
 
     /// Lowers the declarations of the current file; returns its function bodies.
-    fn collect(&mut self) -> Result<Vec<Pending<'a>>, ParseError> {
-        let mut pending = Vec::new();
+    fn file_scope(&mut self) -> Result<Vec<Pending<'a>>, ParseError> {
+        let (unit, mut pending) = (self.unit(), Vec::new());
+        self.adopt_model();
         for item in &self.ast().items {
             match item {
-                Item::Decl(decl) => self.file_declaration(decl),
-                Item::Function { storage, spec, declarator, body, range } => {
-                    let base = self.spec_type(spec);
-                    let Some((name, name_range)) = declarator.name() else {
+                Item::Decl(decl) => self.declaration(decl),
+                Item::Function { declarator, body, range, .. } => {
+                    let (Some((name, name_range)), Some(id)) =
+                        (declarator.name(), unit.declared_by(declarator))
+                    else {
                         return Err(ParseError::new(
                             range.0,
                             "a function without a name",
                             "name it",
                         ));
                     };
-                    let ty = self.declarator_type(base, declarator);
-                    let (Type::Function(ty), Some(params)) = (ty, declarator.params()) else {
+                    let (Type::Function(ty), Some(params)) =
+                        (&unit.declaration(id).ty, declarator.params())
+                    else {
                         return Err(ParseError::new(
                             range.0,
                             format!("'{name}' is not a function"),
                             "add its parameters",
                         ));
                     };
-                    if self.file >= self.library && !self.can_define(name, &ty) {
+                    if self.file >= self.library && !self.can_define(name, ty) {
                         continue;
                     }
-                    let func = self.declare_function(name, &ty, *storage, name_range);
-                    self.qualify(spec, declarator, None);
+                    let func = self.declare_function(id, ty, name_range);
                     let prevailing =
                         self.symbols.definition(self.file, name).map(|definition| definition.span);
                     if self.file < self.library && prevailing != Some(self.span(name_range)) {
@@ -488,7 +447,7 @@ impl<'a> Lower<'a> {
                     if ty.unspecified || head.iter().any(|token| token.text == ";") {
                         self.declared.old_style.insert(func);
                     }
-                    self.define_function(func, &ty, params, (range.0, range.1));
+                    self.define_function(func, ty, params, (range.0, range.1));
                     pending.push(Pending {
                         func,
                         file: self.file,

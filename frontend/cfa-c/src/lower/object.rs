@@ -5,8 +5,7 @@
 //! remaining locals are allocated dynamically: those of recursive functions, variable-length arrays,
 //! and large uninitialised objects whose declaration may execute repeatedly.
 
-use c_sema::declarations::Declarations;
-use c_sema::initialisers::{completed_by, flexible_room};
+use c_sema::initialisers::flexible_room;
 use std::rc::Rc;
 use std::sync::Arc;
 
@@ -18,6 +17,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::ast::{ExprRef, Range};
 use crate::layout::{Leaf, leaves, size_align, split};
+use crate::literals;
 use crate::types::Type;
 
 use super::lvalue::{Lvalue, Place};
@@ -139,16 +139,7 @@ impl<'a> Lower<'a> {
             return Lvalue::new(Place::Memory(addr), ty);
         }
         let text = &key.0;
-        let bytes: Vec<u8> = text[..text.len() - 1].iter().map(|unit| (unit & 255) as u8).collect();
-        let shown = if character.bits == 8 {
-            String::from_utf8_lossy(&bytes).into_owned()
-        } else {
-            let of_unit = |unit: &i128| {
-                u32::try_from(*unit).ok().and_then(char::from_u32).unwrap_or('\u{fffd}')
-            };
-            text[..text.len() - 1].iter().map(of_unit).collect()
-        };
-        let name = format!("\"{}\"", shown.escape_debug());
+        let name = literals::quoted(&text[..text.len() - 1], character);
         let width = u64::from(character.bits / 8);
         let room = (text.len() as u64 * width, width);
         match self.object(name.into(), room, VarScope::Global, true) {
@@ -158,14 +149,7 @@ impl<'a> Lower<'a> {
                     Role::StringLiteral,
                 );
                 self.memory.texts.push((addr, text.clone(), character));
-                let bytes = text.iter().flat_map(|unit| {
-                    let mut bytes = unit.to_le_bytes()[..width as usize].to_vec();
-                    if self.machine.big_endian {
-                        bytes.reverse();
-                    }
-                    bytes
-                });
-                self.note_literal(addr, Some(bytes.collect()));
+                self.note_literal(addr, Some(literals::bytes_of(text, character, self.machine)));
                 self.memory.strings.insert(key, addr);
                 Lvalue::new(Place::Memory(addr), ty)
             }
@@ -189,6 +173,7 @@ impl<'a> Lower<'a> {
         ty: Type,
         taken: bool,
         more: Option<u64>,
+        requested_alignment: Option<u64>,
     ) -> Binding {
         let Some(more) = more else {
             return Binding::Place(
@@ -200,7 +185,7 @@ impl<'a> Lower<'a> {
             if let Some(var) = self.typed_var(name, &ty, VarScope::Global, false) {
                 return Binding::Var(var, ty);
             }
-            if let Some(parts) = split(&ty, &self.records, self.machine) {
+            if let Some(parts) = split(&ty, self.records, self.machine) {
                 return Binding::Place(
                     Place::Vars(self.slots(name, &parts, VarScope::Global), 0),
                     ty,
@@ -210,11 +195,11 @@ impl<'a> Lower<'a> {
         if ty == Type::Void {
             return Binding::Opaque(ty);
         }
-        let Some((size, align)) = size_align(&ty, &self.records, self.machine) else {
+        let Some((size, align)) = size_align(&ty, self.records, self.machine) else {
             return Binding::Opaque(ty);
         };
         let unique = self.names.fresh(name);
-        let align = self.object_alignment(local, align);
+        let align = align.max(requested_alignment.unwrap_or(1));
         match self.object(unique, (size.saturating_add(more), align), VarScope::Global, false) {
             Some(addr) => Binding::Place(Place::Memory(addr), ty),
             None => Binding::Place(
@@ -232,9 +217,11 @@ impl<'a> Lower<'a> {
         filled: bool,
         taken: bool,
         at: u32,
+        requested_alignment: Option<u64>,
     ) -> (Binding, LifetimeStart) {
         let first = self.vars.len();
-        let (binding, lifetime) = self.allocate_local(name, ty, filled, taken, at);
+        let (binding, lifetime) =
+            self.allocate_local(name, ty, filled, taken, at, requested_alignment);
         self.note_local(&binding, first..self.vars.len(), at);
         (binding, lifetime)
     }
@@ -246,6 +233,7 @@ impl<'a> Lower<'a> {
         filled: bool,
         taken: bool,
         at: u32,
+        requested_alignment: Option<u64>,
     ) -> (Binding, LifetimeStart) {
         let full = format!("{}::{name}", self.cx.name);
         let scope = VarScope::Local(self.cx.func);
@@ -256,7 +244,7 @@ impl<'a> Lower<'a> {
                 }
                 return (Binding::Var(var, ty), LifetimeStart::Vars(vec![var]));
             }
-            if let Some(parts) = split(&ty, &self.records, self.machine) {
+            if let Some(parts) = split(&ty, self.records, self.machine) {
                 let slots = self.slots(&full, &parts, scope);
                 let vars = slots.iter().map(|slot| slot.var).collect();
                 return (Binding::Place(Place::Vars(slots, 0), ty), LifetimeStart::Vars(vars));
@@ -271,14 +259,11 @@ impl<'a> Lower<'a> {
         let constant = self.exprs.as_const(size).and_then(|size| u64::try_from(size).ok());
         let recursive = self.preanalysis.is_recursive(&self.cx.name, self.file);
         let repeats = self.preanalysis.repeats(&self.cx.name, self.file, at);
-        let parts = leaves(&ty, &self.records, self.machine, MAX_HAVOCS);
-        let mut element = &ty;
-        while let Type::Vla(inner, _) | Type::Array(inner, _) = element {
-            element = inner;
-        }
+        let parts = leaves(&ty, self.records, self.machine, MAX_HAVOCS);
+        let element = ty.innermost_element();
         let extent =
-            [&ty, element].into_iter().find_map(|ty| size_align(ty, &self.records, self.machine));
-        let align = self.object_alignment(name, extent.map_or(1, |(_, align)| align));
+            [&ty, element].into_iter().find_map(|ty| size_align(ty, self.records, self.machine));
+        let align = extent.map(|(_, align)| align).max(requested_alignment).unwrap_or(1);
         if let Some(size) = constant
             && !recursive
             && self.options.frame_slots.is_none()
@@ -345,13 +330,15 @@ impl<'a> Lower<'a> {
 
     /// `(T){..}`, which lives as long as its block.
     pub(super) fn compound_literal(&mut self, ty: Type, init: ExprRef, range: Range) -> Lvalue {
-        let ty = completed_by(self, ty, Some(init));
         let filled = !self.leaves_union(&ty, init);
         let (binding, lifetime) = if self.at_file_scope() {
-            let more = flexible_room(self, &ty, Some(init));
-            (self.static_binding("(literal)", "literal", ty, true, more), LifetimeStart::Nothing)
+            let more = flexible_room(self.unit(), &ty, Some(init));
+            (
+                self.static_binding("(literal)", "literal", ty, true, more, None),
+                LifetimeStart::Nothing,
+            )
         } else {
-            self.local_binding("(literal)", ty, filled, true, range.0)
+            self.local_binding("(literal)", ty, filled, true, range.0, None)
         };
         self.start_lifetime(&lifetime, filled, range);
         match binding {

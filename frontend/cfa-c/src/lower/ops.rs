@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Binary operators, logical operators as values, and the conditional operator.
 
+use c_sema::expressions::common_of_arms;
 use cfa::ids::{ExprId, NodeId};
-use cfa::ir::{BinOp, HavocOrigin, IntTy, Op};
+use cfa::ir::{HavocOrigin, Op};
 
 use crate::ast::{Binary, Expr, ExprRef, Range};
-use crate::types::{Type, common, common_arithmetic};
+use crate::types::Type;
 
 use super::{Lower, Val};
 
@@ -42,96 +43,22 @@ impl<'a> Lower<'a> {
         value
     }
 
-    /// An arithmetic, bit, shift or comparison operator.
+    /// An arithmetic, bit, shift or comparison operator, without its checks.
     pub(super) fn arithmetic(&mut self, op: Binary, left: Val, right: Val, range: Range) -> Val {
-        if let Some(equal) = self.compare_structures(op, &left, &right, range) {
+        if let Some(equal) = c_libc::compare_structures(&mut self.emitter(range), op, &left, &right)
+        {
             return equal;
         }
-        let comparison = op.is_comparison();
-        let (left, right) = if comparison && (left.is_pointer_like() || right.is_pointer_like()) {
-            // An integer is converted to the type of the pointer, as gcc does.
-            let left = self.integer(left, range).0;
-            let right = self.integer(right, range).0;
-            if let Some(what) = self.unspecified_relation(left, right) {
-                let what = what.into();
-                let truth = self.havoc(HavocOrigin::Unmodelled { what }, &Type::Bool, range);
-                return self.convert(truth, &Type::int(self.machine), range);
-            }
-            let ty = self.machine.size_type();
-            (self.exprs.cast(left, ty), self.exprs.cast(right, ty))
-        } else {
-            let (left, right) = match self.pointer_arithmetic(op, left, right, range) {
-                Ok(value) => return value,
-                Err(operands) => operands,
-            };
-            if let Some(value) = opaque_result(op, &left, &right) {
-                return value;
-            }
-            if let Some(format) = c_arith::common_format(&left, &right) {
-                return match c_arith::float_arithmetic(
-                    &mut self.emitter(range),
-                    op,
-                    format,
-                    left,
-                    right,
-                ) {
-                    Some(Val::Int(value, ty)) => Val::Int(self.bounded(value, range), ty),
-                    Some(value) => value,
-                    None => {
-                        self.unsupported_value("floating-point value in place of an integer", range)
-                    }
-                };
-            }
-            let left = self.promoted(left, range);
-            (left, self.promoted(right, range))
-        };
-        let result = c_arith::integer_operator(&mut self.exprs, op, left, right);
-        let result = self.bounded(result, range);
-        if comparison {
-            self.int_value(result)
-        } else {
-            Val::Int(result, Type::Int(self.exprs.ty(result)))
+        if op.is_comparison()
+            && (left.is_pointer_like() || right.is_pointer_like())
+            && let (&Val::Int(one, _), &Val::Int(other, _)) = (&left, &right)
+            && let Some(what) = self.unspecified_relation(one, other)
+        {
+            let origin = HavocOrigin::Unmodelled { what: what.into() };
+            let truth = self.havoc(origin, &Type::Bool, range);
+            return self.convert(truth, &Type::int(self.machine), range);
         }
-    }
-
-    /// Pointer addition and subtraction. Returns the operands as `Err` for any other operation.
-    fn pointer_arithmetic(
-        &mut self,
-        op: Binary,
-        left: Val,
-        right: Val,
-        range: Range,
-    ) -> Result<Val, (Val, Val)> {
-        match (op, left, right) {
-            (Binary::Sub, Val::Int(a, Type::Pointer(of)), Val::Int(b, Type::Pointer(_))) => {
-                let signed = IntTy { bits: self.machine.pointer_bits, signed: true };
-                let bytes = self.exprs.distance(a, b);
-                let Some(size) =
-                    self.size_of(&of).filter(|size| self.exprs.as_const(*size) != Some(0))
-                else {
-                    return Ok(self.unsupported_value(
-                        format!("difference of pointers to a {}", of.describe()),
-                        range,
-                    ));
-                };
-                let size = self.exprs.cast(size, signed);
-                let expr = self.exprs.binary(BinOp::Div, bytes, size);
-                Ok(Val::Int(self.bounded(expr, range), Type::Int(signed)))
-            }
-            (
-                Binary::Add | Binary::Sub,
-                Val::Int(base, Type::Pointer(of)),
-                index @ Val::Int(..),
-            ) => {
-                let addr = self.element(base, index, &of, op == Binary::Sub, range);
-                Ok(Val::Int(addr, Type::Pointer(of)))
-            }
-            (Binary::Add, index @ Val::Int(..), Val::Int(base, Type::Pointer(of))) => {
-                let addr = self.element(base, index, &of, false, range);
-                Ok(Val::Int(addr, Type::Pointer(of)))
-            }
-            (_, left, right) => Err((left, right)),
-        }
+        c_arith::scalar_operator(&mut self.emitter(range), op, left, right)
     }
 
     /// Why constant pointers to different objects may compare equal: one is past the end of its object
@@ -225,10 +152,6 @@ impl<'a> Lower<'a> {
         range: Range,
     ) -> Val {
         let Some(yes) = yes else { return self.elvis(cond, no, range) };
-        if self.mentions(cond, "enum") {
-            // Enumerators that the condition declares are in scope in the branches.
-            self.type_of(cond);
-        }
         let before = self.cur;
         // Lower the arms first, unconnected: their side effects determine how the condition is
         // lowered.
@@ -296,12 +219,14 @@ impl<'a> Lower<'a> {
                 Val::Opaque(b, other)
             }
             (Val::Opaque(a, why), _) | (_, Val::Opaque(a, why)) => Val::Opaque(a, why),
-            (Val::Int(..), Val::Int(..)) => unreachable!("two integers have a common type"),
+            (Val::Int(..), Val::Int(..)) => {
+                self.unsupported_value("conditional expression of these types", range)
+            }
         }
     }
 
     fn elvis(&mut self, cond: ExprRef, no: ExprRef, range: Range) -> Val {
-        if self.is_implication(cond, no) {
+        if self.unit().is_implication(cond, no) {
             return self.implication(cond, no, range);
         }
         let value = self.value(cond);
@@ -327,59 +252,10 @@ impl<'a> Lower<'a> {
         Val::Int(expr, ty)
     }
 
-    /// The result type of a conditional expression, unless it is opaque.
+    /// The result type of a conditional expression, if it is a scalar type.
     fn common_type(&self, yes: &Val, no: &Val) -> Option<Type> {
-        let ty = |value: &Val| match value {
-            Val::Int(_, ty) | Val::Opaque(ty, _) => Some(ty.decayed()),
-            Val::Aggregate(..) | Val::Void => None,
-        };
-        let (a, b) = (ty(yes)?, ty(no)?);
-        let null = |value: &Val| {
-            value.pointee() == Some(&Type::Void)
-                && matches!(value, Val::Int(expr, _) if self.exprs.as_const(*expr) == Some(0))
-        };
-        match (&a, &b) {
-            (Type::Pointer(_), Type::Pointer(_)) if null(yes) => Some(b),
-            (Type::Pointer(_), Type::Pointer(_)) if null(no) => Some(a),
-            (Type::Pointer(_), Type::Pointer(inner)) => {
-                Some(if **inner == Type::Void { b } else { a })
-            }
-            (Type::Pointer(_), Type::Int(_) | Type::BitInt(_) | Type::Bool) => Some(a),
-            (Type::Int(_) | Type::BitInt(_) | Type::Bool, Type::Pointer(_)) => Some(b),
-            (Type::Float(..), _) | (_, Type::Float(..)) => {
-                c_arith::common_format(yes, no).map(|format| Type::of_format(format, self.machine))
-            }
-            (Type::BitInt(_), Type::BitInt(_) | Type::Int(_) | Type::Bool)
-            | (Type::Int(_) | Type::Bool, Type::BitInt(_)) => {
-                common_arithmetic(&a, &b, self.machine)
-            }
-            _ => match (a.storage(self.machine), b.storage(self.machine)) {
-                (Some(a), Some(b)) => Some(Type::Int(common(a, b, self.machine))),
-                _ => None,
-            },
-        }
-    }
-}
-
-/// The result of an operator on an opaque operand, if that result is also opaque.
-fn opaque_result(op: Binary, left: &Val, right: &Val) -> Option<Val> {
-    let (l, r) = (left.ty(), right.ty());
-    match op {
-        Binary::Sub if l.is_pointer_like() && r.is_pointer_like() => None,
-        Binary::Add | Binary::Sub if l.is_pointer_like() => Some(pointer(l, left)),
-        Binary::Add if r.is_pointer_like() => Some(pointer(r, right)),
-        _ => None,
-    }
-}
-
-/// The result of pointer arithmetic; arrays become pointers.
-fn pointer(ty: Type, value: &Val) -> Val {
-    let why = match value {
-        Val::Opaque(_, why) => why.clone(),
-        Val::Int(..) | Val::Aggregate(..) | Val::Void => "pointer".into(),
-    };
-    match ty {
-        Type::Array(element, _) | Type::Vla(element, _) => Val::Opaque(Type::Pointer(element), why),
-        other => Val::Opaque(other, why),
+        let is_null = |at: usize| matches!([yes, no][at], Val::Int(expr, _) if self.exprs.as_const(*expr) == Some(0));
+        let ty = common_of_arms([yes, no].map(|arm| arm.ty().decayed()), is_null, self.machine)?;
+        ty.storage(self.machine).and(Some(ty))
     }
 }

@@ -62,7 +62,7 @@ impl<'a> Lower<'a> {
         }
         match *self.ast().expr(cond) {
             Expr::Cond(premise, None, conclusion) => {
-                self.is_implication(premise, conclusion)
+                self.unit().is_implication(premise, conclusion)
                     && !matches!(self.ast().expr(conclusion), Expr::Cond(_, Some(_), _))
             }
             ref other => matches!(other, Expr::Binary(Binary::Or, ..)),

@@ -141,7 +141,7 @@ impl Lower<'_> {
             Val::Aggregate(Place::Memory(address), _) => vec![plain(*address, false)],
             Val::Aggregate(place, ty) => {
                 let mut found = Vec::new();
-                for leaf in leaves(ty, &self.records, self.machine, PARTS)? {
+                for leaf in leaves(ty, self.records, self.machine, PARTS)? {
                     for at in 0..leaf.ty.bits / word.bits {
                         let part =
                             self.offset_place(place, leaf.offset + u64::from(at * word.bits / 8));

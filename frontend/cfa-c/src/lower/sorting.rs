@@ -23,7 +23,7 @@ impl<'a> Lower<'a> {
             return None;
         }
         let size = if name == "qsort" {
-            args.get(2).and_then(|size| self.constant_value(*size))
+            args.get(2).and_then(|size| self.unit().constant_value(*size))
         } else {
             None
         };

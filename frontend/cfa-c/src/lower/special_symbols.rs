@@ -5,7 +5,7 @@
 use cfa::ir::{Op, Span};
 
 use crate::annotations::Annotation;
-use crate::ast::Range;
+use crate::ast::{ExprRef, Range};
 
 use super::assumptions::Assumption;
 use super::lvalue::Place;
@@ -30,11 +30,11 @@ impl Lower<'_> {
     }
 
     /// Records the assumptions about linking on which the use of an identifier rests.
-    pub(super) fn note_reference(&mut self, name: &str, range: Range) {
-        if !matches!(self.lookup(name), Some(Binding::Func(_) | Binding::Place(..))) {
+    pub(super) fn note_reference(&mut self, at: ExprRef, name: &str, range: Range) {
+        if !matches!(self.binding(at), Some(Binding::Func(_) | Binding::Place(..))) {
             return;
         }
-        self.check_declared_type(name, range);
+        self.check_declared_type(at, range);
         if self.links.is_undefined_weak(self.file, name) {
             self.rely_on(Assumption::UndefinedWeak(name.into()), range);
         }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Lowering of statements.
 
+use c_sema::model::TypeSite;
 use cfa::ids::NodeId;
 use cfa::ir::{CmpOp, ExprKind, HavocOrigin, Op};
 use cfa::names::{LoopKind, LoopStatement};
@@ -13,7 +14,7 @@ use crate::types::Type;
 
 use super::loop_sites::Header;
 use super::lvalue::Place;
-use super::{Alive, Lower, Scope, Switch, Val};
+use super::{Alive, Block, Lower, Switch, Val};
 
 impl<'a> Lower<'a> {
     /// Lowers a statement inside an expression, turning parse errors into unsupported edges.
@@ -27,21 +28,24 @@ impl<'a> Lower<'a> {
         let range = self.ast().stmt_range(at);
         self.checks.statement = range;
         // Selection and iteration statements are blocks (C17 6.8.4p3, 6.8.5p5).
-        let depth = self.scopes.len();
+        let depth = self.cx.blocks.len();
         if matches!(
             self.ast().stmt(at),
             Stmt::If(..) | Stmt::Switch(..) | Stmt::While(..) | Stmt::DoWhile(..)
         ) {
-            self.scopes.push(Scope::of(range));
+            self.cx.blocks.push(Block::of(range));
         }
         self.clean_up_before(self.ast().stmt(at));
         match self.ast().stmt(at) {
             Stmt::Empty => {}
             Stmt::Expr(expr) => self.discard(*expr),
-            Stmt::Decl(decl) => self.local_declaration(decl),
+            Stmt::Decl(decl) => {
+                self.evaluate_type(TypeSite::Specifiers(at));
+                self.declaration(decl);
+            }
             Stmt::Block(stmts) => {
                 let alive = self.cx.alive;
-                self.scopes.push(Scope::of(range));
+                self.cx.blocks.push(Block::of(range));
                 for stmt in stmts {
                     self.stmt(*stmt)?;
                 }
@@ -127,7 +131,7 @@ impl<'a> Lower<'a> {
             Stmt::Return(value) => self.return_stmt(*value, range),
             Stmt::Unsupported(what) => self.unsupported(*what, range),
         }
-        self.scopes.truncate(depth);
+        self.cx.blocks.truncate(depth);
         Ok(())
     }
 
@@ -161,9 +165,9 @@ impl<'a> Lower<'a> {
         if !matches!(self.ast().stmt(at), Stmt::Expr(_)) {
             return self.stmt(at);
         }
-        self.scopes.push(Scope::of(self.ast().stmt_range(at)));
+        self.cx.blocks.push(Block::of(self.ast().stmt_range(at)));
         let done = self.stmt(at);
-        self.scopes.pop();
+        self.cx.blocks.pop();
         done
     }
 
@@ -198,7 +202,7 @@ impl<'a> Lower<'a> {
         range: Range,
     ) -> Result<(), ParseError> {
         let alive = self.cx.alive;
-        self.scopes.push(Scope::of(range));
+        self.cx.blocks.push(Block::of(range));
         if let Some(init) = init {
             self.stmt(init)?;
         }
@@ -364,7 +368,7 @@ impl<'a> Lower<'a> {
         let range = stmts.first().zip(stmts.last());
         let range = range
             .map(|(first, last)| (self.ast().stmt_range(*first).0, self.ast().stmt_range(*last).1));
-        self.scopes.push(Scope { has_value: true, ..Scope::of(range.unwrap_or_default()) });
+        self.cx.blocks.push(Block { has_value: true, ..Block::of(range.unwrap_or_default()) });
         let mut value = Val::Void;
         for (at, stmt) in stmts.iter().enumerate() {
             if at + 1 == stmts.len() {
@@ -375,9 +379,9 @@ impl<'a> Lower<'a> {
         }
         // A structure must outlive the objects of the block.
         if let Val::Aggregate(from @ Place::Memory(_), ty) = &value {
-            let inner = self.scopes.pop();
+            let inner = self.cx.blocks.pop();
             let copy = self.value_place(ty, range.unwrap_or_default());
-            self.scopes.extend(inner);
+            self.cx.blocks.extend(inner);
             self.copy(&copy, from, ty, range.unwrap_or_default());
             value = Val::Aggregate(copy, ty.clone());
         }

@@ -3,36 +3,22 @@
 
 use c_libc::names::{self, is_side_effect_free};
 use c_libc::{format_of, may_be_written, may_use_percent_n};
-use c_sema::qualification::Qualifications;
 use cfa::ids::{ExprId, FuncId};
 use cfa::ir::{HavocOrigin, Op};
 use cfa::{Construct, UndefinedFunctions};
 use cfa_passes::OpaqueCall;
-use itertools::Itertools;
-use rustc_hash::FxHashMap;
 
-use crate::ast::{Declarator, Expr, ExprRef, Param, Range};
+use crate::ast::{Expr, ExprRef, Range};
 use crate::types::{FunctionType, Type};
 
 use super::assumptions::Assumption;
 use super::call::Call;
-use super::expr::opaque;
 use super::lvalue::Place;
 use super::side_effects::OpaqueCode;
 use super::{Lower, Val};
 
-/// The most functions that an assumption lists.
-const MAX_NAMES: usize = 8;
-
 /// The most Booleans of one object that are restricted to 0 and 1.
 const MAX_BOOLEANS: usize = 1024;
-
-/// What the lowering records about code outside the program.
-#[derive(Default)]
-pub(super) struct Environment {
-    /// Which parameters point to `const`, by file and function.
-    read_only: FxHashMap<(usize, String), Vec<bool>>,
-}
 
 /// The origin of the values with which a function without a body calls back.
 fn callback_origin() -> HavocOrigin {
@@ -61,7 +47,7 @@ impl<'a> Lower<'a> {
                     may_use_percent_n(self.ast(), &self.exprs, at, args, values)
                 }));
         if let Some(list) = list {
-            self.printed_list(name, list, range);
+            c_expand::variadic::printed_list(&mut self.emitter(range), name, list);
         }
         self.forget_lists(values, range);
         let mut may_write = args
@@ -89,7 +75,9 @@ impl<'a> Lower<'a> {
         };
         if supported {
             self.close_descriptor(call, values);
-            self.check_skipped_call(call, values);
+            let has_memory_checks = self.checks.has_memory();
+            let (mut out, description) = self.library_call(call);
+            c_libc::check_skipped_call(&mut out, &description, values, has_memory_checks);
         }
         if !side_effect_free {
             self.call_if_linked("__descriptors_any", Vec::new(), range);
@@ -116,12 +104,12 @@ impl<'a> Lower<'a> {
                 if may_write {
                     self.rely_on(Assumption::NoRetention, range);
                 }
-                let read_only = self.environment.read_only.get(&(self.file, name.to_owned()));
-                let read_only = read_only.cloned().unwrap_or_default();
+                let declared = self.unit().at_file_scope(name);
+                let read_only = declared.map_or(&[][..], |id| self.unit().read_only_parameters(id));
                 let values =
                     args.iter().zip(values).map(|(arg, value)| self.with_array_type(*arg, value));
                 let values = Vec::from_iter(values);
-                self.side_effects(OpaqueCode::Function(name.into()), &values, &read_only, range);
+                self.side_effects(OpaqueCode::Function(name.into()), &values, read_only, range);
                 self.call_back(&values, range);
             }
         }
@@ -138,7 +126,11 @@ impl<'a> Lower<'a> {
             return Val::Void;
         }
         if ret.is_multiword() {
-            return self.unmodelled_words(&format!("result of '{name}'"), &ret, range);
+            return c_expand::words::unmodelled(
+                &mut self.emitter(range),
+                &format!("result of '{name}'"),
+                &ret,
+            );
         }
         if ret.storage(self.machine).is_none() {
             let origin = if in_library {
@@ -229,14 +221,16 @@ impl<'a> Lower<'a> {
         });
     }
 
-    /// Whether an argument is a pointer cast to a non-pointer type.
+    /// Whether an argument may be a pointer cast to a non-pointer type.
     fn is_address(&mut self, arg: ExprRef) -> bool {
         let mut inner = arg;
         while let Expr::Cast(_, below) = self.ast().expr(inner) {
             inner = *below;
         }
         let literal = matches!(self.ast().expr(inner), Expr::Str(_) | Expr::Number(_));
-        inner != arg && !literal && matches!(self.type_of(inner).decayed(), Type::Pointer(_))
+        inner != arg
+            && !literal
+            && matches!(self.unit().type_of(inner).decayed(), Type::Pointer(_) | Type::Unknown(_))
     }
 
     /// Whether a function may have a meaning that the implementation defines. The competition's
@@ -250,23 +244,12 @@ impl<'a> Lower<'a> {
                     .any(|v| matches!(v, Val::Int(_, ty) | Val::Opaque(ty, _) if ty.is_float())))
     }
 
-    /// Records which parameters of a declared function point to `const`.
-    pub(super) fn note_read_only(&mut self, name: &str, declarator: &Declarator<'a>) {
-        let is_read_only = |param: &Param<'a>| {
-            self.spec_qualification(&param.spec).derive(&param.declarator).target().top().constant
-        };
-        let found = Vec::from_iter(declarator.params().into_iter().flatten().map(is_read_only));
-        if found.contains(&true) {
-            self.environment.read_only.insert((self.file, name.to_owned()), found);
-        }
-    }
-
     /// Any value of a scalar or structure type.
     pub(super) fn any_value(&mut self, origin: HavocOrigin, ty: &Type, range: Range) -> Val {
         if ty.storage(self.machine).is_some() {
             return self.havoc(origin, ty, range);
         }
-        let Type::Record(_) = ty else { return opaque(ty.clone()) };
+        let Type::Record(_) = ty else { return Val::opaque(ty.clone()) };
         let place = self.temporary_place(ty);
         if let Place::Vars(slots, _) = &place {
             for slot in slots.iter() {
@@ -279,7 +262,7 @@ impl<'a> Lower<'a> {
 
     /// The offsets of the first bytes of a type that can only be 0 or 1.
     pub(super) fn boolean_offsets(&self, ty: &Type) -> Vec<u64> {
-        crate::layout::boolean_offsets(ty, &self.records, self.machine, MAX_BOOLEANS)
+        crate::layout::boolean_offsets(ty, self.records, self.machine, MAX_BOOLEANS)
     }
 
     /// Turns the arbitrary bytes of the Booleans in an object into 0 or 1.
@@ -300,7 +283,7 @@ impl<'a> Lower<'a> {
     fn with_array_type(&mut self, arg: ExprRef, value: &Val) -> Val {
         if let Val::Int(pointer, Type::Pointer(target)) = value
             && !self.boolean_offsets(target).is_empty()
-            && let array @ Type::Array(..) = self.type_of(arg)
+            && let array @ Type::Array(..) = self.unit().type_of(arg)
         {
             return Val::Int(*pointer, Type::Pointer(array.into()));
         }
@@ -309,7 +292,7 @@ impl<'a> Lower<'a> {
 
     /// Whether the program uses pointers from the environment under the competition's convention.
     pub(super) fn calls_foreign_pointers(&self) -> bool {
-        self.feedback.externals_in_memory
+        self.externals_in_memory
             && self.options.undefined_functions == UndefinedFunctions::Competition
     }
 
@@ -346,20 +329,7 @@ impl<'a> Lower<'a> {
                     .into(),
             );
         }
-        let names =
-            self.undefined.iter().take(MAX_NAMES).map(|name| format!("'{name}'")).join(", ");
-        let subject = match self.undefined.len() {
-            0 => return,
-            1 => format!("{names}, which has no body,"),
-            2..=MAX_NAMES => format!("{names} have no body; each"),
-            count => format!("{names} and {} more have no body; each", count - MAX_NAMES),
-        };
-        let effect = match self.options.undefined_functions {
-            UndefinedFunctions::Havoc => "only what its arguments reach",
-            _ => "no program state",
-        };
-        self.assumptions.push(format!(
-            "{subject} returns any value, modifies {effect}, and does not call back"
-        ));
+        let meaning = self.options.undefined_functions;
+        self.assumptions.extend(c_libc::describe_undefined_functions(&self.undefined, meaning));
     }
 }

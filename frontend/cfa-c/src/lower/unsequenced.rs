@@ -2,10 +2,10 @@
 //! Records the operands whose evaluation order is unspecified (C11 6.5). They are lowered from left to
 //! right; a pass considers the other orders once the effects of calls are known.
 
-use std::collections::BTreeSet;
 use std::ops::Range as Edges;
 
-use cfa::{NodeId, Op, Span, VarId};
+use c_expand::Code;
+use cfa::{NodeId, Op, Span};
 use cfa_passes::{Operand, UNSPECIFIED_ORDER, Unsequenced, is_shared};
 
 use crate::ast::Range;
@@ -79,8 +79,9 @@ impl Lower<'_> {
         range: Range,
     ) {
         let left_edges = begin.edge..between.right.start;
-        if (self.builtins_conflict((&left_edges, left), (&between.right, right))
-            || self.builtins_conflict((&between.saves, &[]), (&between.right, &[])))
+        let code = Code { edges: &self.graph.edges, exprs: &self.exprs, vars: &self.vars };
+        if (self.inlined.conflict(code, (&left_edges, left), (&between.right, right))
+            || self.inlined.conflict(code, (&between.saves, &[]), (&between.right, &[])))
             && let Some(op) = self.assume_one_order(self.span(range))
         {
             self.emit(op, range);
@@ -94,74 +95,13 @@ impl Lower<'_> {
         self.annotations.sequencing.pairs.push(Unsequenced { node, group, left, right, span });
     }
 
-    /// Whether inlined builtins conflict: two uses of `va_arg`, an atomic and another memory
-    /// access, or a `scanf` and a use of its destination.
-    fn builtins_conflict(
-        &self,
-        (left, left_values): (&Edges<usize>, &[Val]),
-        (right, right_values): (&Edges<usize>, &[Val]),
-    ) -> bool {
-        let among = |found: &[usize], part: &Edges<usize>| {
-            found.iter().any(|at| part.start < *at && *at <= part.end)
-        };
-        let touches = |part: &Edges<usize>| {
-            self.graph.edges[part.clone()].iter().any(|edge| {
-                edge.op.accessed().is_some()
-                    || matches!(edge.op, Op::Call { .. } | Op::Free { .. } | Op::Unsupported { .. })
-                    || matches!(edge.op.as_object(), Some(cfa::ObjectOp::Copy { .. }))
-            })
-        };
-        let atomic = |one, other| among(&self.atomic_writes, one) && touches(other);
-        // Whether one operand uses a `scanf` destination of the other.
-        let uses = |part: &Edges<usize>, values: &[Val], vars: &BTreeSet<VarId>| {
-            let is_read = |expr| self.exprs.vars(expr).iter().any(|var| vars.contains(var));
-            self.variables_of(values).iter().any(|var| vars.contains(var))
-                || self.graph.edges[part.clone()].iter().any(|edge| {
-                    edge.op.written().is_some_and(|var| vars.contains(&var))
-                        || edge.op.operands().into_iter().any(is_read)
-                })
-        };
-        let scanned = |one: &Edges<usize>, other: &Edges<usize>, values: &[Val]| {
-            let scans =
-                self.scans.iter().filter(|scan| one.start <= scan.start && scan.end <= one.end);
-            scans.into_iter().any(|scan| {
-                let written =
-                    self.graph.edges[scan.clone()].iter().filter_map(|edge| edge.op.written());
-                let vars: BTreeSet<VarId> =
-                    written.filter(|var| !self.vars[var.index()].temporary).collect();
-                touches(scan) && touches(other) || uses(other, values, &vars)
-            })
-        };
-        (among(&self.lists_read, left) && among(&self.lists_read, right))
-            || atomic(left, right)
-            || atomic(right, left)
-            || scanned(left, right, right_values)
-            || scanned(right, left, left_values)
-    }
-
     fn operand(&self, edges: Edges<usize>, end: NodeId, values: &[Val]) -> Operand {
         // Temporaries must not be kept: the newest may be removed, and its id used again.
-        let mut globals = self.variables_of(values);
+        let mut globals =
+            Vec::from_iter(values.iter().flat_map(|value| value.variables(&self.exprs)));
         globals.retain(|var| is_shared(&self.vars[var.index()]));
         let in_memory =
             values.iter().any(|value| matches!(value, Val::Aggregate(Place::Memory(_), _)));
         Operand { edges, end, saves: 0..0, globals, in_memory }
-    }
-
-    /// The variables that are read when the values are used.
-    fn variables_of(&self, values: &[Val]) -> Vec<VarId> {
-        let mut vars = Vec::new();
-        for value in values {
-            match value {
-                Val::Int(expr, _) | Val::Aggregate(Place::Memory(expr), _) => {
-                    vars.extend(self.exprs.vars(*expr))
-                }
-                Val::Aggregate(Place::Vars(slots, _), _) => {
-                    vars.extend(slots.iter().map(|slot| slot.var))
-                }
-                Val::Aggregate(Place::Unmodelled(_), _) | Val::Opaque(..) | Val::Void => {}
-            }
-        }
-        vars
     }
 }

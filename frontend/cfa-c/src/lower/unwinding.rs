@@ -2,12 +2,13 @@
 //! User-given loop bounds, counted and numbered as in CBMC. A counter ends the executions that exceed
 //! a bound, so every analysis respects it.
 
-use c_syntax::substitution::mangled_name;
+use c_sema::preanalysis::loop_number;
+use c_syntax::mangling::mangled_name;
 use cfa::location::LineTable;
 use cfa::{BinOp, Fault, IntTy, NodeId, Op, Operands, Scope};
 
 use super::Lower;
-use crate::ast::{Range, Stmt};
+use crate::ast::Range;
 
 impl Lower<'_> {
     /// Starts a loop statement at `head`, and returns where its back edges must lead.
@@ -45,30 +46,10 @@ impl Lower<'_> {
         }
     }
 
-    /// Loops and backward jumps are numbered by their ends.
     fn loop_bound(&self, range: Range) -> Option<u32> {
         let loops = &self.options.unwinding.loops;
         let named = loops.iter().filter(|bound| self.is_current_function(&bound.0));
-        let number = || {
-            let before = || {
-                self.ast()
-                    .stmts
-                    .iter()
-                    .filter(|(_, at)| self.cx.start <= at.0 && (at.1, range.0) < (range.1, at.0))
-            };
-            let is_placed = |name, end| {
-                self.ast().stmts.iter().any(|(stmt, at)| {
-                    (self.cx.start..end).contains(&at.0)
-                        && matches!(stmt, Stmt::Labeled(own, _) if own == name)
-                })
-            };
-            before()
-                .filter(|(stmt, at)| match stmt {
-                    Stmt::Goto(name) => is_placed(name, at.0),
-                    _ => matches!(stmt, Stmt::While(..) | Stmt::DoWhile(..) | Stmt::For { .. }),
-                })
-                .count()
-        };
+        let number = || loop_number(self.ast(), self.cx.start, range);
         let own = named.rev().find(|bound| bound.1 as usize == number()).map(|bound| bound.2);
         own.or(self.options.unwinding.default).filter(|_| self.is_checked(Fault::UnwindingBound))
     }

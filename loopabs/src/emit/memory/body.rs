@@ -5,10 +5,11 @@
 
 use std::collections::BTreeMap;
 
+use c_sema::types::Type;
 use c_syntax::ast::{Binary, Expr, ExprRef, Range, Stmt, Storage, Unary};
 use cfa::Program;
 
-use super::types::{Shape, Unit, contains};
+use super::unit::{Unit, contains};
 
 /// Functions that write as many bytes as their third argument says, at their first one.
 const WRITERS: [&str; 3] = ["memcpy", "memmove", "memset"];
@@ -76,8 +77,7 @@ impl<'a> Body<'a> {
 
     /// The storage class of a variable, if it is declared in the loop.
     pub(super) fn inner(&self, expr: ExprRef) -> Option<Storage> {
-        let Expr::Ident(name) = *self.unit.ast.expr(expr) else { return None };
-        let declared = self.unit.lookup(name, self.unit.ast.expr_range(expr).0)?;
+        let declared = self.unit.model.referent(expr)?;
         contains(self.range, (declared.at, declared.at)).then_some(declared.storage)
     }
 
@@ -93,25 +93,26 @@ impl<'a> Body<'a> {
     fn points_to_temporary(&self, pointer: ExprRef) -> bool {
         match *self.unit.ast.expr(pointer) {
             Expr::Unary(Unary::AddrOf, object) => self.is_temporary(object),
-            _ => matches!(self.unit.shape(pointer), Shape::Array(_)) && self.is_temporary(pointer),
+            _ => self.unit.is_array(pointer) && self.is_temporary(pointer),
         }
     }
 
     fn write(&mut self, assignment: ExprRef, target: ExprRef) -> Result<(), String> {
-        let (shape, text) = (self.unit.shape(target), self.unit.spelling(target));
-        match (self.unit.ast.expr(target), &shape) {
+        let (ty, text) = (self.unit.model.type_of(target), self.unit.spelling(target));
+        let is_bit_field = self.unit.model.bit_width(target).is_some();
+        match (self.unit.ast.expr(target), &ty) {
             _ if self.is_temporary(target) => {}
             _ if self.inner(target).is_some() => {
                 return Err(format!("the loop may modify '{text}', which is not in scope"));
             }
-            (Expr::Ident(name), Shape::Integer | Shape::Pointer(_)) => {
+            (Expr::Ident(name), Type::Bool | Type::Int(_) | Type::Pointer(_)) => {
                 self.variables.entry(name).or_default().push(assignment);
             }
-            (&Expr::Member { object, arrow: false, .. }, Shape::BitField) => {
+            (&Expr::Member { object, arrow: false, .. }, _) if is_bit_field => {
                 return self.write(assignment, object);
             }
-            (_, Shape::BitField) => return Err(format!("the loop writes the bit-field '{text}'")),
-            _ if self.unit.is_data(&shape) => self.stores.push(Store::Lvalue(target)),
+            _ if is_bit_field => return Err(format!("the loop writes the bit-field '{text}'")),
+            _ if self.unit.is_data(&ty) => self.stores.push(Store::Lvalue(target)),
             _ => return Err(format!("the loop may store a pointer in '{text}'")),
         }
         Ok(())

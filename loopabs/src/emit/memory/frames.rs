@@ -6,7 +6,6 @@ use std::collections::BTreeSet;
 use c_syntax::ast::{Binary, Expr, ExprRef, Stmt, Unary};
 
 use super::body::Body;
-use super::types::Shape;
 
 /// Memory that can be named before the loop.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -53,12 +52,12 @@ impl<'b, 'a> Anchors<'b, 'a> {
             | Expr::Update { target: inner, .. }
             | Expr::Assign(_, inner, _) => self.of_pointer(inner),
             Expr::Binary(Binary::Add | Binary::Sub, left, right) => {
-                self.of_pointer(if unit.shape(right).is_address() { right } else { left })
+                self.of_pointer(if unit.is_address(right) { right } else { left })
             }
             Expr::Cond(_, Some(yes), no) => self.of_pointer(yes).and_then(|()| self.of_pointer(no)),
             Expr::Unary(Unary::AddrOf, object) => self.of_lvalue(object),
-            _ if matches!(unit.shape(pointer), Shape::Array(_)) => self.of_lvalue(pointer),
-            _ if !unit.shape(pointer).is_address() => Err(self.unknown(pointer)),
+            _ if unit.is_array(pointer) => self.of_lvalue(pointer),
+            _ if !unit.is_address(pointer) => Err(self.unknown(pointer)),
             Expr::Ident(name) => self.of_variable(name, body.inner(pointer).is_none()),
             _ if body.is_invariant(pointer) => {
                 let pointer = guarded(body, pointer, unit.spelling(pointer));
@@ -110,7 +109,7 @@ pub(super) fn guarded(body: &Body<'_>, expr: ExprRef, value: String) -> String {
         Expr::Member { object: base, arrow: true, .. }
         | Expr::Unary(Unary::Deref, base)
         | Expr::Index(base, _)
-            if matches!(unit.shape(base), Shape::Pointer(_)) =>
+            if unit.is_pointer(base) =>
         {
             guarded(body, base, format!("(({}) ? {value} : 0)", unit.spelling(base)))
         }

@@ -5,7 +5,7 @@ use c_syntax::ast::{Binary, Expr, ExprRef, Range, Unary};
 
 use super::body::{Body, Store};
 use super::frames::guarded;
-use super::types::contains;
+use super::unit::contains;
 
 /// The stores of successive iterations, at a constant distance.
 pub(super) struct Sweep {
@@ -121,7 +121,7 @@ impl<'b, 'a> Induction<'b, 'a> {
 
     fn bound(&self, &Comparison { name, after, op, limit }: &Comparison<'_>) -> Option<String> {
         let (unit, step) = (self.body.unit, self.step(name)?);
-        let is_pointer = unit.shape(self.body.variables[name][0]).is_address();
+        let is_pointer = unit.is_address(self.body.variables[name][0]);
         let (symbol, excluded) = match (op, step > 0) {
             (Binary::Lt, true) => ("<", 1),
             (Binary::Le, true) => ("<=", 0),

@@ -8,17 +8,18 @@
 mod body;
 mod frames;
 mod induction;
-mod types;
+mod unit;
 
 use std::collections::BTreeMap;
 
+use c_sema::SemanticModel;
 use c_syntax::ast::{Expr, ExprRef, Stmt};
 use cfa::{Fault, IntTy, LoopSite, ScalarType};
 
 use self::body::{Body, Store};
 use self::frames::{Anchor, Anchors};
 use self::induction::Induction;
-use self::types::{Shape, Unit};
+use self::unit::Unit;
 use crate::context::Site;
 use crate::effects::Facts;
 use crate::emit::{self, Piece, Printer, Template, Wrapper, check_function};
@@ -41,7 +42,15 @@ pub(crate) fn templates(facts: &Facts<'_>, builtins: Builtins) -> Vec<Result<Tem
     let program = facts.program;
     let sources = &program.sources[..program.user_sources];
     let trees = Vec::from_iter(sources.iter().map(|source| c_syntax::parse(&source.text).ok()));
-    let units = trees.iter().zip(sources).map(|(ast, it)| Some(Unit::new(ast.as_ref()?, &it.text)));
+    let mut model = SemanticModel::new(&program.options);
+    let unparsed = Default::default();
+    for (ast, source) in trees.iter().zip(sources) {
+        model.add(ast.as_ref().unwrap_or(&unparsed), &source.text);
+    }
+    let units = trees
+        .iter()
+        .enumerate()
+        .map(|(file, ast)| Some(Unit::new(model.unit(file, ast.as_ref()?))));
     let units = Vec::from_iter(units);
     let invariants = cpa_core::Invariants::new();
     let template = |statement: &LoopSite| {
@@ -260,7 +269,7 @@ impl Code<'_, '_> {
     /// Gives a variable any value that the invariant permits.
     fn variable(&mut self, name: &str, assignments: &[ExprRef], leaks: bool) -> Result<(), String> {
         let (body, prefix) = (self.body, self.prefix);
-        let is_pointer = matches!(body.unit.shape(assignments[0]), Shape::Pointer(_));
+        let is_pointer = body.unit.is_pointer(assignments[0]);
         let (ty, first) = (format!("__typeof__({name})"), format!("{prefix}first_{name}"));
         let declaration = format!("{ty} {first} = {name};");
         if let Some(step) = self.induction.step(name) {

@@ -18,8 +18,8 @@ impl Lower<'_> {
         vars: Range<usize>,
         declared_at: u32,
     ) {
-        // The outer scopes are those of the file, the parameters and the function body.
-        let scope = self.scopes.last().filter(|_| self.scopes.len() > 3);
+        // The outer blocks last as long as the call.
+        let scope = self.cx.blocks.get(2..).and_then(<[_]>::last);
         let mut block = scope.map(|scope| self.span(scope.range));
         let in_expression = scope.is_some_and(|scope| scope.has_value);
         for var in vars.map(VarId::new) {
@@ -32,9 +32,9 @@ impl Lower<'_> {
         let Binding::Place(Place::Memory(address), ref ty) = *binding else { return };
         if matches!(ty, Type::Vla(..)) {
             // A jump to before the declaration ends the lifetime (C17 6.2.4p7).
-            let end = self.scopes.last().map_or(u32::MAX, |scope| scope.range.1);
+            let end = self.cx.blocks.last().map_or(u32::MAX, |scope| scope.range.1);
             let start = self.checks.statement.0.min(declared_at);
-            if self.checks.last_label > self.scopes.last().map_or(0, |scope| scope.range.0) {
+            if self.checks.last_label > self.cx.blocks.last().map_or(0, |scope| scope.range.0) {
                 block = Some(self.span((start, end)));
             }
         }

@@ -2,12 +2,10 @@
 //! Checks of pointers that are compared, moved or converted, whether or not they are accessed.
 
 use cfa::objects::Check;
-use cfa::{BinOp, ExprId, Fault, Operands};
+use cfa::{ExprId, Fault};
 
 use crate::ast::{Binary, Range};
-use crate::layout::size_align;
 use crate::lower::{Lower, Val};
-use crate::types::Type;
 
 impl Lower<'_> {
     /// Checks an operator on two pointers (C17 6.5.6p9, 6.5.8p5).
@@ -30,18 +28,6 @@ impl Lower<'_> {
             && self.is_checked(Fault::PointerLeavesObject)
         {
             self.check(Check::InBounds(pointer), range);
-        }
-    }
-
-    /// Checks a pointer to an object of type `ty` that is dereferenced (C17 6.3.2.3p7).
-    pub(in crate::lower) fn check_alignment(&mut self, pointer: ExprId, ty: &Type, range: Range) {
-        if self.is_checked(Fault::MisalignedAccess)
-            && let Some((_, align @ 2..)) = size_align(ty, &self.records, self.machine)
-        {
-            let mask = self.exprs.constant(self.machine.size_type(), i128::from(align) - 1);
-            let address = self.exprs.expose(pointer);
-            let excess = self.exprs.binary(BinOp::BitAnd, address, mask);
-            self.guard_if_possible(Fault::MisalignedAccess, excess, Operands::None, range);
         }
     }
 }

@@ -6,7 +6,6 @@ use cfa::objects::Check;
 use cfa::{BinOp, CmpOp, ExprId, Fault, Operands, plain_name};
 
 use crate::ast::{Binary, ExprRef, Range};
-use crate::lower::assumptions::Assumption;
 use crate::lower::call::Call;
 use crate::lower::{Lower, Val};
 use crate::types::{Type, int};
@@ -33,43 +32,13 @@ impl<'a> Lower<'a> {
         c_libc::check_preconditions(&mut out, &call, values);
     }
 
-    /// Checks a call that has neither a body nor a model.
-    pub(in crate::lower) fn check_skipped_call(&mut self, call: &Call<'_, 'a>, values: &[Val]) {
-        let (name, in_library) = (plain_name(call.name), names::is_function(call.name));
-        // The requirements of a modelled function omit what the model accesses.
-        let is_described = || {
-            names::is_side_effect_free(call.name)
-                || c_libc::has_preconditions(name) && !crate::modelled_functions().contains(name)
-        };
-        let mut params =
-            call.func.into_iter().flat_map(|func| self.signatures[func.index()].params.iter());
-        let has_pointer = in_library && params.any(|ty| matches!(ty, Type::Pointer(_)))
-            || values.iter().any(|value| {
-                value.pointee().is_some()
-                    || matches!(
-                        value,
-                        Val::Aggregate(_, Type::Record(_)) | Val::Int(_, Type::VaList)
-                    )
-            });
-        if in_library {
-            self.check_preconditions(call, values);
-        }
-        if self.checks.has_memory() && has_pointer && !is_described() {
-            if in_library {
-                let always = self.exprs.truth_const(true);
-                self.guard(Fault::UncheckedCall, always, Operands::None, call.range);
-            } else {
-                self.rely_on(Assumption::ValidArguments, call.range);
-            }
-        }
-    }
-
     pub(in crate::lower) fn check_for_library(&mut self, check: Check, range: Range) {
         match check {
             Check::Access { pointer, bytes, write } => {
                 self.check_range(pointer, bytes, write, range)
             }
             Check::Disjoint { .. } if !self.checks.has(Fault::OverlappingCopy) => {}
+            Check::Freeable(_) if !self.checks.has(Fault::InvalidFree) => {}
             Check::Initialised(value) => self.check_initialised(value, range),
             _ => self.check(check, range),
         }
@@ -86,7 +55,7 @@ impl<'a> Lower<'a> {
             return None;
         }
         let member = c_libc::member_in(self.ast(), arg)?;
-        let ty @ Type::Array(_, Some(2..)) = self.type_of(member) else { return None };
+        let ty @ Type::Array(_, Some(2..)) = self.unit().type_of(member) else { return None };
         let size = self.size_of(&ty)?;
         if member == arg {
             return Some(size);
@@ -114,13 +83,6 @@ impl<'a> Lower<'a> {
             let cond =
                 self.exprs.outside(value, *names::CHARACTERS.start(), *names::CHARACTERS.end());
             self.guard_if_possible(Fault::Precondition, cond, Operands::Value(value), range);
-        }
-    }
-
-    /// Checks that a pointer could be freed.
-    pub(in crate::lower) fn check_freeable(&mut self, pointer: ExprId, range: Range) {
-        if self.checks.has(Fault::InvalidFree) {
-            self.check(Check::Freeable(pointer), range);
         }
     }
 }

@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The attributes in a preprocessed text, in the syntax of GNU C and of C23.
 
-use c_syntax::tokens::Token;
+use crate::tokens::Token;
 
 /// One attribute of a list.
-pub(super) struct Attribute<'a, 't> {
+pub struct Attribute<'a, 't> {
     /// The `v` of `[[v::name]]`, without the underscores around it.
-    pub(super) vendor: Option<&'t str>,
+    pub vendor: Option<&'t str>,
     /// The name without the underscores around it.
-    pub(super) name: &'t str,
+    pub name: &'t str,
     /// The offset of the name.
-    pub(super) start: usize,
+    pub start: usize,
     /// The tokens after the name, with their parentheses.
-    pub(super) operands: &'a [Token<'t>],
+    pub operands: &'a [Token<'t>],
 }
 
 impl<'a, 't> Attribute<'a, 't> {
@@ -29,7 +29,7 @@ impl<'a, 't> Attribute<'a, 't> {
 }
 
 /// All attributes among some tokens, except those in directives.
-pub(super) fn find<'a, 't>(tokens: &'a [Token<'t>]) -> Vec<Attribute<'a, 't>> {
+pub fn find<'a, 't>(tokens: &'a [Token<'t>]) -> Vec<Attribute<'a, 't>> {
     let mut found = Vec::new();
     for (at, window) in tokens.windows(3).enumerate() {
         let list = match (window[0].text, window[1].text, window[2].text) {
@@ -58,7 +58,7 @@ pub(super) fn find<'a, 't>(tokens: &'a [Token<'t>]) -> Vec<Attribute<'a, 't>> {
 }
 
 /// The contents of the strings and the commas up to the first closing parenthesis.
-pub(super) fn options_in(tokens: &[Token<'_>]) -> String {
+pub fn options_in(tokens: &[Token<'_>]) -> String {
     let operands = tokens.iter().map(|token| token.text).take_while(|&text| text != ")");
     operands
         .filter(|text| text.starts_with(['"', ',']))

@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The effects of builtins that are expanded in place, which other operands must not observe.
+
+use std::collections::BTreeSet;
+use std::ops::Range as Edges;
+
+use cfa::{Edge, Exprs, Op, Var, VarId};
+
+use crate::Val;
+
+/// The code that has been emitted so far.
+#[derive(Clone, Copy)]
+pub struct Code<'c> {
+    /// Its edges, in the order of their creation.
+    pub edges: &'c [Edge],
+    /// Its expressions.
+    pub exprs: &'c Exprs,
+    /// Its variables.
+    pub vars: &'c [Var],
+}
+
+/// Where builtins with side effects are among the edges.
+#[derive(Default)]
+pub struct InlinedEffects {
+    /// The edge count after each `va_arg`.
+    pub lists_read: Vec<usize>,
+    /// The edge count after each atomic access.
+    pub atomic_writes: Vec<usize>,
+    /// The edges of `scanf` calls.
+    pub scans: Vec<Edges<usize>>,
+}
+
+impl InlinedEffects {
+    /// Whether inlined builtins conflict: two uses of `va_arg`, an atomic and another memory
+    /// access, or a `scanf` and a use of its destination.
+    pub fn conflict(
+        &self,
+        Code { edges, exprs, vars: all }: Code<'_>,
+        (left, left_values): (&Edges<usize>, &[Val]),
+        (right, right_values): (&Edges<usize>, &[Val]),
+    ) -> bool {
+        let among = |found: &[usize], part: &Edges<usize>| {
+            found.iter().any(|at| part.start < *at && *at <= part.end)
+        };
+        let touches = |part: &Edges<usize>| {
+            edges[part.clone()].iter().any(|edge| {
+                edge.op.accessed().is_some()
+                    || matches!(edge.op, Op::Call { .. } | Op::Free { .. } | Op::Unsupported { .. })
+                    || matches!(edge.op.as_object(), Some(cfa::ObjectOp::Copy { .. }))
+            })
+        };
+        let atomic = |one, other| among(&self.atomic_writes, one) && touches(other);
+        // Whether one operand uses a `scanf` destination of the other.
+        let uses = |part: &Edges<usize>, values: &[Val], vars: &BTreeSet<VarId>| {
+            let is_read = |expr| exprs.vars(expr).iter().any(|var| vars.contains(var));
+            values.iter().flat_map(|value| value.variables(exprs)).any(|var| vars.contains(&var))
+                || edges[part.clone()].iter().any(|edge| {
+                    edge.op.written().is_some_and(|var| vars.contains(&var))
+                        || edge.op.operands().into_iter().any(is_read)
+                })
+        };
+        let scanned = |one: &Edges<usize>, other: &Edges<usize>, values: &[Val]| {
+            let scans =
+                self.scans.iter().filter(|scan| one.start <= scan.start && scan.end <= one.end);
+            scans.into_iter().any(|scan| {
+                let written = edges[scan.clone()].iter().filter_map(|edge| edge.op.written());
+                let vars: BTreeSet<VarId> =
+                    written.filter(|var| !all[var.index()].temporary).collect();
+                touches(scan) && touches(other) || uses(other, values, &vars)
+            })
+        };
+        (among(&self.lists_read, left) && among(&self.lists_read, right))
+            || atomic(left, right)
+            || atomic(right, left)
+            || scanned(left, right, right_values)
+            || scanned(right, left, left_values)
+    }
+}

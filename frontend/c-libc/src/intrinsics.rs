@@ -1,0 +1,89 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The intrinsic functions that models in C can call.
+//!
+//! | Intrinsic | Meaning |
+//! |---|---|
+//! | `__unmodelled_T()` | any value of type `T`; no counterexample may depend on it |
+//! | `__choose_*()` | a [`Choice`] of the environment |
+//! | `__set_errno(v)`, `__clobber_errno()` | writes `errno`, if the program uses it |
+//! | `__set_global("x", v)`, `__clobber_global("x")` | the same for a variable of the library |
+//! | `__rounding_mode()`, `__set_rounding_mode(v)` | the floating-point rounding mode |
+//! | `__has_label("f", "g")` | whether a header selects the variant `g` of a function, as for a strict standard |
+//! | `__is_glibc()` | whether the C library of the target is glibc |
+//! | `__locale_effect(cond)` | 0; an unmodelled `int` if `cond` holds in a program that may leave the locale "C" |
+//! | `__over_approximate("what")` | nothing; proofs cover what follows, but no counterexample may pass |
+//! | `__has_checks()` | whether any run-time error is checked |
+//! | `__copy(to, from, n)`, `__fill(to, byte, n)` | the operations of the IR; the ranges must be checked |
+//! | `__new_stream()` | a pointer to a new `FILE` |
+//! | `__new_object(size, align)` | a pointer to a new object that lives until the process ends; its contents are inputs |
+//! | `__touch(buffer, size)` | nothing; a test harness reads the buffer, so that a sanitizer checks it |
+//! | `__unsupported("what")` | an unsupported edge |
+
+use c_expand::Val;
+use c_sema::types::Type;
+use cfa::objects::CopyShape;
+use cfa::{AllocKind, Choice, HavocOrigin, IntTy, ObjectOp};
+
+use crate::caller::{clobber_errno, only_if};
+use crate::{Call, Caller, literal_format};
+
+/// Expands a call of an intrinsic in a model; `None` for other functions, and for the intrinsics that
+/// need the state of the lowering.
+pub fn intrinsic(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
+    if let Some(choice) = Choice::of(call.name) {
+        return Some(choose(out, choice));
+    }
+    let machine = out.machine();
+    let text = || String::from_utf8(literal_format(call.ast, *call.args.first()?)?).ok();
+    match call.name {
+        "__touch" => {}
+        "__clobber_errno" => clobber_errno(out),
+        "__set_errno" => {
+            let values = out.values(&[]);
+            out.call_model("__errno_set", values);
+        }
+        "__is_big_endian" => return Some(out.int_constant(machine.big_endian.into())),
+        "__is_glibc" => return Some(out.int_constant(machine.has_glibc().into())),
+        "__over_approximate" => {
+            let passes = out.havoc(HavocOrigin::Unmodelled { what: text()?.into() }, &Type::Bool);
+            let passes = out.condition(passes);
+            only_if(out, passes);
+        }
+        "__copy" | "__fill" => {
+            let values = <[Val; 3]>::try_from(out.values(&[])).ok()?;
+            let [to, source, size] = values.map(|value| out.integer(value).0);
+            let op = if call.name == "__copy" {
+                ObjectOp::Copy { to, from: source, size, shape: CopyShape::Units(1) }
+            } else {
+                let value = out.exprs().cast(source, IntTy { bits: 8, signed: false });
+                ObjectOp::Fill { to, value, size }
+            };
+            out.emit(op.into());
+        }
+        "__unsupported" => out.refuse(text()?),
+        "__new_object" => {
+            let values = <[Val; 2]>::try_from(out.values(&[])).ok()?;
+            let [size, align] =
+                values.map(|value| out.scalar(value, &Type::Int(machine.size_type())));
+            let align = u64::try_from(out.exprs().as_const(align)?).ok();
+            let address = out.allocate(size, AllocKind::Static, align);
+            return Some(Val::Int(address, Type::Pointer(Type::Void.into())));
+        }
+        _ => return None,
+    }
+    Some(Val::Void)
+}
+
+/// Lets the environment make a choice.
+pub(crate) fn choose(out: &mut impl Caller, choice: Choice) -> Val {
+    let machine = out.machine();
+    let ty = match choice {
+        Choice::AllocationFailure
+        | Choice::OpenFailure
+        | Choice::OutputFailure
+        | Choice::PosixlyCorrect => Type::Bool,
+        Choice::PartialOutput => Type::Int(machine.size_type()),
+        Choice::TimeZone | Choice::Implementation => Type::int(machine),
+    };
+    out.havoc(HavocOrigin::Nondet { function: choice.function().into() }, &ty)
+}

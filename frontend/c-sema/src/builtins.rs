@@ -1,0 +1,193 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The result types of the builtins of gcc and clang, which no header declares, and the values of
+//! those that constant expressions may call.
+
+use c_syntax::ast::{Expr, ExprRef};
+use cfa::{FloatTy, MachineModel};
+
+use crate::compatibility::are_compatible;
+use crate::constants::Constant;
+use crate::layout::non_atomic;
+use crate::literals::string_of;
+use crate::model::UnitModel;
+use crate::types::{Type, int};
+
+/// The builtins that count bits, without the suffix for the type of their operand.
+const COUNTING: &str = "clz ctz clrsb ffs parity popcount";
+
+/// The other builtins that return `int`.
+const RETURNING_INT: &str = "abs classify_type constant_p fpclassify isfinite isgreater \
+    isgreaterequal isinf isinf_sign isless islessequal islessgreater isnan isnormal isunordered \
+    memcmp signbit signbitf signbitl strcmp strncmp types_compatible_p";
+
+/// The builtins that return `double`, or with a suffix `float` or `long double`.
+const RETURNING_DOUBLE: &str = "ceil copysign fabs floor fmax fmin huge_val inf nan nans nearbyint \
+    pow rint round sqrt trunc";
+
+/// The builtins that return `void *`.
+const RETURNING_POINTER: &str = "alloca assume_aligned calloc frame_address malloc memchr memcpy \
+    memmove memset realloc return_address";
+
+/// The builtins that return nothing.
+const RETURNING_VOID: &str = "abort free prefetch trap unreachable va_copy va_end va_start";
+
+fn is_among(list: &str, name: &str) -> bool {
+    list.split_whitespace().any(|listed| listed == name)
+}
+
+/// A builtin that counts bits without its suffix, and the width of its operand unless it is
+/// type-generic.
+fn counting(name: &str, machine: MachineModel) -> Option<(&str, Option<u32>)> {
+    let widths = [
+        ("", Some(machine.int_bits)),
+        ("l", Some(machine.long_bits)),
+        ("ll", Some(64)),
+        ("g", None),
+    ];
+    widths.into_iter().find_map(|(suffix, bits)| {
+        Some((name.strip_suffix(suffix).filter(|stem| is_among(COUNTING, stem))?, bits))
+    })
+}
+
+/// The result type of `__builtin_NAME`, if it does not depend on the arguments.
+fn fixed_type(name: &str, machine: MachineModel) -> Option<Type> {
+    let is_real = |suffix| name.strip_suffix(suffix).is_some_and(|s| is_among(RETURNING_DOUBLE, s));
+    let mut sized = ["bswap", "bitreverse", "rotateleft", "rotateright"].into_iter();
+    Some(match name {
+        "expect" | "expect_with_probability" | "labs" => int(machine.long_bits, true),
+        "llabs" => int(64, true),
+        "strlen" | "object_size" | "dynamic_object_size" => Type::Int(machine.size_type()),
+        "stdc_has_single_bit" => Type::Bool,
+        _ if name.starts_with("stdc_") => int(machine.int_bits, false),
+        _ if name.ends_with("_overflow") || name.ends_with("_overflow_p") => Type::Bool,
+        _ if is_among(RETURNING_INT, name) || counting(name, machine).is_some() => {
+            Type::int(machine)
+        }
+        _ if is_among(RETURNING_POINTER, name) => Type::Pointer(Type::Void.into()),
+        _ if is_among(RETURNING_VOID, name) => Type::Void,
+        _ if is_real("") => Type::double(machine),
+        _ if is_real("f") => Type::of_format(FloatTy::F32, machine),
+        _ if is_real("l") => Type::long_double(machine),
+        _ => match sized.find_map(|stem| name.strip_prefix(stem))? {
+            bits @ ("8" | "16" | "32" | "64" | "128") => int(bits.parse().ok()?, false),
+            _ => return None,
+        },
+    })
+}
+
+impl UnitModel<'_> {
+    /// The result type of a call of a builtin.
+    pub(crate) fn builtin_type(self, name: &str, args: &[ExprRef]) -> Option<Type> {
+        let first = || Some(self.value_type(*args.first()?));
+        let Some(name) = name.strip_prefix("__builtin_") else {
+            return self.atomic_type(name, first());
+        };
+        match name {
+            // The parser wraps the type in `sizeof`.
+            "va_arg" => Some(self.written_type(*args.get(1)?)?.ty.clone()),
+            "complex" => Some(Type::Complex(first().filter(Type::is_float)?.into())),
+            "shuffle" | "bswapg" | "bitreverseg" | "stdc_bit_floor" | "stdc_bit_ceil"
+            | "stdc_rotate_left" | "stdc_rotate_right" => first(),
+            _ => fixed_type(name, self.machine()),
+        }
+    }
+
+    /// The result type of an atomic builtin, given the type of its first argument.
+    fn atomic_type(self, name: &str, first: Option<Type>) -> Option<Type> {
+        let mut prefixes = ["__sync_", "__atomic_", "__c11_atomic_"].into_iter();
+        let operation = prefixes.find_map(|prefix| name.strip_prefix(prefix))?;
+        let object = || match first? {
+            Type::Pointer(target) => Some(non_atomic(&target, self.records).clone()),
+            _ => None,
+        };
+        match operation {
+            "bool_compare_and_swap" | "test_and_set" | "is_lock_free" | "always_lock_free" => {
+                Some(Type::Bool)
+            }
+            _ if operation.starts_with("compare_exchange") => Some(Type::Bool),
+            "val_compare_and_swap" | "lock_test_and_set" | "load_n" | "exchange_n" => object(),
+            "load" | "exchange" if name.starts_with("__c11") => object(),
+            _ if operation.starts_with("fetch_") || operation.ends_with("_fetch") => object(),
+            "load" | "exchange" | "store" | "store_n" | "init" | "clear" | "lock_release"
+            | "synchronize" | "thread_fence" | "signal_fence" => Some(Type::Void),
+            _ => None,
+        }
+    }
+
+    /// The value of the call `at`, if its callee is a builtin that the compiler evaluates.
+    pub(crate) fn builtin_value(
+        self,
+        at: ExprRef,
+        callee: ExprRef,
+        args: &[ExprRef],
+    ) -> Option<Constant> {
+        let Expr::Ident(name) = *self.ast.expr(callee) else { return None };
+        let (name, machine) = (name.strip_prefix("__builtin_")?, self.machine());
+        let value = match (name, args) {
+            ("constant_p", &[operand]) => {
+                matches!(self.evaluate(operand), Some(Constant::Int(_) | Constant::Float(_))).into()
+            }
+            // The parser wraps the types in `sizeof`.
+            ("types_compatible_p", &[left, right]) => {
+                let [left, right] = [self.written_type(left)?, self.written_type(right)?];
+                let [left, right] = [left, right].map(|one| (&one.ty, &one.qualification));
+                are_compatible(left, right, machine)?.into()
+            }
+            ("classify_type", &[operand]) => self.type_class(operand)?,
+            ("expect" | "expect_with_probability", &[value, ref hints @ ..]) => {
+                hints.iter().try_for_each(|&hint| self.evaluate(hint).map(drop))?;
+                return self.converted(value, &self.type_of(at));
+            }
+            ("inf" | "inff" | "huge_val" | "huge_valf", []) => {
+                return Some(Constant::Float(f64::INFINITY));
+            }
+            ("strlen", &[operand]) => {
+                let Expr::Str(text) = self.ast.expr(operand) else { return None };
+                let (units, _) = string_of(text, self.options).filter(|(_, ty)| ty.bits == 8)?;
+                units.iter().take_while(|&&unit| unit != 0).count() as i128
+            }
+            ("bswap16" | "bswap32" | "bswap64", &[operand]) => {
+                let bits = self.type_of(at).integer()?.bits;
+                (self.unsigned_operand(operand, bits)?.swap_bytes() >> (64 - bits)).into()
+            }
+            (_, &[operand]) => self.count_bits(name, operand)?.into(),
+            _ => return None,
+        };
+        Some(Constant::Int(value))
+    }
+
+    /// The value of an argument for an unsigned parameter of up to 64 bits.
+    fn unsigned_operand(self, operand: ExprRef, bits: u32) -> Option<u64> {
+        match self.converted(operand, &int(bits, false))? {
+            Constant::Int(value) if bits <= 64 => u64::try_from(value).ok(),
+            _ => None,
+        }
+    }
+
+    fn count_bits(self, name: &str, operand: ExprRef) -> Option<u32> {
+        let (stem, bits) = counting(name, self.machine())?;
+        let bits = bits.or_else(|| Some(self.value_type(operand).integer()?.bits))?;
+        Some(match (stem, self.unsigned_operand(operand, bits)?) {
+            ("popcount", value) => value.count_ones(),
+            ("parity", value) => value.count_ones() % 2,
+            ("ffs", 0) => 0,
+            ("ffs", value) => value.trailing_zeros() + 1,
+            ("ctz", value @ 1..) => value.trailing_zeros(),
+            ("clz", value @ 1..) => value.leading_zeros() - (64 - bits),
+            _ => return None,
+        })
+    }
+
+    /// The value of gcc's `enum type_class`, after the default argument promotions.
+    fn type_class(self, operand: ExprRef) -> Option<i128> {
+        Some(match self.type_of(operand).decayed() {
+            Type::Bool | Type::Int(_) | Type::Int128 { .. } => 1,
+            Type::Pointer(_) => 5,
+            Type::Float(..) => 8,
+            Type::Complex(_) => 9,
+            Type::Record(index) => 12 + i128::from(self.records[index].union),
+            Type::BitInt(_) => 18,
+            _ => return None,
+        })
+    }
+}

@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Binds the declarations of the semantic model to variables, objects and functions.
+
+use c_sema::model::{DeclarationId, DeclarationKind, Reliance};
+use c_sema::undeclared::may_be_declared;
+use cfa::names::Declaration;
+
+use crate::ast::{Expr, ExprRef, Range};
+use crate::types::Type;
+
+use super::assumptions::Assumption;
+use super::lvalue::{Place, Slot};
+use super::{Binding, Lower};
+
+impl Lower<'_> {
+    /// Binds a declaration, which is visible from an offset, and adds it to the table of names.
+    pub(super) fn bind(&mut self, id: DeclarationId, binding: Binding, from: u32) {
+        let declaration = self.unit().declaration(id);
+        let part = |slot: &Slot| Some((slot.var, self.vars[slot.var.index()].member.clone()?));
+        let (parts, pointer) = match &binding {
+            Binding::Var(var, ty) => (vec![(*var, "".into())], matches!(ty, Type::Pointer(_))),
+            // A union or a structure of bit-fields is one variable without a name for its bits.
+            Binding::Place(Place::Vars(slots, 0), _) => {
+                (slots.iter().filter_map(part).collect(), false)
+            }
+            _ => (Vec::new(), false),
+        };
+        let visible = self.span((from, declaration.scope.1));
+        if self.file < self.library
+            && let Some(object) = self.object_of(&binding)
+        {
+            object.visible.get_or_insert(visible);
+        }
+        let name = declaration.name.into();
+        self.declarations.push(Declaration { name, visible, parts, pointer });
+        if declaration.qualification.top().volatile
+            || self.unit().has_volatile_member(&declaration.ty)
+        {
+            self.annotations.long_jumps.volatile.extend(binding.vars());
+        }
+        self.bindings[self.file][id.index()] = Some(binding);
+    }
+
+    /// Takes over from the model of the current unit what needs no code: the names of types and
+    /// constants, which may hide variables, and what it has found in unevaluated operands.
+    pub(super) fn adopt_model(&mut self) {
+        let unit = self.unit();
+        for (_, declaration) in unit.declarations() {
+            if let DeclarationKind::Typedef | DeclarationKind::Enumerator(_) = declaration.kind {
+                let (name, parts) = (declaration.name.into(), Vec::new());
+                let visible = self.span((declaration.at, declaration.scope.1));
+                self.declarations.push(Declaration { name, visible, parts, pointer: false });
+            }
+        }
+        for &(reliance, range) in unit.reliances() {
+            match reliance {
+                Reliance::StaticAssertion => self.rely_on(Assumption::StaticAssertion, range),
+                Reliance::Dialect(choice) => self.rely_on_dialect(choice, range),
+            }
+        }
+        for &at in unit.unresolved() {
+            if let Expr::Ident(name) = self.ast().expr(at) {
+                self.reject_undeclared(name, self.expr_range(at));
+            }
+        }
+    }
+
+    /// The binding of a declaration, or else of an earlier one of the same object or function.
+    pub(super) fn binding_of(&self, id: DeclarationId) -> Option<&Binding> {
+        let own = self.bindings[self.file][id.index()].as_ref();
+        own.or_else(|| self.binding_of(self.unit().declaration(id).previous?))
+    }
+
+    /// The binding of the object or function that an expression names.
+    pub(super) fn binding(&self, at: ExprRef) -> Option<&Binding> {
+        self.binding_of(self.unit().resolve(at)?)
+    }
+
+    /// Rejects the use of an identifier without a declaration. If it may be valid, it is unsupported.
+    pub(super) fn undeclared(&mut self, name: &str, range: Range) {
+        self.reject_undeclared(name, range);
+        self.unsupported(format!("the undeclared identifier '{name}'"), range);
+    }
+
+    fn reject_undeclared(&mut self, name: &str, range: Range) {
+        let may_be_predefined = matches!(name, "NULL" | "true" | "false" | "nullptr")
+            || c_libc::names::belongs_to_implementation(name);
+        if self.error.is_none()
+            && self.file < self.library
+            && !may_be_predefined
+            && !may_be_declared(self.ast(), self.unit().text(), name, range.0)
+        {
+            let construct = format!("the undeclared identifier '{name}'");
+            self.reject(range.0, construct, "declare it, or include the header that does");
+        }
+    }
+}
