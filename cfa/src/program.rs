@@ -108,8 +108,8 @@ pub struct Options {
     pub stand_ins: Vec<(String, FunctionRole)>,
     /// The names of the static variables that are generated for contracts.
     pub contract_state: Vec<String>,
-    /// The most targets of a frame condition, if contracts have been applied whose writes are checked.
-    pub frame_slots: Option<usize>,
+    /// Whether writes are checked against the frame conditions of contracts.
+    pub has_frames: bool,
     /// Whether one of the frame conditions is inferred, so that a write outside of it is no error.
     pub has_inferred_frames: bool,
     /// Whether assumptions and replaced calls get [`Mark`]s.
@@ -137,7 +137,7 @@ impl Default for Options {
             has_contracts: false,
             stand_ins: Vec::new(),
             contract_state: Vec::new(),
-            frame_slots: None,
+            has_frames: false,
             has_inferred_frames: false,
             marks_restrictions: false,
         }

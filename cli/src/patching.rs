@@ -13,6 +13,7 @@ use std::time::Duration;
 
 use cfa::encoding::encode;
 use cfa::{Category, Program};
+use cfa_c::LoadError;
 use clap::Parser;
 use cli_docs::SelfDescription;
 use cpa_core::{CancelToken, Check, Cx, Engine, Verdict};
@@ -36,7 +37,8 @@ use crate::{Failure, limits};
 /// (invariants from k-induction) over-approximate the loop, as does m (memory), for pointers and arrays;
 /// c (constant extrapolation) and p (phase
 /// extrapolation) are exact. If an emitted program passes the selected checks, so does the
-/// original; without --checks or --spec, these are only the assertions. Exit codes: 0, 1
+/// original; without --checks or --spec, these are only the assertions. Files without
+/// `main` are a library, whose functions may be called with any arguments. Exit codes: 0, 1
 /// for invalid arguments or input, 2 if no abstraction leads to a proof.
 #[derive(Clone, Parser, Debug)]
 #[command(name = "cpa-loopabs", version, max_term_width = 100)]
@@ -73,7 +75,7 @@ struct LoopArgs {
     #[arg(long)]
     trust_invariants: bool,
     /// The analysis that looks for a proof and that verifies emitted programs [default: bmc for the
-    /// search, and the default of cpa-verify for --check]
+    /// search, and the default of cpa-verify for m and for --check]
     #[arg(long, value_name = "NAME")]
     preset: Option<String>,
     /// Limit for the CPU time of the search for invariants and proofs, together with --check.
@@ -91,6 +93,14 @@ impl LoopArgs {
         if self.trust_invariants { Obligations::Trusted } else { Obligations::Emitted }
     }
 }
+
+/// The fraction of the remaining time for the strategies that are preferred to memory abstraction.
+const SHARE_BEFORE_MEMORY: f64 = 0.1;
+/// The same for the proof of the program with memory abstraction.
+const SHARE_OF_MEMORY: f64 = 0.4;
+
+/// A strategy for each loop, and the summaries that they refer to.
+type Abstraction = (Vec<Strategy>, Loops);
 
 /// The CPU time of one invocation.
 #[derive(Clone, Copy)]
@@ -111,10 +121,13 @@ impl Clock {
 
     /// A context for a search, which leaves time for the output and for `--check`.
     fn search(self, config: &Config) -> Cx {
-        let mut config = self.rest(config);
-        let share = if self.is_checked { 0.7 } else { 0.9 };
-        config.time_cpu = config.time_cpu.map(|left| left.mul_f64(share));
-        context(&config, CancelToken::new())
+        context(&self.share(config, if self.is_checked { 0.7 } else { 0.9 }), CancelToken::new())
+    }
+
+    /// `config` with a fraction of the time that is left.
+    fn share(self, config: &Config, fraction: f64) -> Config {
+        let rest = self.rest(config);
+        Config { time_cpu: rest.time_cpu.map(|left| left.mul_f64(fraction)), ..rest }
     }
 }
 
@@ -238,7 +251,7 @@ impl<'a> Job<'a> {
         let originals =
             input.units.iter().map(|unit| input::read(&unit.path)).collect::<Result<_, _>>()?;
         let options = cfa::Options { loop_sites: true, ..input.options.clone() };
-        let program = input.load(&options, cfa_c::load)?;
+        let program = load(args, &mut input, &options)?;
         let task = Task::new(program.clone(), program.targets(&input.property), config.clone());
         let mut loops = Loops::new(&program, &task.targets, Purpose::Emission);
         if args.strategies.is_some() && wanted.contains(&Strategy::Invariant) {
@@ -338,7 +351,7 @@ impl<'a> Job<'a> {
         }
         let found = match &self.args.strategies {
             Some(_) => Some((self.first_applicable(), self.loops.clone())),
-            None => self.proving()?,
+            None => self.proving(reports)?,
         };
         let Some((strategies, loops)) = found else {
             print("No program is written: no abstraction leads to a proof; see --strategies")?;
@@ -389,28 +402,83 @@ impl<'a> Job<'a> {
     }
 
     /// The strategies and summaries of an abstraction that can be proved.
-    fn proving(&self) -> Result<Option<(Vec<Strategy>, Loops)>, Failure> {
+    fn proving(&self, reports: &[Report]) -> Result<Option<Abstraction>, Failure> {
+        if let Some(chosen) = self.with_memory(reports) {
+            let mut simple = Config {
+                loop_fallback: false,
+                ..self.clock.share(&self.config, SHARE_BEFORE_MEMORY)
+            };
+            simple.loop_strategies.retain(|strategy| *strategy != Strategy::Invariant);
+            if let Some(found) = self.search(&simple, &mut context(&simple, CancelToken::new()))? {
+                return Ok(Some(found));
+            }
+            if self.is_proved(&chosen)? {
+                return Ok(Some((chosen, self.loops.clone())));
+            }
+        }
+        self.search(&self.config, &mut self.clock.search(&self.config))
+    }
+
+    /// Memory abstraction for each loop that has no closed form; `None` if no loop needs it.
+    fn with_memory(&self, reports: &[Report]) -> Option<Vec<Strategy>> {
+        let mut chosen = vec![Strategy::Base; self.program.loop_sites.sites.len()];
+        for &Report { site, .. } in reports {
+            let applies = |strategy: &Strategy| {
+                self.wanted.contains(strategy) && self.loops.is_emittable(site, *strategy)
+            };
+            chosen[site] = [Strategy::Constant, Strategy::Memory]
+                .into_iter()
+                .find(applies)
+                .unwrap_or(Strategy::Base);
+        }
+        let is_needed =
+            |site: usize| chosen[site] == Strategy::Memory && self.loops.needs_memory(site);
+        (0..chosen.len()).any(is_needed).then_some(chosen)
+    }
+
+    /// Whether the C code for some strategies passes the checks, with its proof obligations.
+    fn is_proved(&self, chosen: &[Strategy]) -> Result<bool, Failure> {
+        let emitter = Emitter::new(&self.program, &self.loops, 0, |site| chosen[site]);
+        let Ok(text) = emitter.checked_by(&self.input.property).preprocessed() else {
+            return Ok(false);
+        };
+        let Ok(program) = self.load_emitted(&self.program.sources[0].name, text) else {
+            return Ok(false);
+        };
+        Ok(self.verdict(&program, &self.clock.share(&self.config, SHARE_OF_MEMORY))?
+            == Verdict::True)
+    }
+
+    /// The search among the strategies that can be grafted into the automaton as they are emitted.
+    fn search(&self, config: &Config, cx: &mut Cx) -> Result<Option<Abstraction>, Failure> {
         let targets = self.program.targets(&self.input.property);
-        let task = Task::new(self.program.clone(), targets, self.config.clone());
+        let task = Task::new(self.program.clone(), targets, config.clone());
         let mut analysis = LoopAbstraction::new(&task, Purpose::Emission)?
             .with_obligations(self.args.obligations());
-        analysis.run(&mut self.clock.search(&self.config));
+        analysis.run(cx);
         Ok(analysis.proof().map(|chosen| (chosen.to_vec(), analysis.loops().clone())))
     }
 
-    fn verify(&self, name: &str, text: String) -> Result<(), Failure> {
+    fn load_emitted(&self, name: &str, text: String) -> Result<Arc<Program>, Failure> {
         let options = cfa::Options { loop_sites: false, ..self.program.options.clone() };
-        let program = input::load(&[cfa::Source { name: name.into(), text }], &options)?;
+        input::load(&[cfa::Source { name: name.into(), text }], &options)
+    }
+
+    /// Verifies an emitted program within the time of `limit`.
+    fn verdict(&self, program: &Arc<Program>, limit: &Config) -> Result<Verdict, Failure> {
         let preset = Config::preset(self.args.preset.as_deref().unwrap_or("default"))?;
-        let config = Config { time_cpu: self.config.time_cpu, ..preset };
         let verifier = Verifier {
             until: Until::FirstViolation,
             preemption: Preemption::Signal,
-            ..Verifier::new(self.clock.rest(&config))
+            ..Verifier::new(Config { time_cpu: limit.time_cpu, ..preset })
         };
-        let checks = Check::all(&program, &self.input.property);
-        let result = verifier.verify(&program, &checks, &CancelToken::new())?;
-        let line = match result.outcome.verdict() {
+        let checks = Check::all(program, &self.input.property);
+        Ok(verifier.verify(program, &checks, &CancelToken::new())?.outcome.verdict().clone())
+    }
+
+    fn verify(&self, name: &str, text: String) -> Result<(), Failure> {
+        let program = self.load_emitted(name, text)?;
+        let line = match self.verdict(&program, &self.clock.rest(&self.config))? {
             Verdict::True => VerdictLine::True,
             Verdict::False(run) => self.input.violated(&program, run.end(&program)),
             Verdict::Unknown(reason) => {
@@ -420,6 +488,30 @@ impl<'a> Job<'a> {
         };
         print(&format!("{name}: {line}"))
     }
+}
+
+/// Loads the program. Without `main` and `--function` it is a library.
+fn load(
+    args: &LoopArgs,
+    input: &mut Input,
+    options: &cfa::Options,
+) -> Result<Arc<Program>, Failure> {
+    let (sources, substituted) = input.substitute(options)?;
+    match cfa_c::load(&sources, &substituted) {
+        Err(LoadError::NoEntry(_)) if args.input.entry_function.is_none() => {}
+        loaded => return Ok(input.with_assumptions(loaded?, Vec::new())),
+    }
+    if args.emit_program.is_some() && (args.check || args.strategies.is_none()) {
+        return Err(Failure::Usage(
+            "there is no function 'main', so nothing can be proved; name an entry with --function, or \
+             choose the abstractions with --strategies and omit --check"
+                .into(),
+        ));
+    }
+    let assumption = "there is no 'main': the client calls any functions with any arguments, but no \
+        thread or handler of it accesses the data of a running loop";
+    input.remarks.assumptions.insert(assumption.into());
+    input.load(options, cfa_c::load_library)
 }
 
 fn strategy(name: &str) -> Result<Strategy, String> {

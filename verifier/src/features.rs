@@ -82,7 +82,7 @@ pub fn features(program: &Program) -> BTreeSet<Feature> {
     if program.checks_run_time_errors() {
         found.insert(Feature::Guards);
     }
-    if program.options.unwinding.default.is_some() || program.options.frame_slots.is_some() {
+    if program.options.unwinding.default.is_some() || program.options.has_frames {
         found.insert(Feature::Bounded);
     }
     if !functions.is_disjoint(&CallGraph::new(program).recursive()) {

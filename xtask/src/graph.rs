@@ -104,7 +104,19 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("algo-exec", &["sat-circuit", "cfa", "cpa-core", "cfa-interp"]),
     ("algo-recurrences", &["numeric", "smt", "smt-z3", "cfa", "cfa-analysis", "cpa-core"]),
     ("algo-bmc-sat", &["numeric", "sat-circuit", "cfa", "cpa-core", "cfa-interp"]),
-    ("loopabs", &["numeric", "cfa", "cfa-analysis", "cpa-core", "c-syntax", "c-sema", "c-libc"]),
+    (
+        "loopabs",
+        &[
+            "numeric",
+            "cfa",
+            "cfa-analysis",
+            "cfa-passes",
+            "cpa-core",
+            "c-syntax",
+            "c-sema",
+            "c-libc",
+        ],
+    ),
     (
         "verifier",
         &[

@@ -365,3 +365,71 @@ fn emitted_programs_keep_the_selected_checks() {
     }
     assert!(is_proved("safe_read", "n") && is_proved("safe_write", "n"));
 }
+
+#[test]
+fn the_search_tries_memory_abstraction() {
+    let folder = Folder::new("search-memory");
+    let source = "void reach_error(void); char a[100000], b[4];
+        int main(void) { char *p = a; int n = 100000;
+          while (n--) *p++ = 1;
+          if (p != a + 100000 || b[0]) reach_error(); }";
+    let out = folder.0.join("out.c");
+    let search = |source: &str| {
+        let program = folder.file("p.c", source);
+        loopabs(&[text(&program), "--emit-program", text(&out), "--quiet"])
+    };
+    let output = search(source);
+    assert!(String::from_utf8_lossy(&output.stdout).contains("out.c: m at"), "{output:?}");
+    let unsafe_program = source.replace("100000", "3").replace("b[0]", "a[2]");
+    assert_eq!(search(&unsafe_program).status.code(), Some(2), "there is no proof");
+}
+
+/// What `cpa-loopabs` lists for the only loop of a program.
+fn strategies_of(source: &str, options: &[&str]) -> String {
+    let folder = Folder::new(&format!("listed-{:?}", std::thread::current().id()));
+    let output = loopabs(&[&[text(&folder.file("p.c", source))], options].concat());
+    let printed = String::from_utf8_lossy(&output.stdout);
+    let line = printed.lines().find_map(|line| line.split_once(" strategies: "));
+    line.unwrap_or_else(|| panic!("{output:?}")).1.to_owned()
+}
+
+#[test]
+fn the_loops_of_a_library_are_abstracted_for_any_client() {
+    let divides =
+        "unsigned f(unsigned n) { unsigned x = 0; for (; n != 9; n++) x += 7 / n; return x; }";
+    assert!(strategies_of(divides, &[]).starts_with("h n"));
+    // Havoc abstraction would drop the check, although no function of the file calls this one.
+    assert!(strategies_of(divides, &["--checks", "division"]).starts_with("n"));
+    // A client may pass another array.
+    let fills = "int a[2]; void fill(int *p) { for (int i = 0; i < 2; i++) p[i] = 1; }
+        void fill_own(void) { fill(a); }";
+    assert!(strategies_of(fills, &[]).starts_with("m;"));
+
+    let folder = Folder::new("library");
+    let (library, out) = (folder.file("p.c", fills), folder.0.join("out.c"));
+    let output = loopabs(&[text(&library), "--emit-program", text(&out)]);
+    assert!(String::from_utf8_lossy(&output.stderr).contains("--function"), "{output:?}");
+    let output = loopabs(&[text(&library), "--emit-program", text(&out), "--strategies", "m"]);
+    assert!(output.status.success() && out.exists(), "{output:?}");
+}
+
+#[test]
+fn memory_abstraction_needs_callees_that_write_only_their_own_objects() {
+    let listed = |callee: &str| {
+        let source = format!(
+            "int g, *where; void unknown(void); static int step(int *p) {{ {callee} return 1; }}
+             void run(int *p, int n) {{ while (n--) *p++ = step(&g); }}"
+        );
+        strategies_of(&source, &[])
+    };
+    assert!(listed("int own[2], *q = own; q[1] = *p;").starts_with("m;"));
+    for callee in [
+        "g = 1;",
+        "*p = 1;",
+        "int *all[1] = {where}; *all[0] = 1;",
+        "static int k; k++;",
+        "unknown();",
+    ] {
+        assert!(listed(callee).starts_with("none;"), "{callee}");
+    }
+}

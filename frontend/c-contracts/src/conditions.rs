@@ -129,7 +129,7 @@ impl<'u, 't> Conditions<'u, 't> {
         if self.has_fresh_set {
             return format!("__cpa_set.begin = __cpa_begin; {checks}");
         }
-        format!("__cpa_frame_push({0}); {checks} __cpa_frame_pop({0});", self.number)
+        format!("__cpa_frame_push(); {checks} __cpa_frame_pop();")
     }
 
     /// The statements that refuse the fresh pointers so far if the function `is_global` holds of an object.

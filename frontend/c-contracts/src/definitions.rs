@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The function definitions of a unit as tokens, from which variants can be generated.
 
-use c_syntax::ast::{Item, Range};
+use c_syntax::ast::Item;
 
 use crate::tokens::{self, Tokens};
 use crate::unit::Unit;
@@ -16,7 +16,6 @@ pub(crate) struct Definition<'u, 't> {
     pub(crate) declarations: &'u Tokens<'t>,
     /// With its braces.
     pub(crate) body: &'u Tokens<'t>,
-    pub(crate) range: Range,
 }
 
 impl<'t> Unit<'t> {
@@ -38,7 +37,7 @@ impl<'t> Unit<'t> {
             let is_fixed = tokens::split(declarations, ",").len() == params.len();
             let body = &self.tokens[first..last];
             let returns_void = self.tokens[..open - 1].last().is_some_and(|it| it.text == "void");
-            is_fixed.then_some(Definition { name, returns_void, params, declarations, body, range })
+            is_fixed.then_some(Definition { name, returns_void, params, declarations, body })
         })
     }
 

@@ -19,8 +19,6 @@ pub(crate) enum Extent {
         start: String,
         size: String,
     },
-    /// An array, or the whole object of a pointer.
-    Elements(String),
     /// The object of a pointer may be freed.
     Freed(String),
 }
@@ -29,20 +27,11 @@ impl Extent {
     /// The type at its address, that address, and its size.
     pub(crate) fn parts(&self) -> (String, String, String) {
         match self {
-            Self::Local(name) => {
-                ("void".into(), format!("__cpa_address({name})"), format!("sizeof {name}"))
-            }
-            Self::Lvalue(it) => {
+            Self::Local(it) | Self::Lvalue(it) => {
                 (format!("__typeof__({it})"), format!("&({it})"), format!("__cpa_size({it})"))
             }
             Self::Bytes { start, size } => {
                 ("char".into(), format!("(char *)({start})"), size.clone())
-            }
-            Self::Elements(it) => {
-                let is_array = format!("__cpa_is_array({it})");
-                let offset = format!("{is_array} ? 0 : __CPROVER_POINTER_OFFSET({it})");
-                let bytes = format!("{is_array} ? sizeof {it} : __CPROVER_OBJECT_SIZE({it})");
-                ("char".into(), format!("(char *){it} - ({offset})"), bytes)
             }
             Self::Freed(pointer) => ("void".into(), pointer.clone(), "0".into()),
         }
@@ -64,17 +53,8 @@ pub(crate) struct Target {
     condition: String,
     /// The statements that precede its evaluation.
     preparation: String,
-    /// Whether it is left out if it cannot be written. Otherwise that is an error.
-    is_guess: bool,
     /// Where it is written in the source.
     offset: usize,
-}
-
-impl Target {
-    /// A target that no clause names.
-    pub(crate) fn inferred(extent: Extent, offset: usize) -> Self {
-        Self { extent, condition: "1".into(), preparation: String::new(), is_guess: true, offset }
-    }
 }
 
 /// An element of a clause `assigns` or `frees`.
@@ -107,13 +87,8 @@ pub(crate) fn targets<'t>(unit: &Unit<'t>, group: &Group<'t>) -> Result<Vec<Targ
     let mut targets = Vec::new();
     for Item { kind, condition, tokens } in items(group)? {
         let offset = tokens[0].start;
-        let target = |extent, condition, preparation| Target {
-            extent,
-            condition,
-            preparation,
-            is_guess: false,
-            offset,
-        };
+        let target =
+            |extent, condition, preparation| Target { extent, condition, preparation, offset };
         if let Some(extent) = extent(tokens, kind) {
             targets.push(target(extent, condition, String::new()));
         } else if !group.is_in_function
@@ -202,70 +177,59 @@ pub(crate) struct Frame<'u, 't> {
 }
 
 impl Frame<'_, '_> {
-    /// Joins the code for each target, given the names of its address and size, and its index.
-    fn each(&self, code: impl Fn(&Target, [&str; 2], usize) -> String) -> String {
+    /// Joins the code for each target, given the names of its address and size.
+    fn each(&self, code: impl Fn(&Target, [&str; 2]) -> String) -> String {
         let one = |(at, target): (usize, &Target)| {
             let names = ["start", "size"].map(|part| format!("__cpa_{part}{}_{at}", self.number));
-            self.unit.marker(target.offset) + &code(target, [&names[0], &names[1]], at)
+            self.unit.marker(target.offset) + &code(target, [&names[0], &names[1]])
         };
         self.targets.iter().enumerate().map(one).collect()
     }
 
-    /// Declares the address and the size of each target. The address is null if it is not valid.
+    /// Declares the address and the size of each target. The address is null if its condition is false.
     pub(crate) fn evaluate(&self) -> String {
-        let statements = self.each(
-            |Target { extent, condition, preparation, is_guess, .. }, [start, size], _| {
+        let statements =
+            self.each(|Target { extent, condition, preparation, .. }, [start, size]| {
+                if matches!(extent, Extent::Local(_)) {
+                    return String::new();
+                }
                 let (ty, address, bytes) = extent.parts();
-                let is_writable = format!("__CPROVER_w_ok({start}, {size})");
-                let validation = match is_guess {
-                    true => format!("if (!{is_writable}) {start} = 0;"),
-                    false => format!("__CPROVER_assert(!{start} || {is_writable}, \"\");"),
-                };
                 format!(
                     "{preparation} {ty} *{start} = 0; __CPROVER_size_t {size} = 0; \
-                 if ({condition}) {{ {start} = {address}; {size} = {bytes}; {validation} }}"
+                 if ({condition}) {{ {start} = {address}; {size} = {bytes}; \
+                 __CPROVER_assert(!{start} || __CPROVER_w_ok({start}, {size}), \"\"); }}"
                 )
-            },
-        );
+            });
         bounded(self.unit, statements)
     }
 
-    /// Starts to check all writes against the targets.
+    /// Starts to check all writes against the targets of a function.
     pub(crate) fn open(&self) -> String {
-        let adds = self.each(|target, [start, size], at| match target.extent {
-            Extent::Freed(_) => format!("__cpa_frame_may_free({at}, {start});"),
-            _ => format!("__cpa_frame_may_write({at}, {start}, {size});"),
+        let permits = self.each(|target, [start, size]| match target.extent {
+            Extent::Freed(_) => format!("__cpa_frame_may_free({start});"),
+            _ => format!("__cpa_frame_may_write({start}, {size});"),
         });
-        format!("__cpa_frame_push({});{adds}", self.number)
+        permits + "__cpa_frame_push();"
     }
 
-    /// Goes back to the enclosing frame.
-    pub(crate) fn close(&self) -> String {
-        format!("__cpa_frame_pop({});", self.number)
-    }
-
-    /// Gives the targets any values by an intrinsic, and may free those that can be.
-    pub(crate) fn havoc(&self, intrinsic: &str) -> String {
-        "__cpa_havoc_implicit();".to_owned() + &self.each(|target, [start, size], _| match &target.extent {
-            Extent::Local(name) => format!("{intrinsic}({name});"),
-            Extent::Lvalue(_) => format!("if ({start}) {intrinsic}(*{start});"),
-            Extent::Bytes { .. } | Extent::Elements(_) => format!("if ({start}) __cpa_havoc_bytes({start}, {size});"),
+    /// Gives the targets of a function any values, and may free those that can be.
+    pub(crate) fn havoc(&self) -> String {
+        "__cpa_havoc_implicit();".to_owned() + &self.each(|target, [start, size]| match &target.extent {
+            Extent::Local(_) | Extent::Lvalue(_) => format!("if ({start}) __cpa_havoc(*{start});"),
+            Extent::Bytes { .. } => format!("if ({start}) __cpa_havoc_bytes({start}, {size});"),
             Extent::Freed(_) => format!(
                 "{{ _Bool __cpa_frees; __cpa_havoc(__cpa_frees); if (__cpa_frees) __builtin_free({start}); }}"
             ),
         })
     }
 
-    /// Code for each target that may be a pointer, given that pointer and a name for its object.
-    pub(crate) fn each_pointer(&self, code: impl Fn(&str, &str) -> String) -> String {
-        self.each(|target, [start, _], at| {
-            let object = format!("__cpa_object{}_{at}", self.number);
-            match &target.extent {
-                Extent::Local(name) => code(&format!("__cpa_object({name})"), &object),
-                Extent::Lvalue(_) => {
-                    code(&format!("({start} ? __cpa_object(*{start}) : 0)"), &object)
-                }
-                Extent::Bytes { .. } | Extent::Elements(_) | Extent::Freed(_) => String::new(),
+    /// Lists the targets of a loop, which frees nothing.
+    pub(crate) fn loop_targets(&self) -> String {
+        self.each(|target, [start, size]| match &target.extent {
+            Extent::Local(name) => format!("__cpa_loop_assigns({name});"),
+            Extent::Lvalue(_) => format!("__cpa_loop_assigns(*{start});"),
+            Extent::Bytes { .. } | Extent::Freed(_) => {
+                format!("__cpa_loop_assigns({start}, {size});")
             }
         })
     }

@@ -201,7 +201,7 @@ impl<'t> Contract<'_, 't> {
             departures(units, function),
             reach::refusal_of_static_locals(units, function),
             frame.evaluate(),
-            frame.havoc("__cpa_havoc"),
+            frame.havoc(),
             result,
             ensures,
         ]
@@ -230,7 +230,7 @@ impl<'t> Contract<'_, 't> {
             frame.open(),
             "__CPROVER_size_t __cpa_begin = __cpa_frame_begin();".into(),
             call,
-            frame.close(),
+            "__cpa_frame_pop();".into(),
             reach::refusal_of_departure(units, self.group.of(Kind::Ensures)),
             conditions.after_call(&ensures),
             reach::refusal_of_effects(units, self.group.of(Kind::Ensures)),
@@ -307,7 +307,6 @@ fn calls_without_body(reach: &Reach<'_, '_>) -> String {
 /// The text that is generated for one function in one unit.
 struct Generated {
     text: String,
-    frame_slots: Option<usize>,
     /// A call of the checking function with any arguments.
     call: Option<String>,
 }
@@ -327,7 +326,7 @@ fn generate(
             contract.replacement(units, function)?
         );
         let text = contract.function(&stand_in(function), is_static, &body)?;
-        return Ok(Generated { text, frame_slots: None, call: None });
+        return Ok(Generated { text, call: None });
     }
     let body = format!(
         "static _Bool __cpa_is_active; if (__cpa_is_active) {{ {} }} else {{ __cpa_is_active = 1; {} __cpa_is_active = 0; }}",
@@ -347,7 +346,6 @@ fn generate(
     );
     Ok(Generated {
         text: contract.function(&stand_in(function), is_static, &body)?,
-        frame_slots: Some(frames::targets(contract.unit, contract.group)?.len()),
         call: Some(contract.arbitrary_call(&stand_in(function))?),
     })
 }
@@ -603,7 +601,7 @@ pub(crate) fn apply(
             let unit = &mut units[at];
             unit.appendix += &test;
             unit.appendix += &generated.text;
-            unit.frame_slots = unit.frame_slots.max(generated.frame_slots);
+            unit.has_frames |= is_enforced;
             if is_static {
                 redirect(unit, function);
             }

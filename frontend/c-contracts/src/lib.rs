@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Function and loop contracts in the syntax of CBMC, as a transformation of preprocessed C.
 //!
-//! A contract that is enforced or that replaces calls becomes a function, and a loop with a contract
-//! runs one arbitrary iteration (Barnett and Leino, 2005). The result has only assumptions, assertions
-//! and the intrinsics of `frontend/cfa-c/src/lower/contracts.rs`, so every engine can analyse it. Line markers
-//! keep each generated check at its clause.
+//! A contract that is enforced or that replaces calls becomes a function. The clauses of a loop become
+//! statements before it, and the pass `iteration` of `cfa-passes` does the rest. The result has only
+//! assumptions, assertions and the intrinsics of `frontend/cfa-c/src/lower/contracts.rs`, so every engine
+//! can analyse it. Line markers keep each generated check at its clause.
 //!
 //! ```
 //! use c_contracts::{Selection, apply};
@@ -21,14 +21,14 @@
 //!
 //! | Modules | Contents |
 //! |---|---|
-//! | `unit`, `definitions`, `tokens` | a translation unit with its edits; its functions; lists of tokens |
+//! | `unit`, `definitions`, `region`, `tokens` | a translation unit with its edits; its functions; parts of their bodies; lists of tokens |
 //! | `clauses` | finding clauses, and rejecting malformed ones |
 //! | `conditions`, `frames` | conditions as assumptions and assertions; what may be written |
 //! | `predicates`, `target_functions` | functions of the program as pointer predicates and as targets |
 //! | `functions` | enforcing contracts, and replacing calls |
 //! | `reach`, `prototypes` | what a function and its callees may do; what one without a body may do |
 //! | `termination` | bounds on the loops and the recursion that checked clauses run |
-//! | `loops`, `inference` | loop contracts; the variables and objects that a loop writes |
+//! | `loops` | the clauses of loop contracts |
 
 mod assignments;
 mod clauses;
@@ -36,11 +36,11 @@ mod conditions;
 mod definitions;
 mod frames;
 mod functions;
-mod inference;
 mod loops;
 mod predicates;
 mod prototypes;
 mod reach;
+mod region;
 mod target_functions;
 mod termination;
 mod tokens;
@@ -191,9 +191,9 @@ fn transform(
         }
     }
     functions::apply(&mut units, selection, options, notes)?;
-    options.frame_slots = units.iter().filter_map(|unit| unit.frame_slots).max();
+    options.has_frames = units.iter().any(|unit| unit.has_frames);
     options.has_inferred_frames = units.iter().any(|unit| unit.has_inferred_frames);
-    options.faults.extend(options.frame_slots.map(|_| cfa::Fault::OutsideFrame));
+    options.faults.extend(options.has_frames.then_some(cfa::Fault::OutsideFrame));
     options.has_contracts = true;
     Ok(units.into_iter().map(Unit::finish).collect())
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Loop contracts. The first visit of the head asserts the invariant and continues in any state that
-//! satisfies it. The second one asserts it again, and ends the execution.
+//! The clauses of loop contracts as statements before their loops. The pass `iteration` of
+//! `cfa-passes` finds what a loop writes, and turns it into one arbitrary iteration.
 
 use c_syntax::ast::{Range, Stmt};
 use c_syntax::error::{LoadError, ParseError};
@@ -8,10 +8,10 @@ use itertools::Itertools;
 
 use crate::clauses::{ASSIGNMENTS, Group, Kind};
 use crate::conditions::{Conditions, Mode};
-use crate::frames::{self, Extent, Frame, Target};
-use crate::inference::Region;
+use crate::frames::{self, Extent, Frame};
 use crate::predicates::IS_FRESH;
 use crate::reach;
+use crate::region::Region;
 use crate::termination::bounded;
 use crate::tokens;
 use crate::unit::Unit;
@@ -38,17 +38,6 @@ struct Loop {
     keyword: usize,
 }
 
-/// The code that is added to a loop.
-struct Code {
-    /// What precedes it, in the scope of its variables.
-    setup: String,
-    /// The statement for each visit of its head.
-    head: String,
-    /// The statement for each way out.
-    exit: String,
-    slots: usize,
-}
-
 /// Applies all loop contracts of the unit with an index.
 pub(crate) fn apply(units: &mut [Unit<'_>], index: usize) -> Result<(), LoadError> {
     let unit = &units[index];
@@ -63,14 +52,15 @@ pub(crate) fn apply(units: &mut [Unit<'_>], index: usize) -> Result<(), LoadErro
         loops.push((found, code));
     }
     let unit = &mut units[index];
-    unit.frame_slots = unit.frame_slots.max(loops.iter().map(|(_, code)| code.slots).max());
+    unit.has_frames |= !loops.is_empty();
     unit.has_inferred_frames |= has_inferred_frames;
-    // What closes a statement precedes what opens the next one, and inner loops close first.
-    let jumps = jumps(unit, &loops).map_err(|error| unit.locate(error))?;
-    jumps.iter().for_each(|(range, _)| unit.insert(range.1 as usize, "}"));
-    loops.iter().rev().for_each(|(found, code)| close(unit, found, code));
-    loops.iter().for_each(|(found, code)| open(unit, found, code));
-    jumps.iter().for_each(|(range, exit)| unit.insert(range.0 as usize, &format!("{{ {exit}")));
+    // What closes a statement precedes what opens the next one.
+    for (found, _) in &loops {
+        unit.insert(found.range.1 as usize, "__cpa_loop_end(); }");
+    }
+    for (found, code) in &loops {
+        open(unit, found, code);
+    }
     Ok(())
 }
 
@@ -121,13 +111,14 @@ fn pure_condition(unit: &Unit<'_>, found: &Loop) -> Option<String> {
     (!has_effect).then(|| marker + &tokens::text(condition))
 }
 
+/// The statements that precede a loop, in the scope of its variables.
 fn code<'t>(
     units: &[Unit<'t>],
     unit: &Unit<'t>,
     group: &Group<'t>,
     found: &Loop,
     number: usize,
-) -> Result<Code, ParseError> {
+) -> Result<String, ParseError> {
     let start = match unit.tokens[found.keyword].text {
         "for" => tokens::end(&unit.tokens[semicolons(unit, found)[0]]),
         _ => tokens::end(&unit.tokens[found.keyword]),
@@ -136,69 +127,47 @@ fn code<'t>(
     let mut targets = frames::targets(unit, group)?;
     for target in &mut targets {
         if let Extent::Lvalue(name) = &target.extent
-            && region.is_local(name)
+            && region.is_only_local(name)
         {
             target.extent = Extent::Local(name.clone());
         }
     }
     let is_inferred = group.of(Kind::Assigns).next().is_none();
-    let guessed = if is_inferred { region.guessed() } else { Vec::new() };
-    let infer = |change: i32| {
-        if is_inferred { format!("__cpa_frame_infer({change});") } else { String::new() }
-    };
-    for extent in region.locals().into_iter().chain(guessed) {
-        if targets.iter().all(|target| target.extent != extent) {
-            targets.push(Target::inferred(extent, group.start()));
-        }
-    }
     let (frame, mut conditions) =
         (Frame { unit, number, targets: &targets }, Conditions::new(unit, number));
     let [base, assumed, step] = [ASSERT, Mode::Assume, ASSERT]
         .map(|mode| conditions.statements(group.of(Kind::Invariant), mode));
     let variant = Variant::new(unit, group, number);
-    let objects = frame.each_pointer(|object, name| format!("__CPROVER_size_t {name} = {object};"));
-    let same_objects = frame.each_pointer(|object, name| {
-        format!("if ({name} && {name} != {object}) __cpa_unsupported(\"pointer that a loop with a contract moves to another object\");")
-    });
+    let mut words = group.clauses.iter().flat_map(|clause| &clause.tokens);
     let mut invariants = group.of(Kind::Invariant).flat_map(|clause| &clause.tokens);
-    let statics = if region.declares_static() {
+    let refusal = if region.declares_static() {
         "__cpa_unsupported(\"static variable in a loop with a contract\");"
     } else if unit.tokens_of(found.range).iter().any(|it| HIDDEN_WRITES.contains(&it.text)) {
         "__cpa_unsupported(\"variable arguments or assembly in a loop with a contract\");"
+    } else if words.any(|token| ["break", "continue"].contains(&token.text)) {
+        // It might belong to an enclosing loop, and skip this one.
+        "__cpa_unsupported(\"'break' or 'continue' in a clause of a loop contract\");"
     } else if invariants.any(|token| token.text == IS_FRESH) {
         "__cpa_unsupported(\"is_fresh in a loop invariant\");"
     } else {
         ""
     };
     let is_entered = pure_condition(unit, found).unwrap_or_else(|| "1".into());
-    let entered = format!("__cpa_entered{number}");
-    let mut locals = targets.iter().filter_map(|target| match &target.extent {
-        Extent::Local(name) => Some(name),
-        _ => None,
-    });
-    Ok(Code {
-        setup: [
-            format!("__cpa_loop_begin({});", locals.join(", ")),
-            format!("_Bool {entered} = 0; {statics}"),
-            reach::refusal_of_effects(units, group.clauses.iter()),
-            conditions.declarations(),
-            conditions.saves(),
-            variant.declarations,
-            frame.evaluate(),
-            objects,
-        ]
-        .join(" "),
-        head: format!(
-            "if ({entered}) {{ {step} {} {same_objects} __cpa_stop(); }} {entered} = 1; \
-             if ({is_entered}) {{ {base} {} {assumed} {} }} {}",
-            variant.check,
-            [infer(1), frame.havoc("__cpa_havoc_within"), infer(-1)].concat(),
-            variant.saves,
-            frame.open() + &infer(1),
-        ),
-        exit: frame.close(),
-        slots: targets.len(),
-    })
+    let marker = unit.marker(group.start());
+    Ok([
+        refusal.into(),
+        reach::refusal_of_effects(units, group.clauses.iter()),
+        conditions.declarations(),
+        conditions.saves(),
+        variant.declarations,
+        frame.evaluate(),
+        format!("{marker}__cpa_loop_entry({});", u8::from(is_inferred)),
+        frame.loop_targets(),
+        format!("if ({is_entered}) {{ {base} {marker}__cpa_havoc_implicit(); __cpa_loop_havoc();"),
+        format!("{assumed} {} }}", variant.saves),
+        format!("__cpa_loop_step(); {step} {} {marker}__cpa_loop_begin();", variant.check),
+    ]
+    .join(" "))
 }
 
 /// The code for the clause `decreases`, whose terms are compared lexicographically.
@@ -236,75 +205,14 @@ impl Variant {
     }
 }
 
-/// The statements that jump out of loops, each with the exit of the outermost one that it leaves.
-fn jumps(unit: &Unit<'_>, loops: &[(Loop, Code)]) -> Result<Vec<(Range, String)>, ParseError> {
-    let is_in = |found: &Loop, at: u32| (found.range.0..found.range.1).contains(&at);
-    let function_of = |at: u32| {
-        unit.ast.items.iter().position(|item| matches!(item, c_syntax::ast::Item::Function { range, .. } if (range.0..range.1).contains(&at)))
-    };
-    let mut jumps = Vec::new();
-    for (stmt, range) in &unit.ast.stmts {
-        let destination = match stmt {
-            Stmt::Return(_) => None,
-            Stmt::Goto(label) => unit.ast.stmts.iter().find_map(|(other, at)| {
-                let is_label = matches!(other, Stmt::Labeled(own, _) if own == label);
-                (is_label && function_of(at.0) == function_of(range.0)).then_some(at.0)
-            }),
-            Stmt::GotoValue(_)
-                if loops.iter().any(|it| function_of(it.0.range.0) == function_of(range.0)) =>
-            {
-                return Err(ParseError::new(
-                    range.0,
-                    "a computed goto beside a loop contract",
-                    "remove one of them",
-                ));
-            }
-            _ => continue,
-        };
-        let arrives_in = |found: &Loop| destination.is_some_and(|at| is_in(found, at));
-        if loops.iter().any(|(found, _)| arrives_in(found) && !is_in(found, range.0)) {
-            return Err(ParseError::new(
-                range.0,
-                "a jump into a loop with a contract",
-                "remove one of them",
-            ));
-        }
-        let left = loops.iter().find(|(found, _)| is_in(found, range.0) && !arrives_in(found));
-        jumps.extend(left.map(|(_, code)| (*range, code.exit.clone())));
-    }
-    Ok(jumps)
-}
-
-fn open(unit: &mut Unit<'_>, found: &Loop, Code { setup, head, .. }: &Code) {
+/// Opens a block around a loop, in which `code` follows the first clause of a `for`.
+fn open(unit: &mut Unit<'_>, found: &Loop, code: &str) {
     let [keyword, parenthesis] = [0, 1].map(|at| unit.tokens[found.keyword + at]);
-    match keyword.text {
-        "for" => {
-            let [first, second] = semicolons(unit, found)[..] else {
-                unreachable!("the loop has been parsed")
-            };
-            let always = if second == first + 1 { "1" } else { "" };
-            unit.replace(keyword.start..tokens::end(&parenthesis), "{");
-            unit.insert(
-                tokens::end(&unit.tokens[first]),
-                &format!("{setup} for (; ({{ {head} }}), ({always}"),
-            );
-            unit.insert(unit.tokens[second].start, ")");
-        }
-        "while" => {
-            unit.insert(keyword.start, &format!("{{ {setup}"));
-            unit.insert(tokens::end(&parenthesis), &format!("({{ {head} }}), ("));
-            unit.insert(unit.tokens[unit.token_at(found.body.0 as usize) - 1].start, ")");
-        }
-        _ => {
-            unit.insert(keyword.start, &format!("{{ {setup}"));
-            unit.insert(tokens::end(&keyword), &format!("{{ {head}"));
-        }
+    if keyword.text == "for" {
+        let first_clause = tokens::end(&unit.tokens[semicolons(unit, found)[0]]);
+        unit.replace(keyword.start..tokens::end(&parenthesis), "{");
+        unit.insert(first_clause, &format!("{code}{}for (;", unit.marker(keyword.start)));
+    } else {
+        unit.insert(keyword.start, &format!("{{ {code}"));
     }
-}
-
-fn close(unit: &mut Unit<'_>, found: &Loop, code: &Code) {
-    if unit.tokens[found.keyword].text == "do" {
-        unit.insert(found.body.1 as usize, "}");
-    }
-    unit.insert(found.range.1 as usize, &format!("{} __cpa_loop_end(); }}", code.exit));
 }

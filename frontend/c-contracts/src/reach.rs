@@ -7,8 +7,8 @@ use c_syntax::ast::{Ast, Decl, Expr, ExprRef, Item, Stmt, StmtRef, Storage};
 
 use crate::assignments::may_write_outside;
 use crate::clauses::Clause;
-use crate::inference::Region;
 use crate::prototypes;
+use crate::region::Region;
 use crate::tokens;
 use crate::unit::Unit;
 
@@ -82,8 +82,7 @@ impl<'u, 't> Reach<'u, 't> {
                 }
                 Expr::Call(callee, _) => match *unit.ast.expr(callee) {
                     Expr::Ident(name)
-                        if region.is_at_file_scope(name, unit.ast.expr_range(callee))
-                            && !declares_variable(unit, name) =>
+                        if !region.may_be_local(name) && !declares_variable(unit, name) =>
                     {
                         named.push(name.to_owned());
                     }
@@ -151,7 +150,7 @@ fn variables<'t>(unit: &Unit<'t>) -> Vec<(&'t str, Storage)> {
     found
 }
 
-fn declares_variable(unit: &Unit<'_>, name: &str) -> bool {
+pub(crate) fn declares_variable(unit: &Unit<'_>, name: &str) -> bool {
     variables(unit).iter().any(|variable| variable.0 == name)
 }
 
@@ -206,12 +205,15 @@ pub(crate) fn refusal_of_departure<'c, 't: 'c>(
     let clauses = Vec::from_iter(clauses);
     let roots = Vec::from_iter(clauses.iter().copied().flat_map(callees));
     let reach = Reach::of(units, &roots, None);
-    let mut words = clauses.iter().flat_map(|clause| clause.operand());
+    let mentions = |words: &[&str]| {
+        clauses.iter().flat_map(|clause| clause.operand()).any(|token| words.contains(&token.text))
+    };
     let mut exprs = reach.bodies.iter().flat_map(|body| body.region.exprs());
-    let what = if words.any(|token| ASSEMBLY.contains(&token.text))
-        || exprs.any(|expr| matches!(expr, Expr::Assembly(_)))
-    {
+    let what = if mentions(&ASSEMBLY) || exprs.any(|expr| matches!(expr, Expr::Assembly(_))) {
         "clause that runs inline assembly"
+    } else if mentions(&["goto", "return"]) {
+        // A label would join the places at which the clause is evaluated.
+        "clause with 'goto' or 'return'"
     } else if reach.has_unknown_callee(units)
         || clauses.iter().any(|clause| has_unnamed_callee(units, clause))
     {
@@ -284,7 +286,7 @@ pub(crate) fn used_globals(
                 && (start..end).contains(&range.0)
                 && visible.contains(name)
                 && !used.contains(name)
-                && region.is_at_file_scope(name, *range)
+                && !region.is_only_local(name)
             {
                 used.insert(name.to_owned());
             }

@@ -84,7 +84,7 @@ impl Expansion {
     pub(crate) fn evaluation(&self, condition: &str) -> String {
         let resets = String::from_iter(self.starts.iter().map(|start| format!("{start} = 0;")));
         format!(
-            "{resets} if ({condition}) {{ __cpa_frame_push(-1); {}; __cpa_frame_pop(-1); }}",
+            "{resets} if ({condition}) {{ __cpa_frame_push(); {}; __cpa_frame_pop(); }}",
             self.call
         )
     }
@@ -125,7 +125,7 @@ pub(crate) fn define(unit: &mut Unit<'_>) -> Vec<String> {
     }
     if !definitions.is_empty() {
         unit.appendix.extend(["\n", &definitions]);
-        unit.frame_slots.get_or_insert(0);
+        unit.has_frames = true;
     }
     variables
 }

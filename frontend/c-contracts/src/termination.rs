@@ -11,9 +11,8 @@ use c_syntax::error::LoadError;
 use cfa::Source;
 
 use crate::clauses::Kind;
-use crate::frames::Extent;
-use crate::inference::Region;
 use crate::reach::{self, Body, Reach};
+use crate::region::Region;
 use crate::tokens::{self, Tokens};
 use crate::unit::{Insertion, Unit};
 use crate::{Selection, functions};
@@ -114,12 +113,11 @@ fn counter<'t>(function: &Region<'_, 't>, offset: usize) -> Option<&'t str> {
     let Expr::Update { target, .. } = *ast.expr(step) else { return None };
     let Expr::Ident(name) = *ast.expr(target) else { return None };
     let mut parts = cond.map(|cond| ast.expr_range(cond)).into_iter().chain([ast.stmt_range(body)]);
-    let is_assigned =
-        parts.any(|range| Region { unit, range }.locals().contains(&Extent::Local(name.into())));
+    let is_assigned = parts.any(|range| Region { unit, range }.may_assign(name));
     let is_addressed = function.exprs().any(|expr| {
         matches!(*expr, Expr::Unary(Unary::AddrOf, operand) if ast.addressed_names(operand).contains(&name))
     });
-    if is_assigned || is_addressed || function.is_at_file_scope(name, ast.expr_range(target)) {
+    if is_assigned || is_addressed || !function.is_only_local(name) {
         return None;
     }
     Some(name)

@@ -62,8 +62,8 @@ pub(crate) struct Unit<'t> {
     edits: Vec<(Range<usize>, String)>,
     /// The functions that follow the text.
     pub(crate) appendix: String,
-    /// The most targets of a frame condition that is checked, if there is one.
-    pub(crate) frame_slots: Option<usize>,
+    /// Whether a frame condition is checked.
+    pub(crate) has_frames: bool,
     /// Whether a loop has a contract without `assigns`.
     pub(crate) has_inferred_frames: bool,
     /// Whether the code that clauses run counts its steps.
@@ -91,7 +91,7 @@ impl<'t> Unit<'t> {
             predicates: Predicates::new(),
             edits: Vec::new(),
             appendix: String::new(),
-            frame_slots: None,
+            has_frames: false,
             has_inferred_frames: false,
             counts_steps: false,
         })

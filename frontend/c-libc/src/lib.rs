@@ -86,6 +86,7 @@ pub use scanf::{places_read, reads_characters, restricts_characters};
 pub use selection::{called_name, forget_inline_copies, imports, is_redirected, source};
 pub use selection::{fits_declaration, modelled_functions, reads_inputs};
 pub use startup::{EntryFunction, Step};
+pub use streams::may_serve_stream;
 pub use streams::{expect_open_stream, note_stream};
 pub use stubs::reading_functions;
 pub use undefined::{check_skipped_call, describe_undefined_functions, is_linker_symbol};

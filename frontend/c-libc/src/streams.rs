@@ -5,6 +5,7 @@
 //! The models do not call these helpers, so that a program gets only those that it needs.
 
 use c_expand::Val;
+use c_sema::layout::Record;
 use c_sema::types::{Type, int};
 use c_syntax::ast::Ast;
 
@@ -112,4 +113,16 @@ pub fn note_stream(out: &mut impl Caller, call: &Call<'_>, values: &[Val], strea
             out.call_model(HOLD_DESCRIPTOR, vec![stream.clone()]);
         }
     }
+}
+
+/// Whether a function with these parameters may read or write the characters of a stream, as with
+/// avr-libc's `FDEV_SETUP_STREAM`: the last one is a `FILE` that has a member for such a function.
+pub fn may_serve_stream(params: &[Type], records: &[Record]) -> bool {
+    if let Some(Type::Pointer(pointee)) = params.last()
+        && let Type::Record(record) = **pointee
+        && let Some(members) = &records[record].members
+    {
+        return members.iter().any(|member| member.name.as_deref() == Some("put"));
+    }
+    false
 }

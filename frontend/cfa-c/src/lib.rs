@@ -35,6 +35,21 @@ pub fn load(sources: &[Source], options: &Options) -> Result<Program, LoadError>
     link(sources, options, parse(sources, options, &[])?, Kept::All)?.lower()
 }
 
+/// Like [`load`], for units without an entry function. One more source supplies it: an unsupported
+/// construct that stands for their client, after which each function that it may call has a call.
+///
+/// # Errors
+///
+/// Those of [`load`].
+pub fn load_library(sources: &[Source], options: &Options) -> Result<Program, LoadError> {
+    let entry = "__cpa_library".to_owned();
+    let client = Source {
+        name: "<client>".into(),
+        text: format!("void {entry}(void) {{ __cpa_client(); }}"),
+    };
+    load(&[sources, &[client]].concat(), &Options { entry, ..options.clone() })
+}
+
 /// Like [`load`], but without the definitions that the entry function, constructors, destructors
 /// and interrupt handlers cannot reach by a call or an address.
 ///

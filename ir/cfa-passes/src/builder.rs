@@ -4,8 +4,10 @@
 use std::collections::BTreeMap;
 
 use cfa::firmware::External;
+use cfa::objects::Query;
 use cfa::{
-    BinOp, CmpOp, ExprId, HavocOrigin, IntTy, Module, NodeId, Op, RegionId, Scope, Span, VarId,
+    BinOp, CmpOp, ExprId, HavocOrigin, IntTy, Module, NodeId, ObjectOp, Op, RegionId, Scope, Span,
+    VarId,
 };
 
 /// Appends operations at a node.
@@ -187,6 +189,20 @@ impl<'m> Builder<'m> {
         let value = self.havoc(HavocOrigin::External(external), IntTy { bits: 8, signed: false });
         self.module.vars.last_mut().expect("just created").truth = true;
         value
+    }
+
+    /// A property of a pointer, in a new ghost variable.
+    pub(crate) fn query(&mut self, query: Query, pointer: ExprId) -> ExprId {
+        let word = self.module.machine.size_type();
+        let (var, pointer) = (self.temporary(word), self.module.exprs.cast(pointer, word));
+        self.module.vars[var.index()].ghost = true;
+        self.emit(ObjectOp::Query { var, pointer, query }.into());
+        self.module.read(var)
+    }
+
+    /// Emits an unsupported construct on the branch where `cond` holds.
+    pub(crate) fn unsupported_if(&mut self, cond: ExprId, what: &str) {
+        self.when(cond, |code| code.emit(Op::Unsupported { construct: what.into() }));
     }
 
     pub(crate) fn load(&mut self, addr: ExprId, ty: IntTy, region: RegionId) -> ExprId {

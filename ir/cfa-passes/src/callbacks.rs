@@ -3,8 +3,10 @@
 //!
 //! The points-to analysis finds the functions that the arguments of such code reach. Each gets a
 //! call that no execution makes. It follows the operation that blocks those checks.
+//!
+//! The client of a library may call any function with external linkage, or whose address is taken.
 
-use cfa::{ExprId, FuncId, HavocOrigin, Module, ObjectId, Op};
+use cfa::{ExprId, FuncId, HavocOrigin, Linkage, Module, ObjectId, Op};
 use cfa_analysis::memory::{self, Environment, Escape};
 use itertools::Itertools;
 use rustc_hash::{FxHashMap, FxHashSet};
@@ -19,6 +21,8 @@ pub struct Callbacks {
     pub functions: FxHashMap<ObjectId, FuncId>,
     /// The calls of such code that are given addresses.
     pub calls: Vec<OpaqueCall>,
+    /// The index of the edge that stands for the client, if the program is a library.
+    pub client: Option<usize>,
 }
 
 /// A call of a function that is not analysed.
@@ -31,6 +35,9 @@ pub struct OpaqueCall {
 
 /// Adds calls until each function of the user that an opaque call can reach has one.
 pub(crate) fn keep(module: &mut Module, callbacks: &Callbacks, mut environment: Environment) {
+    if let Some(at) = callbacks.client {
+        call_library(module, callbacks, at);
+    }
     let pointers = callbacks.calls.iter().flat_map(|call| &call.pointers);
     environment.escaping.extend(pointers.map(|&pointer| Escape { pointer, writable: false }));
     loop {
@@ -49,6 +56,25 @@ pub(crate) fn keep_after(module: &mut Module, at: usize, callee: FuncId) {
     Builder::after(module, at, |code| {
         let never = code.never();
         code.when(never, |code| call_with_any_arguments(code, callee));
+    });
+}
+
+/// Adds a call of each function that the client at an edge can name or obtain.
+fn call_library(module: &mut Module, callbacks: &Callbacks, at: usize) {
+    let taken = FxHashSet::from_iter(callbacks.functions.values().copied());
+    let is_callable = |func: &FuncId| {
+        let function = &module.funcs[func.index()];
+        (function.linkage == Linkage::External || taken.contains(func))
+            && function.body.is_some()
+            && !module.is_model(*func)
+            && *func != module.main
+    };
+    let callable = Vec::from_iter((0..module.funcs.len()).map(FuncId::new).filter(is_callable));
+    Builder::after(module, at, |code| {
+        for callee in callable {
+            let never = code.never();
+            code.when(never, |code| call_with_any_arguments(code, callee));
+        }
     });
 }
 

@@ -14,9 +14,10 @@
 //!
 //! | Pass, in order | Effect |
 //! |---|---|
+//! | `iteration`, `frames` | replace each loop with a contract by one arbitrary iteration; compare writes with frame conditions |
 //! | `arguments` | creates the strings of `argv` |
 //! | `assertions` | keeps the code after an assertion of a false constant |
-//! | `callbacks` | keeps the functions that only code outside the program may call |
+//! | `callbacks` | keeps the functions that only code outside the program may call; lets a client call those of a library |
 //! | `long_jumps` | turns `setjmp` and `longjmp` into returns and branches |
 //! | `overflows` | lets executions go on after an overflow that is certain |
 //! | `tail_recursion` | turns tail calls into loops |
@@ -43,7 +44,9 @@ mod callbacks;
 mod checks;
 mod copies;
 mod firmware;
+mod frames;
 mod havoc;
+pub mod iteration;
 mod lifetimes;
 mod linker_symbols;
 mod literals;
@@ -72,6 +75,7 @@ pub use assertions::Failure;
 pub use callbacks::{Callbacks, OpaqueCall};
 pub use cfa_analysis::memory::Assumption;
 pub use firmware::Interrupts;
+pub use frames::{Frame, FrameKind, FrameState, FrameTest, Frames, Permit};
 pub use lifetimes::{Local, Scopes};
 pub use linker_symbols::describe_undefined;
 pub use literals::{Literal, OVERLAP_OF_LITERALS};
@@ -95,6 +99,10 @@ pub struct Annotations {
     pub stubs: Vec<Stub>,
     /// How functions may get to such code.
     pub callbacks: Callbacks,
+    /// The frame conditions of contracts, if there are any.
+    pub frames: Option<Frames>,
+    /// The loops with contracts.
+    pub loop_contracts: iteration::LoopContracts,
     /// The failures of assertions that end an execution.
     pub failures: Vec<Failure>,
     /// The lvalues that have each address: their ends by file and start.
@@ -181,6 +189,7 @@ pub fn run(
     mut sites: Sites,
     options: &Options,
 ) -> Result<Flattened, NeedsExternalsInMemory> {
+    frames::instrument(&mut module, &mut annotations);
     let strings = annotations.argument_strings.map(|at| arguments::create_strings(&mut module, at));
     let mut assumptions = Vec::from_iter(strings);
     assertions::keep_continuations(&mut module, &annotations.failures, &sites);

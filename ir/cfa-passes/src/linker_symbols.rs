@@ -232,7 +232,7 @@ impl Builder<'_> {
             let (next, start) = (self.fresh(), self.module.address(object));
             // Abstract interpretation tells objects apart only by their sizes.
             for query in [Query::Size, Query::Object] {
-                let [ours, theirs] = [pointer, start].map(|address| self.query(address, query));
+                let [ours, theirs] = [pointer, start].map(|address| self.query(query, address));
                 let is_equal = self.module.exprs.cmp(CmpOp::Eq, ours, theirs);
                 self.branch(is_equal, next);
             }
@@ -254,15 +254,9 @@ impl Builder<'_> {
         self.module.exprs.cast(value, word)
     }
 
-    fn query(&mut self, pointer: ExprId, query: Query) -> ExprId {
-        let (var, pointer) = (self.ghost_word(), self.as_word(pointer));
-        self.emit(ObjectOp::Query { var, pointer, query }.into());
-        self.module.read(var)
-    }
-
     /// Continues if some of the bytes at a pointer lie outside of its object.
     fn continue_if_outside(&mut self, pointer: ExprId, bytes: ExprId, otherwise: NodeId) {
-        let [offset, size] = [Query::Offset, Query::Size].map(|query| self.query(pointer, query));
+        let [offset, size] = [Query::Offset, Query::Size].map(|query| self.query(query, pointer));
         let bytes = self.as_word(bytes);
         let exprs = &mut self.module.exprs;
         let room = exprs.binary(BinOp::Sub, size, offset);

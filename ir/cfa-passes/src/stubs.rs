@@ -6,7 +6,7 @@
 //! only possibly reachable, so they get unmodelled values, on which no counterexample may depend.
 
 use cfa::objects::Query;
-use cfa::{CmpOp, ExprId, FuncId, HavocOrigin, IntTy, Module, ObjectOp, Op, Region, RegionId};
+use cfa::{CmpOp, ExprId, FuncId, HavocOrigin, IntTy, Module, Op, Region, RegionId};
 use cfa_analysis::memory::{Partition, Targets};
 
 use crate::builder::Builder;
@@ -122,12 +122,7 @@ impl Overwrite<'_> {
         let mut anywhere = code.module.exprs.truth_const(true);
         if targets.direct {
             let [offset, size, is_unknown] = [Query::Offset, Query::DynamicSize, Query::IsUnknown]
-                .map(|query| {
-                    let var = code.temporary(code.module.machine.size_type());
-                    code.module.vars[var.index()].ghost = true;
-                    code.emit(ObjectOp::Query { var, pointer, query }.into());
-                    code.module.read(var)
-                });
+                .map(|query| code.query(query, pointer));
             let base = code.module.exprs.offset(pointer, offset, -1);
             self.object(code, base, size);
             anywhere = is_unknown;

@@ -97,6 +97,7 @@ impl Lower<'_> {
         let begin = self.begin();
         self.mark_use(left, Use::Write);
         let mut target = self.lvalue(left);
+        self.note_assignment(left, &target);
         if op.is_none() && matches!(target.ty, Type::Int(ty) if ty.bits == 8) {
             // Object representations may be copied byte by byte (C17 6.2.6.1p4).
             self.mark_unread(right);
@@ -180,6 +181,7 @@ impl Lower<'_> {
         let Some((var, ty)) = self.target(target) else {
             self.mark_use(target, Use::Write);
             let lvalue = self.lvalue(target);
+            self.note_assignment(target, &lvalue);
             let ty = lvalue.ty.clone();
             if ty.is_multiword() {
                 let old = c_expand::words::read(&mut self.emitter(range), &lvalue.place, &ty);

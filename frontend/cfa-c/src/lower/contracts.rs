@@ -1,41 +1,37 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The intrinsics that `c-contracts` generates, and the checks of frame conditions.
 //!
-//! The current frame is ghost state: a few ranges of objects, and the address of an object that was
-//! allocated when it began. Addresses grow in the reference placement, so the objects above that one
-//! are newer than the frame, and may be written. For that, all locals in memory are allocated dynamically.
+//! The frames themselves are added by a pass (`ir/cfa-passes/src/frames.rs`). Loops are in `loop_contracts`.
 //!
 //! | Intrinsic, with the prefix `__cpa_` | Effect |
 //! |---|---|
 //! | `havoc(x)`, `havoc_bytes(p, n)` | any values; a pointer becomes invalid |
-//! | `havoc_within(x)` | likewise, but a pointer keeps its object |
 //! | `havoc_implicit()` | any value for `errno`, which no frame has to list |
 //! | `frame_begin()`, `assume_separation()` | an object that is older than all of the frame; an assumption |
 //! | `save(x, e)`, `adopt(x, e)` | `x = e` for any type if `e` can be read; `x = e` if `x` is a pointer |
-//! | `address(x)`, `size(x)`, `object(x)`, `is_array(x)` | `&x` or null; `sizeof x`; the object of a pointer or 0 |
+//! | `size(x)`, `object(x)` | `sizeof x`; the object of a pointer or 0 |
 //! | `allocate(n)` | a new heap object |
-//! | `frame_push(id)`, `frame_pop(id)` | begins an empty frame; restores the one before |
-//! | `loop_begin(x, ..)`, `loop_end()` | enclose the text of a loop, which may write only these older locals |
-//! | `frame_infer(n)` | adds to a counter; while that is not 0, a write outside the frame is unsupported |
-//! | `frame_may_write(k, p, n)`, `frame_may_free(k, p)` | sets a slot of the frame |
+//! | `frame_may_write(p, n)`, `frame_may_free(p)` | adds to the next frame |
+//! | `frame_push()`, `frame_pop()` | begins that frame; restores the one before |
 //! | `may_call("f")`, `may_call_any()` | unsupported if that call could continue in an exit or signal handler, or at a `setjmp` |
 //! | `is_foreign("f")` | whether a function without a body is unknown, so that it may call back |
 //! | `clause_depth(n)`, `is_in_clause()` | adds to the number of clauses that are being checked; whether there is one |
 //! | `step()`, `step(i)` | counts a step of a checked clause; one of a loop whose counter is `i` |
+//! | `client()` | stands for the code that calls a library |
 //! | `has_exit_handlers()` | whether code may run after `main` has returned |
 //! | `assume(c)`, `require(c)` | an assumption; one that is a precondition. Both are in `restrictions` |
-//! | `assume_contract("f", "c")`, `unsupported("what")`, `stop()` | an assumption; an unsupported edge; no successor |
+//! | `assume_contract("f", "c")`, `unsupported("what")` | an assumption; an unsupported edge |
 
 use c_expand::{Assumption, Emitter};
 use c_libc::names::{DELIVER_SIGNAL, LONGJMP, NORETURN, SETJMP};
 use cfa::objects::{CopyShape, Query};
 use cfa::{
-    AllocKind, BinOp, CmpOp, ExprId, Fault, FuncId, HavocOrigin, ObjectOp, Op, Operands, Role,
-    Scope, VarId,
+    AllocKind, BinOp, CmpOp, ExprId, Fault, HavocOrigin, ObjectOp, Op, Operands, Role, Scope, VarId,
 };
-use rustc_hash::FxHashMap;
+use cfa_passes::{Frame, FrameKind, FrameState, FrameTest, Frames, Permit};
 
 use super::call::Call;
+use super::loop_contracts::OpenLoop;
 use super::lvalue::{Lvalue, Place};
 use super::{Lower, Val};
 use crate::ast::{ExprRef, Range};
@@ -45,11 +41,8 @@ use crate::types::Type;
 /// The prefix of the intrinsics.
 const PREFIX: &str = "__cpa_";
 
-/// The frames of functions have lower numbers.
-const FIRST_LOOP: i128 = 2;
-
 /// Objects with more scalar parts are havocked and saved by a copy.
-const MAX_PARTS: usize = 32;
+pub(super) const MAX_PARTS: usize = 32;
 
 /// The most steps that the evaluation of checked clauses may take.
 const MAX_STEPS: i128 = 10_000;
@@ -86,8 +79,15 @@ const SIGNALS: [&str; 14] = [
     "sigrelse",
 ];
 
-/// The variables in which each `frame_push` has saved the frame before.
-pub(super) type SavedFrames = FxHashMap<(FuncId, i128), Vec<VarId>>;
+/// The frames and the loops with contracts whose text is being lowered, the innermost one last.
+#[derive(Default)]
+pub(super) struct OpenContracts {
+    /// What the next frame permits.
+    permits: Vec<Permit>,
+    /// Indices into [`Frames::frames`].
+    frames: Vec<usize>,
+    pub(super) loops: Vec<OpenLoop>,
+}
 
 /// The ghost variables that bound the evaluation of checked clauses.
 struct ClauseState {
@@ -106,31 +106,25 @@ fn is_foreign(name: &str) -> bool {
         || name.starts_with("nondet_"))
 }
 
-/// A loop with a contract whose text is being lowered.
-pub(super) struct OpenLoop {
-    func: FuncId,
-    /// The variables from this one on are declared in the loop.
-    first_own: VarId,
-    /// The older variables that get any values at its head.
-    targets: Vec<VarId>,
-}
-
 impl<'a> Lower<'a> {
     /// Lowers a call of an intrinsic for contracts; `None` for other functions.
     pub(super) fn contract_intrinsic(&mut self, call: &Call<'_, 'a>) -> Option<Val> {
         let (name, range, word) =
             (call.name.strip_prefix(PREFIX)?, call.range, self.machine.size_type());
-        // `<cpa.h>` uses this one outside of contracts too.
-        if !self.options.has_contracts && name != "unsupported" {
+        // `<cpa.h>` and the entry of a library use these outside of contracts.
+        if !self.options.has_contracts && !matches!(name, "unsupported" | "client") {
             return None;
+        }
+        if let Some(marker) = name.strip_prefix("loop_") {
+            return self.loop_marker(marker, call.args, range).map(|()| Val::Void);
         }
         let ast = self.ast();
         let text = |at| String::from_utf8(c_libc::literal_format(ast, at)?).ok();
         let pointer = Type::Pointer(Type::Void.into());
         match (name, call.args) {
-            ("havoc" | "havoc_within", &[target]) => {
+            ("havoc", &[target]) => {
                 let target = self.lvalue(target);
-                self.havoc_lvalue(&target, name == "havoc_within", range);
+                self.havoc_lvalue(&target, range);
             }
             ("havoc_bytes", &[start, size]) => {
                 let [start, size] = [start, size].map(|it| self.word(it, range));
@@ -142,12 +136,6 @@ impl<'a> Lower<'a> {
                     self.assign(None, target, value, range);
                 }
             }
-            ("address", &[target]) => {
-                return Some(match self.lvalue(target).place {
-                    Place::Memory(address) => Val::Int(address, pointer),
-                    _ => self.constant(0, pointer),
-                });
-            }
             ("size", &[target]) => {
                 let ty = self.unit().type_of(target);
                 if matches!(ty, Type::Void | Type::Function(_)) {
@@ -155,11 +143,6 @@ impl<'a> Lower<'a> {
                     self.reject(range.0, "a target without a size", remedy);
                 }
                 return self.size_of(&ty).map(|size| Val::Int(size, Type::Int(word)));
-            }
-            ("is_array", &[target]) => {
-                let is_array =
-                    matches!(self.unit().type_of(target), Type::Array(_, Some(_)) | Type::Vla(..));
-                return Some(self.constant(is_array.into(), Type::int(self.machine)));
             }
             ("object", &[target]) if matches!(self.unit().type_of(target), Type::Pointer(_)) => {
                 let value = self.word(target, range);
@@ -175,34 +158,26 @@ impl<'a> Lower<'a> {
                 self.alloc(var, size, AllocKind::Heap, range);
                 return Some(self.read(var, &pointer));
             }
-            ("frame_push" | "frame_pop", &[id]) => {
-                let id = self.unit().constant_value(id)?;
-                self.switch_frame(id, name == "frame_push", range);
+            ("frame_may_write" | "frame_may_free", &[start, ref size @ ..]) => {
+                let start = self.word(start, range);
+                let size = size.first().map(|&size| self.word(size, range));
+                self.open_contracts.permits.push(Permit { start, size });
             }
-            ("loop_begin", locals) => {
-                let mut targets = Vec::new();
-                for &local in locals {
-                    if let Place::Vars(slots, _) = self.lvalue(local).place {
-                        targets.extend(slots.iter().map(|slot| slot.var));
-                    }
-                }
-                let first_own = VarId::new(self.vars.len());
-                self.open_loops.push(OpenLoop { func: self.cx.func, first_own, targets });
+            ("frame_push", []) => {
+                let permits = std::mem::take(&mut self.open_contracts.permits);
+                let (kind, begin) = (FrameKind::Call, self.marker(range));
+                let frames = &mut self.frames(range).frames;
+                let index = frames.len();
+                frames.push(Frame { kind, begin, ends: Vec::new(), permits });
+                self.open_contracts.frames.push(index);
             }
-            ("loop_end", []) => {
-                self.open_loops.pop();
+            ("frame_pop", []) => {
+                let (index, end) = (self.open_contracts.frames.pop()?, self.marker(range));
+                self.frames(range).frames[index].ends.push(end);
             }
-            ("frame_infer", &[change]) => {
-                let (var, change) = (self.frame(range)[2], self.word(change, range));
-                let old = self.exprs.var(var, word);
-                let value = self.exprs.binary(BinOp::Add, old, change);
-                self.emit(Op::Assign { var, value }, range);
-            }
-            ("frame_may_write" | "frame_may_free", &[slot, start, ref size @ ..]) => {
-                let slot = usize::try_from(self.unit().constant_value(slot)?).ok()?;
-                let (start, size) =
-                    (self.word(start, range), size.first().map(|&it| self.word(it, range)));
-                self.set_slot(slot, start, size, range)?;
+            ("client", []) => {
+                self.unsupported("code that calls the library", range);
+                self.annotations.callbacks.client = Some(self.marker(range));
             }
             ("assume_contract", &[function, contract]) => {
                 self.rely_on(Assumption::Contract([text(function)?, text(contract)?]), range);
@@ -255,11 +230,10 @@ impl<'a> Lower<'a> {
                 }
             }
             ("frame_begin", []) => {
-                let begin = self.frame(range)[0];
+                let begin = self.frames(range).state.begin;
                 return Some(self.read(begin, &Type::Int(word)));
             }
             ("unsupported", &[what]) => self.unsupported(text(what)?, range),
-            ("stop", []) => self.cur = self.fresh(),
             _ => return None,
         }
         Some(Val::Void)
@@ -332,7 +306,7 @@ impl<'a> Lower<'a> {
     }
 
     /// The value of a pointer or of a size.
-    fn word(&mut self, at: ExprRef, range: Range) -> ExprId {
+    pub(super) fn word(&mut self, at: ExprRef, range: Range) -> ExprId {
         let value = self.value(at);
         let value = self.integer(value, range).0;
         self.exprs.cast(value, self.machine.size_type())
@@ -369,11 +343,8 @@ impl<'a> Lower<'a> {
         self.flow_to(after, range);
     }
 
-    pub(super) fn havoc_lvalue(&mut self, target: &Lvalue, keeps_object: bool, range: Range) {
+    pub(super) fn havoc_lvalue(&mut self, target: &Lvalue, range: Range) {
         let input = HavocOrigin::Nondet { function: "havoc".into() };
-        if let (Type::Pointer(_), true) = (&target.ty, keeps_object) {
-            return self.move_pointer(target, range);
-        }
         if target.ty.is_real() && target.ty.storage(self.machine).is_some() {
             let value = self.havoc(input, &target.ty, range);
             let value = self.integer(value, range).0;
@@ -404,30 +375,6 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// Gives a pointer any offset in its object. One without an object becomes unknown.
-    fn move_pointer(&mut self, target: &Lvalue, range: Range) {
-        let old = self.rvalue(target.clone(), range);
-        self.memory.note_type(&old);
-        let old = self.integer(old, range).0;
-        let object = self.query(Query::Object, old, range);
-        let (has_object, has_none, after) = (self.fresh(), self.fresh(), self.fresh());
-        self.assume(object, has_object, has_none, range);
-        self.cur = has_object;
-        let distance = Type::Int(self.machine.size_type());
-        let distance =
-            self.havoc(HavocOrigin::Nondet { function: "havoc".into() }, &distance, range);
-        let distance = self.integer(distance, range).0;
-        let moved = self.exprs.offset(old, distance, 1);
-        self.write(target, moved, range);
-        self.flow_to(after, range);
-        self.cur = has_none;
-        let what = "pointer that a loop with a contract assigns".into();
-        let unknown = self.havoc(HavocOrigin::Unmodelled { what }, &target.ty, range);
-        let unknown = self.integer(unknown, range).0;
-        self.write(target, unknown, range);
-        self.flow_to(after, range);
-    }
-
     /// Copies the arbitrary contents of a new object, in units of so many bytes.
     pub(super) fn havoc_bytes(&mut self, to: ExprId, size: ExprId, unit: u32, range: Range) {
         let var = self.typed_temporary(&Type::Pointer(Type::Void.into()));
@@ -439,84 +386,36 @@ impl<'a> Lower<'a> {
         self.emit(ObjectOp::Copy { to, from, size, shape: CopyShape::Units(unit) }.into(), range);
     }
 
-    /// The address at which the frame began, or 0; whether a loop encloses it; whether it is inferred;
-    /// then the object, start and end of each slot.
-    fn frame(&mut self, range: Range) -> Vec<VarId> {
-        let count = 3 + 3 * self.options.frame_slots.unwrap_or(0);
-        self.state_of("(frame)", vec![self.machine.size_type(); count], range)
+    /// Emits a skip edge at which a pass adds code, and returns its index.
+    pub(super) fn marker(&mut self, range: Range) -> usize {
+        self.emit_unchecked(Op::Skip, range);
+        self.graph.edges.len() - 1
     }
 
-    fn switch_frame(&mut self, id: i128, begins: bool, range: Range) {
-        let (frame, word, key) = (self.frame(range), self.machine.size_type(), (self.cx.func, id));
-        if !self.saved_frames.contains_key(&key) {
-            let name = format!("{}::__frame", self.cx.name);
-            let saved =
-                frame.iter().map(|_| self.ghost(&name, word, Scope::Local(key.0))).collect();
-            self.saved_frames.insert(key, saved);
-        }
-        for (&current, saved) in frame.iter().zip(self.saved_frames[&key].clone()) {
-            let [old, restored] = [current, saved].map(|var| self.exprs.var(var, word));
-            if begins {
-                let zero = self.exprs.constant(word, 0);
-                self.emit(Op::Assign { var: saved, value: old }, range);
-                let value = if current == frame[1] { old } else { zero };
-                self.emit(Op::Assign { var: current, value }, range);
-            } else {
-                self.emit(Op::Assign { var: current, value: restored }, range);
-            }
-        }
-        if begins {
-            let (var, one) = (self.temporary(word), self.exprs.constant(word, 1));
-            let (kind, region) = (AllocKind::Heap, cfa::RegionId::SHARED);
-            self.emit_unchecked(Op::Alloc { var, size: one, kind, region }, range);
-            let addr = self.exprs.var(var, word);
-            self.memory.pointers.insert(addr);
-            let value = self.query(Query::Object, addr, range);
-            self.emit_unchecked(Op::Free { addr }, range);
-            self.emit(Op::Assign { var: frame[0], value }, range);
-            if id >= FIRST_LOOP {
-                self.emit(Op::Assign { var: frame[1], value: one }, range);
-            }
-        }
-    }
-
-    /// Lets `size` bytes be written or, without a size, an object be freed: that is a range from 1 to 0.
-    fn set_slot(
-        &mut self,
-        slot: usize,
-        start: ExprId,
-        size: Option<ExprId>,
-        range: Range,
-    ) -> Option<()> {
-        let vars = self.frame(range).get(3 + 3 * slot..6 + 3 * slot)?.to_vec();
-        let [object, offset] =
-            [Query::Object, Query::Offset].map(|it| self.query(it, start, range));
-        let [low, high] = match size {
-            Some(size) => [offset, self.exprs.binary(BinOp::Add, offset, size)],
-            None => [1, 0].map(|bound| self.exprs.constant(self.machine.size_type(), bound)),
-        };
-        for (var, value) in vars.into_iter().zip([object, low, high]) {
-            self.emit(Op::Assign { var, value }, range);
-        }
-        Some(())
+    /// The record of frame conditions for the passes.
+    pub(super) fn frames(&mut self, range: Range) -> &mut Frames {
+        let vars = self.state_of("(frame)", vec![self.machine.size_type(); 3], range);
+        let state = FrameState { begin: vars[0], is_in_loop: vars[1], is_inferred: vars[2] };
+        self.annotations.frames.get_or_insert(Frames {
+            state,
+            frames: Vec::new(),
+            tests: Vec::new(),
+        })
     }
 
     /// Whether the current frame must permit writes to a variable or object with static storage.
     pub(super) fn is_in_frames(&self, role: Role) -> bool {
-        self.options.frame_slots.is_some()
+        self.options.has_frames
             && self.file < self.library
             && !matches!(role, Role::Errno | Role::LeakRoot | Role::ContractState)
     }
 
     /// Checks that the current frame permits an operation that is about to be emitted.
     pub(super) fn check_frame(&mut self, op: &Op, range: Range) {
-        if self.options.frame_slots.is_none() || !self.is_evaluated() {
+        if !self.options.has_frames || !self.is_evaluated() {
             return;
         }
         self.note_state_pointer(op);
-        if op.written().is_some_and(|var| self.is_kept_by_loop(var)) {
-            self.refuse_in_loop("write to a local variable that is no target", range);
-        }
         let word = self.machine.size_type();
         let (pointer, size) = match (op, op.as_object()) {
             (&Op::Store { addr, value, .. }, _) => {
@@ -545,9 +444,13 @@ impl<'a> Lower<'a> {
                     && !data.temporary
                     && self.needs_permission(data.role, range)
                 {
-                    let begin = self.frame(range)[0];
-                    let is_active = self.exprs.var(begin, word);
-                    self.forbid(is_active, range);
+                    // Only the frame of a loop without `assigns` contains variables.
+                    let FrameState { begin, is_inferred, .. } = self.frames(range).state;
+                    let [is_active, is_inferred] =
+                        [begin, is_inferred].map(|var| self.exprs.var(var, word));
+                    let is_listed = self.exprs.not(is_inferred);
+                    let is_outside = self.exprs.and(is_active, is_listed);
+                    self.forbid(is_outside, range);
                 }
                 return;
             }
@@ -568,26 +471,15 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// Whether a local variable keeps its value at the head of an enclosing loop with a contract.
-    fn is_kept_by_loop(&self, var: VarId) -> bool {
-        let data = &self.vars[var.index()];
-        !data.temporary
-            && self.open_loops.iter().any(|open| {
-                data.scope == Scope::Local(open.func)
-                    && var.index() < open.first_own.index()
-                    && !open.targets.contains(&var)
-            })
-    }
-
     /// A write outside the frame is an error, unless the frame is only a guess, or the write may be
     /// that of a handler.
-    fn forbid(&mut self, is_outside: ExprId, range: Range) {
+    pub(super) fn forbid(&mut self, is_outside: ExprId, range: Range) {
         if self.preemptible {
             let what = "write outside a frame in a program with interrupt or signal handlers";
             return self.unsupported_if(is_outside, what, range);
         }
         if self.options.has_inferred_frames {
-            let is_inferred = self.frame(range)[2];
+            let is_inferred = self.frames(range).state.is_inferred;
             let is_inferred = self.exprs.var(is_inferred, self.machine.size_type());
             let cond = self.exprs.and(is_inferred, is_outside);
             self.unsupported_if(
@@ -603,7 +495,7 @@ impl<'a> Lower<'a> {
     ///
     /// No contract of a caller can list a static local. Its value is arbitrary when a function is
     /// checked, but a loop would have to change it.
-    fn needs_permission(&mut self, role: Role, range: Range) -> bool {
+    pub(super) fn needs_permission(&mut self, role: Role, range: Range) -> bool {
         let is_private = role == Role::StaticLocal;
         if is_private && self.is_in_frames(role) {
             self.refuse_in_loop("write to a static local", range);
@@ -615,16 +507,21 @@ impl<'a> Lower<'a> {
     }
 
     fn refuse_in_loop(&mut self, what: &str, range: Range) {
-        let in_loop = self.frame(range)[1];
+        let in_loop = self.frames(range).state.is_in_loop;
         let in_loop = self.exprs.var(in_loop, self.machine.size_type());
         self.unsupported_if(in_loop, &format!("{what} in a loop with a contract"), range);
     }
 
     /// Checks that the current frame lets code without a body write through a pointer.
     pub(super) fn check_opaque_write(&mut self, pointer: ExprId, range: Range) {
-        if self.options.frame_slots.is_none() {
+        if !self.options.has_frames || !self.is_evaluated() {
             return;
         }
+        self.annotations
+            .loop_contracts
+            .hints
+            .opaque
+            .insert(self.graph.edges.len(), (pointer, None));
         let one = self.exprs.constant(self.machine.size_type(), 1);
         let is_outside = self.is_outside_frame(pointer, Some(one), range);
         self.unsupported_if(
@@ -635,39 +532,19 @@ impl<'a> Lower<'a> {
         self.rely_on(Assumption::OpaqueFrame, range);
     }
 
-    fn is_outside_frame(&mut self, pointer: ExprId, size: Option<ExprId>, range: Range) -> ExprId {
-        let word = self.machine.size_type();
-        let frame =
-            Vec::from_iter(self.frame(range).into_iter().map(|var| self.exprs.var(var, word)));
-        let [object, offset] =
-            [Query::Object, Query::Offset].map(|it| self.query(it, pointer, range));
-        let exprs = &mut self.exprs;
-        // A pointer without an object fails another check.
-        let is_old = exprs.cmp(CmpOp::Lt, object, frame[0]);
-        let mut is_outside = exprs.and(object, is_old);
-        is_outside = size.map_or(is_outside, |size| exprs.and(size, is_outside));
-        for slot in frame[3..].chunks(3) {
-            let is_covered = match size {
-                Some(size) => {
-                    let end = exprs.binary(BinOp::Add, offset, size);
-                    let (from, to) =
-                        (exprs.cmp(CmpOp::Le, slot[1], offset), exprs.cmp(CmpOp::Le, end, slot[2]));
-                    exprs.and(from, to)
-                }
-                None => exprs.cmp(CmpOp::Lt, slot[2], slot[1]),
-            };
-            let is_same = exprs.cmp(CmpOp::Eq, object, slot[0]);
-            let is_listed = exprs.and(is_same, is_covered);
-            let is_other = exprs.not(is_listed);
-            is_outside = exprs.and(is_outside, is_other);
-        }
-        // One branch, and one step of a counterexample.
-        let var = self.ghost(
-            &format!("{}::__outside", self.cx.name),
-            cfa::IntTy::INT,
-            Scope::Local(self.cx.func),
-        );
-        self.emit_unchecked(Op::Assign { var, value: is_outside }, range);
+    /// Whether the current frame forbids writing `size` bytes or, without a size, freeing an object.
+    pub(super) fn is_outside_frame(
+        &mut self,
+        start: ExprId,
+        size: Option<ExprId>,
+        range: Range,
+    ) -> ExprId {
+        let name = format!("{}::__outside", self.cx.name);
+        let var = self.ghost(&name, cfa::IntTy::INT, Scope::Local(self.cx.func));
+        // The pass fills in the value.
+        let (edge, value) = (self.graph.edges.len(), self.exprs.truth_const(true));
+        self.emit_unchecked(Op::Assign { var, value }, range);
+        self.frames(range).tests.push(FrameTest { edge, needed: Permit { start, size } });
         self.exprs.var(var, cfa::IntTy::INT)
     }
 }

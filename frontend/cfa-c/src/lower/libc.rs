@@ -109,7 +109,9 @@ impl<'a> Lower<'a> {
             }
         }
         if names::uses_streams(plain) {
-            own.extend(self.stream_functions());
+            own.extend(self.taken_functions().into_iter().filter(|func| {
+                c_libc::may_serve_stream(&self.signatures[func.index()].params, self.records)
+            }));
         }
         let Some(first) = own.first() else { return };
         let first = &self.funcs[first.index()].name;
@@ -120,22 +122,6 @@ impl<'a> Lower<'a> {
         for func in own {
             self.call_back_if(always, func, range);
         }
-    }
-
-    /// The functions that may read or write the characters of a stream. Their last parameter is a
-    /// `FILE` that has a member for them.
-    fn stream_functions(&self) -> Vec<FuncId> {
-        let mut found = self.taken_functions();
-        found.retain(|func| {
-            if let Some(Type::Pointer(pointee)) = self.signatures[func.index()].params.last()
-                && let Type::Record(record) = **pointee
-                && let Some(members) = &self.records[record].members
-            {
-                return members.iter().any(|member| member.name.as_deref() == Some("put"));
-            }
-            false
-        });
-        found
     }
 
     /// Lowers a call of a function that is modelled in C.

@@ -162,7 +162,7 @@ impl<'a> Lower<'a> {
                     && !is_constant
                     && self.unevaluated_at.is_none()
                 {
-                    self.havoc_lvalue(&literal, false, range);
+                    self.havoc_lvalue(&literal, range);
                 }
                 literal
             }
@@ -309,6 +309,7 @@ impl<'a> Lower<'a> {
             }
             (Type::Array(..) | Type::Vla(..) | Type::Function(_), Place::Memory(addr), ..) => {
                 self.note_decay(&ty, range);
+                self.note_array(addr, &ty);
                 Val::Int(addr, ty.decayed())
             }
             // An array in a value that has no address, such as a returned structure: the array
@@ -367,6 +368,7 @@ impl<'a> Lower<'a> {
             }
             let overwritten = self.is_overwritten(value, &lvalue.place);
             self.store_at(&lvalue.place, value, range);
+            self.note_store(lvalue);
             let format = lvalue.ty.format();
             let value =
                 if overwritten { self.load(&lvalue.place, storage, format, range) } else { value };

@@ -35,6 +35,7 @@ mod labels;
 mod libc;
 mod linkage;
 mod linker_symbols;
+mod loop_contracts;
 mod loop_sites;
 mod lvalue;
 mod multiword;
@@ -225,8 +226,7 @@ struct Lower<'a> {
     checks: checks::Checks,
     /// The state of each uninterpreted function, by name and signature.
     applications: FxHashMap<(String, Vec<cfa::IntTy>), Vec<VarId>>,
-    saved_frames: contracts::SavedFrames,
-    open_loops: Vec<contracts::OpenLoop>,
+    open_contracts: contracts::OpenContracts,
     libc: libc::Libc,
     options: &'a Options,
     /// The representation of plain `char`.
@@ -278,9 +278,10 @@ fn lowering<'a>(
     let nowhere = graph.node(FuncId::new(0), false);
     let cx = Cx::new(FuncId::new(0), "".into(), Type::Void, None, nowhere);
     // Frame conditions are checked for writes to memory, so then `scanf` assigns no variable directly.
-    let places_read = match options.frame_slots {
-        Some(_) => |_: &Ast<'_>, _: &str, _: &[ExprRef]| Vec::new(),
-        None => c_libc::places_read,
+    let places_read = if options.has_frames {
+        |_: &Ast<'_>, _: &str, _: &[ExprRef]| Vec::new()
+    } else {
+        c_libc::places_read
     };
     let units = asts.iter().enumerate().map(|(file, ast)| model.unit(file, ast));
     Lower {
@@ -335,8 +336,7 @@ fn lowering<'a>(
         library,
         checks: checks::Checks::new(&options.faults, asts),
         applications: FxHashMap::default(),
-        saved_frames: FxHashMap::default(),
-        open_loops: Vec::new(),
+        open_contracts: contracts::OpenContracts::default(),
         libc: libc::Libc::new(asts),
         options,
         plain_char: options.machine.plain_char(),

@@ -266,7 +266,7 @@ impl<'a> Lower<'a> {
         let align = extent.map(|(_, align)| align).max(requested_alignment).unwrap_or(1);
         if let Some(size) = constant
             && !recursive
-            && self.options.frame_slots.is_none()
+            && !self.options.has_frames
             && (filled || !repeats || parts.is_some())
         {
             let unique = self.names.fresh(&full);

@@ -38,6 +38,7 @@ impl Lower<'_> {
     /// Records the C-level type information of a variable.
     pub(super) fn describe(&mut self, var: VarId, ty: &Type) {
         self.vars[var.index()].float = ty.format();
+        self.note_variable(var, ty);
     }
 
     /// Creates a temporary of a modelled scalar type.

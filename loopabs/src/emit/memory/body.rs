@@ -1,26 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-//! What the repeated part of a loop writes, by its syntax.
+//! The assignments and copies in the text of a loop, which the emitted code havocs or checks.
 //!
-//! The lists of variables and stores are complete, or the loop is refused. The rest is a guess.
+//! `coverage` shows that the loop writes nothing else. The other answers are guesses.
 
 use std::collections::BTreeMap;
 
 use c_sema::types::Type;
 use c_syntax::ast::{Binary, Expr, ExprRef, Range, Stmt, Storage, Unary};
-use cfa::Program;
 
+use super::coverage::{is_copy, is_harmless};
 use super::unit::{Unit, contains};
-
-/// Functions that write as many bytes as their third argument says, at their first one.
-const WRITERS: [&str; 3] = ["memcpy", "memmove", "memset"];
-
-/// Functions of the library and of verifiers that write nothing, without any `__builtin_`.
-const READERS: &str = "abort abs bswap16 bswap32 bswap64 clz clzl clzll ctz ctzl ctzll expect \
-    memchr memcmp popcount reach_error strchr strcmp strlen strncmp trap unreachable __assert_fail \
-    __CPROVER_assert __CPROVER_assume __VERIFIER_assume __VERIFIER_error";
-
-/// The limit on the depth of calls, which also ends recursion.
-const MAX_CALL_DEPTH: u32 = 6;
 
 /// A write to memory.
 #[derive(Clone, Copy)]
@@ -29,7 +18,7 @@ pub(super) enum Store {
     Bytes { pointer: ExprRef, size: ExprRef },
 }
 
-/// The writes of a loop or of a function.
+/// The writes of a loop.
 pub(super) struct Body<'a> {
     pub(super) unit: &'a Unit<'a>,
     range: Range,
@@ -37,17 +26,24 @@ pub(super) struct Body<'a> {
     pub(super) variables: BTreeMap<&'a str, Vec<ExprRef>>,
     /// All other writes that outlive an iteration.
     pub(super) stores: Vec<Store>,
+    /// The expressions that make all of these writes.
+    pub(super) listed: Vec<Range>,
 }
 
 impl<'a> Body<'a> {
-    /// Fails if something may be written that is not listed.
+    /// Fails if a write cannot be havocked. `is_defined` tells the functions of the program.
     pub(super) fn new(
-        program: &Program,
         unit: &'a Unit<'a>,
         range: Range,
-        depth: u32,
+        is_defined: impl Fn(&str) -> bool,
     ) -> Result<Self, String> {
-        let mut body = Self { unit, range, variables: BTreeMap::new(), stores: Vec::new() };
+        let mut body = Self {
+            unit,
+            range,
+            variables: BTreeMap::new(),
+            stores: Vec::new(),
+            listed: Vec::new(),
+        };
         if body.stmts().any(|(stmt, _)| matches!(stmt, Stmt::Unsupported(_))) {
             return Err("the loop contains an unsupported statement".to_owned());
         }
@@ -56,7 +52,7 @@ impl<'a> Body<'a> {
                 Expr::Assign(_, target, _) | Expr::Update { target, .. } => {
                     body.write(at, target)?
                 }
-                Expr::Call(callee, ref args) => body.call(program, callee, args, depth)?,
+                Expr::Call(callee, ref args) => body.call(at, callee, args, &is_defined)?,
                 Expr::Assembly(_) | Expr::Other(_) => {
                     return Err("the loop contains an expression with unknown effects".to_owned());
                 }
@@ -101,7 +97,7 @@ impl<'a> Body<'a> {
         let (ty, text) = (self.unit.model.type_of(target), self.unit.spelling(target));
         let is_bit_field = self.unit.model.bit_width(target).is_some();
         match (self.unit.ast.expr(target), &ty) {
-            _ if self.is_temporary(target) => {}
+            _ if self.is_temporary(target) => return Ok(()),
             _ if self.inner(target).is_some() => {
                 return Err(format!("the loop may modify '{text}', which is not in scope"));
             }
@@ -115,41 +111,28 @@ impl<'a> Body<'a> {
             _ if self.unit.is_data(&ty) => self.stores.push(Store::Lvalue(target)),
             _ => return Err(format!("the loop may store a pointer in '{text}'")),
         }
+        self.listed.push(self.unit.ast.expr_range(assignment));
         Ok(())
     }
 
     fn call(
         &mut self,
-        program: &Program,
+        call: ExprRef,
         callee: ExprRef,
         args: &[ExprRef],
-        depth: u32,
+        is_defined: impl Fn(&str) -> bool,
     ) -> Result<(), String> {
         let name = self.unit.spelling(callee);
-        let refusal = || format!("the loop calls '{name}', which may write to memory");
         let is_direct = self.unit.names_function(callee);
-        if !is_direct || depth == MAX_CALL_DEPTH || program.loop_sites.weak.contains(&name) {
-            return Err(refusal());
-        }
-        if let Some(&range) = self.unit.functions.get(&*name) {
-            let called = Body::new(program, self.unit, range, depth + 1).map_err(|_| refusal())?;
-            let is_pure = called.variables.is_empty() && called.stores.is_empty();
-            return if is_pure { Ok(()) } else { Err(refusal()) };
-        }
-        let is_defined = |func: &cfa::Function| func.body.is_some() && program.is_users(func.span);
-        let plain = name.strip_prefix("__builtin_").unwrap_or(&name);
         match *args {
-            _ if program.funcs.iter().any(|func| *func.name == *name && is_defined(func)) => {
-                return Err(refusal());
-            }
-            [pointer, _, size] if WRITERS.contains(&plain) => {
+            _ if is_direct && (is_defined(&name) || is_harmless(&name)) => {}
+            [pointer, _, size] if is_direct && is_copy(&name) => {
                 if !self.points_to_temporary(pointer) {
                     self.stores.push(Store::Bytes { pointer, size });
+                    self.listed.push(self.unit.ast.expr_range(call));
                 }
             }
-            [] if name.starts_with("__VERIFIER_nondet_") => {}
-            _ if READERS.split_whitespace().any(|reader| reader == plain) => {}
-            _ => return Err(refusal()),
+            _ => return Err(format!("the loop calls '{name}', which may write to memory")),
         }
         Ok(())
     }

@@ -6,6 +6,7 @@
 //! from the syntax and asserted in the emitted code: a wrong guess costs a proof, not soundness.
 
 mod body;
+mod coverage;
 mod frames;
 mod induction;
 mod unit;
@@ -15,8 +16,10 @@ use std::collections::BTreeMap;
 use c_sema::SemanticModel;
 use c_syntax::ast::{Expr, ExprRef, Stmt};
 use cfa::{Fault, IntTy, LoopSite, ScalarType};
+use cfa_passes::iteration::Hints;
 
 use self::body::{Body, Store};
+use self::coverage::Coverage;
 use self::frames::{Anchor, Anchors};
 use self::induction::Induction;
 use self::unit::Unit;
@@ -53,11 +56,15 @@ pub(crate) fn templates(facts: &Facts<'_>, builtins: Builtins) -> Vec<Result<Tem
         .map(|(file, ast)| Some(Unit::new(model.unit(file, ast.as_ref()?))));
     let units = Vec::from_iter(units);
     let invariants = cpa_core::Invariants::new();
+    let hints = Hints::default();
+    let module = coverage::with_all_stores(program);
+    let mut coverage = module.as_ref().map(|module| Coverage::new(program, module, &hints));
     let template = |statement: &LoopSite| {
+        let coverage = coverage.as_mut().ok_or("the program has been transformed")?;
         let site = Site::of_statement(facts, statement, &invariants)?;
         emit::check_preconditions(&site)?;
         let unit = units[statement.span.file as usize].as_ref();
-        apply(&site, unit.ok_or("a function of the file cannot be parsed")?, builtins)
+        apply(&site, unit.ok_or("a function of the file cannot be parsed")?, coverage, builtins)
     };
     program.loop_sites.sites.iter().map(template).collect()
 }
@@ -65,6 +72,7 @@ pub(crate) fn templates(facts: &Facts<'_>, builtins: Builtins) -> Vec<Result<Tem
 fn apply<'a>(
     site: &'a Site<'a>,
     unit: &'a Unit<'a>,
+    coverage: &mut Coverage<'_>,
     builtins: Builtins,
 ) -> Result<Template, String> {
     let (program, span, ast) = (site.program, site.statement.span, unit.ast);
@@ -82,7 +90,8 @@ fn apply<'a>(
     });
     let (init, cond, statement) = parts.ok_or("the text of the loop cannot be delimited")?;
     let start = init.map_or(span.start + 1, |init| ast.stmt_range(init).1);
-    let body = Body::new(program, unit, (start, span.end), 0)?;
+    let body = Body::new(unit, (start, span.end), |name| coverage.defined.contains(name))?;
+    coverage.check(site, &body.listed)?;
     // Nested loops need different names, since an inner store is checked against all frames.
     let parents = |it: &usize| program.loop_sites.sites[*it].parent;
     let depth = std::iter::successors(site.statement.parent, parents).count();

@@ -1,20 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 //! What memory abstraction asks the semantic model about a file.
 
-use std::collections::BTreeMap;
-
 use c_sema::UnitModel;
 use c_sema::model::DeclarationKind;
 use c_sema::types::Type;
-use c_syntax::ast::{Ast, Expr, ExprRef, Item, Range};
+use c_syntax::ast::{Ast, Expr, ExprRef, Range};
 
 /// A parsed file with its model.
 pub(super) struct Unit<'a> {
     pub(super) model: UnitModel<'a>,
     pub(super) ast: &'a Ast<'a>,
     pub(super) text: &'a str,
-    /// The definition of each function.
-    pub(super) functions: BTreeMap<&'a str, Range>,
 }
 
 pub(super) fn contains(outer: Range, inner: Range) -> bool {
@@ -23,11 +19,7 @@ pub(super) fn contains(outer: Range, inner: Range) -> bool {
 
 impl<'a> Unit<'a> {
     pub(super) fn new(model: UnitModel<'a>) -> Self {
-        let functions = model.ast().items.iter().filter_map(|item| match item {
-            Item::Function { declarator, range, .. } => Some((declarator.name()?.0, *range)),
-            Item::Decl(_) => None,
-        });
-        Self { model, ast: model.ast(), text: model.text(), functions: functions.collect() }
+        Self { model, ast: model.ast(), text: model.text() }
     }
 
     /// Whether an expression is the name of a function, and not that of a pointer or a parameter.

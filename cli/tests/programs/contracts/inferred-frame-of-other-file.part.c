@@ -1,0 +1,2 @@
+static unsigned count;
+unsigned next(void) { return count++; }

@@ -1,0 +1,221 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Frame conditions at run time: what the current function or loop with a contract may write and free.
+//!
+//! The current frame is ghost state: a few ranges of objects, and the address of an object that was
+//! allocated when it began. Addresses grow in the reference placement, so the objects above that one
+//! are newer than the frame, and may be written. For that, all locals in memory are allocated dynamically.
+
+use cfa::objects::Query;
+use cfa::{AllocKind, BinOp, CmpOp, ExprId, Module, Op, RegionId, Scope, VarId};
+
+use crate::Annotations;
+use crate::builder::Builder;
+use crate::iteration::Plans;
+
+/// The frame conditions of a module, and the writes that are compared with them.
+pub struct Frames {
+    /// The variables that the front end reads too.
+    pub state: FrameState,
+    /// The frames. One precedes those that are nested in it.
+    pub frames: Vec<Frame>,
+    /// The writes.
+    pub tests: Vec<FrameTest>,
+}
+
+/// The global ghost variables that describe the current frame. They are initially 0.
+#[derive(Clone, Copy)]
+pub struct FrameState {
+    /// The object that was allocated when it began; 0 if there is no frame.
+    pub begin: VarId,
+    /// Whether it, or one around it, is that of a loop.
+    pub is_in_loop: VarId,
+    /// Whether it is a [`FrameKind::InferredLoop`].
+    pub is_inferred: VarId,
+}
+
+/// What a frame belongs to.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum FrameKind {
+    /// A call, or the evaluation of clauses.
+    Call,
+    /// A loop with a clause `assigns`.
+    Loop,
+    /// A loop without one. Only such a frame contains global variables: all that the loop writes.
+    InferredLoop,
+}
+
+/// A frame condition.
+pub struct Frame {
+    /// What it belongs to.
+    pub kind: FrameKind,
+    /// The index of the edge after which it is the current one.
+    pub begin: usize,
+    /// The indices of the edges after which the one before is current again.
+    pub ends: Vec<usize>,
+    /// What it permits, as evaluated when it begins.
+    pub permits: Vec<Permit>,
+}
+
+/// The permission to write some bytes, or to free an object.
+#[derive(Clone, Copy)]
+pub struct Permit {
+    /// The address.
+    pub start: ExprId,
+    /// The number of bytes; `None` for freeing.
+    pub size: Option<ExprId>,
+}
+
+/// A comparison with the current frame.
+pub struct FrameTest {
+    /// The index of an assignment, whose value becomes whether the permission is missing.
+    pub edge: usize,
+    /// The permission that is needed.
+    pub needed: Permit,
+}
+
+/// The variables of one permit. The range from 1 to 0 stands for freeing.
+struct Slot {
+    object: VarId,
+    start: VarId,
+    end: VarId,
+}
+
+/// All variables of the current frame.
+pub(crate) struct Slots {
+    state: FrameState,
+    slots: Vec<Slot>,
+}
+
+/// Replaces the loops with contracts by single iterations, and adds the code for all frames.
+pub(crate) fn instrument(module: &mut Module, annotations: &mut Annotations) {
+    let Some(mut frames) = annotations.frames.take() else { return };
+    let contracts = &annotations.loop_contracts;
+    let plans = Plans::new(module, contracts, &annotations.long_jumps);
+    let counts = frames.frames.iter().map(|frame| frame.permits.len());
+    let slots =
+        Slots::new(module, frames.state, counts.fold(plans.most_targets(contracts), usize::max));
+    plans.apply(module, contracts, &slots, &mut frames);
+    // Where one edge ends several frames, the code that is inserted last runs first.
+    for frame in &frames.frames {
+        let mut restoring = Vec::new();
+        Builder::after(module, frame.begin, |code| restoring = slots.begin(code, frame));
+        for &end in &frame.ends {
+            Builder::after(module, end, |code| {
+                restoring.iter().for_each(|op| code.emit(op.clone()))
+            });
+        }
+    }
+    for &FrameTest { edge, needed } in &frames.tests {
+        let Op::Assign { var, mut value } = module.graph.edges[edge].op else {
+            unreachable!("the front end emits an assignment for each test");
+        };
+        Builder::before(module, edge, |code| {
+            value = slots.is_outside(code, needed.start, needed.size)
+        });
+        module.graph.edges[edge].op = Op::Assign { var, value };
+    }
+}
+
+impl Slots {
+    fn new(module: &mut Module, state: FrameState, count: usize) -> Self {
+        let (word, value, mut ops) = (module.machine.size_type(), module.word(0), Vec::new());
+        let mut variable = || {
+            let var = module.ghost("(frame)", word, Scope::Global);
+            ops.push(Op::Assign { var, value });
+            var
+        };
+        let slot = |_| Slot { object: variable(), start: variable(), end: variable() };
+        let slots = (0..count).map(slot).collect();
+        Builder::at_startup(module, ops);
+        Self { state, slots }
+    }
+
+    /// Makes a frame the current one. Returns the operations that restore the one before.
+    fn begin(&self, code: &mut Builder<'_>, frame: &Frame) -> Vec<Op> {
+        let FrameState { begin, is_in_loop, is_inferred } = self.state;
+        let (word, func) = (code.module.machine.size_type(), code.module.graph.func(code.current));
+        let (zero, one) = (code.module.word(0), code.module.word(1));
+        let marker = code.temporary(word);
+        let (kind, region) = (AllocKind::Heap, RegionId::SHARED);
+        code.emit(Op::Alloc { var: marker, size: one, kind, region });
+        let addr = code.module.read(marker);
+        code.module.pointers.insert(addr);
+        let mut values = vec![
+            (begin, code.query(Query::Object, addr)),
+            (is_inferred, if frame.kind == FrameKind::InferredLoop { one } else { zero }),
+        ];
+        code.emit(Op::Free { addr });
+        if frame.kind != FrameKind::Call {
+            values.push((is_in_loop, one));
+        }
+        for (at, slot) in self.slots.iter().enumerate() {
+            let [object, start, end] = match frame.permits.get(at) {
+                None => [zero; 3],
+                Some(&Permit { start, size: None }) => {
+                    [code.query(Query::Object, start), one, zero]
+                }
+                Some(&Permit { start, size: Some(size) }) => {
+                    let [object, offset] =
+                        [Query::Object, Query::Offset].map(|query| code.query(query, start));
+                    [object, offset, code.module.exprs.binary(BinOp::Add, offset, size)]
+                }
+            };
+            values.extend([(slot.object, object), (slot.start, start), (slot.end, end)]);
+        }
+        let mut restoring = Vec::new();
+        for (var, value) in values {
+            let saved = code.module.ghost("frame", word, Scope::Local(func));
+            let old = code.module.read(var);
+            code.emit(Op::Assign { var: saved, value: old });
+            code.emit(Op::Assign { var, value });
+            restoring.push(Op::Assign { var, value: code.module.read(saved) });
+        }
+        restoring
+    }
+
+    /// Whether the current frame forbids writes to the global variables, which are not in memory.
+    pub(crate) fn forbids_variables(&self, code: &mut Builder<'_>) -> ExprId {
+        let [begin, is_inferred] =
+            [self.state.begin, self.state.is_inferred].map(|var| code.module.read(var));
+        let is_listed = code.module.exprs.not(is_inferred);
+        code.module.exprs.and(begin, is_listed)
+    }
+
+    /// Whether the current frame forbids writing `size` bytes or, without a size, freeing an object.
+    pub(crate) fn is_outside(
+        &self,
+        code: &mut Builder<'_>,
+        pointer: ExprId,
+        size: Option<ExprId>,
+    ) -> ExprId {
+        let [object, offset] =
+            [Query::Object, Query::Offset].map(|query| code.query(query, pointer));
+        let module = &mut *code.module;
+        let begin = module.read(self.state.begin);
+        // A pointer without an object fails another check.
+        let is_old = module.exprs.cmp(CmpOp::Lt, object, begin);
+        let mut is_outside = module.exprs.and(object, is_old);
+        if let Some(size) = size {
+            is_outside = module.exprs.and(size, is_outside);
+        }
+        for slot in &self.slots {
+            let [listed, start, end] =
+                [slot.object, slot.start, slot.end].map(|var| module.read(var));
+            let exprs = &mut module.exprs;
+            let is_covered = match size {
+                Some(size) => {
+                    let limit = exprs.binary(BinOp::Add, offset, size);
+                    let (from, to) =
+                        (exprs.cmp(CmpOp::Le, start, offset), exprs.cmp(CmpOp::Le, limit, end));
+                    exprs.and(from, to)
+                }
+                None => exprs.cmp(CmpOp::Lt, end, start),
+            };
+            let is_same = exprs.cmp(CmpOp::Eq, object, listed);
+            let is_listed = exprs.and(is_same, is_covered);
+            let is_other = exprs.not(is_listed);
+            is_outside = exprs.and(is_outside, is_other);
+        }
+        is_outside
+    }
+}

@@ -1,0 +1,332 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Replaces each loop that has a contract by one arbitrary iteration (Barnett and Leino,
+//! *Weakest-Precondition of Unstructured Programs*, 2005).
+//!
+//! The front end lowers the clauses, and marks the places in capitals, at which this pass adds code:
+//!
+//! ```text
+//! ENTRY                             computes the targets
+//! if (C) {
+//!   assert(I); HAVOC; assume(I);    gives them, and the variables that the loop writes, any values
+//! }
+//! BEGIN                             makes them the current frame, until the loop is left
+//! while (C) B                       its back edges are redirected to STEP
+//!
+//! STEP: assert(I); STOP             checks that pointers have stayed in their objects
+//! ```
+//!
+//! The loop is the natural loop of its head, so what precedes a `break` or `return` is no part of it.
+
+mod targets;
+mod writes;
+
+use std::ops::Range;
+
+use cfa::builder::Adjacency;
+use cfa::{FuncId, Module, NodeId, Op, Role, Scope, VarId};
+use indexmap::IndexSet;
+use rustc_hash::{FxHashMap, FxHashSet};
+
+pub use self::targets::{Contents, Target};
+pub use self::writes::{Access, Hints, Restricted, Write, Writes, Written};
+use self::writes::{Base, Width};
+use crate::builder::Builder;
+use crate::frames::{Frame, FrameKind, Frames, Permit, Slots};
+use crate::long_jumps::LongJumps;
+
+/// More elements of one array that have constant indices become one target.
+const MAX_ELEMENTS: usize = 8;
+
+const OUTSIDE_ENCLOSING_FRAME: &str = "write that needs an assigns clause in a loop contract";
+
+/// The loops that have contracts, and what the source says about their writes.
+#[derive(Default)]
+pub struct LoopContracts {
+    /// The loops. One precedes those that are nested in it.
+    pub loops: Vec<LoopContract>,
+    /// The types of variables, where they restrict the values.
+    pub variables: FxHashMap<VarId, Restricted>,
+    /// What helps to guess the targets.
+    pub hints: Hints,
+}
+
+/// A loop with a contract. Its places, as in the comment of this module, are indices of skip edges.
+#[derive(Default)]
+pub struct LoopContract {
+    /// Where the targets are computed.
+    pub entry: usize,
+    /// Where they get any values.
+    pub havoc: usize,
+    /// Where the checks after an iteration begin. No edge leads there yet.
+    pub step: usize,
+    /// Where those end.
+    pub stop: usize,
+    /// Where the frame of the loop begins.
+    pub begin: usize,
+    /// The index of the edge that enters its head.
+    pub first: usize,
+    /// The indices of the variables that are declared in the loop.
+    pub own: Range<usize>,
+    /// Whether it has no clause `assigns`, so that its targets are guessed.
+    pub is_inferred: bool,
+    /// The variables that its clauses list.
+    pub variables: Vec<VarId>,
+    /// The memory that they list. The front end checks it against the enclosing frame.
+    pub targets: Vec<Target>,
+    /// The variables with the addresses of the locals in memory that it assigns by name.
+    pub locals: FxHashSet<VarId>,
+}
+
+/// The edges of a natural loop, by their indices.
+struct NaturalLoop {
+    /// Those that may lead to the head again.
+    repeating: Vec<usize>,
+    /// Those among them that end there.
+    back: Vec<usize>,
+    /// Those that leave the loop for code that does anything.
+    exits: Vec<usize>,
+    /// Whether a path from the entry of the function gets into it without passing the head.
+    has_other_entry: bool,
+}
+
+/// What the pass has decided for a loop.
+struct Plan {
+    graph: NaturalLoop,
+    variables: IndexSet<VarId>,
+    /// The memory that no clause lists.
+    guesses: IndexSet<Access>,
+    /// Why one iteration cannot stand for the loop.
+    obstacle: Option<&'static str>,
+}
+
+/// The plans for the loops of a module, in the order of their contracts.
+pub(crate) struct Plans(Vec<Plan>);
+
+impl Plans {
+    /// Finds the loops, and what they write.
+    pub(crate) fn new(module: &Module, contracts: &LoopContracts, jumps: &LongJumps) -> Self {
+        if contracts.loops.is_empty() {
+            return Self(Vec::new());
+        }
+        let mut writes = Writes::new(module, &contracts.hints);
+        let (leaving, mut entering) =
+            (module.graph.leaving(), vec![Vec::new(); module.graph.len()]);
+        for (at, edge) in module.graph.edges.iter().enumerate() {
+            entering[edge.dst.index()].push(at);
+        }
+        let plan = |contract: &LoopContract| {
+            let graph = NaturalLoop::of(module, contract, &leaving, &entering);
+            let running = writes.callees(&graph.repeating).chain([module.func_of(contract.begin)]);
+            let running = FxHashSet::<FuncId>::from_iter(running);
+            let has_long_jump =
+                jumps.targets.iter().any(|call| graph.repeating.contains(&call.edge))
+                    || jumps.jumps.iter().any(|call| running.contains(&module.func_of(call.edge)));
+            let obstacle = if graph.has_other_entry {
+                Some("jump into a loop with a contract")
+            } else {
+                has_long_jump.then_some("'setjmp' or 'longjmp' beside a loop with a contract")
+            };
+            let found = writes.of_loop(&graph.repeating, contract.own.clone());
+            let (variables, guesses) = frame(module, contract, found);
+            Plan { graph, variables, guesses, obstacle }
+        };
+        Self(contracts.loops.iter().map(plan).collect())
+    }
+
+    /// The most targets of a loop.
+    pub(crate) fn most_targets(&self, contracts: &LoopContracts) -> usize {
+        let loops = self.0.iter().zip(&contracts.loops);
+        loops.map(|(plan, contract)| plan.guesses.len() + contract.targets.len()).max().unwrap_or(0)
+    }
+
+    /// Cuts the loops, and adds their frames to `frames`.
+    pub(crate) fn apply(
+        self,
+        module: &mut Module,
+        contracts: &LoopContracts,
+        slots: &Slots,
+        frames: &mut Frames,
+    ) {
+        for (plan, contract) in self.0.into_iter().zip(&contracts.loops) {
+            match plan.obstacle {
+                Some(obstacle) => refuse(module, contract, obstacle),
+                None => {
+                    frames.frames.push(cut(module, contract, plan, &contracts.variables, slots))
+                }
+            }
+        }
+    }
+}
+
+impl NaturalLoop {
+    fn of(
+        module: &Module,
+        contract: &LoopContract,
+        leaving: &Adjacency,
+        entering: &[Vec<usize>],
+    ) -> Self {
+        let edges = &module.graph.edges;
+        let first = contract.first;
+        let head = edges[first].dst;
+        let back = Vec::from_iter(entering[head.index()].iter().copied().filter(|&at| at != first));
+        let (mut nodes, mut repeating) = (IndexSet::from([head]), Vec::new());
+        let mut open = back.clone();
+        while let Some(at) = open.pop() {
+            repeating.push(at);
+            if nodes.insert(edges[at].src) {
+                open.extend(&entering[edges[at].src.index()]);
+            }
+        }
+        repeating.sort_unstable();
+        let body = module.funcs[module.graph.func(head).index()].body.expect("it has a loop");
+        // A failed assertion or assumption, for instance.
+        let is_dead_end = |mut node: NodeId| {
+            let mut seen = FxHashSet::default();
+            while let &[only] = leaving.of(node.index())
+                && edges[only as usize].op == Op::Skip
+                && seen.insert(node)
+            {
+                node = edges[only as usize].dst;
+            }
+            node != body.exit && leaving.of(node.index()).is_empty()
+        };
+        let leaves = |at: &u32| !nodes.contains(&edges[*at as usize].dst);
+        let exits = if leaving.of(head.index()).iter().all(leaves) {
+            // The loop never repeats.
+            vec![first]
+        } else {
+            let all = nodes.iter().flat_map(|node| leaving.of(node.index())).copied();
+            all.filter(leaves)
+                .map(|at| at as usize)
+                .filter(|&at| !is_dead_end(edges[at].dst))
+                .collect()
+        };
+        Self { repeating, back, exits, has_other_entry: nodes.contains(&body.entry) }
+    }
+}
+
+/// Whether a frame may contain a variable or an object. The front end refuses a write to a static
+/// local in a loop, and the others change without being listed.
+fn may_be_target(role: Role) -> bool {
+    !matches!(role, Role::StaticLocal | Role::Errno | Role::LeakRoot | Role::ContractState)
+}
+
+/// The variables of a frame, and its memory beyond what the clauses list. With such clauses, those
+/// are only the locals that the loop assigns by name.
+fn frame(
+    module: &Module,
+    contract: &LoopContract,
+    writes: Vec<Write>,
+) -> (IndexSet<VarId>, IndexSet<Access>) {
+    let mut variables = IndexSet::from_iter(contract.variables.iter().copied());
+    let mut guesses = IndexSet::new();
+    for Write { callee, written, .. } in writes {
+        match written {
+            Written::Variable(var) => {
+                let cfa::Var { scope, role, .. } = module.vars[var.index()];
+                if scope != Scope::Global || contract.is_inferred && may_be_target(role) {
+                    variables.insert(var);
+                }
+            }
+            Written::Memory(Some(access)) => {
+                let is_wanted = match access.pointer.base {
+                    Base::Object(object) => {
+                        contract.is_inferred && may_be_target(module.objects[object.index()].role)
+                    }
+                    _ if contract.is_inferred => true,
+                    Base::Value(address) => {
+                        let local = module.exprs.converted_var(address);
+                        local.is_some_and(|local| contract.locals.contains(&local))
+                            && callee.is_none()
+                            && access.width != Width::Any
+                    }
+                    Base::Loaded(..) => false,
+                };
+                if is_wanted {
+                    guesses.insert(access);
+                }
+            }
+            Written::Memory(None) => {}
+        }
+    }
+    (variables, merged(&guesses))
+}
+
+/// The accesses with each array in place of its elements, if there are many or it is a target anyway.
+fn merged(accesses: &IndexSet<Access>) -> IndexSet<Access> {
+    let widened = |access: &Access| Access::new(access.pointer.clone(), Width::Any);
+    let mut elements = FxHashMap::<Access, usize>::default();
+    for access in accesses.iter().filter(|access| access.pointer.array.is_some()) {
+        *elements.entry(widened(access)).or_default() += 1;
+    }
+    let merge = |access: &Access| {
+        let array = widened(access);
+        let has_many = elements.get(&array).is_some_and(|&count| count > MAX_ELEMENTS);
+        let is_scalar = matches!(access.width, Width::Scalar(..));
+        if is_scalar && (has_many || accesses.contains(&array)) { array } else { access.clone() }
+    };
+    accesses.iter().map(merge).collect()
+}
+
+/// Makes the function of a loop unsupported.
+fn refuse(module: &mut Module, contract: &LoopContract, obstacle: &str) {
+    let body = module.funcs[module.func_of(contract.begin).index()].body.expect("it has a loop");
+    let (leaving, span) = (module.graph.leaving(), module.graph.edges[contract.begin].span);
+    Builder::at_node(module, body.entry, leaving.of(body.entry.index()), span, |code| {
+        code.emit(Op::Unsupported { construct: obstacle.into() });
+    });
+}
+
+/// Turns a loop into one iteration, and returns its frame.
+fn cut(
+    module: &mut Module,
+    contract: &LoopContract,
+    Plan { graph, variables, guesses, .. }: Plan,
+    types: &FxHashMap<VarId, Restricted>,
+    slots: &Slots,
+) -> Frame {
+    let step = module.graph.edges[contract.step].src;
+    for at in graph.back {
+        module.graph.edges[at].dst = step;
+    }
+    let is_pointer = |var: &VarId| types.get(var) == Some(&Restricted::Pointer);
+    let pointers = Vec::from_iter(variables.iter().copied().filter(is_pointer));
+    let (mut guessed, mut targets, mut objects) = (Vec::new(), Vec::new(), Vec::new());
+    Builder::after(module, contract.entry, |code| {
+        guessed.extend(guesses.iter().map(|access| code.target_of(access)));
+        targets.extend(contract.targets.iter().chain(&guessed).cloned());
+        // Where targets overlap, the one that can hold more values comes later.
+        targets.sort_by_key(|target| target.restriction().is_none());
+        objects = code.objects_of(&pointers, &targets);
+    });
+    let has_globals = contract.is_inferred
+        && variables.iter().any(|var| module.vars[var.index()].scope == Scope::Global);
+    Builder::after(module, contract.havoc, |code| {
+        if has_globals {
+            let is_outside = slots.forbids_variables(code);
+            code.unsupported_if(is_outside, OUTSIDE_ENCLOSING_FRAME);
+        }
+        for target in &guessed {
+            let is_outside = slots.is_outside(code, target.start, Some(target.size));
+            let is_outside = code.hidden(is_outside);
+            code.unsupported_if(is_outside, OUTSIDE_ENCLOSING_FRAME);
+        }
+        for &var in &variables {
+            code.havoc_variable(var, types.get(&var).copied());
+        }
+        for target in &targets {
+            code.when(target.start, |code| code.havoc_target(target));
+        }
+    });
+    Builder::after(module, contract.stop, |code| {
+        let now = code.objects_of(&pointers, &targets);
+        code.refuse_moves(&objects, &now);
+    });
+    let permit = |target: &Target| Permit { start: target.start, size: Some(target.size) };
+    Frame {
+        kind: if contract.is_inferred { FrameKind::InferredLoop } else { FrameKind::Loop },
+        begin: contract.begin,
+        ends: graph.exits,
+        permits: targets.iter().map(permit).collect(),
+    }
+}

@@ -1,0 +1,498 @@
+// SPDX-License-Identifier: Apache-2.0
+//! What the iterations of a loop write, in terms of the state in which the loop is entered.
+//!
+//! In `for (; i < n; i++) s->data[i] = 0;` that is the variable `i`, and the array at `s->data`. A call
+//! writes what the summary of its callee says, with the arguments in place of the parameters.
+//!
+//! The list of writes is complete. It omits only the variables and objects that an iteration or a
+//! callee creates, and the variables of the C library. *Where* a write to memory goes is a guess, from
+//! a flow-insensitive search for the definitions of its pointer, and must be checked at run time.
+
+use std::ops::Range;
+use std::rc::Rc;
+
+use cfa::objects::PointerExpr;
+use cfa::{
+    ExprId, ExprKind, Exprs, FuncId, HavocOrigin, IntTy, Module, ObjectId, ObjectOp, Op, Scope,
+    VarId,
+};
+use cfa_analysis::ModRef;
+use indexmap::IndexSet;
+use rustc_hash::{FxHashMap, FxHashSet};
+
+/// The most accesses in the summary of a function. Further ones become unknown.
+const MAX_SUMMARY: usize = 256;
+
+/// The types of scalars that cannot take all values of their bits.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub enum Restricted {
+    /// `_Bool`
+    Boolean,
+    /// A pointer.
+    Pointer,
+}
+
+/// What the source says about memory. It makes guesses more precise, and may be empty.
+#[derive(Default)]
+pub struct Hints {
+    /// The address and the size in bytes of each array that is converted to a pointer.
+    pub arrays: Vec<(ExprId, u64)>,
+    /// The types that stores write, by the indices of their edges.
+    pub stores: FxHashMap<usize, Restricted>,
+    /// The edges that stand for a write at an address, with the number of bytes if that is known.
+    pub opaque: FxHashMap<usize, (ExprId, Option<ExprId>)>,
+}
+
+/// A pointer that can be computed before the loop.
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+pub(super) enum Base {
+    Object(ObjectId),
+    Value(ExprId),
+    /// The pointer that is stored at a distance in bytes from another one.
+    Loaded(Box<Base>, i64),
+}
+
+/// A pointer into the object of a [`Base`]. Distances are in bytes from that.
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+pub(super) struct Pointer {
+    pub(super) base: Base,
+    /// `None` if it varies.
+    pub(super) offset: Option<i64>,
+    /// The array in which it stays.
+    pub(super) array: Option<Range<i64>>,
+}
+
+/// How much is written at a pointer.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub(super) enum Width {
+    Scalar(IntTy, Option<Restricted>),
+    /// This many bytes.
+    Bytes(ExprId),
+    /// Any part of its array, or else of its object.
+    Any,
+}
+
+/// A guess at the bytes that a write changes. Its width is [`Width::Any`] if its offset varies.
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+pub struct Access {
+    pub(super) pointer: Pointer,
+    pub(super) width: Width,
+}
+
+/// Something that outlives the iteration which writes it.
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+pub enum Written {
+    /// A variable of the source.
+    Variable(VarId),
+    /// Memory; `None` if there is no guess, or if an object is freed.
+    Memory(Option<Access>),
+}
+
+/// A write of a loop.
+#[derive(Clone, Debug)]
+pub struct Write {
+    /// The index of the edge of the loop that causes it.
+    pub edge: usize,
+    /// The function that this edge calls, if the write takes place during that call.
+    pub callee: Option<FuncId>,
+    /// What changes.
+    pub written: Written,
+}
+
+/// The analysis of the loops of a module.
+pub struct Writes<'m> {
+    module: &'m Module,
+    hints: &'m Hints,
+    mod_ref: ModRef,
+    /// The indices of the edges of each function.
+    bodies: Vec<Vec<usize>>,
+    arrays: FxHashMap<Base, Vec<Range<i64>>>,
+    summaries: FxHashMap<FuncId, Rc<[Option<Access>]>>,
+}
+
+/// The edges of a loop or of a function.
+struct Code<'m> {
+    /// The operations that give values to each variable.
+    definitions: FxHashMap<VarId, Vec<&'m Op>>,
+    /// The declared objects whose lifetimes start here.
+    objects: FxHashSet<ObjectId>,
+    owner: Owner,
+}
+
+enum Owner {
+    /// A loop, with the indices of the variables that are declared in it.
+    Loop(Range<usize>),
+    Function(FuncId),
+}
+
+/// The values of a pointer, without null and the objects that the code creates. `None` is any other.
+type Pointers = Vec<Option<Pointer>>;
+
+impl Pointer {
+    fn to(base: Base) -> Self {
+        Self { base, offset: Some(0), array: None }
+    }
+
+    /// The pointer after it is moved by `offset`, within an `array` that is relative to itself.
+    fn moved(self, offset: Option<i64>, array: Option<&Range<i64>>) -> Self {
+        let Some(start) = self.offset else { return self };
+        let shifted =
+            array.map(|array| start.wrapping_add(array.start)..start.wrapping_add(array.end));
+        let offset = offset.map(|offset| start.wrapping_add(offset));
+        // A pointer to a structure equals one to an array at its start, but may leave that.
+        let stays = |array: &Range<i64>| offset.is_none_or(|offset| array.contains(&offset));
+        Self { base: self.base, offset, array: shifted.or(self.array.filter(stays)) }
+    }
+
+    /// The pointer that is stored where this one points.
+    fn loaded(self) -> Option<Self> {
+        Some(Self::to(Base::Loaded(self.base.into(), self.offset?)))
+    }
+}
+
+impl Access {
+    pub(super) fn new(pointer: Pointer, width: Width) -> Self {
+        if pointer.offset.is_none() || width == Width::Any {
+            return Self { pointer: Pointer { offset: None, ..pointer }, width: Width::Any };
+        }
+        Self { pointer, width }
+    }
+}
+
+impl<'m> Writes<'m> {
+    /// Prepares the analysis, in time linear in the size of the module.
+    pub fn new(module: &'m Module, hints: &'m Hints) -> Self {
+        let (mut bodies, mut operations) = (vec![Vec::new(); module.funcs.len()], Vec::new());
+        for (at, edge) in module.graph.edges.iter().enumerate() {
+            let func = module.func_of(at);
+            bodies[func.index()].push(at);
+            if !module.is_model(func) || matches!(edge.op, Op::Call { .. }) {
+                operations.push((func, &edge.op));
+            }
+        }
+        let mut arrays = FxHashMap::<Base, Vec<Range<i64>>>::default();
+        for &(address, size) in &hints.arrays {
+            let (base, start) = split(&module.exprs, address);
+            arrays.entry(base).or_default().push(start..start.saturating_add_unsigned(size));
+        }
+        let mod_ref = ModRef::from_operations(module.funcs.len(), &module.exprs, operations);
+        Self { module, hints, mod_ref, bodies, arrays, summaries: FxHashMap::default() }
+    }
+
+    /// The functions that some edges may call, directly or not.
+    pub fn callees(&self, edges: &[usize]) -> impl Iterator<Item = FuncId> + use<> {
+        let direct = edges.iter().filter_map(|&at| match self.module.graph.edges[at].op {
+            Op::Call { callee, .. } => Some(callee),
+            _ => None,
+        });
+        self.mod_ref.call_graph().reachable(direct).into_iter()
+    }
+
+    /// The writes of the loop with these edges, in which the variables with the indices `own` are
+    /// declared.
+    pub fn of_loop(&mut self, edges: &[usize], own: Range<usize>) -> Vec<Write> {
+        let (module, code) = (self.module, self.code(edges, Owner::Loop(own)));
+        let is_named = |var: &VarId| !module.vars[var.index()].temporary;
+        let mut writes = Vec::new();
+        for &edge in edges {
+            let op = &module.graph.edges[edge].op;
+            if let Some(var) =
+                op.written().filter(|var| is_named(var) && self.is_older(&code, *var))
+            {
+                writes.push(Write { edge, callee: None, written: Written::Variable(var) });
+            }
+            let callee = if let Op::Call { callee, .. } = *op { Some(callee) } else { None };
+            // Callees, even recursive ones, write the locals of other activations.
+            for var in self.mod_ref.of_calls(callee).writes.into_iter().filter(is_named) {
+                if module.vars[var.index()].scope == Scope::Global {
+                    writes.push(Write { edge, callee, written: Written::Variable(var) });
+                }
+            }
+            for access in self.accesses(&code, edge) {
+                writes.push(Write { edge, callee, written: Written::Memory(access) });
+            }
+        }
+        widen_moving_pointers(&module.exprs, &mut writes);
+        writes
+    }
+
+    fn code(&self, edges: &[usize], owner: Owner) -> Code<'m> {
+        let module = self.module;
+        let mut code =
+            Code { definitions: FxHashMap::default(), objects: FxHashSet::default(), owner };
+        for op in edges.iter().map(|&at| &module.graph.edges[at].op) {
+            if let Some(&ObjectOp::StorageLive(object)) = op.as_object() {
+                code.objects.insert(object);
+            }
+            let Some(var) = op.written() else { continue };
+            let definitions = code.definitions.entry(var).or_default();
+            // Nothing is written through a null or uninitialised pointer, or with the size 0.
+            match *op {
+                Op::Assign { value, .. } if module.exprs.as_const(value) == Some(0) => {}
+                Op::Havoc { origin: HavocOrigin::Uninitialised, .. } => {}
+                _ => definitions.push(op),
+            }
+        }
+        code
+    }
+
+    /// Whether a variable has a value when the code is entered.
+    fn is_older(&self, code: &Code<'_>, var: VarId) -> bool {
+        self.module.vars[var.index()].scope == Scope::Global
+            || match &code.owner {
+                Owner::Loop(own) => !own.contains(&var.index()),
+                Owner::Function(func) => self.module.funcs[func.index()].params.contains(&var),
+            }
+    }
+
+    /// Whether an expression keeps the value that it has on entry, and may be part of a summary.
+    fn is_fixed(&self, code: &Code<'_>, expr: ExprId) -> bool {
+        let exprs = &self.module.exprs;
+        let keeps_value = |var| self.is_older(code, var) && !code.definitions.contains_key(&var);
+        let is_simple = matches!(exprs.get(expr).kind, ExprKind::Var(_) | ExprKind::Const(_));
+        (is_simple || matches!(code.owner, Owner::Loop(_)))
+            && exprs.is_total(expr)
+            && exprs.vars(expr).into_iter().all(keeps_value)
+    }
+
+    /// The memory that an edge writes, itself or by its callee.
+    fn accesses(&mut self, code: &Code<'_>, edge: usize) -> Vec<Option<Access>> {
+        let module = self.module;
+        let mut op = &module.graph.edges[edge].op;
+        while let Some(ObjectOp::When(_, inner) | ObjectOp::UnlessSameObject(_, inner)) =
+            op.as_object()
+        {
+            op = inner;
+        }
+        let (address, width) = match (op, op.as_object()) {
+            (&Op::Store { addr, value, .. }, _) => {
+                (addr, Width::Scalar(module.exprs.ty(value), self.hints.stores.get(&edge).copied()))
+            }
+            (&Op::Zero { addr: to, size, .. }, _)
+            | (_, Some(&(ObjectOp::Copy { to, size, .. } | ObjectOp::Fill { to, size, .. }))) => {
+                (to, self.bytes(code, size))
+            }
+            (&Op::Free { addr }, _) | (_, Some(&ObjectOp::Close(addr))) => {
+                return self.pointers_of(code, addr).iter().map(|_| None).collect();
+            }
+            (Op::Call { callee, args, .. }, _) => {
+                return self.accesses_of_call(code, *callee, args);
+            }
+            _ => match self.hints.opaque.get(&edge) {
+                Some(&(address, size)) => {
+                    (address, size.map_or(Width::Any, |size| self.bytes(code, size)))
+                }
+                None => return Vec::new(),
+            },
+        };
+        let pointers = self.pointers_of(code, address).into_iter();
+        pointers.map(|pointer| Some(Access::new(pointer?, width))).collect()
+    }
+
+    /// The width of a copy. Its size may have been saved in a variable.
+    fn bytes(&self, code: &Code<'_>, mut size: ExprId) -> Width {
+        if let ExprKind::Var(var) = self.module.exprs.get(size).kind
+            && !self.is_older(code, var)
+            && let Some(&[&Op::Assign { value, .. }]) =
+                code.definitions.get(&var).map(Vec::as_slice)
+        {
+            size = value;
+        }
+        if self.is_fixed(code, size) { Width::Bytes(size) } else { Width::Any }
+    }
+
+    fn accesses_of_call(
+        &mut self,
+        code: &Code<'_>,
+        callee: FuncId,
+        args: &[ExprId],
+    ) -> Vec<Option<Access>> {
+        let module = self.module;
+        let passed = |expr: ExprId| {
+            let ExprKind::Var(var) = module.exprs.get(expr).kind else { return expr };
+            let position =
+                module.funcs[callee.index()].params.iter().position(|&param| param == var);
+            position.map_or(expr, |position| args[position])
+        };
+        let mut accesses = Vec::new();
+        for access in self.summary(callee).iter() {
+            let Some(Access { pointer, width }) = access else {
+                accesses.push(None);
+                continue;
+            };
+            let width = match *width {
+                Width::Bytes(size) => self.bytes(code, passed(size)),
+                other => other,
+            };
+            for base in self.pointers_of_base(code, &pointer.base, &passed) {
+                let moved = base.map(|base| base.moved(pointer.offset, pointer.array.as_ref()));
+                accesses.push(moved.map(|moved| Access::new(moved, width)));
+            }
+        }
+        accesses
+    }
+
+    /// The values of a base of a callee, whose expressions `passed` translates to the caller's.
+    fn pointers_of_base(
+        &self,
+        code: &Code<'_>,
+        base: &Base,
+        passed: &impl Fn(ExprId) -> ExprId,
+    ) -> Pointers {
+        match base {
+            Base::Object(_) => vec![Some(Pointer::to(base.clone()))],
+            Base::Value(expr) => self.pointers_of(code, passed(*expr)),
+            Base::Loaded(cell, offset) => {
+                let cells = self.pointers_of_base(code, cell, passed).into_iter();
+                loaded(cells.map(|cell| Some(cell?.moved(Some(*offset), None))).collect())
+            }
+        }
+    }
+
+    /// The memory that a function writes, in terms of its parameters and of globals.
+    fn summary(&mut self, func: FuncId) -> Rc<[Option<Access>]> {
+        if let Some(known) = self.summaries.get(&func) {
+            return known.clone();
+        }
+        // A recursive call may write anything.
+        self.summaries.insert(func, Rc::new([None]));
+        let edges = self.bodies[func.index()].clone();
+        let code = self.code(&edges, Owner::Function(func));
+        let mut accesses = IndexSet::new();
+        for edge in edges {
+            for access in self.accesses(&code, edge) {
+                let is_of_library = self.module.is_model(func)
+                    && access.as_ref().is_some_and(|access| self.is_global(&access.pointer.base));
+                let is_dropped = is_of_library || accesses.len() >= MAX_SUMMARY;
+                accesses.insert(if is_dropped { None } else { access });
+            }
+        }
+        let summary: Rc<[Option<Access>]> = accesses.into_iter().collect();
+        self.summaries.insert(func, summary.clone());
+        summary
+    }
+
+    fn is_global(&self, base: &Base) -> bool {
+        match base {
+            Base::Object(_) => true,
+            Base::Value(expr) => {
+                let vars = self.module.exprs.vars(*expr);
+                vars.iter().any(|var| self.module.vars[var.index()].scope == Scope::Global)
+            }
+            Base::Loaded(cell, _) => self.is_global(cell),
+        }
+    }
+
+    fn pointers_of(&self, code: &Code<'_>, expr: ExprId) -> Pointers {
+        self.search(code, expr, 0, &mut FxHashSet::default())
+    }
+
+    /// The values of `expr + bytes`, without those of the variables that have been `seen`.
+    fn search(
+        &self,
+        code: &Code<'_>,
+        expr: ExprId,
+        bytes: i64,
+        seen: &mut FxHashSet<VarId>,
+    ) -> Pointers {
+        let exprs = &self.module.exprs;
+        let (base, offset) = split(exprs, expr);
+        let offset = offset.wrapping_add(bytes);
+        let found = match base {
+            Base::Object(object) if code.objects.contains(&object) => Vec::new(),
+            Base::Value(value) if exprs.as_const(value).is_some() => vec![None],
+            Base::Value(value) if !self.is_fixed(code, value) => match exprs.get(value).kind {
+                ExprKind::Var(var) => self.values(code, var, value, seen),
+                ExprKind::Ite(_, yes, no) => {
+                    [yes, no].into_iter().flat_map(|arm| self.search(code, arm, 0, seen)).collect()
+                }
+                ExprKind::Pointer(PointerExpr::Offset { base, .. }) => {
+                    return varying(self.search(code, base, offset, seen));
+                }
+                _ => vec![None],
+            },
+            _ => vec![Some(Pointer::to(base.clone()))],
+        };
+        let arrays = self.arrays.get(&base).into_iter().flatten();
+        let array = arrays
+            .filter(|array| array.contains(&offset))
+            .max_by_key(|array| array.end.abs_diff(array.start));
+        found.into_iter().map(|pointer| Some(pointer?.moved(Some(offset), array))).collect()
+    }
+
+    /// The values of a variable that the code may change. `read` is the expression for it.
+    fn values(
+        &self,
+        code: &Code<'_>,
+        var: VarId,
+        read: ExprId,
+        seen: &mut FxHashSet<VarId>,
+    ) -> Pointers {
+        if !seen.insert(var) {
+            return Vec::new();
+        }
+        let definitions = code.definitions.get(&var).map_or(&[][..], Vec::as_slice);
+        let is_older = self.is_older(code, var);
+        let mut found = Vec::from_iter(is_older.then(|| Some(Pointer::to(Base::Value(read)))));
+        for definition in definitions {
+            match **definition {
+                Op::Assign { value, .. } => found.extend(self.search(code, value, 0, seen)),
+                Op::Load { addr, .. } => found.extend(loaded(self.search(code, addr, 0, seen))),
+                Op::Alloc { .. } => {}
+                _ => found.push(None),
+            }
+        }
+        if definitions.len() + usize::from(is_older) > 1 { varying(found) } else { found }
+    }
+}
+
+/// An address as a base and a constant number of bytes.
+fn split(exprs: &Exprs, address: ExprId) -> (Base, i64) {
+    match exprs.get(address).kind {
+        ExprKind::Pointer(PointerExpr::Address(object, offset)) => (Base::Object(object), offset),
+        ExprKind::Pointer(PointerExpr::Offset { base, index, scale: 1 })
+            if let Some(bytes) = exprs.as_const(index) =>
+        {
+            let signed = IntTy { signed: true, ..exprs.ty(index) };
+            (Base::Value(base), signed.wrap(bytes) as i64)
+        }
+        _ => (Base::Value(address), 0),
+    }
+}
+
+fn varying(pointers: Pointers) -> Pointers {
+    pointers.into_iter().map(|pointer| Some(pointer?.moved(None, None))).collect()
+}
+
+/// The pointers that some cells hold. Those of a new object may point anywhere.
+fn loaded(cells: Pointers) -> Pointers {
+    if cells.is_empty() {
+        return vec![None];
+    }
+    cells.into_iter().map(|cell| cell?.loaded()).collect()
+}
+
+/// Widens the accesses that depend on a variable or a cell which the loop changes, as `*s->next++`
+/// does, to their whole objects.
+fn widen_moving_pointers(exprs: &Exprs, writes: &mut [Write]) {
+    let (mut variables, mut cells) = (FxHashSet::default(), FxHashSet::default());
+    for write in writes.iter() {
+        match &write.written {
+            Written::Variable(var) => _ = variables.insert(*var),
+            Written::Memory(Some(access)) => {
+                cells.extend(access.pointer.clone().loaded().map(|held| held.base))
+            }
+            Written::Memory(None) => {}
+        }
+    }
+    let changes = |expr| exprs.vars(expr).iter().any(|var| variables.contains(var));
+    for write in writes {
+        let Written::Memory(Some(access)) = &mut write.written else { continue };
+        let base = &access.pointer.base;
+        if cells.contains(base) || matches!(*base, Base::Value(value) if changes(value)) {
+            *access = Access::new(Pointer::to(base.clone()), Width::Any);
+        } else if matches!(access.width, Width::Bytes(size) if changes(size)) {
+            *access = Access::new(access.pointer.clone(), Width::Any);
+        }
+    }
+}
