@@ -75,7 +75,7 @@ const MODULAR: Precision = Precision {
 };
 const COARSE: Precision =
     Precision { is_modular: false, detail: Detail::Coarse, inlined: 200, partitions: 3, ..MODULAR };
-const WHOLE: Precision =
+pub(crate) const WHOLE: Precision =
     Precision { is_modular: false, inlined: 400, contexts: 4, partitions: 4, ..MODULAR };
 const MODES: Precision =
     Precision { inlined: 2_000, contexts: 8, partitions: 8, detail: Detail::Modes, ..WHOLE };

@@ -28,19 +28,24 @@
 //! | `analyser`, `findings` | the passes, and the fixpoint of flow-insensitive unknowns; their results |
 //! | `self_check` | [`SelfCheck`], which tests each pass |
 //! | `engine` | [`AbstractInterpreter`], the analysis as a stage of a portfolio |
+//! | `skeleton`, `configurable`, `memoization` | [`ModuleCpa`], with which CPA++ or BAM takes the place of the iterator |
 
 mod analyser;
 mod blocks;
 mod calls;
 mod candidate;
+mod configurable;
 mod engine;
 mod findings;
 mod fixpoint;
 mod iterator;
+mod memoization;
 mod modular;
 mod self_check;
+mod skeleton;
 
 pub use analyser::{Analyser, Nesting, PRECISIONS, Precision};
+pub use configurable::{ModuleCpa, ModuleState};
 pub use cpa_core::domain::Cause;
 pub use engine::{AbstractInterpreter, PassResult};
 pub use findings::{Alarm, Feasible};

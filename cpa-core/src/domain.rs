@@ -12,6 +12,7 @@
 //! | [`Unknown`], [`Globals`] | flow-insensitive facts that any domain reads and extends |
 //! | [`Passes`], [`Candidates`], [`Summaries`], [`Modular`] | the abilities for the iterator |
 //! | [`DomainCpa`], [`DomainReducer`] | a domain under CPA++ and BAM |
+//! | [`Resumable`] | what those algorithms need from a domain for modules |
 
 mod abilities;
 mod adapter;
@@ -27,7 +28,8 @@ use std::fmt::Debug;
 use cfa::{EdgeId, FuncId, Step, VarId};
 
 pub use self::abilities::{
-    CallKey, Candidates, Detail, Interpretable, Modular, Passes, Round, Setting, Summaries,
+    CallKey, Candidates, Detail, Interpretable, Modular, Passes, Resumable, Round, Setting,
+    Summaries,
 };
 pub use self::adapter::{DomainCpa, DomainReducer, Reached};
 pub use self::alarms::{Alarms, Cause, Known, Origin};

@@ -2,11 +2,12 @@
 //! Calls. Each active one has a frame of variables; at the exit, that holds only the result.
 
 use cfa::{ExprId, FuncId, VarId};
-use cpa_core::domain::{CallKey, Domain, Env, Modular, Summaries};
+use cpa_core::domain::{CallKey, Domain, Env, Modular, Resumable, Summaries};
 
 use crate::MemoryDomain;
 use crate::candidate::{Candidate, MAX_COMPARISONS};
 use crate::checks::ClosesStandardStream;
+use crate::context::{Comparisons, Footprint};
 use crate::form::Symbol;
 use crate::induction::is_included;
 use crate::join::Substitution;
@@ -229,6 +230,43 @@ impl Summaries for MemoryDomain {
 
     fn respects_frame(&self, entry: &State, exit: &State) -> bool {
         exit.respects_frame(entry, &self.context.footprint.borrow())
+    }
+}
+
+/// The part of the context that belongs to a function or to an iteration of a loop.
+#[derive(Default, Debug)]
+pub struct Scope {
+    pinned: Symbol,
+    comparisons: Comparisons,
+}
+
+/// The part of the context that belongs to the function that is being analysed.
+#[derive(Default, Debug)]
+pub struct Recording {
+    scope: Scope,
+    footprint: Footprint,
+}
+
+impl Resumable for MemoryDomain {
+    type Recording = Recording;
+    type Iteration = Scope;
+
+    fn swap_recording(&mut self, other: &mut Recording) {
+        self.swap_iteration(&mut other.scope);
+        std::mem::swap(self.context.footprint.get_mut(), &mut other.footprint);
+    }
+
+    fn iteration(&self) -> Scope {
+        Scope { pinned: self.context.next_symbol.get(), comparisons: Comparisons::default() }
+    }
+
+    fn swap_iteration(&mut self, other: &mut Scope) {
+        std::mem::swap(self.context.pinned.get_mut(), &mut other.pinned);
+        std::mem::swap(self.context.comparisons.get_mut(), &mut other.comparisons);
+    }
+
+    fn learn(&self, candidate: &mut Candidate, iteration: &Scope) {
+        candidate.learn(&iteration.comparisons);
     }
 }
 

@@ -25,6 +25,7 @@ presets! {
     "bmc" "bmc-incremental" "bmc-la" "branch-and-bound" "contracts" "default" "execution"
     "impact" "impact-abelf" "impact-sbe" "interval"
     "kinduction" "kinduction-dfInvariants" "kinduction-la" "kinduction-octagon" "kinduction-plain"
+    "memory" "memory-bam"
     "numeric-box" "numeric-eq" "numeric-oct" "numeric-poly" "octagon" "octagon-bam" "octagon-box"
     "octagon-float" "octagon-join" "octagon-join-cex" "octagon-join-lh" "octagon-la"
     "octagon-refiner" "octagon-refiner-float" "octagon-restart-100" "octagon-restart-100-float"

@@ -109,7 +109,7 @@ pub(crate) type Analyser = algo_absint::Analyser<MemoryDomain>;
 pub(crate) const RUNS_ON_MODULES: &str = "the memory domain accepts every module";
 
 fn install_memory(_: &Task, _: &mut Assembly) -> Result<(), Error> {
-    Err(ONLY_ABSINT)
+    Err(Error::Incompatible("the memory domain runs alone, under the technique CPA, BAM or ABSINT"))
 }
 
 fn interpret_memory(task: &Task) -> Box<dyn Engine> {

@@ -7,6 +7,7 @@ mod loop_abstraction;
 mod loop_bounds;
 mod loop_invariants;
 mod loop_phases;
+mod module;
 mod path_program;
 mod unrolling;
 
@@ -38,6 +39,9 @@ pub fn build(task: &Task) -> Result<Box<dyn Engine>, Error> {
     Ok(match config.algorithm {
         _ if config.loop_abstraction => {
             Box::new(LoopAbstraction::new(task, loopabs::Purpose::Analysis)?)
+        }
+        Technique::Cpa | Technique::Bam if config.uses_only("memory") => {
+            Box::new(module::ModuleAnalysis::new(task))
         }
         Technique::Cegar | Technique::Cpa => Box::new(CegarAnalysis::new(task, None)?),
         Technique::Bam => Box::new(bam(task)?),

@@ -291,6 +291,30 @@ pub trait Summaries: Candidates {
     }
 }
 
+/// A domain that lets CPA++ and BAM, which take turns between functions, use its summaries.
+///
+/// They never call [`begin_call`](Summaries::begin_call), and begin and end neither summaries nor
+/// iterations. Each analysis of a body, and each iteration, has a recording of its own instead.
+pub trait Resumable: Interpretable {
+    /// What the domain value notes about the function that it analyses, such as its footprint. The
+    /// default is that of a function before [`begin_body`](Summaries::begin_body).
+    type Recording: Default;
+    /// What it notes about an iteration of a loop. That affects only precision.
+    type Iteration;
+
+    /// Exchanges the recording of the current function with another one.
+    fn swap_recording(&mut self, other: &mut Self::Recording);
+
+    /// The empty recording of an iteration that starts now.
+    fn iteration(&self) -> Self::Iteration;
+
+    /// Exchanges the recording of the current iteration with another one.
+    fn swap_iteration(&mut self, other: &mut Self::Iteration);
+
+    /// Lets a candidate learn from an iteration that has started from its state.
+    fn learn(&self, candidate: &mut Self::Candidate, iteration: &Self::Iteration);
+}
+
 /// The analysis of each function without its callers, for the arguments of all its calls.
 pub trait Modular: Domain {
     /// A set of values for the parameters of a function.

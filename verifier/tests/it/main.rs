@@ -8,6 +8,7 @@ mod contracts;
 mod k_induction;
 mod library;
 mod loop_abstraction;
+mod memory;
 mod memory_abstraction;
 mod octagon;
 mod opening;

@@ -1,0 +1,484 @@
+// SPDX-License-Identifier: Apache-2.0
+//! A domain for modules as a configurable program analysis (Beyer, Henzinger, Théoduloz, 2007).
+//!
+//! CPA++ or BAM takes the place of the iterator, and explores the skeleton of the module. That has no
+//! targets: alarms are logged, and at the fixpoint each check without one is proved.
+//!
+//! | Location | Merge operator |
+//! |---|---|
+//! | loop head, exit of a recursive function | join, and later widening |
+//! | any other where paths meet, return site | join, with a state that has no successors yet |
+//! | all others | merge-sep |
+
+use std::cell::{Cell, RefCell};
+use std::fmt;
+use std::rc::Rc;
+use std::sync::Arc;
+
+use cfa::{EdgeId, FuncId, NodeId, Op, Program, Span, Step};
+use cfa_analysis::{Blocks, Partitioning};
+use cpa_core::domain::{Cfg, Env, Globals, Level, Resumable, Setting};
+use cpa_core::{Cpa, Cx, Merge, Stop};
+
+use crate::analyser::WHOLE;
+use crate::blocks::{Block, Functions};
+use crate::candidate::Candidate;
+use crate::findings::{Feasible, Findings, Log, Recorder};
+use crate::memoization::{Call, GraphId, Graphs};
+use crate::skeleton::{Action, Skeleton};
+
+/// The domain `D` as a component of a composite over [`ModuleCpa::skeleton`], after the locations and
+/// the call stack. It is also its own [`Reducer`](cpa_core::Reducer). Clones share the analysis.
+///
+/// An exploration must use [`Remerge::Keep`](cpa_core::Remerge::Keep), and lie between
+/// [`begin_round`](Self::begin_round) and [`end_round`](Self::end_round).
+pub struct ModuleCpa<D: Resumable>(pub(crate) Rc<RefCell<Analysis<D>>>);
+
+pub(crate) struct Analysis<D: Resumable> {
+    program: Arc<Program>,
+    pub(crate) skeleton: Rc<Skeleton>,
+    /// The blocks of BAM, if that is the algorithm.
+    blocks: Option<Rc<Blocks>>,
+    pub(crate) domain: D,
+    pub(crate) graphs: Graphs<D>,
+    iterations: Vec<Iteration<D>>,
+    globals: Globals,
+    /// All obligations, none of which is proved.
+    findings: Findings,
+    /// It covers all states of this round, also those that have been replaced.
+    log: Log<D>,
+}
+
+/// What follows from one state at a loop head, up to the next loop heads.
+struct Iteration<D: Resumable> {
+    head: NodeId,
+    recording: D::Iteration,
+    /// Whether a greater state has replaced that one. Its successors then stand for those of this one.
+    is_replaced: bool,
+}
+
+/// An index into [`Analysis::iterations`].
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) struct IterationId(usize);
+
+/// A state of a [`ModuleCpa`].
+pub struct ModuleState<D: Resumable>(pub(crate) Rc<Reached<D>>);
+
+pub(crate) struct Reached<D: Resumable> {
+    /// `None` if an exit state of a block is infeasible for a call.
+    pub(crate) state: Option<D::State>,
+    pub(crate) context: Context,
+    role: Role<D>,
+    /// At the entry of a block of BAM: how its graph covers this state.
+    pub(crate) call: Option<Call<D>>,
+    is_expanded: Cell<bool>,
+}
+
+/// Where a state comes from.
+#[derive(Clone)]
+pub(crate) struct Context {
+    pub(crate) graph: GraphId,
+    /// The version of the footprint of the graph that covers all paths to the state.
+    pub(crate) version: u32,
+    /// The active calls in the module. Those outside of the graph are from its first use.
+    pub(crate) calls: Rc<[EdgeId]>,
+    /// The iteration to which all paths to the state belong, if there is one.
+    pub(crate) iteration: Option<IterationId>,
+}
+
+/// How a state is merged.
+enum Role<D: Resumable> {
+    Separate,
+    Join,
+    Head {
+        /// It has just this state.
+        candidate: Candidate<D>,
+        /// The iteration that starts here.
+        iteration: IterationId,
+        /// Whether the state has come by a cycle.
+        is_cycle: bool,
+    },
+}
+
+impl<D: Resumable> ModuleState<D> {
+    fn with_role(state: Option<D::State>, context: Context, role: Role<D>) -> Self {
+        Self(Rc::new(Reached { state, context, role, call: None, is_expanded: Cell::new(false) }))
+    }
+
+    /// A state that is never merged.
+    pub(crate) fn new(state: Option<D::State>, context: Context) -> Self {
+        Self::with_role(state, context, Role::Separate)
+    }
+}
+
+impl<D: Resumable> Clone for ModuleState<D> {
+    fn clone(&self) -> Self {
+        Self(Rc::clone(&self.0))
+    }
+}
+
+impl<D: Resumable> fmt::Debug for ModuleState<D> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        fmt::Debug::fmt(&self.0.state, f)
+    }
+}
+
+impl<D: Resumable> fmt::Display for ModuleState<D> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        fmt::Debug::fmt(self, f)
+    }
+}
+
+impl<D: Resumable> Clone for ModuleCpa<D> {
+    fn clone(&self) -> Self {
+        Self(Rc::clone(&self.0))
+    }
+}
+
+impl<D: Resumable> ModuleCpa<D> {
+    /// The analysis of the module of a program: for BAM if there is a `partitioning`, of which only
+    /// the functions become blocks. Otherwise calls of recursive functions are not followed.
+    /// `None` if the domain does not take the module.
+    pub fn new(program: &Arc<Program>, partitioning: Option<Partitioning>) -> Option<Self> {
+        let cfg = Cfg::Module(Arc::clone(&program.derivation));
+        let domain = D::new(program, &cfg)?;
+        let follows = |functions: &Functions, func| {
+            let is_replaced = cfg.is_model(func) && domain.has_model(func);
+            !is_replaced && (partitioning.is_some() || !functions.calls.is_recursive(func))
+        };
+        let skeleton = Rc::new(Skeleton::new(program, &cfg, follows));
+        let find = |partitioning| Rc::new(Blocks::find(&skeleton.program, partitioning));
+        let analysis = Analysis {
+            program: Arc::clone(program),
+            blocks: partitioning.map(find),
+            skeleton,
+            graphs: Graphs::new(domain.epoch()),
+            domain,
+            iterations: Vec::new(),
+            globals: Globals::default(),
+            findings: Findings::new(&cfg),
+            log: Log::default(),
+        };
+        Some(Self(Rc::new(RefCell::new(analysis))))
+    }
+
+    /// The control flow of the module, on which the composite must run.
+    pub fn skeleton(&self) -> Arc<Program> {
+        Arc::clone(&self.0.borrow().skeleton.program)
+    }
+
+    /// The blocks of the skeleton, if the analysis is for BAM.
+    pub fn blocks(&self) -> Option<Rc<Blocks>> {
+        self.0.borrow().blocks.clone()
+    }
+
+    /// Prepares an exploration. No state of an earlier one may be used again.
+    pub fn begin_round(&self) {
+        let this = &mut *self.0.borrow_mut();
+        let (detail, partitions) = (WHOLE.detail, WHOLE.partitions);
+        this.domain.begin_pass(Setting { detail, partitions, is_modular: false });
+        (this.graphs, this.log) = (Graphs::new(this.domain.epoch()), Log::default());
+        this.iterations.clear();
+    }
+
+    /// What executions of the program can do, given that the exploration is complete. `None` if a
+    /// flow-insensitive unknown has grown after it was read, so that another round is needed.
+    ///
+    /// # Errors
+    /// If an assumption of the domain has not held.
+    pub fn end_round(&self) -> Result<Option<Feasible>, Stop> {
+        let this = &mut *self.0.borrow_mut();
+        if !this.globals.end_round() {
+            return Ok(None);
+        }
+        if !this.domain.is_valid() {
+            return Err(Stop::GaveUp(format!("an assumption of the domain '{}' fails", D::NAME)));
+        }
+        let (functions, mut findings) = (&this.skeleton.functions, this.findings.clone());
+        findings.add(&this.program, functions, &this.domain, &this.log);
+        Ok(Some(findings.feasible(&this.program, functions)))
+    }
+
+    /// The name of a recursive function of which this round has not followed a call, if any.
+    pub fn skipped_recursion(&self) -> Option<Arc<str>> {
+        let this = self.0.borrow();
+        let functions = &this.skeleton.functions;
+        let func = this.log.skipped.iter().find(|&&func| functions.calls.is_recursive(func))?;
+        Some(Arc::clone(&functions.cfg.func(*func).name))
+    }
+}
+
+/// The call from the user's code that has led into the innermost function, if that is a model.
+pub(crate) fn user_call(cfg: &Cfg, calls: &[EdgeId]) -> Option<Span> {
+    let edges = calls.iter().rev().map(|&call| cfg.edge(call));
+    let models =
+        edges.take_while(|edge| matches!(edge.op, Op::Call { callee, .. } if cfg.is_model(callee)));
+    models.last().map(|edge| edge.span)
+}
+
+impl<D: Resumable> Analysis<D> {
+    /// Lets the domain work on an edge of the module.
+    fn at(&mut self, calls: &[EdgeId], edge: EdgeId, work: impl FnOnce(&mut D, &mut Env<'_>)) {
+        let (obligations, call) =
+            (&self.findings.obligations, user_call(&self.skeleton.functions.cfg, calls));
+        let recorder = &mut Recorder { log: &mut self.log, obligations, edge, call };
+        work(&mut self.domain, &mut Env::new(calls, &mut self.globals, recorder));
+    }
+
+    /// Whether a state need not be explored, since it follows from one that has been replaced.
+    pub(crate) fn is_obsolete(&self, context: &Context) -> bool {
+        context.iteration.is_some_and(|id| self.iterations[id.0].is_replaced)
+    }
+
+    /// Gives the domain the recording of an iteration, or takes it back.
+    fn swap_iteration(&mut self, context: &Context) {
+        if let Some(id) = context.iteration {
+            self.domain.swap_iteration(&mut self.iterations[id.0].recording);
+        }
+    }
+
+    fn post(&mut self, calls: &[EdgeId], step: Step, states: Vec<D::State>) -> Vec<D::State> {
+        let mut next = Vec::new();
+        self.at(calls, step.edge(), |domain, env| {
+            states.into_iter().for_each(|state| domain.post(env, state, step, &mut next));
+        });
+        next
+    }
+
+    /// The states after the edges of a block, other than its call.
+    fn straight_line(
+        &mut self,
+        calls: &[EdgeId],
+        block: &Block,
+        mut state: D::State,
+    ) -> Vec<D::State> {
+        self.domain.collect_if_grown(&mut state);
+        let (mut states, mut taken) = (vec![state], 0);
+        for &edge in &block.edges {
+            match self.skeleton.functions.cfg.edge(edge).op {
+                Op::Skip => {}
+                Op::Call { .. } => break,
+                _ => states = self.post(calls, Step::Edge(edge), states),
+            }
+            if states.is_empty() {
+                break;
+            }
+            if states.len() > 4 * WHOLE.partitions {
+                let joined = states.into_iter().reduce(|one, other| self.domain.join(one, other));
+                states = Vec::from_iter(joined);
+            }
+            taken += 1;
+        }
+        self.log.reach(block.node, taken);
+        if let [state] = &mut states[..]
+            && self.skeleton.is_initialiser(block)
+        {
+            self.domain.initialised(state);
+        }
+        states
+    }
+
+    /// The states after a call that is not followed.
+    fn skip(
+        &mut self,
+        calls: &[EdgeId],
+        (edge, callee): (EdgeId, FuncId),
+        state: D::State,
+    ) -> Vec<D::State> {
+        let mut states = self.post(calls, Step::Enter(edge), vec![state]);
+        self.log.skipped.insert(callee);
+        self.at(&[calls, &[edge]].concat(), edge, |domain, env| {
+            states.iter_mut().for_each(|state| domain.skip(env, callee, state));
+        });
+        self.post(calls, Step::Leave(edge), states)
+    }
+
+    /// The successors along a step of the skeleton.
+    fn transfer(&mut self, from: &Reached<D>, step: Step) -> Vec<ModuleState<D>> {
+        from.is_expanded.set(true);
+        if self.is_obsolete(&from.context) {
+            return Vec::new();
+        }
+        let Some(state) = from.state.clone() else { return Vec::new() };
+        let (skeleton, mut context) = (Rc::clone(&self.skeleton), from.context.clone());
+        let (program, calls) = (&*skeleton.program, &*from.context.calls);
+        let edge = program.edge(step.edge());
+        self.resume(context.graph);
+        self.swap_iteration(&from.context);
+        let mut entered_block = None;
+        let states = match skeleton.actions[step.edge().index()] {
+            Action::StraightLine(position) => {
+                let body = skeleton.body(program.node(edge.src).func);
+                self.straight_line(calls, &body.blocks[position], state)
+            }
+            Action::Jump => vec![state],
+            Action::Assume(edge) => self.post(calls, Step::Edge(edge), vec![state]),
+            Action::Skip(edge, callee) => self.skip(calls, (edge, callee), state),
+            Action::Call(edge, callee) if matches!(step, Step::Enter(_)) => {
+                context.calls = [calls, &[edge]].concat().into();
+                if self.blocks.as_ref().is_some_and(|blocks| blocks.of_function(callee).is_some()) {
+                    entered_block = Some(callee);
+                }
+                self.post(calls, Step::Enter(edge), vec![state])
+            }
+            Action::Call(edge, _) => {
+                let (_, outer) = calls.split_last().expect("the call stack matches each return");
+                context.calls = outer.into();
+                self.post(outer, Step::Leave(edge), vec![state])
+            }
+        };
+        self.swap_iteration(&from.context);
+        context.version = self.footprint_version();
+        let node = step.destination(program);
+        let successor = |mut state: D::State| {
+            if let Some(block) = skeleton.block_at(node) {
+                self.domain.forget_dead(&mut state, program.node(node).func, &block.live);
+            }
+            let Some(callee) = entered_block else {
+                return self.arrival(step, state, context.clone());
+            };
+            ModuleState(Rc::new(Reached {
+                call: Some(self.cover(callee, &state, &context)),
+                state: Some(state),
+                context: context.clone(),
+                role: Role::Separate,
+                is_expanded: Cell::new(false),
+            }))
+        };
+        states.into_iter().map(successor).collect()
+    }
+
+    /// A state after a step, with the role of its location.
+    fn arrival(&mut self, step: Step, mut state: D::State, context: Context) -> ModuleState<D> {
+        let program = &self.skeleton.program;
+        let (node, edge) = (step.destination(program), program.edge(step.edge()));
+        let is_cycle = !matches!(step, Step::Enter(_)) && edge.dst <= edge.src;
+        let (block, ends_recursion) =
+            (self.skeleton.block_at(node), self.skeleton.ends_recursion(node));
+        if ends_recursion || block.is_some_and(|block| block.loop_end.is_some()) {
+            self.domain.collect(&mut state);
+            let epoch = self.graphs.epoch(context.graph);
+            let candidate = Candidate::new(&mut self.domain, state, epoch, WHOLE.delay);
+            return self.head(node, candidate, context, is_cycle || ends_recursion);
+        }
+        let is_join = matches!(step, Step::Leave(_)) || block.is_some_and(|block| block.is_join);
+        let role = if is_join { Role::Join } else { Role::Separate };
+        ModuleState::with_role(Some(state), context, role)
+    }
+
+    /// The state of a candidate, from which an iteration starts.
+    fn head(
+        &mut self,
+        head: NodeId,
+        candidate: Candidate<D>,
+        context: Context,
+        is_cycle: bool,
+    ) -> ModuleState<D> {
+        let iteration = IterationId(self.iterations.len());
+        let (state, recording) = (self.domain.state(&candidate.inner), self.domain.iteration());
+        self.iterations.push(Iteration { head, recording, is_replaced: false });
+        let context = Context { iteration: Some(iteration), ..context };
+        ModuleState::with_role(Some(state), context, Role::Head { candidate, iteration, is_cycle })
+    }
+
+    fn merge(&mut self, new: &ModuleState<D>, reached: &Reached<D>) -> Merge<ModuleState<D>> {
+        let (ours, theirs) = (&reached.context, &new.0.context);
+        let (Some(old), Some(state)) = (&reached.state, &new.0.state) else {
+            return Merge::Separate;
+        };
+        if ours.graph != theirs.graph || ours.calls != theirs.calls {
+            return Merge::Separate;
+        }
+        self.resume(ours.graph);
+        let mut context = Context { version: ours.version.max(theirs.version), ..ours.clone() };
+        match (&reached.role, &new.0.role) {
+            (
+                Role::Head { candidate, iteration, .. },
+                &Role::Head { iteration: other, is_cycle, .. },
+            ) if self.iterations[iteration.0].head == self.iterations[other.0].head => {
+                let mut state = state.clone();
+                let is_included = self.domain.includes(&candidate.inner, &mut state);
+                if is_included && theirs.version <= ours.version {
+                    return Merge::Contained;
+                }
+                let mut grown = candidate.copy(&mut self.domain, self.graphs.epoch(ours.graph));
+                let last = &mut self.iterations[iteration.0];
+                self.domain.learn(&mut grown.inner, &last.recording);
+                if !is_included && is_cycle {
+                    grown.widen(&mut self.domain, &mut state);
+                } else if !is_included {
+                    grown.join(&mut self.domain, &mut state);
+                }
+                last.is_replaced = true;
+                let head = last.head;
+                Merge::Changed(self.head(head, grown, context, is_cycle))
+            }
+            (Role::Join, Role::Join) if !reached.is_expanded.get() => {
+                if self.is_obsolete(ours) {
+                    return Merge::Changed(new.clone());
+                }
+                if self.domain.key(old, Level::Results) != self.domain.key(state, Level::Results) {
+                    return Merge::Separate;
+                }
+                if ours.iteration != theirs.iteration {
+                    context.iteration = None;
+                }
+                let joined = self.domain.join(old.clone(), state.clone());
+                Merge::Changed(ModuleState::with_role(Some(joined), context, Role::Join))
+            }
+            _ => Merge::Separate,
+        }
+    }
+}
+
+impl<D: Resumable + 'static> Cpa for ModuleCpa<D> {
+    type State = ModuleState<D>;
+    type Precision = ();
+
+    fn name(&self) -> &'static str {
+        D::NAME
+    }
+
+    fn initial(&mut self, _: &mut Cx) -> Result<(Self::State, ()), Stop> {
+        let state = self.0.borrow_mut().domain.initial();
+        Ok((ModuleState::new(Some(state), Context::root(GraphId::MAIN, Rc::new([]))), ()))
+    }
+
+    fn transfer(
+        &mut self,
+        _: &mut Cx,
+        state: &Self::State,
+        step: Step,
+        (): &(),
+    ) -> Result<Vec<Self::State>, Stop> {
+        let mut this = self.0.borrow_mut();
+        if this.domain.is_exhausted() {
+            return Err(Stop::GaveUp("the abstract interpretation takes too many steps".into()));
+        }
+        Ok(this.transfer(&state.0, step))
+    }
+
+    /// A state covers only itself, since `merge` absorbs what the state at a loop head includes.
+    fn leq(
+        &mut self,
+        _: &mut Cx,
+        lesser: &Self::State,
+        greater: &Self::State,
+    ) -> Result<bool, Stop> {
+        Ok(Rc::ptr_eq(&lesser.0, &greater.0))
+    }
+
+    fn coverable(&self, _: &Self::State) -> bool {
+        false
+    }
+
+    fn merge(
+        &mut self,
+        _: &mut Cx,
+        new: &Self::State,
+        reached: &Self::State,
+        (): &(),
+    ) -> Result<Merge<Self::State>, Stop> {
+        Ok(self.0.borrow_mut().merge(new, &reached.0))
+    }
+}

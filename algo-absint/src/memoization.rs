@@ -1,0 +1,208 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The reduce and expand operators of a [`ModuleCpa`] (Wonisch and Wehrheim, 2012), built from the
+//! summaries of its domain.
+//!
+//! The reduced state of a call is a general one, which is widened until it includes all calls in the
+//! same context. Each exit state of its graph is then a summary for them.
+
+use std::rc::Rc;
+
+use cfa::{BlockId, EdgeId, FuncId, Span};
+use cpa_core::domain::{CallKey, Resumable};
+use cpa_core::{Cx, PartitionKey, Reducer, Site, Stop};
+use rustc_hash::FxHashMap;
+
+use crate::analyser::WHOLE;
+use crate::candidate::Candidate;
+use crate::configurable::{Analysis, Context, ModuleCpa, ModuleState, Reached, user_call};
+
+/// The analysis of the whole program, or of a function from one general state.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) struct GraphId(usize);
+
+impl GraphId {
+    pub(crate) const MAIN: Self = Self(0);
+}
+
+struct Graph<D: Resumable> {
+    /// The names since then arise within the graph.
+    epoch: D::Epoch,
+    /// What the domain has recorded in the graph, while it works on another one.
+    recording: D::Recording,
+    /// It rises if the footprint grows after an exit state has been applied.
+    version: u32,
+    /// A summary with the footprint that has been applied in this version, if any.
+    applied: Option<D::Summary>,
+}
+
+impl<D: Resumable> Graph<D> {
+    fn new(epoch: D::Epoch) -> Self {
+        Self { epoch, recording: D::Recording::default(), version: 0, applied: None }
+    }
+}
+
+/// The first state of the graph of a function.
+struct Root<D: Resumable> {
+    func: FuncId,
+    /// That state, as the domain has it and as BAM does.
+    entry: D::State,
+    state: ModuleState<D>,
+    /// A summary without exit states, which tells the calls that it covers.
+    general: D::Summary,
+}
+
+/// How the graph of a function covers one call.
+pub(crate) struct Call<D: Resumable> {
+    root: Rc<Root<D>>,
+    /// The entry state without its callers, and the instance with which the root includes that.
+    covered: D::State,
+    instance: D::Instance,
+}
+
+/// The calls of a function that share a general state, and the graphs for its stages.
+struct Entry<D: Resumable> {
+    candidate: Candidate<D>,
+    roots: Vec<Rc<Root<D>>>,
+}
+
+/// The graphs of one round.
+pub(crate) struct Graphs<D: Resumable> {
+    all: Vec<Graph<D>>,
+    /// The one whose recording the domain has.
+    current: GraphId,
+    /// By function and, since the alarms in a library model belong to one call of it, by that call.
+    entries: FxHashMap<(FuncId, Option<Span>), FxHashMap<CallKey, Entry<D>>>,
+}
+
+impl<D: Resumable> Graphs<D> {
+    /// Only the graph of the whole program, which starts at `epoch`.
+    pub(crate) fn new(epoch: D::Epoch) -> Self {
+        Self { all: vec![Graph::new(epoch)], current: GraphId::MAIN, entries: FxHashMap::default() }
+    }
+
+    pub(crate) fn epoch(&self, graph: GraphId) -> D::Epoch {
+        self.all[graph.0].epoch
+    }
+}
+
+impl Context {
+    /// The context of the first state of a graph.
+    pub(crate) fn root(graph: GraphId, calls: Rc<[EdgeId]>) -> Self {
+        Self { graph, version: 0, calls, iteration: None }
+    }
+}
+
+impl<D: Resumable> Analysis<D> {
+    /// Lets the domain go on with a graph.
+    pub(crate) fn resume(&mut self, graph: GraphId) {
+        let last = std::mem::replace(&mut self.graphs.current, graph);
+        if last != graph {
+            self.domain.swap_recording(&mut self.graphs.all[last.0].recording);
+            self.domain.swap_recording(&mut self.graphs.all[graph.0].recording);
+        }
+    }
+
+    /// The version of the footprint of the current graph.
+    pub(crate) fn footprint_version(&mut self) -> u32 {
+        let graph = &mut self.graphs.all[self.graphs.current.0];
+        if graph.applied.take_if(|applied| !self.domain.has_same_footprint(applied)).is_some() {
+            graph.version += 1;
+        }
+        graph.version
+    }
+
+    /// Finds or starts a graph that covers a state at the entry of a function.
+    pub(crate) fn cover(&mut self, func: FuncId, state: &D::State, context: &Context) -> Call<D> {
+        let mut covered = self.domain.without_callers(func, state);
+        let callee = (func, user_call(&self.skeleton.functions.cfg, &context.calls));
+        let entries = self.graphs.entries.entry(callee).or_default();
+        let mut key = self.domain.call_key(func, &covered);
+        if entries.len() >= WHOLE.contexts && !entries.contains_key(&key) {
+            key.constants = PartitionKey::NONE;
+        }
+        if entries.len() >= 5 * WHOLE.contexts && !entries.contains_key(&key) {
+            key.objects = PartitionKey::NONE;
+        }
+        let mut entry = match entries.remove(&key) {
+            Some(entry) => entry,
+            None => {
+                let (seed, epoch) = (covered.clone(), D::Epoch::default());
+                let candidate = Candidate::new(&mut self.domain, seed, epoch, WHOLE.delay + 1);
+                Entry { candidate, roots: Vec::new() }
+            }
+        };
+        let known = entry.roots.iter().find_map(|root| {
+            Some((Rc::clone(root), self.domain.covers(&root.general, &mut covered)?))
+        });
+        let (root, instance) = known.unwrap_or_else(|| {
+            let instance = entry.candidate.widen(&mut self.domain, &mut covered);
+            let root = Rc::new(self.start_graph(func, &entry.candidate, context));
+            entry.roots.push(Rc::clone(&root));
+            (root, instance)
+        });
+        self.graphs.entries.entry(callee).or_default().insert(key, entry);
+        Call { root, covered, instance }
+    }
+
+    fn start_graph(&mut self, func: FuncId, candidate: &Candidate<D>, caller: &Context) -> Root<D> {
+        let (graph, epoch) = (GraphId(self.graphs.all.len()), self.domain.epoch());
+        self.graphs.all.push(Graph::new(epoch));
+        self.resume(graph);
+        let entry = self.domain.begin_body(&candidate.inner, epoch);
+        let general = self.domain.summary(entry.clone(), epoch, Vec::new());
+        self.resume(caller.graph);
+        let context = Context::root(graph, Rc::clone(&caller.calls));
+        Root { func, state: ModuleState::new(Some(entry.clone()), context), entry, general }
+    }
+
+    /// An exit state of the graph that covers a call, for that call; `None` if it is infeasible there.
+    fn apply(&mut self, entry: &Reached<D>, call: &Call<D>, exit: &Reached<D>) -> Option<D::State> {
+        if self.is_obsolete(&exit.context) {
+            return None;
+        }
+        let (root, graph) = (&call.root, exit.context.graph);
+        let (mut exits, epoch) = (vec![exit.state.clone()?], self.graphs.epoch(graph));
+        self.resume(graph);
+        self.domain.end_body(root.func, &mut exits);
+        self.footprint_version();
+        let summary = self.domain.summary(root.entry.clone(), epoch, exits);
+        self.graphs.all[graph.0].applied =
+            Some(self.domain.summary(root.entry.clone(), epoch, Vec::new()));
+        self.resume(entry.context.graph);
+        let (state, covered) = (entry.state.as_ref()?, call.covered.clone());
+        self.domain.apply(root.func, &summary, state, covered, &call.instance).pop().flatten()
+    }
+}
+
+/// How a state at the entry of a block is covered.
+fn call_of<D: Resumable>(block: BlockId, entry: &ModuleState<D>) -> Result<&Call<D>, Stop> {
+    entry.0.call.as_ref().ok_or_else(|| Stop::Internal(format!("{block} is entered by no call")))
+}
+
+impl<D: Resumable + 'static> Reducer for ModuleCpa<D> {
+    type Cpa = Self;
+
+    fn reduce(
+        &mut self,
+        _: &mut Cx,
+        block: BlockId,
+        entry: &ModuleState<D>,
+    ) -> Result<ModuleState<D>, Stop> {
+        Ok(call_of(block, entry)?.root.state.clone())
+    }
+
+    fn expand(
+        &mut self,
+        _: &mut Cx,
+        site: &Site<'_, ModuleState<D>>,
+        exit: &ModuleState<D>,
+    ) -> Result<ModuleState<D>, Stop> {
+        let call = call_of(site.block, site.entry)?;
+        let state = self.0.borrow_mut().apply(&site.entry.0, call, &exit.0);
+        Ok(ModuleState::new(state, site.entry.0.context.clone()))
+    }
+
+    fn hash(&self, state: &ModuleState<D>) -> u64 {
+        state.0.context.graph.0 as u64
+    }
+}

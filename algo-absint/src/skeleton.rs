@@ -1,0 +1,153 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The control flow of a module as a [`Program`], which is what CPA++ and BAM walk.
+//!
+//! A basic block becomes two locations. The edge between them stands for its straight-line part,
+//! and the edges from the second one for its call, branch or jump. Only calls keep their operation.
+
+use std::sync::Arc;
+
+use cfa::{Edge, EdgeId, FuncId, Function, Node, NodeId, Op, Program};
+use cpa_core::domain::Cfg;
+
+use crate::blocks::{Block, Body, Functions, Position};
+
+/// What an edge of the skeleton stands for. The edges in it are those of the module.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Action {
+    /// The edges of a block, other than its call.
+    StraightLine(Position),
+    Jump,
+    Assume(EdgeId),
+    Call(EdgeId, FuncId),
+    /// A call that is not followed.
+    Skip(EdgeId, FuncId),
+}
+
+pub(crate) struct Skeleton {
+    /// It has no variables and lists no loops. The `rpo` of its nodes is a weak topological order.
+    pub(crate) program: Arc<Program>,
+    /// By its edges.
+    pub(crate) actions: Vec<Action>,
+    /// By its nodes: the block that starts there, if any.
+    starts: Vec<Option<Position>>,
+    pub(crate) functions: Functions,
+    /// The blocks of the entry function, after those that initialise the program.
+    start: Body,
+}
+
+impl Skeleton {
+    /// The skeleton of `cfg`, which is a form of `original`. It follows no call of the entry function.
+    pub(crate) fn new(
+        original: &Program,
+        cfg: &Cfg,
+        follows: impl Fn(&Functions, FuncId) -> bool,
+    ) -> Self {
+        let functions = Functions::new(cfg.clone());
+        let start = functions.blocks_from(cfg.start());
+        let declaration = |function: &Function| Function {
+            params: Vec::new(),
+            ret: None,
+            body: None,
+            ..function.clone()
+        };
+        let mut funcs = Vec::from_iter(cfg.funcs().iter().map(declaration));
+        let (mut nodes, mut edges) = (Vec::<Node>::new(), Vec::new());
+        let (mut starts, mut actions) = (Vec::new(), Vec::new());
+        let mut open = vec![start.func];
+        while let Some(func) = open.pop() {
+            if funcs[func.index()].body.is_some() {
+                continue;
+            }
+            let body = if func == start.func { &start } else { functions.body(func) };
+            let first = nodes.len();
+            let begin = |position: Position| NodeId::new(first + 2 * position);
+            let end = |position: Position| NodeId::new(first + 2 * position + 1);
+            // The last location is the exit if the function never returns.
+            for rpo in (0..).take(2 * body.blocks.len() + 1) {
+                nodes.push(Node { func, rpo, leaving: Vec::new(), entering: Vec::new() });
+            }
+            starts.extend((0..body.blocks.len()).flat_map(|position| [Some(position), None]));
+            starts.push(None);
+            let exit = body.exit.map_or(begin(body.blocks.len()), end);
+            funcs[func.index()].body = Some(cfa::Body { entry: begin(0), exit });
+            for (position, block) in body.blocks.iter().enumerate() {
+                let mut own =
+                    vec![(begin(position), end(position), Action::StraightLine(position))];
+                let call = block.edges.last().and_then(|&edge| match cfg.edge(edge).op {
+                    Op::Call { callee, .. } => Some((edge, callee)),
+                    _ => None,
+                });
+                for (side, &successor) in block.successors.iter().enumerate() {
+                    let action = match (call, block.branch) {
+                        (Some((edge, callee)), _) => {
+                            if callee != start.func && follows(&functions, callee) {
+                                open.push(callee);
+                                Action::Call(edge, callee)
+                            } else {
+                                Action::Skip(edge, callee)
+                            }
+                        }
+                        (None, Some(sides)) => Action::Assume(sides[side]),
+                        (None, None) => Action::Jump,
+                    };
+                    own.push((end(position), begin(successor), action));
+                }
+                for (src, dst, action) in own {
+                    let op = if let Action::Call(_, callee) = action {
+                        Op::Call { callee, args: Vec::new(), result: None }
+                    } else {
+                        Op::Skip
+                    };
+                    nodes[src.index()].leaving.push(EdgeId::new(edges.len()));
+                    nodes[dst.index()].entering.push(EdgeId::new(edges.len()));
+                    edges.push(Edge { src, dst, op, span: functions.span(block.node) });
+                    actions.push(action);
+                }
+            }
+        }
+        let program = Arc::new(Program {
+            funcs,
+            nodes,
+            edges,
+            entry: NodeId::new(0),
+            main: start.func,
+            vars: Vec::new(),
+            loops: Default::default(),
+            calls: Vec::new(),
+            labels: Vec::new(),
+            marks: Vec::new(),
+            guards: Vec::new(),
+            loop_sites: Default::default(),
+            loop_statements: Vec::new(),
+            is_exact: false,
+            ..original.clone()
+        });
+        Self { program, actions, starts, functions, start }
+    }
+
+    pub(crate) fn body(&self, func: FuncId) -> &Body {
+        if func == self.start.func { &self.start } else { self.functions.body(func) }
+    }
+
+    /// The block that starts at a location of the skeleton, if any.
+    pub(crate) fn block_at(&self, node: NodeId) -> Option<&Block> {
+        let position = self.starts[node.index()]?;
+        Some(&self.body(self.program.node(node).func).blocks[position])
+    }
+
+    /// Whether a block consists of the initialisers of static objects, and is all of them.
+    pub(crate) fn is_initialiser(&self, block: &Block) -> bool {
+        let cfg = &self.functions.cfg;
+        block.node == cfg.start()
+            && block.node != self.functions.entry(self.start.func)
+            && block.successors.len() == 1
+            && block.edges.last().is_some_and(|&last| !matches!(cfg.edge(last).op, Op::Call { .. }))
+    }
+
+    /// Whether a location of the skeleton is the exit of a recursive function.
+    pub(crate) fn ends_recursion(&self, node: NodeId) -> bool {
+        let func = self.program.node(node).func;
+        self.program.func(func).body.is_some_and(|body| body.exit == node)
+            && self.functions.calls.is_recursive(func)
+    }
+}
