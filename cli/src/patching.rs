@@ -496,7 +496,7 @@ fn load(
     input: &mut Input,
     options: &cfa::Options,
 ) -> Result<Arc<Program>, Failure> {
-    let (sources, substituted) = input.substitute(options)?;
+    let (sources, substituted) = input.printed(&input.sources, options)?;
     match cfa_c::load(&sources, &substituted) {
         Err(LoadError::NoEntry(_)) if args.input.entry_function.is_none() => {}
         loaded => return Ok(input.with_assumptions(loaded?, Vec::new())),
