@@ -33,7 +33,7 @@ type Attach<D> = fn(Analyser<D>, Option<&Arc<SelfCheck>>) -> Analyser<D>;
 /// It does not repeat a pass whose result is in its facts.
 pub struct AbstractInterpreter<D: Interpretable> {
     program: Arc<Program>,
-    /// It is made at the first run.
+    /// It is made at the first run, unless a domain is given.
     analyser: Option<Analyser<D>>,
     facts: Facts,
     /// The targets and the unsupported constructs that no precision has excluded.
@@ -84,6 +84,14 @@ impl<D: Interpretable> AbstractInterpreter<D> {
             self_check,
             attach: Analyser::induction_checked_by,
         }
+    }
+
+    /// Uses a configured domain, as [`Analyser::with_domain`] does.
+    #[must_use]
+    pub fn with_domain(mut self, domain: D) -> Self {
+        let analyser = Analyser::with_domain(&self.program, domain);
+        self.analyser = Some((self.attach)(analyser, self.self_check.as_ref()));
+        self
     }
 
     fn prove(&mut self, cx: &mut Cx) -> Result<Verdict, Stop> {

@@ -7,7 +7,7 @@
 
 use std::collections::BTreeMap;
 use std::hash::BuildHasher;
-use std::rc::Rc;
+use std::sync::Arc;
 
 use cfa::{RegionId, VarId};
 use rustc_hash::FxBuildHasher;
@@ -26,7 +26,7 @@ pub(crate) enum Lvalue {
 
 /// A persistent partial map from lvalues to values.
 #[derive(Clone, PartialEq, Debug, Default)]
-pub(crate) struct Constants(Rc<BTreeMap<Lvalue, i128>>);
+pub(crate) struct Constants(Arc<BTreeMap<Lvalue, i128>>);
 
 impl Constants {
     pub(crate) fn get(&self, lvalue: Lvalue) -> Option<i128> {
@@ -34,7 +34,7 @@ impl Constants {
     }
 
     pub(crate) fn insert(&mut self, lvalue: Lvalue, value: i128) {
-        Rc::make_mut(&mut self.0).insert(lvalue, value);
+        Arc::make_mut(&mut self.0).insert(lvalue, value);
     }
 
     /// The constant variables with their values.
@@ -47,7 +47,7 @@ impl Constants {
 
     pub(crate) fn forget(&mut self, gone: impl Fn(Lvalue) -> bool) {
         if self.0.keys().any(|&lvalue| gone(lvalue)) {
-            Rc::make_mut(&mut self.0).retain(|&lvalue, _| !gone(lvalue));
+            Arc::make_mut(&mut self.0).retain(|&lvalue, _| !gone(lvalue));
         }
     }
 

@@ -18,12 +18,14 @@
 //! | `linear`, `linearisation` | expressions as linear forms |
 //! | `state`, `constants`, `floats`, `transfer` | states over program variables; the transfer relation |
 //! | `cpa`, `refiner`, `reducer` | the CPA and its operators for CEGAR and BAM |
+//! | `interpretation` | [`OctagonDomain`], for the iterator of `algo-absint` |
 
 pub mod bound;
 mod constants;
 mod cpa;
 pub mod domain;
 mod floats;
+mod interpretation;
 mod linear;
 mod linearisation;
 pub mod octagon;
@@ -34,6 +36,7 @@ mod transfer;
 
 pub use crate::bound::Bound;
 pub use crate::cpa::{MergeKind, OctagonCpa, OctagonOptions};
+pub use crate::interpretation::OctagonDomain;
 pub use crate::linear::Linear;
 pub use crate::octagon::{Octagon, Signed};
 pub use crate::reducer::OctagonReducer;

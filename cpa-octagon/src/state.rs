@@ -2,7 +2,7 @@
 //! Abstract states: a numerical domain over some variables. The others are unconstrained.
 
 use std::fmt;
-use std::rc::Rc;
+use std::sync::Arc;
 
 use cfa::{BinOp, CmpOp, ExprId, Exprs, IntTy, Program, RegionId, VarId};
 use numeric::Interval;
@@ -16,12 +16,12 @@ use crate::linear::Linear;
 #[derive(Clone, Debug)]
 pub struct OctagonState {
     /// The variable of each dimension, ascending.
-    vars: Rc<[VarId]>,
-    pub(crate) octagon: Rc<Element>,
+    vars: Arc<[VarId]>,
+    pub(crate) octagon: Arc<Element>,
     /// The unclosed result of the last widening, from which the next one must start.
-    widened: Option<Rc<Element>>,
+    widened: Option<Arc<Element>>,
     /// The floating-point variables, which have no dimensions in `octagon`.
-    pub(crate) floats: Rc<Floats>,
+    pub(crate) floats: Arc<Floats>,
     /// Values that have no dimensions; only a refined precision yields any.
     pub(crate) constants: Constants,
     /// Whether states are merged at this location.
@@ -49,10 +49,10 @@ impl OctagonState {
     /// All concrete states, in a domain.
     pub fn top(kind: DomainKind) -> Self {
         Self {
-            vars: Rc::new([]),
-            octagon: Rc::new(Element::new(kind)),
+            vars: Arc::new([]),
+            octagon: Arc::new(Element::new(kind)),
             widened: None,
-            floats: Rc::new(Floats::top()),
+            floats: Arc::new(Floats::top()),
             constants: Constants::default(),
             merging: true,
         }
@@ -70,7 +70,7 @@ impl OctagonState {
 
     /// The bounds of the type of each dimension.
     pub(crate) fn types<'a>(&self, program: &'a Program) -> impl Fn(usize) -> Interval + use<'a> {
-        let vars = Rc::clone(&self.vars);
+        let vars = Arc::clone(&self.vars);
         move |dim| Interval::of_type(program.var(vars[dim]).ty)
     }
 
@@ -205,7 +205,7 @@ impl OctagonState {
     /// Copy-on-write access to the element.
     pub(crate) fn change(&mut self) -> &mut Element {
         self.widened = None;
-        Rc::make_mut(&mut self.octagon)
+        Arc::make_mut(&mut self.octagon)
     }
 
     /// The dimension of a variable, created on demand.
@@ -235,13 +235,13 @@ impl OctagonState {
     pub(crate) fn forget(&mut self, gone: &dyn Fn(VarId) -> bool) {
         self.constants.forget(|lvalue| matches!(lvalue, Lvalue::Var(var) if gone(var)));
         if !self.floats.is_top() {
-            Rc::make_mut(&mut self.floats).forget(gone);
+            Arc::make_mut(&mut self.floats).forget(gone);
         }
         if self.vars.iter().any(|&var| gone(var)) {
             let dims: Vec<usize> =
                 (0..self.vars.len()).filter(|&dim| !gone(self.vars[dim])).collect();
-            self.octagon = Rc::new(self.octagon.project(&dims));
-            self.widened = self.widened.as_ref().map(|widened| Rc::new(widened.project(&dims)));
+            self.octagon = Arc::new(self.octagon.project(&dims));
+            self.widened = self.widened.as_ref().map(|widened| Arc::new(widened.project(&dims)));
             self.vars = dims.iter().map(|&dim| self.vars[dim]).collect();
         }
     }
@@ -285,7 +285,7 @@ impl OctagonState {
         for &var in one.vars() {
             two.make_dim(var, program.var(var).ty);
         }
-        Self { octagon: Rc::new(one.octagon.meet(&two.octagon)), widened: None, ..one }
+        Self { octagon: Arc::new(one.octagon.meet(&two.octagon)), widened: None, ..one }
     }
 
     /// An upper bound.
@@ -294,8 +294,8 @@ impl OctagonState {
         if self.octagon.is_empty() || other.octagon.is_empty() {
             return if self.octagon.is_empty() { other.clone() } else { self.clone() };
         }
-        let floats = Rc::new(self.floats.join(&other.floats));
-        Self { octagon: Rc::new(one.octagon.join(&two.octagon)), widened: None, floats, ..one }
+        let floats = Arc::new(self.floats.join(&other.floats));
+        Self { octagon: Arc::new(one.octagon.join(&two.octagon)), widened: None, floats, ..one }
     }
 
     /// Widening with thresholds; iteration stabilises.
@@ -308,8 +308,8 @@ impl OctagonState {
         for (dim, &var) in one.vars.iter().enumerate() {
             closed.limit(dim, Interval::of_type(program.var(var).ty));
         }
-        let floats = Rc::new(self.floats.widen(&new.floats, &thresholds.floats));
-        Self { octagon: Rc::new(closed), widened: Some(Rc::new(widened)), floats, ..one }
+        let floats = Arc::new(self.floats.widen(&new.floats, &thresholds.floats));
+        Self { octagon: Arc::new(closed), widened: Some(Arc::new(widened)), floats, ..one }
     }
 }
 

@@ -274,7 +274,7 @@ impl Transfer {
         }
         if let Some(ty) = data.float {
             let value = self.view(state).float(&value, ty);
-            return Rc::make_mut(&mut state.floats).assign(var, value);
+            return Arc::make_mut(&mut state.floats).assign(var, value);
         }
         let form = value.linear();
         if form == Interval::of_type(data.ty).into() {
@@ -321,7 +321,8 @@ impl Transfer {
                 let [a, b] = [left, right].map(|side| view.float(&view.eval(side, Some(ty)), ty));
                 let finite = a.interval.is_finite() && b.interval.is_finite();
                 let feasible = state.floats.compare(op, a, b) != Some(!truth)
-                    && (!finite || Rc::make_mut(&mut state.floats).assume(op.holding(a, b, truth)));
+                    && (!finite
+                        || Arc::make_mut(&mut state.floats).assume(op.holding(a, b, truth)));
                 return feasible.then_some(state);
             }
             (ExprKind::Cmp(op, left, right), _) => op.holding(Some(left), Some(right), truth),

@@ -37,7 +37,7 @@ pub const DOMAINS: &[Domain] = &[
     Domain::of_cpa("predicate", predicate::install),
     Domain::of_cpa("value", value::install),
     Domain::of_cpa("interval", interval::install),
-    Domain::of_cpa("octagon", octagon::install),
+    Domain { name: "octagon", install: octagon::install, interpret: Some(octagon::interpret) },
     Domain::of_cpa("shape", shape::install),
     Domain::of::<sign::SignDomain>(),
     Domain { name: "memory", install: install_memory, interpret: Some(interpret_memory) },

@@ -3,10 +3,12 @@
 
 use std::rc::Rc;
 
+use algo_absint::AbstractInterpreter;
 use cfa::{NodeId, VarId};
-use cpa_core::{Arg, ArgId, ComponentPrecision, Handle, Remerge};
+use cpa_core::{Arg, ArgId, ComponentPrecision, Engine, Handle, Remerge};
 use cpa_octagon::{
-    MergeKind, OctagonCpa, OctagonOptions, OctagonReducer, OctagonRefiner, Transfer,
+    MergeKind, OctagonCpa, OctagonDomain, OctagonOptions, OctagonReducer, OctagonRefiner,
+    Thresholds, Transfer,
 };
 use cpa_value::{Lvalue, Preference, Slot, SlotSet, Tracker, ValueRefiner, ValueTransfer};
 
@@ -19,17 +21,37 @@ pub(super) fn install(task: &Task, assembly: &mut Assembly) -> Result<(), Error>
     Ok(())
 }
 
+pub(super) fn interpret(task: &Task) -> Box<dyn Engine> {
+    let Task { program, targets, config, self_check, .. } = task;
+    let (transfer, thresholds) = configured(task);
+    let first = config.absint_precision as usize;
+    let interpreter = AbstractInterpreter::without_runs(
+        program.clone(),
+        targets.clone(),
+        first,
+        self_check.clone(),
+    );
+    Box::new(interpreter.with_domain(OctagonDomain::with_transfer(transfer, thresholds)))
+}
+
+/// The transfer relation and the widening thresholds that the options select.
+fn configured(Task { program, config, .. }: &Task) -> (Transfer, Thresholds) {
+    let transfer = Transfer::new(program.clone()).with_floats(config.octagon_floats);
+    let thresholds =
+        if config.octagon_thresholds { transfer.thresholds() } else { Thresholds::default() };
+    (transfer.with_domain(config.numeric_domain), thresholds)
+}
+
 /// Adds the analysis and returns its handle.
 pub(crate) fn add(task: &Task, assembly: &mut Assembly) -> Handle<OctagonCpa> {
     let (program, config) = (task.program.clone(), &task.config);
-    let transfer = Transfer::new(program.clone()).with_floats(config.octagon_floats);
-    let transfer = Rc::new(transfer.with_domain(config.numeric_domain));
+    let (transfer, thresholds) = configured(task);
+    let transfer = Rc::new(transfer);
     let (merge, only_at_loop_heads) = (config.octagon_merge, config.octagon_heads);
     let refineable = config.octagon_precision == InitialPrecision::Empty;
     let cpa =
         OctagonCpa::new(transfer.clone(), OctagonOptions { merge, only_at_loop_heads, refineable });
-    let thresholds = config.octagon_thresholds.then(|| transfer.thresholds());
-    let handle = assembly.composite.add(cpa.with_thresholds(thresholds.unwrap_or_default()));
+    let handle = assembly.composite.add(cpa.with_thresholds(thresholds));
     if merge != MergeKind::Separate {
         assembly.remerge = Remerge::Keep;
     }

@@ -2,6 +2,7 @@
 //! Tests of the analyses on small programs: worked examples of the literature, compared graph by
 //! graph, and programs where a wrong step of an analysis gives a wrong answer.
 
+mod absint;
 mod bam;
 mod bmc;
 mod contracts;
