@@ -7,7 +7,7 @@
 //! is added to the interval, which is rounded outwards. Operations return `None` on overflow.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::rc::Rc;
+use std::sync::Arc;
 
 use cfa::ir::FloatTy;
 
@@ -52,21 +52,21 @@ impl NoiseSymbol {
 pub(crate) type Symbols = BTreeMap<u32, NoiseSymbol>;
 
 /// The affine forms of one state over shared noise symbols, keyed by value number.
-#[derive(Clone, Default, Debug)]
+#[derive(Clone, PartialEq, Default, Debug)]
 pub(crate) struct Zonotope {
-    pub(crate) forms: BTreeMap<u32, (Sort, Rc<AffineForm>)>,
+    pub(crate) forms: BTreeMap<u32, (Sort, Arc<AffineForm>)>,
     pub(crate) symbols: Symbols,
 }
 
 impl Zonotope {
     /// The form of a value, if it has one of this sort.
-    pub(crate) fn get(&self, number: u32, sort: Sort) -> Option<Rc<AffineForm>> {
+    pub(crate) fn get(&self, number: u32, sort: Sort) -> Option<Arc<AffineForm>> {
         if let Some((own, form)) = self.forms.get(&number) {
-            return (*own == sort).then(|| Rc::clone(form));
+            return (*own == sort).then(|| Arc::clone(form));
         }
         let symbol = self.symbols.get(&number)?;
         (symbol.sort == sort)
-            .then(|| Rc::new(AffineForm { terms: vec![(number, 1.0)], low: 0.0, high: 0.0 }))
+            .then(|| Arc::new(AffineForm { terms: vec![(number, 1.0)], low: 0.0, high: 0.0 }))
     }
 
     /// Bounds a value: tightens the symbols of its form, or else makes it a symbol itself.
@@ -83,7 +83,7 @@ impl Zonotope {
                     .insert(number, if common.low <= common.high { common } else { symbol });
             }
             Some((sort, form)) if *sort == symbol.sort => {
-                let form = Rc::clone(form);
+                let form = Arc::clone(form);
                 self.propagate(&form, symbol.low, symbol.high);
             }
             Some(_) => {}
@@ -470,7 +470,7 @@ mod tests {
             );
         }
         let sum = AffineForm { terms: vec![(1, 2.0), (2, -1.0)], low: 0.0, high: 0.0 };
-        zonotope.forms.insert(3, (Sort::Float(FloatTy::F64), Rc::new(sum)));
+        zonotope.forms.insert(3, (Sort::Float(FloatTy::F64), Arc::new(sum)));
         zonotope
             .constrain(3, NoiseSymbol { sort: Sort::Float(FloatTy::F64), low: 16.0, high: 20.0 });
         let symbol = zonotope.symbols[&1];

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Expression evaluation in the reduced product of intervals and affine forms.
 
-use std::rc::Rc;
+use std::sync::Arc;
 
 use cfa::{BinOp, ExprId, ExprKind, FloatFn, FloatOp, FloatTy, IntTy, Program, VarId};
 use cpa_core::evaluator::{Evaluator, SignOp};
@@ -34,11 +34,11 @@ impl IntervalState {
         let form = evaluation.form(id, sort);
         if let Some((form, zonotope)) = form.zip(self.zonotope.as_mut()) {
             // A named error term can cancel in values derived from this one.
-            let zonotope = Rc::make_mut(zonotope);
-            let form = zonotope.name_error(Rc::unwrap_or_clone(form), self.numbers + 1);
+            let zonotope = Arc::make_mut(zonotope);
+            let form = zonotope.name_error(Arc::unwrap_or_clone(form), self.numbers + 1);
             self.numbers += 2;
             value.number = self.numbers;
-            zonotope.forms.insert(value.number, (sort, Rc::new(form)));
+            zonotope.forms.insert(value.number, (sort, Arc::new(form)));
         }
         Ok(value)
     }
@@ -47,7 +47,7 @@ impl IntervalState {
 struct Evaluation<'a> {
     program: &'a Program,
     state: &'a IntervalState,
-    forms: FxHashMap<(ExprId, Sort), Option<Rc<AffineForm>>>,
+    forms: FxHashMap<(ExprId, Sort), Option<Arc<AffineForm>>>,
     taint: Taint,
     defined: Result<(), Undefined>,
 }
@@ -106,7 +106,7 @@ impl<'a> Evaluation<'a> {
     fn tighten(
         &mut self,
         value: ValueInterval,
-        form: impl FnOnce(&mut Self, Sort) -> Option<Rc<AffineForm>>,
+        form: impl FnOnce(&mut Self, Sort) -> Option<Arc<AffineForm>>,
     ) -> Option<ValueInterval> {
         let ValueInterval::Float(old @ FloatInterval { ty, nan: false, .. }) = value else {
             return None;
@@ -127,7 +127,7 @@ impl<'a> Evaluation<'a> {
     }
 
     /// The affine form of an expression. An expression that has one is finite.
-    fn form(&mut self, id: ExprId, sort: Sort) -> Option<Rc<AffineForm>> {
+    fn form(&mut self, id: ExprId, sort: Sort) -> Option<Arc<AffineForm>> {
         self.state.zonotope.as_ref()?;
         if let Some(form) = self.forms.get(&(id, sort)) {
             return form.clone();
@@ -137,7 +137,7 @@ impl<'a> Evaluation<'a> {
         form
     }
 
-    fn new_form(&mut self, id: ExprId, sort: Sort) -> Option<Rc<AffineForm>> {
+    fn new_form(&mut self, id: ExprId, sort: Sort) -> Option<Arc<AffineForm>> {
         let state = self.state;
         let zonotope = state.zonotope.as_deref()?;
         let symbols: &Symbols = &zonotope.symbols;
@@ -153,7 +153,7 @@ impl<'a> Evaluation<'a> {
                 Sort::Int | Sort::Error => return None,
                 Sort::Float(ty) => ty.decode(value),
             };
-            return value.is_finite().then(|| Rc::new(AffineForm::constant(value, value)));
+            return value.is_finite().then(|| Arc::new(AffineForm::constant(value, value)));
         }
         if let ExprKind::Var(var) = expr.kind {
             return zonotope.get(state.get(var).number, sort);
@@ -217,7 +217,7 @@ impl<'a> Evaluation<'a> {
             }
             _ => return None,
         };
-        Some(Rc::new(form))
+        Some(Arc::new(form))
     }
 }
 

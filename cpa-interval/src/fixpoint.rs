@@ -8,8 +8,9 @@ use cpa_core::{Cx, Stop};
 use numeric::{FloatInterval, ValueInterval};
 
 use crate::input_box::{Input, InputBox};
+use crate::roles::{assignments, closure, flags};
 use crate::state::IntervalState;
-use crate::trace_partitioning::{Key, Propagator, Segment, assignments, closure, flags, partition};
+use crate::trace_partitioning::{Key, Propagator, Segment, partition};
 use crate::transfer::{Alarm, Point};
 
 /// The most partitions per loop head.

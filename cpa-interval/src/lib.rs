@@ -21,6 +21,7 @@
 //! | `affine`, `zonotope` | affine arithmetic; inclusion and widening of zonotopes |
 //! | `transfer` | the transfer relation, shared by everything below |
 //! | `cpa` | [`IntervalCpa`], for composite analyses |
+//! | `domain`, `roles` | [`IntervalDomain`], for the iterator of `algo-absint`; the variables that partition its states |
 //! | `prover`, `fixpoint`, `zonotope_fixpoint`, `trace_partitioning` | [`IntervalProver`] |
 //! | `branch_and_bound`, `input_box` | [`BranchAndBound`] |
 //! | [`dataflow`], `set_state` | continuously refined invariants over interval sets and congruences |
@@ -30,11 +31,13 @@ mod assume;
 mod branch_and_bound;
 mod cpa;
 pub mod dataflow;
+mod domain;
 mod eval;
 mod fixpoint;
 mod input_box;
 mod memory;
 mod prover;
+mod roles;
 mod set_state;
 mod state;
 mod trace_partitioning;
@@ -45,6 +48,7 @@ mod zonotope_fixpoint;
 
 pub use branch_and_bound::BranchAndBound;
 pub use cpa::IntervalCpa;
+pub use domain::IntervalDomain;
 pub use prover::{IntervalProver, Strategy};
 pub use set_state::SetState;
 pub use state::IntervalState;

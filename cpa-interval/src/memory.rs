@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Loads and stores on the memory cells of an interval state.
 
-use std::rc::Rc;
+use std::sync::Arc;
 
 use cfa::{FloatTy, IntTy};
 use numeric::{Interval, ValueInterval};
@@ -92,11 +92,11 @@ impl IntervalState {
                     if width == ty.bits && start.is_multiple_of(size) {
                         let interval = old.interval.join(value.interval, None);
                         let joined = Value::tainted(interval, self.memory_taint | addr.taint);
-                        Rc::make_mut(&mut self.memory).insert(start, (width, joined));
+                        Arc::make_mut(&mut self.memory).insert(start, (width, joined));
                     }
                 }
             }
-            _ => self.memory = Rc::default(),
+            _ => self.memory = Arc::default(),
         }
         self.memory_taint |= addr.taint;
     }
@@ -104,7 +104,7 @@ impl IntervalState {
     fn write(&mut self, addr: u64, width: u32, value: Value) {
         let end = addr + u64::from(width / 8);
         let (value, overwritten) = (self.numbered(value), self.evict(addr, end));
-        let memory = Rc::make_mut(&mut self.memory);
+        let memory = Arc::make_mut(&mut self.memory);
         for (start, (width, old)) in overwritten {
             // Keep the bytes of the old cell before and after the new one.
             for (from, to) in [(start, addr), (end, start + u64::from(width / 8))] {
@@ -121,7 +121,7 @@ impl IntervalState {
     /// Removes and returns the cells that overlap `from..to`.
     fn evict(&mut self, from: u64, to: u64) -> Vec<(u64, (u32, Value))> {
         let near = from.saturating_sub(MAX_CELL)..to;
-        let memory = Rc::make_mut(&mut self.memory);
+        let memory = Arc::make_mut(&mut self.memory);
         memory.extract_if(near, |start, (width, _)| start + u64::from(*width / 8) > from).collect()
     }
 
@@ -139,7 +139,7 @@ impl IntervalState {
             }
             _ => {
                 self.memory_taint |= addr.taint | size.taint;
-                self.memory = Rc::default();
+                self.memory = Arc::default();
             }
         }
     }

@@ -4,7 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
-use std::rc::Rc;
+use std::sync::Arc;
 
 use cfa::{CmpOp, ExprId, Exprs, FuncId, Program, Scope, VarId};
 use numeric::{FloatInterval, Interval, ValueInterval};
@@ -40,11 +40,11 @@ impl Value {
 }
 
 /// An abstract state of the interval analysis.
-#[derive(Clone, Debug, Default)]
+#[derive(Clone, PartialEq, Debug, Default)]
 pub struct IntervalState {
     pub(crate) vars: Vec<Value>,
     /// Disjoint cells by address, with their widths in bits. Other bytes are unconstrained.
-    pub(crate) memory: Rc<BTreeMap<u64, (u32, Value)>>,
+    pub(crate) memory: Arc<BTreeMap<u64, (u32, Value)>>,
     /// The taint of everything stored so far.
     pub(crate) memory_taint: Taint,
     /// The taint of the conditions assumed so far.
@@ -52,13 +52,13 @@ pub struct IntervalState {
     /// The greatest value number in use.
     pub(crate) numbers: u32,
     /// `None` if the program has no floating-point variables.
-    pub(crate) zonotope: Option<Rc<Zonotope>>,
+    pub(crate) zonotope: Option<Arc<Zonotope>>,
 }
 
 impl IntervalState {
     pub(crate) fn top(program: &Program) -> Self {
         let vars = (0..program.vars.len()).map(|var| Value::top(program, VarId::new(var)));
-        let zonotope = program.vars.iter().any(|var| var.float.is_some()).then(Rc::default);
+        let zonotope = program.vars.iter().any(|var| var.float.is_some()).then(Arc::default);
         Self { vars: vars.collect(), zonotope, ..Self::default() }
     }
 
@@ -92,7 +92,7 @@ impl IntervalState {
             && bounds.is_finite()
         {
             let symbol = NoiseSymbol { sort: Sort::Float(ty), low, high };
-            Rc::make_mut(zonotope).constrain(value.number, symbol);
+            Arc::make_mut(zonotope).constrain(value.number, symbol);
         }
     }
 
@@ -104,18 +104,25 @@ impl IntervalState {
     /// Drops all affine relations: every finite float becomes an independent symbol.
     pub(crate) fn forget_forms(&mut self) {
         if self.zonotope.is_some() {
-            self.zonotope = Some(Rc::default());
+            self.zonotope = Some(Arc::default());
             Vec::from_iter(self.numbered_values())
                 .into_iter()
                 .for_each(|v| self.constrain_zonotope(v));
         }
     }
 
+    /// Whether the zonotope says no more than the intervals.
+    pub(crate) fn is_box(&self) -> bool {
+        let mut plain = self.clone();
+        plain.forget_forms();
+        plain.zonotope == self.zonotope
+    }
+
     /// Garbage-collects the forms of dead values.
     pub(crate) fn collect_forms(&mut self) {
         let live: BTreeSet<u32> = self.numbered_values().map(|value| value.number).collect();
         if let Some(zonotope) = &mut self.zonotope {
-            Rc::make_mut(zonotope).retain(|number| live.contains(&number));
+            Arc::make_mut(zonotope).retain(|number| live.contains(&number));
         }
     }
 
@@ -133,7 +140,7 @@ impl IntervalState {
             }
         }
         if self.memory.values().any(|(_, cell)| cell.number == number) {
-            let cells = Rc::make_mut(&mut self.memory).values_mut().map(|(_, cell)| cell);
+            let cells = Arc::make_mut(&mut self.memory).values_mut().map(|(_, cell)| cell);
             cells.filter(|cell| cell.number == number).for_each(|cell| cell.interval = interval);
         }
     }

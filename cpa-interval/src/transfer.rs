@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The transfer relation of all interval analyses. Calls are analysed in their full context.
+//! The transfer relation of all interval analyses.
 
 use std::collections::BTreeSet;
 use std::iter::repeat_n;
 use std::sync::Arc;
 
-use cfa::{EdgeId, ExprId, NodeId, Op, Program, VarId};
+use cfa::{EdgeId, ExprId, FuncId, NodeId, Op, Program, Scope, VarId};
+use cfa_analysis::CallGraph;
 use cpa_core::Step;
 use numeric::machine::Undefined;
 use numeric::{Interval, ValueInterval};
@@ -56,15 +57,48 @@ pub(crate) struct Transfer {
     targets: BTreeSet<NodeId>,
     /// The locations from which a target is syntactically reachable.
     pub(crate) relevant: BTreeSet<NodeId>,
-    locals: Vec<Vec<VarId>>,
+    /// The targets, and the relevant locations before unsupported constructs.
+    alarms: BTreeSet<NodeId>,
+    pub(crate) locals: Vec<Vec<VarId>>,
+    recursive: BTreeSet<FuncId>,
 }
 
 impl Transfer {
     pub(crate) fn new(program: Arc<Program>, targets: BTreeSet<NodeId>) -> Self {
-        Self { relevant: program.leading_to(&targets), locals: program.locals(), targets, program }
+        let relevant = program.leading_to(&targets);
+        let unsupported = program.edges.iter().filter(|edge| {
+            matches!(edge.op, Op::Unsupported { .. }) && relevant.contains(&edge.src)
+        });
+        let alarms = unsupported.map(|edge| edge.src).chain(targets.iter().copied()).collect();
+        let (locals, recursive) = (program.locals(), CallGraph::new(&program).recursive());
+        Self { program, targets, relevant, alarms, locals, recursive }
     }
 
-    /// The abstract post-image of a step, which must not be a recursive call.
+    /// Prepares the analysis of all paths.
+    pub(crate) fn everywhere(program: Arc<Program>) -> Self {
+        let relevant = program.node_ids().collect();
+        Self { relevant, alarms: BTreeSet::new(), ..Self::new(program, BTreeSet::new()) }
+    }
+
+    /// The successors for an iterator. Paths end at alarms, and where no target is reachable. An
+    /// unsupported construct or an undefined operation may change everything, and yields `top`.
+    pub(crate) fn advance<E: Environment>(
+        &self,
+        state: E,
+        step: Step,
+        top: impl FnOnce() -> E,
+    ) -> Vec<E> {
+        let source = step.source(&self.program);
+        if self.alarms.contains(&source) || !self.relevant.contains(&source) {
+            return Vec::new();
+        }
+        if matches!(self.program.edge(step.edge()).op, Op::Unsupported { .. }) {
+            return vec![top()];
+        }
+        self.post(state, step).unwrap_or_else(|_| vec![top()])
+    }
+
+    /// The abstract post-image of a step.
     pub(crate) fn post<E: Environment>(
         &self,
         mut state: E,
@@ -78,7 +112,14 @@ impl Transfer {
             Op::Call { callee, args, .. } if matches!(step, Step::Enter(_)) => {
                 self.locals[callee.index()].iter().for_each(|&local| state.havoc(program, local));
                 let mut states = vec![state];
+                let is_local = |var| program.var(var).scope == Scope::Local(*callee);
                 for (&param, &arg) in program.func(*callee).params.iter().zip(args) {
+                    // Such an argument of a recursive call reads variables that have been overwritten.
+                    if self.recursive.contains(callee)
+                        && program.exprs.vars(arg).into_iter().any(is_local)
+                    {
+                        continue;
+                    }
                     for state in std::mem::take(&mut states) {
                         states.extend(state.assign(program, param, arg)?);
                     }
@@ -91,7 +132,14 @@ impl Transfer {
                     (Some(result), None) => state.havoc(program, result),
                     (None, _) => {}
                 }
-                state.release(program, &self.locals[callee.index()]);
+                let locals = &self.locals[callee.index()];
+                if self.recursive.contains(callee) {
+                    // They now belong to an outer activation, if there is one.
+                    let others = locals.iter().filter(|&&local| Some(local) != *result);
+                    others.for_each(|&local| state.havoc(program, local));
+                } else {
+                    state.release(program, locals);
+                }
             }
             op if program.is_shadow(op) => {
                 op.written().into_iter().for_each(|var| state.havoc(program, var))
@@ -105,7 +153,8 @@ impl Transfer {
         Ok(vec![state])
     }
 
-    /// The successors of a state at a point; none if no target is reachable from there.
+    /// The successors of a state at a point; none if no target is reachable from there. Calls are
+    /// analysed in their full context.
     pub(crate) fn successors<E: Environment>(
         &self,
         point: &Point,

@@ -3,7 +3,7 @@
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
-use std::rc::Rc;
+use std::sync::Arc;
 
 use cfa::{ExprKind, FloatTy, IntTy, Program};
 use numeric::{Interval, ValueInterval};
@@ -148,7 +148,7 @@ impl IntervalState {
         for ((old, new), data) in self.vars.iter_mut().zip(&other.vars).zip(&program.vars) {
             *old = combine(*old, *new, data.float, data.ty);
         }
-        (self.memory, self.numbers) = (Rc::new(memory), numbers.len() as u32);
+        (self.memory, self.numbers) = (Arc::new(memory), numbers.len() as u32);
         self.forget_forms();
     }
 }

@@ -6,7 +6,7 @@
 //! covering form.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::rc::Rc;
+use std::sync::Arc;
 
 use cfa::Program;
 use cfa::ids::VarId;
@@ -36,14 +36,14 @@ impl IntervalState {
     /// Order reduction: in each form, one fresh symbol replaces all symbols numbered up to `last`.
     pub(crate) fn condense(&mut self, last: u32) {
         let Some(zonotope) = &mut self.zonotope else { return };
-        let zonotope = Rc::make_mut(zonotope);
+        let zonotope = Arc::make_mut(zonotope);
         let is_old = |number: u32| number <= last;
         let forms = std::mem::take(&mut zonotope.forms);
         for (value, (sort, form)) in forms {
             let rest = form.without(is_old, &zonotope.symbols);
             self.numbers += 1;
             let form = zonotope.name_error(rest, self.numbers);
-            zonotope.forms.insert(value, (sort, Rc::new(form)));
+            zonotope.forms.insert(value, (sort, Arc::new(form)));
         }
         // Old symbols that are program values keep only their bounds.
         let old: Vec<(u32, NoiseSymbol)> =
@@ -52,7 +52,7 @@ impl IntervalState {
             let form = AffineForm::constant(symbol.low, symbol.high);
             self.numbers += 1;
             let form = zonotope.name_error(form, self.numbers);
-            zonotope.forms.insert(value, (symbol.sort, Rc::new(form)));
+            zonotope.forms.insert(value, (symbol.sort, Arc::new(form)));
         }
         self.collect_forms();
     }
@@ -61,7 +61,7 @@ impl IntervalState {
     fn pairs(&self, other: &IntervalState) -> Option<(Pairs, Vec<Difference>)> {
         let (own, theirs) = (self.zonotope.as_ref()?, other.zonotope.as_ref()?);
         let mut same: BTreeMap<u32, u32> = BTreeMap::new();
-        let mut known: BTreeMap<u32, (Sort, Rc<AffineForm>, Rc<AffineForm>)> = BTreeMap::new();
+        let mut known: BTreeMap<u32, (Sort, Arc<AffineForm>, Arc<AffineForm>)> = BTreeMap::new();
         let vars = self.vars.iter().copied().zip(other.vars.iter().copied());
         let cells =
             self.memory.iter().filter_map(|(&at, &(bits, old))| Some((old, other.cell(at, bits)?)));
@@ -80,7 +80,7 @@ impl IntervalState {
                 (Some(form), ..) => form,
                 (None, Some(value), Sort::Float(ty)) if ty.decode(value).is_finite() => {
                     let value = ty.decode(value);
-                    Rc::new(AffineForm::constant(value, value))
+                    Arc::new(AffineForm::constant(value, value))
                 }
                 _ => return None,
             };
@@ -209,7 +209,7 @@ impl IntervalState {
         }
         for Difference { number, low, high, .. } in &differences {
             if let Some((_, form)) = zonotope.forms.get_mut(number) {
-                let form = Rc::make_mut(form);
+                let form = Arc::make_mut(form);
                 (form.low, form.high) = grown((form.low, form.high), (*low, *high));
             }
         }
@@ -255,7 +255,8 @@ impl IntervalState {
             let Some(ty) = cell_type(width, old, new) else { continue };
             memory.insert(addr, (width, Value { interval: joined(old, new, None, ty), ..old }));
         }
-        (self.vars, self.memory, self.zonotope) = (vars, Rc::new(memory), Some(Rc::new(zonotope)));
+        (self.vars, self.memory, self.zonotope) =
+            (vars, Arc::new(memory), Some(Arc::new(zonotope)));
         self.collect_forms();
     }
 }

@@ -25,6 +25,7 @@ use cpa_core::{
     Arg, CallstackCpa, Composite, Engine, ForcedCovering, Handle, LocationCpa, Reducers, Refiner,
     Remerge, State, Statistics,
 };
+use cpa_interval::IntervalDomain;
 use cpa_memory::MemoryDomain;
 use cpa_octagon::OctagonCpa;
 use cpa_predicate::{Manager, PredicateCpa};
@@ -36,7 +37,11 @@ use crate::{Config, Error, Task};
 pub const DOMAINS: &[Domain] = &[
     Domain::of_cpa("predicate", predicate::install),
     Domain::of_cpa("value", value::install),
-    Domain::of_cpa("interval", interval::install),
+    Domain {
+        name: "interval",
+        install: interval::install,
+        interpret: Some(interpret::<IntervalDomain>),
+    },
     Domain { name: "octagon", install: octagon::install, interpret: Some(octagon::interpret) },
     Domain::of_cpa("shape", shape::install),
     Domain::of::<sign::SignDomain>(),

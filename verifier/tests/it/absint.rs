@@ -5,7 +5,7 @@ use cpa_core::{Cx, Verdict};
 
 use crate::{HEADER, analysis, config, task};
 
-const PRESETS: [&str; 1] = ["absint-octagon"];
+const PRESETS: [&str; 2] = ["absint-interval", "absint-octagon"];
 
 /// Whether a preset proves a program for each text in place of `@`.
 fn proves(preset: &str, text: &str, holes: [&str; 2]) -> [bool; 2] {
@@ -22,6 +22,20 @@ fn octagons_relate_counters() {
         if (n < 0 || n > 1000) return 0;
         while (i < n) { i++; if (__VERIFIER_nondet_int()) j++; } if (j @ n) reach_error(); }";
     assert_eq!(proves("absint-octagon", text, [">", ">="]), [true, false]);
+}
+
+#[test]
+fn intervals_bound_floats() {
+    let text = "int main(void) { double x = 0; while (__VERIFIER_nondet_int()) x = x / 2 + 1;
+        if (x > @) reach_error(); }";
+    assert_eq!(proves("absint-interval", text, ["2.0", "1.9"]), [true, false]);
+}
+
+#[test]
+fn an_affine_form_is_not_taken_for_an_invariant() {
+    let text = "int main(void) { float x = __VERIFIER_nondet_float(); if (!(x >= 0 && x <= 1)) return 0;
+        float y = 0.5f * x; while (__VERIFIER_nondet_int()) y = 0.25f; if (y - x > @) reach_error(); }";
+    assert_eq!(proves("absint-interval", text, ["2.0f", "0.1f"]), [true, false]);
 }
 
 #[test]
