@@ -14,7 +14,7 @@ use itertools::Itertools;
 use rustc_hash::FxHashSet;
 
 use crate::blocks::{Body, Functions};
-use crate::findings::{Alarm, Feasible, Findings, Log};
+use crate::findings::{Alarm, Feasible, Findings, Log, Visit};
 use crate::iterator::{Pass, Watched};
 use crate::self_check::{Claims, SelfCheck};
 
@@ -75,7 +75,8 @@ const MODULAR: Precision = Precision {
 };
 const COARSE: Precision =
     Precision { is_modular: false, detail: Detail::Coarse, inlined: 200, partitions: 3, ..MODULAR };
-pub(crate) const WHOLE: Precision =
+/// A cheap pass over the whole program with all kinds of facts, and a base for other precisions.
+pub const WHOLE: Precision =
     Precision { is_modular: false, inlined: 400, contexts: 4, partitions: 4, ..MODULAR };
 const MODES: Precision =
     Precision { inlined: 2_000, contexts: 8, partitions: 8, detail: Detail::Modes, ..WHOLE };
@@ -122,11 +123,18 @@ pub const PRECISIONS: [Precision; 9] = [
 ];
 
 /// The answer to a [`Request`].
-#[derive(Default)]
-struct Exports {
+struct Exports<S> {
     invariants: Invariants,
     /// The states at the described nodes, each as its facts.
     described: Vec<Vec<String>>,
+    /// The states at loop heads, if they were requested and all calls were followed.
+    visits: Option<Vec<Visit<S>>>,
+}
+
+impl<S> Default for Exports<S> {
+    fn default() -> Self {
+        Self { invariants: Invariants::default(), described: Vec::new(), visits: None }
+    }
 }
 
 /// What is wanted of a pass besides its proofs.
@@ -134,6 +142,8 @@ struct Exports {
 struct Request {
     /// Whether invariants are exported for the loop heads.
     invariants: bool,
+    /// Whether the states at loop heads are kept.
+    visits: bool,
     /// Some nodes whose states are described, and their place in the source.
     described: Option<(FxHashSet<NodeId>, Span)>,
 }
@@ -214,6 +224,11 @@ impl<D: Interpretable> Analyser<D> {
         self.findings.alarms(&self.functions.cfg).into_iter().collect()
     }
 
+    /// The domain, as the last pass has left it.
+    pub fn domain(&self) -> &D {
+        &self.domain
+    }
+
     /// The abstract steps of all passes so far.
     pub fn steps(&self) -> u64 {
         self.steps
@@ -237,6 +252,19 @@ impl<D: Interpretable> Analyser<D> {
     pub fn loop_invariants(&mut self, cx: &Cx) -> Result<Invariants, Stop> {
         let request = Request { invariants: true, ..Request::default() };
         Ok(self.pass(cx, Precision { nesting: Nesting::Nested, ..WHOLE }, &request)?.invariants)
+    }
+
+    /// Runs a pass, and returns states that together include each visit of a loop head. `None` if the
+    /// pass is not valid or has not followed all calls.
+    ///
+    /// # Errors
+    /// As for [`Analyser::refine`].
+    pub fn loop_visits(
+        &mut self,
+        cx: &Cx,
+        precision: Precision,
+    ) -> Result<Option<Vec<Visit<D::State>>>, Stop> {
+        Ok(self.pass(cx, precision, &Request { visits: true, ..Request::default() })?.visits)
     }
 
     /// The states in which executions start a line of the user's source, or at the head of a loop
@@ -286,13 +314,15 @@ impl<D: Interpretable> Analyser<D> {
 
     fn is_loop_head(&self, node: NodeId) -> bool {
         let image = self.functions.cfg.image(node);
-        self.functions.is_join(node) && image.is_some_and(|image| self.program.loops.is_head(image))
+        // Several nodes of a module may have the same image.
+        let is_own = self.functions.is_join(node) || matches!(self.functions.cfg, Cfg::Program(_));
+        is_own && image.is_some_and(|image| self.program.loops.is_head(image))
     }
 
     /// What a pass must record for a request and for the self-check.
     fn watched(&self, request: &Request) -> Watched {
         let mut nodes = FxHashSet::default();
-        if request.invariants {
+        if request.invariants || request.visits {
             nodes.extend(
                 (0..self.functions.cfg.node_count())
                     .map(NodeId::new)
@@ -312,11 +342,11 @@ impl<D: Interpretable> Analyser<D> {
         cx: &Cx,
         mut log: Log<D>,
         request: &Request,
-    ) -> Result<(Findings, Exports), Stop> {
+    ) -> Result<(Findings, Exports<D::State>), Stop> {
         log.flatten();
         let (cfg, unanalysed) = (&self.functions.cfg, Findings::unanalysed(&self.functions, &log));
         let mut exports = Exports::default();
-        for &(node, ref state) in &log.states {
+        for &Visit { node, ref state, .. } in &log.states {
             let func = cfg.func_of(node);
             if let Some(head) = cfg.image(node)
                 && request.invariants
@@ -329,7 +359,9 @@ impl<D: Interpretable> Analyser<D> {
         }
         if let Some((nodes, place)) = &request.described {
             let mut states = Vec::new();
-            for (node, state) in log.states.iter().filter(|(node, _)| nodes.contains(node)) {
+            for Visit { node, state, .. } in
+                log.states.iter().filter(|visit| nodes.contains(&visit.node))
+            {
                 states.push(self.domain.without_callers(cfg.func_of(*node), state));
             }
             if states.len() > MAX_CASES {
@@ -356,11 +388,20 @@ impl<D: Interpretable> Analyser<D> {
                 &Claims { domain, functions, program, log, unanalysed, findings, invariants },
             )?;
         }
+        if request.visits && unanalysed.is_empty() {
+            log.states.retain(|visit| self.is_loop_head(visit.node));
+            exports.visits = Some(log.states);
+        }
         Ok((findings, exports))
     }
 
     /// Runs a pass, and repeats it while an unknown grows after it has been read.
-    fn pass(&mut self, cx: &Cx, precision: Precision, request: &Request) -> Result<Exports, Stop> {
+    fn pass(
+        &mut self,
+        cx: &Cx,
+        precision: Precision,
+        request: &Request,
+    ) -> Result<Exports<D::State>, Stop> {
         let watched = &self.watched(request);
         let Precision { detail, partitions, is_modular, .. } = precision;
         self.domain.begin_pass(Setting { detail, partitions, is_modular });

@@ -266,7 +266,7 @@ impl<D: Interpretable> Pass<'_, D> {
         self.summaries.first_assumed = outer_assumed;
         self.summaries.rely_on(assumes);
         if let Ok(summary) = &result {
-            log.states.iter_mut().for_each(|(_, state)| self.domain.restrict(summary, state));
+            log.states.iter_mut().for_each(|visit| self.domain.restrict(summary, &mut visit.state));
         }
         self.domain.end_summary(func, &mut candidate.inner, result.as_mut().ok());
         self.summaries.count += 1;

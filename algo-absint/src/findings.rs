@@ -65,6 +65,18 @@ pub(crate) struct Obligation {
     pub(crate) call: Option<Span>,
 }
 
+/// A state with which executions may reach a location.
+#[derive(Clone, Debug)]
+pub struct Visit<S> {
+    /// The edges of the active calls, outermost first. Within a function that is summarised, the
+    /// state also stands for the other calls that the summary covers.
+    pub calls: Vec<EdgeId>,
+    /// The location.
+    pub node: NodeId,
+    /// The state.
+    pub state: S,
+}
+
 /// The record of a part of a pass. That of an iteration which was not the last is discarded.
 pub(crate) struct Log<D: Interpretable> {
     /// The first node of each block that was reached, and how many of its edges were taken.
@@ -77,7 +89,7 @@ pub(crate) struct Log<D: Interpretable> {
     /// The functions whose own code was not analysed, though their callees were.
     pub(crate) incomplete: BTreeSet<FuncId>,
     /// The states at the nodes that are watched.
-    pub(crate) states: Vec<(NodeId, D::State)>,
+    pub(crate) states: Vec<Visit<D::State>>,
     /// The results of a self-check, as far as they are known without runs.
     pub(crate) induction: Induction,
     /// The logs of the summaries that were used, by their numbers.

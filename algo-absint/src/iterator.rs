@@ -13,7 +13,7 @@ use rustc_hash::{FxBuildHasher, FxHashSet};
 
 use crate::blocks::{Body, Functions, Position};
 use crate::calls::Summaries;
-use crate::findings::{Findings, Log, Recorder};
+use crate::findings::{Findings, Log, Recorder, Visit};
 use crate::{Nesting, Precision};
 
 /// Where the states are collected that return from a function.
@@ -251,7 +251,8 @@ impl<'p, D: Interpretable> Pass<'p, D> {
 
     fn watch(&mut self, node: NodeId, states: &[D::State]) {
         if self.watched.nodes.contains(&node) {
-            self.log.states.extend(states.iter().map(|state| (node, state.clone())));
+            let visit = |state| Visit { calls: self.calls.clone(), node, state };
+            self.log.states.extend(states.iter().cloned().map(visit));
         }
     }
 

@@ -44,9 +44,9 @@ mod modular;
 mod self_check;
 mod skeleton;
 
-pub use analyser::{Analyser, Nesting, PRECISIONS, Precision};
+pub use analyser::{Analyser, Nesting, PRECISIONS, Precision, WHOLE};
 pub use configurable::{ModuleCpa, ModuleState};
 pub use cpa_core::domain::Cause;
 pub use engine::{AbstractInterpreter, PassResult};
-pub use findings::{Alarm, Feasible};
+pub use findings::{Alarm, Feasible, Visit};
 pub use self_check::{SelfCheck, Tested};

@@ -24,13 +24,12 @@
 //! | `domain`, `roles` | [`IntervalDomain`], for the iterator of `algo-absint`; the variables that partition its states |
 //! | `prover`, `fixpoint`, `zonotope_fixpoint`, `trace_partitioning` | [`IntervalProver`] |
 //! | `branch_and_bound`, `input_box` | [`BranchAndBound`] |
-//! | [`dataflow`], `set_state` | continuously refined invariants over interval sets and congruences |
+//! | `set_domain`, `set_state` | [`SetDomain`]: unions of intervals with congruences, for invariant generation |
 
 mod affine;
 mod assume;
 mod branch_and_bound;
 mod cpa;
-pub mod dataflow;
 mod domain;
 mod eval;
 mod fixpoint;
@@ -38,6 +37,7 @@ mod input_box;
 mod memory;
 mod prover;
 mod roles;
+mod set_domain;
 mod set_state;
 mod state;
 mod trace_partitioning;
@@ -50,6 +50,7 @@ pub use branch_and_bound::BranchAndBound;
 pub use cpa::IntervalCpa;
 pub use domain::IntervalDomain;
 pub use prover::{IntervalProver, Strategy};
+pub use set_domain::{SetDomain, SetPrecision};
 pub use set_state::SetState;
 pub use state::IntervalState;
-pub use transfer::Point;
+pub use transfer::{Point, Transfer};

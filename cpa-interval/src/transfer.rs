@@ -52,7 +52,7 @@ pub(crate) trait Environment: Clone {
 
 /// A program and its targets, prepared for abstract execution.
 #[derive(Debug)]
-pub(crate) struct Transfer {
+pub struct Transfer {
     pub(crate) program: Arc<Program>,
     targets: BTreeSet<NodeId>,
     /// The locations from which a target is syntactically reachable.
@@ -64,7 +64,8 @@ pub(crate) struct Transfer {
 }
 
 impl Transfer {
-    pub(crate) fn new(program: Arc<Program>, targets: BTreeSet<NodeId>) -> Self {
+    /// Prepares the analysis of the paths to `targets`.
+    pub fn new(program: Arc<Program>, targets: BTreeSet<NodeId>) -> Self {
         let relevant = program.leading_to(&targets);
         let unsupported = program.edges.iter().filter(|edge| {
             matches!(edge.op, Op::Unsupported { .. }) && relevant.contains(&edge.src)
@@ -78,6 +79,12 @@ impl Transfer {
     pub(crate) fn everywhere(program: Arc<Program>) -> Self {
         let relevant = program.node_ids().collect();
         Self { relevant, alarms: BTreeSet::new(), ..Self::new(program, BTreeSet::new()) }
+    }
+
+    /// The locations that a proof must exclude: the targets, and the unsupported constructs that may
+    /// lead to one.
+    pub fn alarms(&self) -> &BTreeSet<NodeId> {
+        &self.alarms
     }
 
     /// The successors for an iterator. Paths end at alarms, and where no target is reachable. An

@@ -81,6 +81,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "cfa-smt",
             "cpa-predicate",
             "cpa-interval",
+            "algo-absint",
             "algo-bmc",
         ],
     ),

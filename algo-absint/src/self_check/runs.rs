@@ -88,8 +88,8 @@ impl SelfCheck {
             return self.test_induction(cx, claims);
         }
         let mut states = FxHashMap::<_, Vec<_>>::default();
-        for (node, state) in &claims.log.states {
-            states.entry(*node).or_default().push(state);
+        for visit in &claims.log.states {
+            states.entry(visit.node).or_default().push(&visit.state);
         }
         let mut comparison = Comparison {
             check: self,

@@ -16,7 +16,7 @@ use cpa_core::{
     CallstackCpa, Composite, Cx, Engine, Exploration, LocationCpa, Remerge, ReversePostOrder,
     Status, Verdict,
 };
-use cpa_interval::{IntervalCpa, IntervalProver, Strategy, dataflow};
+use cpa_interval::{IntervalCpa, IntervalProver, Strategy};
 use rand::prelude::*;
 use rand_pcg::Pcg64Mcg;
 
@@ -80,36 +80,6 @@ fn invariants_include_the_first_visit_of_a_loop_head() {
         cases.iter().any(|case| case.iter().all(satisfied))
     };
     assert!([9, 4, 2, 1, 0].into_iter().all(holds) && !holds(10));
-}
-
-#[test]
-fn dataflow_finds_bounds_and_congruences() {
-    let program = load("int i = 1; int main(void) { while (i < 1000) i += 4; check(i == 1001); }");
-    let targets = program.targets(&Property::default_errors());
-    let mut refinement = dataflow::Refinement::new(program, targets);
-    let round = refinement.next_round(&Cx::unlimited()).unwrap().unwrap();
-    let (_, states) = round.heads.unwrap().pop_first().unwrap();
-    let (_, values) = states[0].iter().next().unwrap();
-    assert_eq!(
-        (values.hull().low, values.hull().high, values.congruence().modulus()),
-        (1, 1001, 4)
-    );
-    assert!(round.is_safe);
-}
-
-#[test]
-fn dataflow_is_refined_until_it_has_a_proof_or_is_exact() {
-    let text = "int main(void) { int mode = 0, lock = 0; while (__VERIFIER_nondet_int()) {
-        if (mode == 0) { lock = 1; mode = 1; } else { check(lock == VALUE); lock = 0; mode = 0; } } }";
-    for (value, expected) in [("1", [false, false, true]), ("0", [false, false, false])] {
-        let program = load(&text.replace("VALUE", value));
-        let targets = program.targets(&Property::default_errors());
-        let mut refinement = dataflow::Refinement::new(program, targets);
-        let rounds = std::iter::from_fn(|| refinement.next_round(&Cx::unlimited()).unwrap());
-        let mut proofs = Vec::from_iter(rounds.map(|round| round.is_safe));
-        let last = proofs.pop().unwrap();
-        assert_eq!([proofs[0], proofs.contains(&true), last], expected);
-    }
 }
 
 /// Asserts that the program is proved with `good` for `BOUND`, and not with `bad`.

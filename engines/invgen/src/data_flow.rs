@@ -6,6 +6,8 @@
 //! and gets a share of the time. In both cases the induction waits for the basic rounds when it
 //! needs them, and takes later ones as they become available.
 
+pub(crate) mod rounds;
+
 use std::collections::BTreeSet;
 use std::sync::mpsc::{self, Receiver, RecvTimeoutError, Sender};
 use std::sync::{Arc, OnceLock};
@@ -14,7 +16,8 @@ use std::time::Duration;
 
 use cfa::{NodeId, Program};
 use cpa_core::{Budget, CancelToken, Cx, Statistics, Stop};
-use cpa_interval::dataflow::{Refinement, Round};
+
+use self::rounds::{Refinement, Round};
 
 /// On one core, the rounds that are not waited for get this fraction of the time.
 const TIME_DIVISOR: u32 = 5;
@@ -60,6 +63,8 @@ struct Producer {
     refinement: Option<Refinement>,
     rounds_left: u32,
     time: Duration,
+    /// The time of the last attempt at the next round, which was interrupted and is lost.
+    lost: Duration,
     rounds: Sender<Report>,
     proof: Arc<OnceLock<Round>>,
 }
@@ -72,7 +77,9 @@ impl Producer {
             .refinement
             .get_or_insert_with(|| Refinement::new(self.program.clone(), self.targets.clone()));
         let round = refinement.next_round(cx);
-        self.time += cx.elapsed().saturating_sub(begin);
+        let spent = cx.elapsed().saturating_sub(begin);
+        self.time += spent;
+        self.lost = if round.is_err() { spent } else { Duration::ZERO };
         let Some(round) = round? else { return Ok(false) };
         if round.is_safe {
             self.proof.get_or_init(|| round.clone());
@@ -93,6 +100,7 @@ impl DataFlow {
             refinement: None,
             rounds_left: max_rounds,
             time: Duration::ZERO,
+            lost: Duration::ZERO,
             rounds: sender,
             proof: Arc::clone(&proof),
         });
@@ -136,10 +144,13 @@ impl DataFlow {
     }
 
     /// The most precise round that has not been taken, without waiting for one. An interleaved
-    /// analysis first uses the time that is due to it.
+    /// analysis first uses the time that is due to it, once that is twice what has not sufficed.
     pub(crate) fn latest(&mut self, cx: &Cx) -> Result<Option<Round>, Stop> {
-        if let Some(producer) = &self.producer {
-            let share = cx.share((cx.elapsed() / TIME_DIVISOR).saturating_sub(producer.time));
+        if let Some(producer) = &self.producer
+            && let due = (cx.elapsed() / TIME_DIVISOR).saturating_sub(producer.time)
+            && due >= 2 * producer.lost
+        {
+            let share = cx.share(due);
             while self.producer.is_some() && share.check().is_ok() && self.advance(&share).is_ok() {
             }
             cx.check()?;

@@ -48,6 +48,7 @@ mod templates;
 mod terms;
 
 pub use cutpoints::{Cutpoint, Cutpoints, Unsupported};
+pub use data_flow::rounds::{Refinement, Round};
 pub use data_flow::{DataFlow, SpareCore};
 pub use houdini::instantiation::with_instances;
 pub use sampling::calls::{Activation, Activations, sample_calls};

@@ -2,9 +2,9 @@
 //! Runs the generators of loop invariants in order of increasing cost, each followed by Houdini.
 
 use cpa_core::{Cx, Stop};
-use cpa_interval::dataflow::BASIC_ROUNDS;
 
 use crate::data_flow::DataFlow;
+use crate::data_flow::rounds::BASIC_ROUNDS;
 use crate::generators::intervals::{Intervals, encode_round};
 use crate::generators::sampled::Sampled;
 use crate::generators::{Generators, LoopContext};

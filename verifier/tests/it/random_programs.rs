@@ -10,7 +10,7 @@ use algo_absint::{Analyser, PRECISIONS, Precision};
 use cfa::{Category, EdgeId, IntTy, MachineModel, Options, Program, Property};
 use cfa_interp::{Code, InputRequest, Inputs, Interpreter, Setup, Storage};
 use cpa_core::{Cx, Engine, Reason, Stop, Verdict};
-use cpa_interval::dataflow::Refinement;
+use invgen::Refinement;
 use rand::prelude::*;
 use rand_pcg::Pcg64Mcg;
 
@@ -222,7 +222,8 @@ fn the_data_flow_analysis_excludes_no_execution() {
         let proves = |edge: EdgeId| {
             let targets = BTreeSet::from([program.edge(edge).dst]);
             let mut refinement = Refinement::new(Arc::clone(&program), targets);
-            let cx = Cx::new(Box::new(Fuel(150.into())), Default::default());
+            // A round checks its budget at the start, and then every few thousand steps.
+            let cx = Cx::new(Box::new(Fuel(5.into())), Default::default());
             std::iter::from_fn(|| refinement.next_round(&cx).ok()?).any(|round| round.is_safe)
         };
         for &edge in covered.iter().step_by(covered.len() / 12 + 1) {

@@ -6,12 +6,12 @@ use cfa::Program;
 use cfa::ir::CmpOp;
 use cpa_core::{Cx, Stop};
 use cpa_interval::SetState;
-use cpa_interval::dataflow::Round;
 use cpa_predicate::Manager;
 use numeric::Interval;
 use smt::TermId;
 
 use crate::cutpoints::Cutpoint;
+use crate::data_flow::rounds::Round;
 use crate::generators::{CandidateGenerator, LoopContext};
 use crate::houdini::Candidates;
 use crate::observable::Observable;
@@ -45,7 +45,7 @@ pub(crate) fn encode_round(system: &TransitionSystem, round: &Round) -> Candidat
     let Some(heads) = &round.heads else { return Vec::new() };
     let manager = &mut *system.manager.borrow_mut();
     let at_point = |point: &Cutpoint| {
-        let states = heads.get(&(point.calls.clone(), point.head));
+        let states = heads.get(point);
         encode_union(manager, &system.program, states.map_or(&[], Vec::as_slice))
     };
     system.cutpoints.iter().map(at_point).collect()

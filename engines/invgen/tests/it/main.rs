@@ -2,6 +2,8 @@
 //! Differential testing on random nonlinear programs: the invariants hold in all executions and
 //! exclude no reachable error. `CPA_RANDOM_PROGRAMS` sets the number of programs.
 
+mod data_flow;
+
 use std::cell::RefCell;
 use std::fmt::Write;
 use std::rc::Rc;
