@@ -5,9 +5,10 @@ use std::collections::BTreeSet;
 use std::fmt::Write;
 use std::sync::Arc;
 
+use algo_intervals::{IntervalProver, Strategy};
 use cfa::{NodeId, Program, Property, Source};
 use cpa_core::{Cx, Engine, Verdict};
-use cpa_interval::{BranchAndBound, IntervalProver, Strategy};
+use cpa_interval::BranchAndBound;
 use criterion::{BenchmarkId, Criterion};
 
 fn load(body: &str) -> (Arc<Program>, BTreeSet<NodeId>) {

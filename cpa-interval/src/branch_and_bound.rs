@@ -12,10 +12,9 @@ use std::sync::Arc;
 use cfa::{NodeId, Program, VarId};
 use cfa_interp::counterexample;
 use cfa_interp::replay;
-use cpa_core::{Cx, Engine, Outcome, Progress, Statistics, Stop, Verdict};
+use cpa_core::{Assurance, Cx, Engine, Outcome, Progress, Reason, Statistics, Stop, Verdict};
 
 use crate::input_box::{Input, InputBox};
-use crate::prover::conclude;
 use crate::state::{IntervalState, Taint, Value};
 use crate::transfer::{Alarm, Point, Transfer};
 
@@ -61,7 +60,9 @@ pub struct BranchAndBound {
 
 impl Engine for BranchAndBound {
     fn run(&mut self, cx: &mut Cx) -> Outcome {
-        conclude(self.search(cx), &self.transfer.program)
+        let verdict =
+            self.search(cx).unwrap_or_else(|stop| Verdict::Unknown(Reason::Stopped(stop)));
+        Outcome::conclude(verdict, Assurance::full(), self.transfer.program.assumptions.clone())
     }
 
     fn statistics(&self) -> Statistics {
@@ -73,7 +74,7 @@ impl BranchAndBound {
     /// A search for `targets`. `max_bytes` limits the program's memory during replay.
     pub fn new(program: Arc<Program>, targets: BTreeSet<NodeId>, max_bytes: usize) -> Self {
         let (transfer, open) = (Transfer::new(program, targets), [InputBox::default()].into());
-        Self { start: transfer.prefix(|_, _| {}), transfer, max_bytes, open, runs: 0 }
+        Self { start: transfer.prefix(), transfer, max_bytes, open, runs: 0 }
     }
 
     fn search(&mut self, cx: &mut Cx) -> Result<Verdict, Stop> {

@@ -1,41 +1,121 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Intervals as a [`Domain`], for abstract interpretation with trace partitioning.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use cfa::{ExprId, Exprs, FuncId, Program, Step, VarId};
+use cfa::{ExprId, Exprs, FuncId, NodeId, Op, Program, Step, VarId};
 use cpa_core::PartitionKey;
 use cpa_core::domain::{Cfg, Detail, Domain, Env, Level, Passes, Setting, Simple};
+use numeric::{FloatInterval, ValueInterval};
 
-use crate::roles::flags;
+use crate::input_box::{Input, InputBox};
+use crate::roles::{factors, flags, single_inputs};
 use crate::state::{IntervalState, Value};
 use crate::transfer::Transfer;
 use crate::widening::{Thresholds, Widening};
 
 /// The number of widenings after which the thresholds are ignored.
 const THRESHOLD_WIDENINGS: u32 = 38;
+/// The greatest magnitude up to which the values of a counter are kept apart.
+const MAX_COUNT: u128 = 32;
+/// The number of subintervals per factor when one, two or three factors are subdivided.
+const SUBINTERVALS: [u32; 3] = [64, 16, 8];
+/// The most bisections of the inputs.
+const MAX_BISECTIONS: u32 = 64;
 
 /// Intervals of variables and memory cells (Cousot and Cousot, 1977). Affine forms refine them
 /// between two joins.
 ///
-/// States are kept apart by the values of flags and, at [`Detail::Conditions`], of counters.
+/// States are kept apart by the values of flags from [`Detail::Full`] on, and by those of small
+/// counters from [`Detail::Modes`] on.
 #[derive(Clone)]
 pub struct IntervalDomain {
     cfg: Cfg,
-    transfer: Arc<Transfer>,
-    thresholds: Arc<Thresholds>,
-    /// The variables by whose constant values states are kept apart in this pass.
-    partitioning: Vec<VarId>,
+    pub(crate) transfer: Arc<Transfer>,
+    pub(crate) thresholds: Arc<Thresholds>,
+    pub(crate) flags: Vec<VarId>,
+    counters: Vec<VarId>,
+    detail: Detail,
+    /// The variables whose intervals are subdivided, and the locations where that happens.
+    factors: Vec<VarId>,
+    iteration_starts: BTreeSet<NodeId>,
+    /// The inputs that may be bisected, and the part of their values that is analysed.
+    inputs: Vec<(Input, VarId)>,
+    part: InputBox,
 }
 
 impl IntervalDomain {
-    fn along(transfer: Arc<Transfer>) -> Self {
+    /// The domain for the paths of a transfer relation, which end at its [alarms](Transfer::alarms).
+    pub fn along(transfer: Arc<Transfer>) -> Self {
+        let program = &transfer.program;
         Self {
-            cfg: Cfg::Program(Arc::clone(&transfer.program)),
-            thresholds: Thresholds::new(&transfer.program).into(),
-            partitioning: Vec::new(),
+            cfg: Cfg::Program(Arc::clone(program)),
+            thresholds: Thresholds::new(program).into(),
+            flags: flags(program, false),
+            counters: flags(program, true),
+            detail: Detail::Full,
+            factors: Vec::new(),
+            iteration_starts: BTreeSet::new(),
+            inputs: single_inputs(program),
+            part: InputBox::default(),
             transfer,
         }
+    }
+
+    /// The same domain, but each iteration of a loop starts with up to 512 states in which the
+    /// operands of nonlinear floating-point operations have narrow intervals. `None` if there are no
+    /// such operations.
+    pub fn subdividing(&self) -> Option<Self> {
+        let factors = factors(&self.transfer.program);
+        let heads = self.transfer.program.loops.heads.iter();
+        let iteration_starts = heads.flat_map(|&head| self.transfer.skipping(head)).collect();
+        (!factors.is_empty()).then(|| Self { factors, iteration_starts, ..self.clone() })
+    }
+
+    /// Two domains that each analyse the executions with one half of the values of an input, and
+    /// together all that this one does. `None` if no input can be bisected further.
+    pub fn bisected(&self) -> Option<[Self; 2]> {
+        if self.part.depth() >= MAX_BISECTIONS {
+            return None;
+        }
+        let halves = self.part.bisect(&self.transfer.program, &self.inputs)?;
+        Some(halves.map(|part| Self { part, ..self.clone() }))
+    }
+
+    pub(crate) fn successors(&self, state: IntervalState, step: Step) -> Vec<IntervalState> {
+        let program = &*self.transfer.program;
+        let mut next = self.transfer.advance(state, step, || IntervalState::top(program));
+        if let Op::Havoc { var, .. } = program.edge(step.edge()).op {
+            let values = self.part.interval(program, (step.edge(), 0), var);
+            next.iter_mut().for_each(|state| state.set(var, Value::new(values)));
+        }
+        next
+    }
+
+    /// Covers a state by states in which the factors have narrow intervals.
+    fn subdivide(&self, program: &Program, state: &IntervalState) -> Vec<IntervalState> {
+        let mut numbers = BTreeSet::new();
+        let wide = self.factors.iter().filter_map(|&var| {
+            let ValueInterval::Float(values) = state.interval(var) else { return None };
+            let wide = values.is_finite() && (values.high - values.low).is_normal();
+            (wide && numbers.insert(state.get(var).number)).then_some((var, values))
+        });
+        let wide: Vec<_> = wide.take(SUBINTERVALS.len()).collect();
+        let mut states = vec![state.clone()];
+        for &(var, FloatInterval { ty, low, high, .. }) in &wide {
+            let count = SUBINTERVALS[wide.len() - 1];
+            let width = (high - low) / f64::from(count);
+            let cut = |at| if at == count { high } else { high.min(low + width * f64::from(at)) };
+            for state in std::mem::take(&mut states) {
+                for (at, mut part) in (0..count).zip(std::iter::repeat(state)) {
+                    let values = FloatInterval::new(ty, cut(at), cut(at + 1));
+                    part.restrict(program, var, ValueInterval::Float(values));
+                    states.push(part);
+                }
+            }
+        }
+        states
     }
 
     fn variables(&self) -> impl Iterator<Item = VarId> + use<> {
@@ -63,7 +143,12 @@ impl Domain for IntervalDomain {
         next: &mut Vec<IntervalState>,
     ) {
         let program = &*self.transfer.program;
-        next.extend(self.transfer.advance(state, step, || IntervalState::top(program)));
+        if self.iteration_starts.contains(&step.source(program)) {
+            let parts = self.subdivide(program, &state);
+            next.extend(parts.into_iter().flat_map(|part| self.successors(part, step)));
+        } else {
+            next.extend(self.successors(state, step));
+        }
     }
 
     /// Affine forms are not compared, so a state that has some includes only itself.
@@ -84,7 +169,15 @@ impl Domain for IntervalDomain {
 
     fn key(&self, state: &IntervalState, _: Level) -> PartitionKey {
         let constant = |&var: &VarId| Some((var, state.interval(var).as_constant()?));
-        PartitionKey::of(Vec::from_iter(self.partitioning.iter().filter_map(constant)))
+        let mut features = Vec::new();
+        if self.detail >= Detail::Full {
+            features.extend(self.flags.iter().filter_map(constant));
+        }
+        if self.detail >= Detail::Modes {
+            let counts = self.counters.iter().filter_map(constant);
+            features.extend(counts.filter(|(_, count)| count.unsigned_abs() <= MAX_COUNT));
+        }
+        PartitionKey::of(features)
     }
 
     fn forget_dead(&self, state: &mut IntervalState, func: FuncId, live: &[VarId]) {
@@ -127,11 +220,7 @@ impl Passes for IntervalDomain {
     }
 
     fn begin_pass(&mut self, setting: Setting) {
-        self.partitioning = match setting.detail {
-            Detail::Coarse => Vec::new(),
-            Detail::Full | Detail::Modes => flags(&self.transfer.program, false),
-            Detail::Conditions => flags(&self.transfer.program, true),
-        };
+        self.detail = setting.detail;
     }
 
     fn conditions(&self, state: &IntervalState, func: FuncId, exprs: &mut Exprs) -> Vec<ExprId> {

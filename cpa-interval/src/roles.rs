@@ -1,16 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The roles of variables, by which states are kept apart or subdivided.
+//! The roles of variables, by which states are kept apart, subdivided or bisected.
 
 use std::collections::BTreeSet;
 
-use cfa::{BinOp, ExprId, ExprKind, HavocOrigin, Op, Program, VarId};
+use cfa::{BinOp, ExprId, ExprKind, FloatOp, HavocOrigin, Op, Program, VarId};
+use cfa_analysis::CallGraph;
 
-pub(crate) fn is_declaration(op: &Op) -> bool {
+use crate::input_box::Input;
+
+fn is_declaration(op: &Op) -> bool {
     matches!(op, Op::Havoc { origin: HavocOrigin::Uninitialised, .. })
 }
 
 /// All assignments of a program, parameter passing included.
-pub(crate) fn assignments(program: &Program) -> Vec<(VarId, ExprId)> {
+fn assignments(program: &Program) -> Vec<(VarId, ExprId)> {
     let mut all = Vec::new();
     for edge in &program.edges {
         match &edge.op {
@@ -25,7 +28,7 @@ pub(crate) fn assignments(program: &Program) -> Vec<(VarId, ExprId)> {
 }
 
 /// Closes a set of variables under the edges `(from, to)`.
-pub(crate) fn closure(mut vars: BTreeSet<VarId>, edges: &[(VarId, VarId)]) -> BTreeSet<VarId> {
+fn closure(mut vars: BTreeSet<VarId>, edges: &[(VarId, VarId)]) -> BTreeSet<VarId> {
     while edges.iter().filter(|(from, to)| vars.contains(from) && vars.insert(*to)).count() > 0 {}
     vars
 }
@@ -58,4 +61,37 @@ pub(crate) fn flags(program: &Program, counters: bool) -> Vec<VarId> {
     }
     let data = closure(data, &copies);
     vars.filter(|var| !data.contains(var)).collect()
+}
+
+/// The floating-point variables in nonlinear products and quotients, and those copied to them.
+pub(crate) fn factors(program: &Program) -> Vec<VarId> {
+    let exprs = &program.exprs;
+    let nonlinear = exprs.ids().filter(|&id| {
+        matches!(exprs.get(id).kind, ExprKind::Float(FloatOp::Mul | FloatOp::Div, ..))
+            && exprs.operands(id).all(|operand| exprs.as_const(operand).is_none())
+    });
+    let source = |(var, value)| Some((var, exprs.converted_var(value)?));
+    let copies: Vec<_> = assignments(program).into_iter().filter_map(source).collect();
+    let found = closure(nonlinear.flat_map(|id| exprs.vars(id)).collect(), &copies);
+    found.into_iter().filter(|&var| program.var(var).float.is_some()).collect()
+}
+
+/// The inputs that an execution reads at most once: those of the entry function outside of loops.
+pub(crate) fn single_inputs(program: &Program) -> Vec<(Input, VarId)> {
+    let main = program.node(program.entry).func;
+    if CallGraph::new(program).is_recursive(main) {
+        return Vec::new();
+    }
+    let mut inputs = Vec::new();
+    for id in program.edge_ids() {
+        let edge = program.edge(id);
+        if let Op::Havoc { var, .. } = edge.op
+            && !is_declaration(&edge.op)
+            && program.node(edge.src).func == main
+            && program.loops.innermost(edge.src).is_none()
+        {
+            inputs.push(((id, 0), var));
+        }
+    }
+    inputs
 }

@@ -16,8 +16,11 @@ use crate::state::{IntervalState, Value};
 /// The longest straight-line prefix that is executed in advance, in edges.
 const MAX_PREFIX: u32 = 100_000;
 
+/// The most locations that are looked at along edges without an operation, which may form a cycle.
+const MAX_SKIPS: usize = 8;
+
 /// A program point: the active call edges, outermost first, and a location.
-pub type Point = (Vec<EdgeId>, NodeId);
+pub(crate) type Point = (Vec<EdgeId>, NodeId);
 
 /// Why the analysis cannot continue a path, and hence has no proof.
 #[derive(Clone, Copy)]
@@ -56,7 +59,7 @@ pub struct Transfer {
     pub(crate) program: Arc<Program>,
     targets: BTreeSet<NodeId>,
     /// The locations from which a target is syntactically reachable.
-    pub(crate) relevant: BTreeSet<NodeId>,
+    relevant: BTreeSet<NodeId>,
     /// The targets, and the relevant locations before unsupported constructs.
     alarms: BTreeSet<NodeId>,
     pub(crate) locals: Vec<Vec<VarId>>,
@@ -87,6 +90,17 @@ impl Transfer {
         &self.alarms
     }
 
+    /// Why there is no proof if one of the [alarms](Self::alarms) is not excluded.
+    pub fn stop_at(&self, node: NodeId) -> cpa_core::Stop {
+        let alarm = if self.targets.contains(&node) { Alarm::Target } else { Alarm::Unsupported };
+        alarm(node).stop(&self.program)
+    }
+
+    /// Whether paths are followed from a location, since it may lead to a target.
+    pub fn is_relevant(&self, node: NodeId) -> bool {
+        self.relevant.contains(&node)
+    }
+
     /// The successors for an iterator. Paths end at alarms, and where no target is reachable. An
     /// unsupported construct or an undefined operation may change everything, and yields `top`.
     pub(crate) fn advance<E: Environment>(
@@ -96,7 +110,7 @@ impl Transfer {
         top: impl FnOnce() -> E,
     ) -> Vec<E> {
         let source = step.source(&self.program);
-        if self.alarms.contains(&source) || !self.relevant.contains(&source) {
+        if self.alarms.contains(&source) || !self.is_relevant(source) {
             return Vec::new();
         }
         if matches!(self.program.edge(step.edge()).op, Op::Unsupported { .. }) {
@@ -213,22 +227,22 @@ impl Transfer {
         Some((edge, var))
     }
 
-    /// A key that sorts points in interprocedural reverse post-order.
-    pub(crate) fn rank(&self, (calls, node): &Point) -> Vec<u32> {
-        let sites = calls.iter().map(|&call| self.program.edge(call).src);
-        sites.chain([*node]).map(|node| self.program.node(node).rpo).collect()
+    /// A location, and the next few to which only edges without an operation lead from it.
+    pub(crate) fn skipping(&self, node: NodeId) -> impl Iterator<Item = NodeId> {
+        let next = |&node: &NodeId| {
+            let [edge] = self.program.node(node).leaving[..] else { return None };
+            let edge = self.program.edge(edge);
+            (edge.op == Op::Skip).then_some(edge.dst)
+        };
+        std::iter::successors(Some(node), next).take(MAX_SKIPS)
     }
 
-    /// Executes the straight-line prefix common to all executions; `visit` sees each of its states.
-    pub(crate) fn prefix(
-        &self,
-        mut visit: impl FnMut(NodeId, &IntervalState),
-    ) -> (Point, IntervalState) {
+    /// Executes the straight-line prefix common to all executions.
+    pub(crate) fn prefix(&self) -> (Point, IntervalState) {
         let program = &*self.program;
         let entry = || ((Vec::new(), program.entry), IntervalState::top(program));
         let (mut point, mut state) = entry();
         for length in 0.. {
-            visit(point.1, &state);
             let [edge] = program.node(point.1).leaving[..] else { break };
             let simple = matches!(
                 program.edge(edge).op,

@@ -50,7 +50,7 @@ pub fn build(task: &Task) -> Result<Box<dyn Engine>, Error> {
         Technique::BranchAndBound => {
             Box::new(cpa_interval::BranchAndBound::new(program, targets, max_bytes))
         }
-        Technique::Intervals => Box::new(cpa_interval::IntervalProver::new(program, targets)),
+        Technique::Intervals => Box::new(algo_intervals::IntervalProver::new(program, targets)),
         Technique::AbstractInterpretation => {
             let unfit = Error::Incompatible(
                 "absint.domain names a domain that abstract interpretation cannot run",

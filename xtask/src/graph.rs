@@ -62,6 +62,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("cpa-octagon", &["numeric", "cfa", "cfa-analysis", "cpa-core"]),
     ("cpa-shape", &["numeric", "cfa", "cpa-core"]),
     ("algo-absint", &["numeric", "cfa", "cfa-analysis", "cpa-core", "cfa-interp"]),
+    ("algo-intervals", &["cfa", "cpa-core", "cpa-interval", "algo-absint"]),
     ("algo-cegar", &["cfa", "cpa-core", "cfa-interp"]),
     ("algo-bam", &["cfa", "cfa-analysis", "cpa-core", "cfa-interp"]),
     (
@@ -137,6 +138,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "cpa-octagon",
             "cpa-shape",
             "algo-absint",
+            "algo-intervals",
             "algo-cegar",
             "algo-bam",
             "algo-bmc",

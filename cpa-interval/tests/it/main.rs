@@ -9,6 +9,7 @@ use std::fmt::Write;
 use std::rc::Rc;
 use std::sync::Arc;
 
+use algo_intervals::{IntervalProver, Strategy};
 use cfa::{IntTy, Options, Program, Property, Source};
 use cfa_interp::{Code, End, InputRequest, Inputs, Interpreter, Setup, Storage};
 use cpa_core::cpa_algorithm::at_target;
@@ -16,7 +17,7 @@ use cpa_core::{
     CallstackCpa, Composite, Cx, Engine, Exploration, LocationCpa, Remerge, ReversePostOrder,
     Status, Verdict,
 };
-use cpa_interval::{IntervalCpa, IntervalProver, Strategy};
+use cpa_interval::IntervalCpa;
 use rand::prelude::*;
 use rand_pcg::Pcg64Mcg;
 
@@ -194,15 +195,19 @@ fn loops_in_loops_and_functions() {
 fn alarms_prevent_proofs() {
     let undefined = "int main(void) { int n = 0, x = 3; while (n < 10) { x = 10 / (5 - n); n++; } check(n == 10); }";
     assert!(!proved(&load(undefined)));
-    let recursive =
-        "int f(int x) { return x > 0 ? f(x - 1) : 0; } int main(void) { check(f(7) == 0); }";
-    assert!(!proved(&load(recursive)));
     let unmodelled = "int main(void) { check(sin(1.0) <= 1.0); }";
     assert!(!proved(&load(unmodelled)));
     let unknown_address =
         "int a[3], b = 1; int main(void) { int i = __VERIFIER_nondet_int(); b = 0;
         assume(i >= 0 && i < 3); a[i] = 5; check(a[0] == 0); }";
     assert!(!proved(&load(unknown_address)));
+}
+
+#[test]
+fn recursion_is_summarised() {
+    let text =
+        "int f(int x) { return x > 0 ? f(x - 1) : 0; } int main(void) { check(f(7) == BOUND); }";
+    bounded(text, "0", "1");
 }
 
 #[test]

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Proofs that need affine relations across iterations.
 
+use algo_intervals::Strategy::Zonotopes;
 use cpa_core::{Cx, Engine};
-use cpa_interval::Strategy::Zonotopes;
 use rand::prelude::*;
 use rand_pcg::Pcg64Mcg;
 
