@@ -66,14 +66,15 @@ impl PartitionKey {
     /// The key that tells nothing apart.
     pub const NONE: Self = Self(0);
 
-    /// A hash of some features of a state. That of no features is [`PartitionKey::NONE`].
+    /// A hash of some features of a state. That of an empty list is [`PartitionKey::NONE`].
     ///
     /// ```
     /// # use cpa_core::PartitionKey;
     /// assert_eq!(PartitionKey::of(Vec::<i128>::new()), PartitionKey::NONE);
     /// ```
     pub fn of(features: impl Hash) -> Self {
-        Self(rustc_hash::FxBuildHasher.hash_one(features))
+        let hasher = rustc_hash::FxBuildHasher;
+        Self(hasher.hash_one(features) ^ hasher.hash_one(Vec::<u8>::new()))
     }
 }
 

@@ -52,6 +52,11 @@ pub fn has_global_effects(name: &str) -> bool {
     NAMES.contains(plain_name(name))
 }
 
+/// Whether a compiler or a standard header may define an identifier that a program does not declare.
+pub fn may_be_predefined(name: &str) -> bool {
+    matches!(name, "NULL" | "true" | "false" | "nullptr") || belongs_to_implementation(name)
+}
+
 /// The position of an argument that a function keeps, so that later calls of the library write or
 /// call through it.
 pub fn kept_argument(name: &str) -> Option<usize> {

@@ -291,6 +291,17 @@ pub fn loop_number(ast: &Ast<'_>, function: u32, statement: Range) -> usize {
     ast.stmts.iter().filter(is_earlier_loop).count()
 }
 
+/// Whether a program may give addresses to the hardware: through device memory or, without an
+/// operating system, through a section or inline assembly.
+pub fn accesses_hardware(asts: &[Ast<'_>], options: &Options) -> bool {
+    let is_low_level = |ast: &Ast<'_>| {
+        !ast.in_sections.is_empty()
+            || ast.exprs.iter().any(|(expr, _)| matches!(expr, Expr::Assembly(_)))
+    };
+    !options.firmware.device_memory.is_empty()
+        || !options.machine.has_glibc() && asts.iter().any(is_low_level)
+}
+
 /// The identifiers in the values of the objects that an attribute puts into a section.
 pub fn names_in_sections<'a>(ast: &Ast<'a>) -> Vec<&'a str> {
     let mut found = Vec::new();

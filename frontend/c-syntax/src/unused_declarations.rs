@@ -199,7 +199,7 @@ mod tests {
             "int root(void);",
             "unsigned int (x);",
             "const __float128 (x);",
-            "const _Atomic (T)(x);",
+            "const _Atomic (int)(x);",
             "int (*p)(int x);",
             "int (a)(int x), y;",
             "typedef int t(void);",

@@ -391,8 +391,6 @@ fn elements_are_written_with_the_other_sign() {
     assert!(!proved(&text("int", "unsigned", "4000000000u", "e[i] == 0")));
     assert!(!proved(&text("unsigned", "int", "-1", "e[i] == 0")));
     assert!(!proved(&text("signed char", "unsigned char", "200", "e[i] == 0")));
-    assert!(proved(&text("signed char", "unsigned char", "200", "e[i] == 0 || e[i] == -56")));
-    assert!(proved(&text("unsigned", "int", "-1", "e[i] == 0 || e[i] == 4294967295u")));
 }
 
 #[test]

@@ -82,12 +82,22 @@ impl Lower<'_> {
         self.unsupported(format!("the undeclared identifier '{name}'"), range);
     }
 
+    /// Does the same for those in an operand that is not evaluated.
+    pub(super) fn refuse_undeclared_within(&mut self, (start, end): Range) {
+        for &at in self.unit().unresolved() {
+            let range = self.expr_range(at);
+            if let Expr::Ident(name) = self.ast().expr(at)
+                && (start..end).contains(&range.0)
+            {
+                self.undeclared(name, range);
+            }
+        }
+    }
+
     fn reject_undeclared(&mut self, name: &str, range: Range) {
-        let may_be_predefined = matches!(name, "NULL" | "true" | "false" | "nullptr")
-            || c_libc::names::belongs_to_implementation(name);
         if self.error.is_none()
             && self.file < self.library
-            && !may_be_predefined
+            && !c_libc::names::may_be_predefined(name)
             && !may_be_declared(self.ast(), self.unit().text(), name, range.0)
         {
             let construct = format!("the undeclared identifier '{name}'");

@@ -74,6 +74,9 @@ impl<'a> Lower<'a> {
                 if matches!(ty, Type::Vla(..)) {
                     self.lvalue(*arg);
                 }
+                if matches!(ty, Type::Unknown(_)) {
+                    self.refuse_undeclared_within(range);
+                }
                 self.sizeof(&ty, range)
             }
             Expr::SizeofType(name) => {

@@ -3,11 +3,11 @@
 
 use c_libc::names::DELIVER_SIGNAL;
 use c_sema::interrupt_masks::MaskAccess;
-use c_sema::preanalysis::names_in_sections;
+use c_sema::preanalysis::{accesses_hardware, names_in_sections};
 use cfa::firmware::Handler;
 use cfa::{Architecture, Construct, FuncId, NodeId, Op, Scope};
 
-use crate::ast::{Ast, Expr, ExprRef, Item, Range};
+use crate::ast::{ExprRef, Item, Range};
 use crate::error::LoadError;
 use crate::types::Type;
 
@@ -92,13 +92,7 @@ impl Lower<'_> {
     /// In a program that has access to the hardware, the functions whose address is taken and that
     /// have the type of a handler.
     fn installable_functions(&self) -> Vec<FuncId> {
-        let own = &self.asts[..self.library];
-        let has_assembly =
-            |ast: &Ast<'_>| ast.exprs.iter().any(|(expr, _)| matches!(expr, Expr::Assembly(_)));
-        let has_access = !self.options.firmware.device_memory.is_empty()
-            || !self.machine.has_glibc()
-                && own.iter().any(|ast| !ast.in_sections.is_empty() || has_assembly(ast));
-        if !has_access {
+        if !accesses_hardware(&self.asts[..self.library], self.options) {
             return Vec::new();
         }
         let mut found = self.taken_functions();
