@@ -164,7 +164,14 @@ impl<D: Interpretable + Concretisation> Comparison<'_, D> {
             }
         }
         let reasons = mismatches.iter().unique().take(4).join("; ");
-        Err(format!("a run lies in none of the {} abstract states: {reasons}", states.len()))
+        let mut why =
+            format!("a run lies in none of the {} abstract states: {reasons}", states.len());
+        if let [state] = states[..] {
+            let Claims { domain, functions, program, .. } = self.claims;
+            let facts = domain.describe(state, program, functions.span(node));
+            why += &format!(" (the state is: {})", facts.join("; "));
+        }
+        Err(why)
     }
 
     fn compare_invariants(&self, execution: &Execution<'_>) -> Result<(), Mismatch> {
