@@ -160,7 +160,10 @@ impl Membership<'_> {
         }
         let referent = self.state.referent(self.context, value);
         self.pointee(&referent.pointee, concrete, value.is_displaced)?;
+        let is_number = referent.pointee.flags.contains(Flags::NUMBER);
         let object = match pointing {
+            // A number may be any address in an exposed object; the offset is that of the other cases.
+            Pointing::Into(instance, _) if is_number && self.is_exposed(instance) => return Ok(()),
             Pointing::Into(instance, offset) => {
                 let size = self.execution.size(instance);
                 require(self.equate(value.form, offset, word.bits), || {
@@ -203,6 +206,11 @@ impl Membership<'_> {
                 self.context.allocation_edge(object) == Some(EdgeId::new(edge))
             }
         }
+    }
+
+    fn is_exposed(&self, instance: Instance) -> bool {
+        let exposed = &self.state.exposed;
+        exposed.is_all || exposed.objects().iter().any(|&object| self.may_be(object, instance))
     }
 
     fn pointee(
