@@ -28,6 +28,8 @@ struct Registers<'b> {
     addresses: Tainted,
     /// Whether the model of the handlers relies on priorities that the program may change.
     has_equal_priorities: bool,
+    /// Whether no interrupt handler is known.
+    lacks_handlers: bool,
 }
 
 pub(super) fn redirect(
@@ -47,6 +49,7 @@ pub(super) fn redirect(
         bits,
         addresses: addresses(&survey.module, &holders_of_addresses(module)),
         has_equal_priorities: unmodelled::has_equal_priorities(module, &annotations.interrupts),
+        lacks_handlers: annotations.interrupts.handlers.is_empty(),
     };
     for at in survey.select(module, annotations, may_reach_device) {
         annotations.device_tests.insert(at, module.graph.edges[at].src);
@@ -234,6 +237,9 @@ fn access_device(code: &mut Builder<'_>, op: &Op, registers: &Registers<'_>) {
         Op::Store { addr, value, .. } => {
             if registers.addresses.contains(&Carrier::Expr(value)) {
                 unmodelled::refuse(code, "an address that is given to a device, as for DMA");
+            }
+            if registers.lacks_handlers {
+                unmodelled::refuse_systick_interrupt(code, addr, value);
             }
             if registers.has_equal_priorities {
                 unmodelled::refuse_priority(code, addr);

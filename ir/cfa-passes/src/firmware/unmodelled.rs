@@ -21,6 +21,8 @@ const PRIORITIES: [RangeInclusive<i128>; 2] =
     [0xe000_e400..=0xe000_e5ef, 0xe000_ed18..=0xe000_ed23];
 /// SysTick's control register.
 const SYST_CSR: i128 = 0xe000_e010;
+/// Its bit that enables the interrupt.
+const TICKINT: i128 = 2;
 
 /// Code that the hardware may run and that is not analysed.
 pub(super) struct UnknownCode {
@@ -133,6 +135,22 @@ pub(super) fn refuse_priority(code: &mut Builder<'_>, address: ExprId) {
             );
         });
     }
+}
+
+/// Makes a store to a device unsupported if it enables SysTick's interrupt.
+pub(super) fn refuse_systick_interrupt(code: &mut Builder<'_>, address: ExprId, value: ExprId) {
+    let exprs = &mut code.module.exprs;
+    if code.module.machine.architecture != Architecture::Arm
+        || exprs.as_const(address) != Some(SYST_CSR)
+    {
+        return;
+    }
+    let bit = exprs.constant(exprs.ty(value), TICKINT);
+    let is_enabled = exprs.binary(cfa::BinOp::BitAnd, value, bit);
+    let is_enabled = code.hidden(is_enabled);
+    code.when(is_enabled, |code| {
+        refuse(code, "SysTick's interrupt without a handler; name it with --interrupt");
+    });
 }
 
 /// Emits an unsupported edge on which all later checks and those of the handlers depend.
