@@ -55,6 +55,7 @@ impl Results<'_> {
             self.search.stages.iter().flat_map(|stage| &stage.notes).collect();
         summary.notes.extend(notes.into_iter().cloned());
         summary.contracts = self.contracts();
+        summary.warnings.extend(self.unused_bounds());
         if self.args.describe && self.args.report.is_some() {
             summary.coverage = self.ledger.coverage();
         }
@@ -64,8 +65,7 @@ impl Results<'_> {
         match outcome.verdict() {
             Verdict::True => {
                 summary.verdict = VerdictLine::True;
-                summary.warnings = self.unchecked();
-
+                summary.warnings.extend(self.unchecked());
                 self.proof(&mut summary)?;
             }
             Verdict::False(run) => {
@@ -110,6 +110,23 @@ impl Results<'_> {
             })
         });
         Vec::from_iter(BTreeSet::from_iter(used))
+    }
+
+    /// Warnings about the items of `--unwindset` that name no function.
+    fn unused_bounds(&self) -> Vec<String> {
+        let mut warnings = Vec::new();
+        for (name, number, _) in &self.args.input.unwindset {
+            let is_mangled = name.starts_with(c_syntax::mangling::MANGLED);
+            let is_named = |func: &cfa::Function| {
+                *func.name == **name || is_mangled && name.ends_with(&*func.name)
+            };
+            if !self.program.funcs.iter().any(is_named) {
+                warnings.push(format!(
+                    "--unwindset {name}.{number} has no effect: the program has no function '{name}'"
+                ));
+            }
+        }
+        warnings
     }
 
     /// Warnings about a proof that checks less than the user may expect.

@@ -265,6 +265,12 @@ fn flatten(
         replay_graph.edges[*at] = edge.clone();
     }
 
+    if !options.faults.contains(&Fault::UnknownPointer) && !partition.placement.straying.is_empty()
+    {
+        let written = reachable.iter().filter(|at| !valid.contains(at));
+        let accesses = written.map(|&at| (at, replay_graph.edges[at].op.clone()));
+        placement::refuse_straying_accesses(&mut module, &partition.placement, accesses);
+    }
     placement::over_approximate(&mut module, &mut partition.placement, &reachable);
     let mut dead_stores = regions::assign(&mut module, &partition);
     regions::guard_unknown_accesses(&mut module, &partition.unknown, &annotations.public);

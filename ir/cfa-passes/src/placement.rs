@@ -3,11 +3,46 @@
 //! reference placement covers every placement.
 
 use cfa::objects::Query;
-use cfa::{BinOp, ExprId, ExprKind, HavocOrigin, IntTy, Module, ObjectOp, Op, UnOp};
+use cfa::{BinOp, CmpOp, ExprId, ExprKind, HavocOrigin, IntTy, Module, ObjectOp, Op, UnOp};
 use cfa_analysis::memory::{Dependence, Dependences, Observation};
 use rustc_hash::FxHashSet;
 
+use crate::builder::Builder;
 use crate::havoc::{Rewrite, rewrite_with_havocs};
+
+/// Makes an access unsupported if its address has passed through an integer and has left its object.
+///
+/// A program that has computed `d = (uintptr_t)&b - (uintptr_t)&a` may reach `b` through
+/// `(uintptr_t)&a + d`. Regions would take that for an access to `a`, and only the memory checks
+/// would notice. `accesses` are operations with the indices of their edges.
+pub(crate) fn refuse_straying_accesses(
+    module: &mut Module,
+    dependences: &Dependences,
+    accesses: impl IntoIterator<Item = (usize, Op)>,
+) {
+    for (at, op) in accesses {
+        let addresses = match (&op, op.as_object()) {
+            (&Op::Load { addr, .. } | &Op::Store { addr, .. }, _) => vec![addr],
+            (_, Some(&ObjectOp::Copy { to, from, .. })) => vec![to, from],
+            (_, Some(&ObjectOp::Fill { to, .. })) => vec![to],
+            _ => continue,
+        };
+        for address in addresses.into_iter().filter(|id| dependences.straying.contains(id)) {
+            Builder::before(module, at, |code| {
+                let offset = code.query(Query::Offset, address);
+                let size = code.query(Query::Size, address);
+                let exprs = &mut code.module.exprs;
+                let is_outside = exprs.cmp(CmpOp::Le, size, offset);
+                let has_object = exprs.truth(size);
+                let strays = exprs.and(has_object, is_outside);
+                code.unsupported_if(
+                    strays,
+                    "an access through an integer that has left its object",
+                );
+            });
+        }
+    }
+}
 
 /// Rewrites the expressions on `edges`.
 pub(crate) fn over_approximate(

@@ -1,6 +1,6 @@
 // expect: UNKNOWN
 // run: --checks assertions --preset bmc-sat
-// output: cannot be executed
+// output: an access through an integer that has left its object
 #include <assert.h>
 #include <stdint.h>
 int a, b;

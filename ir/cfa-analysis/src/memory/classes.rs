@@ -26,6 +26,9 @@ pub(super) struct Value {
     pub(super) number: bool,
     /// Whether it may be an address that the program converted to an integer.
     pub(super) exposed: bool,
+    /// Whether it may be the sum of such an integer and a number. Unlike a pointer, that may leave
+    /// its object without undefined behaviour.
+    pub(super) displaced: bool,
     /// Whether it may be a pointer that the environment supplied.
     pub(super) unknown: bool,
     /// Whether it may be a pointer that is made from a computed number without any provenance.
@@ -161,6 +164,7 @@ impl Classes {
             input,
             number: a.number || b.number,
             exposed: a.exposed || b.exposed,
+            displaced: a.displaced || b.displaced,
             unknown: a.unknown || b.unknown,
             forged: a.forged || b.forged,
         }

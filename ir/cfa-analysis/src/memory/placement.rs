@@ -102,6 +102,9 @@ pub struct Dependences {
     pub torn: FxHashSet<VarId>,
     /// The tests for equality of two pointers that may point into different literals.
     pub literal_comparisons: BTreeSet<ExprId>,
+    /// The addresses that have passed through an integer and may lie outside their objects. It is
+    /// empty unless the program can learn where objects lie, and so aim at another object.
+    pub straying: FxHashSet<ExprId>,
     /// Each assumption with the first source location that needs it.
     pub assumptions: BTreeMap<Assumption, Span>,
 }
@@ -145,6 +148,13 @@ pub(super) fn dependences(
     };
     for (_, edge) in &input.edges {
         finder.edge(edge);
+    }
+    if finder.reveals_placement() {
+        for id in std::mem::take(&mut finder.seen) {
+            if finder.found.value(id).exposed && finder.may_be_outside(id) {
+                finder.result.straying.insert(id);
+            }
+        }
     }
     finder.result
 }
@@ -247,6 +257,27 @@ impl DependenceFinder<'_, '_, '_> {
                 todo.extend(self.input.module.exprs.operands(id));
             }
         }
+    }
+
+    /// Whether the program observes more of an address in an integer than its alignment.
+    fn reveals_placement(&mut self) -> bool {
+        self.result.exprs.values().any(|dependence| {
+            matches!(dependence.observation, Observation::Unmodelled(_) | Observation::Bits(_))
+                && self.found.value(dependence.address).exposed
+        })
+    }
+
+    /// Whether an address may lie outside its object.
+    fn may_be_outside(&mut self, address: ExprId) -> bool {
+        let Some(class) = self.found.pointed(address) else { return false };
+        let (Some(members), Some(at)) = (self.members.get(&class), self.found.value(address).at)
+        else {
+            return false;
+        };
+        let is_inside = |size: i128| (0..size).contains(&at.residue());
+        let is_start = at.residue() == 0;
+        at.modulus() != 0
+            || !(is_start || members.sizes.iter().all(|size| size.is_some_and(is_inside)))
     }
 
     /// Records what the analysis of the outermost operator of an expression has found.
@@ -504,6 +535,13 @@ impl DependenceFinder<'_, '_, '_> {
         }
         if a == b && self.members.get(&a).is_some_and(|class| !class.several) {
             return self.observe_either(id, left, right, FRAME);
+        }
+        // `(uintptr_t)&a + 8` is `(uintptr_t)&b` in some placement.
+        let are_pointers = self.found.is_pointer(left) && self.found.is_pointer(right);
+        let mut has_left_object =
+            |address| self.found.value(address).displaced && self.may_be_outside(address);
+        if !are_pointers && (has_left_object(left) || has_left_object(right)) {
+            return self.observe_relation(id, left, right, Observation::Bits(1));
         }
         if [a, b]
             .iter()

@@ -509,7 +509,7 @@ impl<'p> PointsTo<'p> {
             }
             PointerExpr::Expose(pointer) => {
                 let value = self.value(pointer);
-                Value { exposed: value.class.is_some(), ..value }
+                Value { exposed: value.class.is_some(), displaced: false, ..value }
             }
             PointerExpr::Distance(left, right) => {
                 let (left, right) = (self.value(left), self.value(right));
@@ -549,6 +549,7 @@ impl<'p> PointsTo<'p> {
         let both = a.class.is_some() && b.class.is_some();
         let mut result = self.classes.join(a, b);
         result.input = a.input || b.input;
+        result.displaced |= result.exposed && matches!(op, BinOp::Add | BinOp::Sub);
         result.number = match (a.class, b.class) {
             (Some(_), None) => a.number,
             (None, Some(_)) => b.number,

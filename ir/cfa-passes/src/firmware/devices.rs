@@ -239,7 +239,7 @@ fn access_device(code: &mut Builder<'_>, op: &Op, registers: &Registers<'_>) {
                 unmodelled::refuse(code, "an address that is given to a device, as for DMA");
             }
             if registers.lacks_handlers {
-                unmodelled::refuse_systick_interrupt(code, addr, value);
+                unmodelled::refuse_interrupts(code, addr, value);
             }
             if registers.has_equal_priorities {
                 unmodelled::refuse_priority(code, addr);

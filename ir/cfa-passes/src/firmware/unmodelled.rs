@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Finds the programs that rely on more of the hardware than is modelled, so that they get no wrong
-//! verdict: handlers in a vector table, priorities that the program sets, and SysTick's enable bit.
+//! verdict: handlers in a vector table, priorities that the program sets, and interrupts without handlers.
 
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
@@ -19,6 +19,8 @@ use crate::builder::Builder;
 /// The priority registers of a Cortex-M: those of the NVIC, and those of the system handlers.
 const PRIORITIES: [RangeInclusive<i128>; 2] =
     [0xe000_e400..=0xe000_e5ef, 0xe000_ed18..=0xe000_ed23];
+/// The registers of the NVIC that enable interrupts.
+const SET_ENABLE: RangeInclusive<i128> = 0xe000_e100..=0xe000_e13f;
 /// SysTick's control register.
 const SYST_CSR: i128 = 0xe000_e010;
 /// Its bit that enables the interrupt.
@@ -125,24 +127,34 @@ pub(super) fn has_equal_priorities(module: &Module, interrupts: &Interrupts) -> 
 /// Makes a store to a device unsupported if it sets a priority.
 pub(super) fn refuse_priority(code: &mut Builder<'_>, address: ExprId) {
     for registers in PRIORITIES {
-        let is_outside = code.module.exprs.outside(address, *registers.start(), *registers.end());
-        let is_inside = code.module.exprs.not(is_outside);
-        let is_inside = code.hidden(is_inside);
-        code.when(is_inside, |code| {
-            refuse(
-                code,
-                "a change of interrupt priorities; state them by --interrupt NAME,priority=N",
-            );
-        });
+        let what = "a change of interrupt priorities; state them by --interrupt NAME,priority=N";
+        refuse_registers(code, address, registers, what);
     }
 }
 
-/// Makes a store to a device unsupported if it enables SysTick's interrupt.
-pub(super) fn refuse_systick_interrupt(code: &mut Builder<'_>, address: ExprId, value: ExprId) {
+fn refuse_registers(
+    code: &mut Builder<'_>,
+    address: ExprId,
+    registers: RangeInclusive<i128>,
+    what: &str,
+) {
+    let is_outside = code.module.exprs.outside(address, *registers.start(), *registers.end());
+    let is_inside = code.module.exprs.not(is_outside);
+    if code.module.exprs.as_const(is_inside) != Some(0) {
+        let is_inside = code.hidden(is_inside);
+        code.when(is_inside, |code| refuse(code, what));
+    }
+}
+
+/// Makes a store to a device unsupported if it enables an interrupt of a Cortex-M.
+pub(super) fn refuse_interrupts(code: &mut Builder<'_>, address: ExprId, value: ExprId) {
+    if code.module.machine.architecture != Architecture::Arm {
+        return;
+    }
+    let what = "an interrupt that is enabled without a handler; name it with --interrupt";
+    refuse_registers(code, address, SET_ENABLE, what);
     let exprs = &mut code.module.exprs;
-    if code.module.machine.architecture != Architecture::Arm
-        || exprs.as_const(address) != Some(SYST_CSR)
-    {
+    if exprs.as_const(address) != Some(SYST_CSR) {
         return;
     }
     let bit = exprs.constant(exprs.ty(value), TICKINT);
