@@ -117,7 +117,8 @@ fn redefines_symbol(argument: &str) -> bool {
     name.starts_with('-') && REFUSED_FOR_LINKER.contains(&name.trim_start_matches('-'))
 }
 
-fn is_among(patterns: &str, flag: &str) -> bool {
+/// Whether a flag or its positive form matches one of the patterns, which may end in `*`.
+fn matches_any(patterns: &str, flag: &str) -> bool {
     let positive = flag.replacen("-fno-", "-f", 1).replacen("-mno-", "-m", 1);
     patterns.split(' ').any(|pattern| {
         [flag, &positive].iter().any(|flag| match pattern.strip_suffix('*') {
@@ -129,12 +130,12 @@ fn is_among(patterns: &str, flag: &str) -> bool {
 
 /// Whether an option is known to change the meaning of a program in a way that is not modelled.
 pub(super) fn is_refused(flag: &str) -> bool {
-    is_among(REFUSED, flag) && !flag.starts_with("-mno-") && !flag.starts_with("-fno-")
+    matches_any(REFUSED, flag) && !flag.starts_with("-mno-") && !flag.starts_with("-fno-")
 }
 
 /// Whether an option is known to keep the meaning of a preprocessed program.
 pub(super) fn is_harmless(flag: &str) -> bool {
-    !is_refused(flag) && (is_among(NEUTRAL, flag) || is_among(PREDEFINING, flag))
+    !is_refused(flag) && (matches_any(NEUTRAL, flag) || matches_any(PREDEFINING, flag))
 }
 
 /// Adds the arguments of a compiler that runs in a directory. Fails with the first option
@@ -180,10 +181,10 @@ pub(super) fn interpret(
                 return Err(flag.into());
             }
             _ if is_refused(flag) => return Err(flag.into()),
-            _ if is_among(MEASURED, flag) => compiler.target.push(flag.into()),
-            _ if is_among(SKIPPED_WITH_VALUE, flag) => _ = words.next(),
-            _ if is_among(PREDEFINING, flag) => compiler.preprocessor.push(flag.into()),
-            _ if is_among(NEUTRAL, flag) || !flag.starts_with(['-', '@']) => {}
+            _ if matches_any(MEASURED, flag) => compiler.target.push(flag.into()),
+            _ if matches_any(SKIPPED_WITH_VALUE, flag) => _ = words.next(),
+            _ if matches_any(PREDEFINING, flag) => compiler.preprocessor.push(flag.into()),
+            _ if matches_any(NEUTRAL, flag) || !flag.starts_with(['-', '@']) => {}
             _ => return Err(flag.into()),
         }
     }

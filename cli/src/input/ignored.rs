@@ -6,6 +6,7 @@ use std::collections::BTreeSet;
 use c_syntax::attribute_lists::{self, Attribute};
 use c_syntax::error::ParseError;
 use c_syntax::tokens::{Token, tokenize};
+use itertools::Itertools;
 
 /// The attributes that are followed or refused where they are read.
 const INTERPRETED: &str = "address address_space alias aligned altivec always_inline
@@ -54,10 +55,6 @@ const GCC_PRAGMAS: &str = "aarch64 arm dependency diagnostic ivdep novector opti
 const CLANG_PRAGMAS: &str = "assume_nonnull deprecated diagnostic final fp loop max_tokens_here
     max_tokens_total optimize restrict_expansion system_header unsafe_buffer_usage";
 
-fn is_among(lists: &[&str], word: &str) -> bool {
-    lists.iter().flat_map(|list| list.split_whitespace()).any(|listed| listed == word)
-}
-
 /// The notes on what is ignored in a preprocessed text, although it may matter.
 ///
 /// # Errors
@@ -70,13 +67,13 @@ pub(super) fn notes(tokens: &[Token<'_>]) -> Result<BTreeSet<String>, ParseError
         let ["pragma", words @ ..] = &words[..] else { continue };
         match *words {
             [] | ["options", "align", ..] => {}
-            [first, ..] if is_among(&[PRAGMAS], first) => {}
-            ["GCC", second, ..] if is_among(&[GCC_PRAGMAS], second) => {}
-            ["clang", second, ..] if is_among(&[CLANG_PRAGMAS], second) => {}
+            [first, ..] if PRAGMAS.split_whitespace().contains(first) => {}
+            ["GCC", second, ..] if GCC_PRAGMAS.split_whitespace().contains(second) => {}
+            ["clang", second, ..] if CLANG_PRAGMAS.split_whitespace().contains(second) => {}
             ["clang", "attribute", ..] => {
                 let inner = tokenize(&token.text[1..]);
                 for attribute in attribute_lists::find(&inner) {
-                    if is_among(&[INTERPRETED], attribute.name) {
+                    if INTERPRETED.split_whitespace().contains(attribute.name) {
                         let construct =
                             format!("'{}' in '#pragma clang attribute'", attribute.name);
                         let advice = "write the attribute at each declaration";
@@ -107,11 +104,12 @@ pub(super) fn notes(tokens: &[Token<'_>]) -> Result<BTreeSet<String>, ParseError
 }
 
 fn note_on(&Attribute { vendor, name, .. }: &Attribute<'_, '_>) -> Option<String> {
-    if is_among(&[DIAGNOSTIC, PROMISES, CODE_GENERATION, TARGETS], name) {
+    let harmless = [DIAGNOSTIC, PROMISES, CODE_GENERATION, TARGETS];
+    if harmless.into_iter().flat_map(str::split_whitespace).contains(name) {
         return None;
     }
     match vendor {
-        None | Some("gnu") if is_among(&[INTERPRETED], name) => None,
+        None | Some("gnu") if INTERPRETED.split_whitespace().contains(name) => None,
         None | Some("gnu") => Some(format!("the attribute '{name}' is unknown and is ignored")),
         Some(vendor) => Some(format!("the attribute '{vendor}::{name}' is unknown and is ignored")),
     }

@@ -4,6 +4,7 @@
 
 use c_syntax::ast::{Expr, ExprRef};
 use cfa::{FloatTy, MachineModel};
+use itertools::Itertools;
 
 use crate::compatibility::are_compatible;
 use crate::constants::Constant;
@@ -31,10 +32,6 @@ const RETURNING_POINTER: &str = "alloca assume_aligned calloc frame_address mall
 /// The builtins that return nothing.
 const RETURNING_VOID: &str = "abort free prefetch trap unreachable va_copy va_end va_start";
 
-fn is_among(list: &str, name: &str) -> bool {
-    list.split_whitespace().any(|listed| listed == name)
-}
-
 /// A builtin that counts bits without its suffix, and the width of its operand unless it is
 /// type-generic.
 fn counting(name: &str, machine: MachineModel) -> Option<(&str, Option<u32>)> {
@@ -45,13 +42,18 @@ fn counting(name: &str, machine: MachineModel) -> Option<(&str, Option<u32>)> {
         ("g", None),
     ];
     widths.into_iter().find_map(|(suffix, bits)| {
-        Some((name.strip_suffix(suffix).filter(|stem| is_among(COUNTING, stem))?, bits))
+        Some((
+            name.strip_suffix(suffix).filter(|stem| COUNTING.split_whitespace().contains(*stem))?,
+            bits,
+        ))
     })
 }
 
 /// The result type of `__builtin_NAME`, if it does not depend on the arguments.
 fn fixed_type(name: &str, machine: MachineModel) -> Option<Type> {
-    let is_real = |suffix| name.strip_suffix(suffix).is_some_and(|s| is_among(RETURNING_DOUBLE, s));
+    let is_real = |suffix| {
+        name.strip_suffix(suffix).is_some_and(|s| RETURNING_DOUBLE.split_whitespace().contains(s))
+    };
     let mut sized = ["bswap", "bitreverse", "rotateleft", "rotateright"].into_iter();
     Some(match name {
         "expect" | "expect_with_probability" | "labs" => int(machine.long_bits, true),
@@ -60,11 +62,15 @@ fn fixed_type(name: &str, machine: MachineModel) -> Option<Type> {
         "stdc_has_single_bit" => Type::Bool,
         _ if name.starts_with("stdc_") => int(machine.int_bits, false),
         _ if name.ends_with("_overflow") || name.ends_with("_overflow_p") => Type::Bool,
-        _ if is_among(RETURNING_INT, name) || counting(name, machine).is_some() => {
+        _ if RETURNING_INT.split_whitespace().contains(name)
+            || counting(name, machine).is_some() =>
+        {
             Type::int(machine)
         }
-        _ if is_among(RETURNING_POINTER, name) => Type::Pointer(Type::Void.into()),
-        _ if is_among(RETURNING_VOID, name) => Type::Void,
+        _ if RETURNING_POINTER.split_whitespace().contains(name) => {
+            Type::Pointer(Type::Void.into())
+        }
+        _ if RETURNING_VOID.split_whitespace().contains(name) => Type::Void,
         _ if is_real("") => Type::double(machine),
         _ if is_real("f") => Type::of_format(FloatTy::F32, machine),
         _ if is_real("l") => Type::long_double(machine),

@@ -36,10 +36,6 @@ fn has_effect(word: &[u8]) -> bool {
     )
 }
 
-fn is_among(list: &str, word: &[u8]) -> bool {
-    list.split(' ').any(|known| known.as_bytes() == word)
-}
-
 /// A declaration or a function definition at file scope, with the blanks before it.
 struct Item {
     range: Range<usize>,
@@ -80,7 +76,8 @@ fn function_name(head: &[u8]) -> Option<&[u8]> {
     let (name, parameters, may_be_misread) = if rest.is_empty() {
         let name = specifiers.next_back().filter(|name| before.ends_with(name))?;
         // `const __float128 (x)` declares a variable.
-        (name, group, name.starts_with(b"_") || is_among(KEYWORDS, name))
+        let is_keyword = KEYWORDS.split(' ').any(|keyword| keyword.as_bytes() == name);
+        (name, group, name.starts_with(b"_") || is_keyword)
     } else {
         let ([], parameters, []) = split_at_group(rest)? else { return None };
         let name = words(group).next().filter(|&name| name == group.trim_ascii())?;

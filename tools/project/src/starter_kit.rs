@@ -7,6 +7,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 
+use itertools::Itertools;
+
 use crate::cache::Cache;
 use crate::file::Proof;
 use crate::make::query;
@@ -44,10 +46,6 @@ const NEUTRAL: &str = "--flush --trace --slice-formula --unwinding-assertions --
 const NEUTRAL_WITH_VALUE: &str = "--object-bits --external-sat-solver --sat-solver --verbosity --max-field-sensitivity-array-size";
 /// Options that have no counterpart. The proof runs without them, and its result says so.
 const NOT_HONOURED: &str = "--pointer-primitive-check --enum-range-check --no-unwinding-assertions";
-
-fn is_among(list: &str, word: &str) -> bool {
-    list.split(' ').any(|known| known == word)
-}
 
 /// The words of each variable, once the sources are made.
 fn variables(
@@ -128,9 +126,9 @@ fn translate<'w>(
             "--unwind" => unwind = Some(format!("--unwind={}", value()?)),
             "--no-standard-checks" => has_standard_checks = false,
             _ if CHECKS.iter().any(|known| known.0 == check) => _ = settings.insert(check, is_on),
-            _ if is_among(NOT_HONOURED, option) => _ = not_honoured.insert(option.into()),
-            _ if is_among(NEUTRAL_WITH_VALUE, option) => _ = value()?,
-            _ if is_among(NEUTRAL, option) => {}
+            _ if NOT_HONOURED.split(' ').contains(option) => _ = not_honoured.insert(option.into()),
+            _ if NEUTRAL_WITH_VALUE.split(' ').contains(option) => _ = value()?,
+            _ if NEUTRAL.split(' ').contains(option) => {}
             _ => return Err(format!("the option {option} of CBMC is not supported")),
         }
     }

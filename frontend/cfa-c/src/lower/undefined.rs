@@ -9,7 +9,7 @@ use cfa::{Construct, UndefinedFunctions};
 use cfa_passes::OpaqueCall;
 
 use crate::ast::{Expr, ExprRef, Range};
-use crate::types::{FunctionType, Type};
+use crate::types::Type;
 
 use super::assumptions::Assumption;
 use super::call::Call;
@@ -162,21 +162,12 @@ impl<'a> Lower<'a> {
         for value in values {
             let Val::Int(pointer, Type::Pointer(target)) = value else { continue };
             let Type::Function(ty) = &**target else { continue };
-            for func in self.possible_callbacks(ty) {
-                self.call_back_if_equal(*pointer, func, range);
+            for func in self.taken_functions() {
+                if ty.unspecified || ty.params.len() == self.signatures[func.index()].params.len() {
+                    self.call_back_if_equal(*pointer, func, range);
+                }
             }
         }
-    }
-
-    /// The user's functions whose addresses are taken and may have this type.
-    fn possible_callbacks(&self, ty: &FunctionType) -> Vec<FuncId> {
-        let is_possible = |&at: &usize| {
-            let func = &self.funcs[at];
-            let is_users = func.body.is_some() && (func.span.file as usize) < self.library;
-            let fits = ty.unspecified || ty.params.len() == self.signatures[at].params.len();
-            is_users && fits && self.preanalysis.is_function_taken(&func.name)
-        };
-        (0..self.funcs.len()).filter(is_possible).map(FuncId::new).collect()
     }
 
     /// Records the addresses that a function without a body is given, so that a pass lists the checks
