@@ -13,7 +13,7 @@ use std::sync::Arc;
 
 pub use numeric::machine::{BinOp, CmpOp, FloatFn, FloatOp, FloatTy, IntTy, UnOp};
 
-use crate::ids::{EdgeId, ExprId, FuncId, NodeId, RegionId, VarId};
+use crate::ids::{EdgeId, ExprId, FuncId, NodeId, ObjectId, RegionId, VarId};
 use crate::objects::{ObjectOp, PointerExpr};
 use crate::roles::{FunctionRole, Role};
 
@@ -184,8 +184,8 @@ pub struct Region {
     /// Whether all its objects begin as zeros (static storage, `calloc`), so that it is all zero
     /// before the first store.
     pub zeroed: bool,
-    /// The addresses of the objects with fixed addresses that may lie in it, also partly.
-    pub objects: Vec<u64>,
+    /// The declared objects that may lie in it, also partly, in ascending order.
+    pub objects: Vec<ObjectId>,
     /// Whether it may contain objects without fixed addresses.
     pub others: bool,
     /// The bytes of each object that belong to it.

@@ -7,7 +7,7 @@ use crate::checks::{Faults, Guard};
 use crate::derivation::Derivation;
 use crate::exprs::Exprs;
 use crate::firmware::Firmware;
-use crate::ids::{EdgeId, ExprId, FuncId, NodeId, RegionId, VarId};
+use crate::ids::{EdgeId, ExprId, FuncId, NodeId, ObjectId, RegionId, VarId};
 use crate::ir::{Edge, Function, HavocOrigin, Linkage, Node, Object, Op, Region, Scope, Span, Var};
 use crate::location::{LineTable, Location};
 use crate::loops::Loops;
@@ -268,6 +268,20 @@ impl Program {
     /// The variables that an operation reads.
     pub fn read_by(&self, op: &Op) -> Vec<VarId> {
         op.operands().into_iter().flat_map(|expr| self.exprs.vars(expr)).collect()
+    }
+
+    /// A declared object.
+    pub fn object(&self, id: ObjectId) -> &Object {
+        &self.objects[id.index()]
+    }
+
+    /// The declared object that contains a computed address or ends at it, and the offset in bytes.
+    /// For a constant of the program, [`Self::as_address`] tells the object that the source names.
+    pub fn object_at(&self, addr: i128) -> Option<(ObjectId, u64)> {
+        let addr = u64::try_from(addr).ok()?;
+        let index = self.objects.partition_point(|object| object.addr <= addr).checked_sub(1)?;
+        let offset = addr - self.objects[index].addr;
+        (offset <= self.objects[index].size).then_some((ObjectId::new(index), offset))
     }
 
     /// A memory region.

@@ -58,7 +58,7 @@ pub(crate) fn is_leak_free(program: &Program, mut graph: Graph, roots: Roots) ->
     };
     graph.vars.retain(|&var, _| !program.var(var).temporary && is_root(program.var(var).scope));
     graph.objects.retain(|id, _| match *id {
-        ObjectId::Fixed(number) => is_root(program.objects[number as usize].scope),
+        ObjectId::Fixed(declared) => is_root(program.object(declared).scope),
         ObjectId::Heap(_) => true,
     });
     graph.collect(program);

@@ -104,7 +104,7 @@ struct Level {
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 enum Site {
     Var(VarId),
-    Fixed(u32, u64),
+    Fixed(cfa::ObjectId, u64),
     /// Object size and field offset.
     Heap(u64, u64),
 }
@@ -185,7 +185,7 @@ impl ShapeCpa {
         }
         for (id, object) in graph.objects.clone() {
             let site = |offset: u64| match id {
-                ObjectId::Fixed(number) => Site::Fixed(number, offset),
+                ObjectId::Fixed(declared) => Site::Fixed(declared, offset),
                 ObjectId::Heap(_) => Site::Heap(object.size, offset),
             };
             if let Some(language) = &object.language {

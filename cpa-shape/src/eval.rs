@@ -287,14 +287,11 @@ pub(crate) fn is_pointer(result: &Computed) -> bool {
     matches!(result, Computed::Value(Value::Pointer(_)))
 }
 
-/// The index of the statically allocated object that contains an access, and the offset.
-pub(crate) fn fixed_at(program: &Program, addr: i128, bytes: u64) -> Option<(u32, u64)> {
-    let addr = u64::try_from(addr).ok()?;
-    let position = program.objects.iter().position(|object| {
-        let end = addr.checked_add(bytes);
-        object.addr <= addr && end.is_some_and(|end| end <= object.addr + object.size)
-    })?;
-    Some((u32::try_from(position).ok()?, addr - program.objects[position].addr))
+/// The place of an access that lies within a declared object.
+fn fixed_at(program: &Program, addr: i128, bytes: u64) -> Option<Place> {
+    let (object, offset) = program.object_at(addr)?;
+    let fits = bytes <= program.object(object).size - offset;
+    fits.then_some(Place { object: ObjectId::Fixed(object), offset })
 }
 
 /// Resolves an access; `None` if it hits no live object and so affects no other access.
@@ -306,7 +303,7 @@ pub(crate) fn place(
 ) -> Result<Option<Place>, &'static str> {
     match addr {
         Value::Int(addr) => match fixed_at(program, addr, bytes) {
-            Some((number, offset)) => Ok(Some(Place { object: ObjectId::Fixed(number), offset })),
+            Some(place) => Ok(Some(place)),
             None if (0..=MARGIN - i128::from(bytes)).contains(&addr) => Ok(None),
             None => Err("an access is outside of all objects"),
         },

@@ -14,8 +14,8 @@ use crate::summary_nodes::ValueSet;
 /// Identifies an object within one graph.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub(crate) enum ObjectId {
-    /// An object with a fixed address, by its index in the program.
-    Fixed(u32),
+    /// A declared object, which has a fixed address.
+    Fixed(cfa::ObjectId),
     /// A dynamically allocated object.
     Heap(u32),
 }
@@ -406,7 +406,7 @@ impl fmt::Display for Value {
                     End::Own => " own",
                 };
                 match object {
-                    ObjectId::Fixed(number) => write!(f, "&fixed {number}{end}{offset:+}"),
+                    ObjectId::Fixed(id) => write!(f, "&fixed {id}{end}{offset:+}"),
                     ObjectId::Heap(number) => write!(f, "&{number}{end}{offset:+}"),
                 }
             }
@@ -427,7 +427,7 @@ impl fmt::Display for Graph {
                 ObjectKind::Summary => "summary",
             };
             match id {
-                ObjectId::Fixed(number) => write!(f, "; fixed {number}:")?,
+                ObjectId::Fixed(id) => write!(f, "; fixed {id}:")?,
                 ObjectId::Heap(number) => write!(f, "; {kind} {number}:")?,
             }
             if let Some(ObjectId::Heap(owner)) = object.owner {

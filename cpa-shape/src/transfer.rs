@@ -39,9 +39,9 @@ pub(crate) struct Transfer {
 impl Transfer {
     pub(crate) fn new(program: Arc<Program>, options: ShapeOptions) -> Self {
         let mut objects = vec![Vec::new(); program.funcs.len()];
-        for (number, object) in (0..).zip(&program.objects) {
+        for (index, object) in program.objects.iter().enumerate() {
             if let Scope::Local(func) = object.scope {
-                objects[func.index()].push(ObjectId::Fixed(number));
+                objects[func.index()].push(ObjectId::Fixed(cfa::ObjectId::new(index)));
             }
         }
         Self {
@@ -305,10 +305,10 @@ impl Transfer {
 
     /// Adds a fixed-address object to the graph if it is absent.
     fn add_fixed_object(&self, graph: &mut Graph, id: ObjectId) {
-        if let ObjectId::Fixed(number) = id
+        if let ObjectId::Fixed(declared) = id
             && !graph.objects.contains_key(&id)
         {
-            let size = self.program.objects[number as usize].size;
+            let size = self.program.object(declared).size;
             graph.objects.insert(id, Object::new(size, None).into());
         }
     }

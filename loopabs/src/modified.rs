@@ -6,7 +6,7 @@
 
 use std::collections::BTreeSet;
 
-use cfa::{EdgeId, Op, Part, Program, RegionId, ScalarType, Scope, VarId, Visible};
+use cfa::{EdgeId, Op, Part, RegionId, ScalarType, Scope, VarId, Visible};
 
 use crate::context::Site;
 
@@ -33,14 +33,6 @@ pub(crate) struct Cell {
     pub(crate) addr: u64,
     pub(crate) bits: u32,
     pub(crate) region: RegionId,
-}
-
-/// The index of the object that contains an address or ends at it.
-pub(crate) fn object_at(program: &Program, addr: i128) -> Option<usize> {
-    let index =
-        program.objects.partition_point(|object| i128::from(object.addr) <= addr).checked_sub(1)?;
-    let object = &program.objects[index];
-    (addr <= i128::from(object.addr + object.size)).then_some(index)
 }
 
 impl Site<'_> {
@@ -104,9 +96,10 @@ impl Site<'_> {
         else {
             unreachable!("`Effects::stores` holds only stores");
         };
-        if let Some(object) = program.exprs.as_const(addr).and_then(|addr| object_at(program, addr))
+        if let Some(addr) = program.exprs.as_const(addr)
+            && let Some((object, _)) = program.object_at(addr)
         {
-            return Ok(vec![object]);
+            return Ok(vec![object.index()]);
         }
         if let Some(what) = &self.facts.missing_code {
             return Err(format!(
@@ -117,8 +110,7 @@ impl Site<'_> {
         if region.others || program.loop_sites.dead_stores.contains_key(&edge) {
             return Err("the loop may write to allocated or unknown memory".to_owned());
         }
-        let objects =
-            region.objects.iter().filter_map(|addr| object_at(program, i128::from(*addr)));
+        let objects = region.objects.iter().map(|object| object.index());
         Ok(objects.filter(|index| !program.objects[*index].constant).collect())
     }
 

@@ -12,7 +12,6 @@ use numeric::affine::Affine;
 use numeric::ring::Modular;
 
 use crate::context::Site;
-use crate::modified::object_at;
 
 /// An affine form modulo 2^bits.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -225,7 +224,7 @@ pub(crate) fn linear(program: &Program, env: &Env, expr: ExprId) -> Option<Linea
     let bits = program.exprs.ty(expr).bits;
     match program.exprs.get(expr).kind {
         // The addresses of the CFA are not those of the compiled program.
-        ExprKind::Const(value) if object_at(program, value).is_some() => None,
+        ExprKind::Const(value) if program.object_at(value).is_some() => None,
         ExprKind::Const(value) => Some(LinearForm::constant(value, bits)),
         ExprKind::Var(var) => value(program, env, var),
         ExprKind::Unary(UnOp::Neg, a) => Some(linear(program, env, a)?.scaled(-1)),

@@ -127,13 +127,11 @@ fn base_name(name: &str) -> String {
 
 /// Translates an address within a static object.
 fn relocate(from: &Program, to: &Program, addr: u64) -> Option<u64> {
-    let object = from
-        .objects
-        .iter()
-        .find(|object| (object.addr..object.addr + object.size).contains(&addr))?;
+    let (object, offset) = from.object_at(addr.into())?;
+    let object = from.object(object);
     let there =
         to.objects.iter().find(|other| other.name == object.name && other.size == object.size)?;
-    Some(there.addr + (addr - object.addr))
+    (offset < there.size).then_some(there.addr + offset)
 }
 
 struct TestVector<S, F> {

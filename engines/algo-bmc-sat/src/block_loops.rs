@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Loop idiom recognition: `for (; i < n; i++) to[i] = from[i];` and its relatives, as in `memcpy`,
-//! `memmove` and `memset`, become one write of any length.
+//! Loop idiom recognition: `for (; i < n; i++) to[i] = from[i];` and its relatives become one write
+//! of any length.
+//!
+//! The copies and fills of the module are only some of these loops: a program may write its own, and
+//! the model of `memmove` does. The module also lacks the transfers of shadow memory that the passes
+//! add to a copy, and has those that a slice drops. So the transfers are read from the loop's body.
 
 use cfa::liveness::DeadVars;
 use cfa::{BinOp, CmpOp, EdgeId, ExprId, ExprKind, Loop, Op, Program, RegionId, VarId};

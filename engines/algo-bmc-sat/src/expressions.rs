@@ -39,7 +39,7 @@ impl Executor<'_> {
     /// A constant pointer into a declared object or to its end.
     fn declared_address(&mut self, id: ExprId) -> Option<Word> {
         let (object, offset) = self.program.as_address(id)?;
-        let object = &self.program.objects[object.index()];
+        let object = self.program.object(object);
         let offset = u64::try_from(offset).ok().filter(|&offset| offset <= object.size)?;
         let offset = self.word(offset);
         Some(self.circuit.address(object.addr, offset))

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Dereferencing: the objects that a word may point into are read off its structure, or else found by
-//! comparing it with the bounds of all objects.
+//! Dereferencing by value sets. An address that the program names has its object from the module,
+//! and keeps it in the structure of the words that are computed from it. If a word shows no object,
+//! it is compared with the bounds of all objects of its region.
 
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use cfa::{EdgeId, RegionId, Scope};
+use cfa::{EdgeId, ObjectId, RegionId, Scope};
 use sat_circuit::{Kind, Op, Word};
 
 use crate::executor::{End, Executor};
@@ -93,6 +94,7 @@ impl Executor<'_> {
                     result.opaque = Word::TRUE;
                 }
             }
+            // Integer arithmetic has computed it, as in `(uintptr_t)pool + 7 & ~7`.
             Kind::Const(number) => match self.as_address(number) {
                 Some(address) => return self.targets(address),
                 None if number >= self.program.machine.first_address() / 2 => {
@@ -160,19 +162,18 @@ impl Executor<'_> {
         if state.path.decide(self.circuit, opaque) != Some(false)
             && self.is_feasible_with(state, opaque)
         {
-            let is_listed = |base: &u64| {
-                data.shadow && state.memory.contains_key(&Location { base: *base, region })
-                    || data.objects.contains(base)
-            };
             let is_any = data.shadow && writes || region.index() == 0;
-            let fixed = self
-                .program
-                .objects
-                .iter()
-                .map(|object| object.addr)
-                .filter(|base| is_any || is_listed(base));
+            let mut bases = Vec::new();
+            for (index, &cfa::Object { addr: base, .. }) in self.program.objects.iter().enumerate()
+            {
+                let has_shadow =
+                    data.shadow && state.memory.contains_key(&Location { base, region });
+                if is_any || has_shadow || data.objects.binary_search(&ObjectId::new(index)).is_ok()
+                {
+                    bases.push(base);
+                }
+            }
             objects.clear();
-            let mut bases = Vec::from_iter(fixed);
             if data.others {
                 bases.extend(state.allocated.iter().copied());
             }

@@ -7,7 +7,7 @@ use std::ops::RangeInclusive;
 use cfa::exprs::canonical;
 use cfa::{BinOp, ExprId, ExprKind, Exprs, Module, Object, ObjectOp, Op, PointerExpr, Scope};
 
-/// The distance in bytes from an object within which engines attribute a number to it.
+/// The distance in bytes from an object within which no constant of the program should lie.
 const VICINITY: u64 = 32;
 
 /// Gives the declared objects ascending addresses. Where there is room, they avoid device memory

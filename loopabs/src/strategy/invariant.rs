@@ -19,7 +19,6 @@ use crate::assertions::leading_assertions;
 use crate::builder::{Builder, Term};
 use crate::context::Site;
 use crate::loops::{Obligations, Purpose};
-use crate::modified::object_at;
 use crate::strategy::{havoc_modified, if_entered, last_iteration};
 use crate::summary::{Fidelity, Guard, Stmt, Summary};
 
@@ -148,6 +147,6 @@ fn weaken<'b>(builder: &'b Builder<'_>, id: ExprId) -> Option<Term<'b>> {
 }
 
 fn mentions_address(site: &Site<'_>, exprs: &Exprs, id: ExprId) -> bool {
-    exprs.as_const(id).is_some_and(|value| object_at(site.program, value).is_some())
+    exprs.as_const(id).is_some_and(|value| site.program.object_at(value).is_some())
         || exprs.operands(id).any(|operand| mentions_address(site, exprs, operand))
 }

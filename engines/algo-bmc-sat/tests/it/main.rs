@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Scanners: verdicts, the size of their encodings, and the convergence that the engine reports.
 
+mod memory;
 mod quantifiers;
 
 use std::cell::RefCell;

@@ -81,7 +81,7 @@ impl Executor<'_> {
         match expr.kind {
             ExprKind::Const(value) => match self.program.as_address(id) {
                 // The address of a function is only compared.
-                Some((object, offset)) if self.program.objects[object.index()].size > 0 => {
+                Some((object, offset)) if self.program.object(object).size > 0 => {
                     let base = self.terms.atom(AtomKind::Base(object.index() as ObjectId));
                     Poly::atom(base).offset(offset.into())
                 }

@@ -50,9 +50,7 @@ impl Executor<'_> {
         &self,
         region: RegionId,
     ) -> impl Iterator<Item = ObjectId> + use<'_> {
-        let objects = &self.program.objects;
-        let of = |addr: &u64| objects.binary_search_by_key(addr, |object| object.addr).ok();
-        self.program.region(region).objects.iter().filter_map(of).map(|at| at as ObjectId)
+        self.program.region(region).objects.iter().map(|object| object.index() as ObjectId)
     }
 
     /// The current array of an object in a region.

@@ -14,36 +14,45 @@ use smt::{BvBin, TermId};
 use crate::terms::{INDEX, apply, inverse, number, pointer_bits, resize, variable};
 
 /// The base address of an array or cell.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub(crate) enum Base {
-    /// A fixed address.
-    Address(i128),
+    /// The start of a declared object.
+    Object(ObjectId),
     /// The value of a pointer variable.
     Pointer(VarId),
 }
 
 impl Base {
     pub(crate) fn term(self, manager: &mut Manager) -> TermId {
-        let width = pointer_bits(manager);
         match self {
-            Base::Address(addr) => number(&mut manager.terms, addr, width),
+            Base::Object(object) => {
+                let (addr, width) =
+                    (manager.encoder.program().object(object).addr, pointer_bits(manager));
+                number(&mut manager.terms, addr.into(), width)
+            }
             Base::Pointer(var) => variable(manager, var),
         }
     }
 
-    /// Whether the base is a constant or a variable in scope.
+    /// Whether the base is an object or a variable in scope.
     pub(crate) fn is_in_scope(self, in_scope: &dyn Fn(VarId) -> bool) -> bool {
         match self {
-            Base::Address(_) => true,
+            Base::Object(_) => true,
             Base::Pointer(var) => in_scope(var),
         }
     }
 
-    pub(crate) fn address(self, vars: &FxHashMap<VarId, i128>) -> Option<i128> {
+    pub(crate) fn address(self, program: &Program, vars: &FxHashMap<VarId, i128>) -> Option<i128> {
         match self {
-            Base::Address(addr) => Some(addr),
+            Base::Object(object) => Some(program.object(object).addr.into()),
             Base::Pointer(var) => vars.get(&var).copied(),
         }
+    }
+
+    /// The number of elements of `stride` bytes, if it is known.
+    pub(super) fn length(self, program: &Program, stride: i128) -> Option<i128> {
+        let Base::Object(object) = self else { return None };
+        Some(i128::from(program.object(object).size) / stride)
     }
 }
 
@@ -124,7 +133,7 @@ impl Index {
             sum = sum.checked_add(product)?;
         }
         if let Some(Cursor { pointer, base, stride }) = self.cursor {
-            let distance = vars.get(&pointer)?.checked_sub(base.address(vars)?)?;
+            let distance = vars.get(&pointer)?.checked_sub(base.address(program, vars)?)?;
             if distance % stride != 0 {
                 return None;
             }
@@ -181,33 +190,9 @@ impl Index {
     }
 }
 
-/// What an address starts from.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Root {
-    Object(ObjectId),
-    Pointer(VarId),
-}
-
-impl Root {
-    pub(super) fn base(self, program: &Program) -> Base {
-        match self {
-            Root::Object(object) => Base::Address(program.objects[object.index()].addr.into()),
-            Root::Pointer(var) => Base::Pointer(var),
-        }
-    }
-
-    /// The number of elements of `stride` bytes, if it is known.
-    pub(super) fn length(self, program: &Program, stride: i128) -> Option<i128> {
-        match self {
-            Root::Object(object) => Some(i128::from(program.objects[object.index()].size) / stride),
-            Root::Pointer(_) => None,
-        }
-    }
-}
-
 /// An address: `a[i].y` is the object `a` with the offset `8 * i + 4`.
 pub(super) struct Address {
-    pub(super) root: Root,
+    pub(super) base: Base,
     pub(super) offset: Bytes,
 }
 
@@ -219,12 +204,12 @@ impl Address {
             address.offset.add(program, index, scale.into());
             return Some(address);
         }
-        let (root, constant) = match (program.as_address(id), &program.exprs.get(id).kind) {
-            (Some((object, offset)), _) => (Root::Object(object), offset.into()),
-            (None, &ExprKind::Var(var)) => (Root::Pointer(var), 0),
+        let (base, constant) = match (program.as_address(id), &program.exprs.get(id).kind) {
+            (Some((object, offset)), _) => (Base::Object(object), offset.into()),
+            (None, &ExprKind::Var(var)) => (Base::Pointer(var), 0),
             (None, _) => return None,
         };
-        Some(Self { root, offset: Bytes { constant, scaled: Vec::new() } })
+        Some(Self { base, offset: Bytes { constant, scaled: Vec::new() } })
     }
 }
 

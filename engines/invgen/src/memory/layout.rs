@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Recovers arrays and scalar cells from a program's address expressions. This is a heuristic:
-//! mistakes cost precision, not soundness.
+//! Groups the accesses of a program into arrays and scalar cells. Their objects and indices are
+//! those of the module. The grouping is a heuristic: mistakes cost precision, not soundness.
 
 use std::collections::BTreeSet;
 
@@ -8,20 +8,21 @@ use cfa::Program;
 use cfa::ids::{ExprId, RegionId, VarId};
 use cfa::ir::{ExprKind, IntTy, Op};
 use cpa_predicate::Manager;
+use itertools::Itertools;
 use rustc_hash::FxHashMap;
 use smt::{BvBin, Sort, SymId, TermId};
 
-use crate::memory::address::{Address, Base, Bytes, Index, Root, Summand};
+use crate::memory::address::{Address, Base, Bytes, Index, Summand};
 use crate::memory::pointers::{Access, Pointers};
 use crate::syntax::{definition, single_assignment_variables};
-use crate::terms::{INDEX_TY, apply, pointer_bits, resize};
+use crate::terms::{INDEX_TY, apply, number, pointer_bits, resize};
 
 /// The maximum number of cells.
 const CELLS: usize = 8;
 /// The maximum number of arrays.
 const ARRAYS: usize = 16;
 
-/// A location at a fixed address, or at a fixed offset from a single-assignment pointer.
+/// A location at a fixed offset from a declared object or a single-assignment pointer.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Cell {
     pub(crate) region: RegionId,
@@ -40,8 +41,8 @@ impl Cell {
     }
 
     /// The address in a concrete state.
-    pub(crate) fn address(&self, vars: &FxHashMap<VarId, i128>) -> Option<u64> {
-        u64::try_from(self.base.address(vars)?.checked_add(self.offset)?).ok()
+    pub(crate) fn address(&self, program: &Program, vars: &FxHashMap<VarId, i128>) -> Option<u64> {
+        u64::try_from(self.base.address(program, vars)?.checked_add(self.offset)?).ok()
     }
 }
 
@@ -98,8 +99,8 @@ impl Array {
     }
 
     /// The address of the element with index 0.
-    pub(crate) fn start(&self, vars: &FxHashMap<VarId, i128>) -> Option<i128> {
-        self.base.address(vars)?.checked_add(self.offset)
+    pub(crate) fn start(&self, program: &Program, vars: &FxHashMap<VarId, i128>) -> Option<i128> {
+        self.base.address(program, vars)?.checked_add(self.offset)
     }
 }
 
@@ -115,40 +116,27 @@ impl Layout {
     pub(crate) fn of(program: &Program) -> Self {
         let mut layout = Layout::default();
         let pointers = Pointers::of(program);
+        let single_assignment = single_assignment_variables(program);
+        let mut cells = Vec::new();
         for (addr, region, ty) in accesses(program) {
-            if let Some(addr) = program.exprs.as_const(addr) {
-                layout.cell(Cell { region, base: Base::Address(addr), offset: 0, ty });
-            } else if let Some(access) = pointers.access(program, addr) {
+            if let Some(access) = pointers.access(program, addr) {
                 layout.access(program, access, region, ty);
             }
+            if let Some(Address { base, offset }) = Address::of(program, addr)
+                && offset.scaled.is_empty()
+                && base.is_in_scope(&|var| single_assignment.contains(&var))
+            {
+                cells.push(Cell { region, base, offset: offset.constant, ty });
+            }
         }
-        layout.cells_of_objects(program);
+        // The cells of declared objects come first.
+        cells.sort_by_key(|cell| matches!(cell.base, Base::Pointer(_)));
+        let distinct = cells.into_iter().unique_by(|cell| (cell.base, cell.offset, cell.ty.bits));
+        layout.cells = distinct.take(CELLS).collect();
         layout.find_sizes(program);
         layout.aliases(program);
         layout.arrays.truncate(ARRAYS);
         layout
-    }
-
-    fn cell(&mut self, cell: Cell) {
-        let access = |cell: &Cell| (cell.base, cell.offset, cell.ty.bits);
-        if self.cells.len() < CELLS
-            && !self.cells.iter().any(|known| access(known) == access(&cell))
-        {
-            self.cells.push(cell);
-        }
-    }
-
-    /// Finds the fields accessed through single-assignment pointers.
-    fn cells_of_objects(&mut self, program: &Program) {
-        let single_assignment = single_assignment_variables(program);
-        for (addr, region, ty) in accesses(program) {
-            if let Some(Address { root: Root::Pointer(var), offset }) = Address::of(program, addr)
-                && offset.scaled.is_empty()
-                && single_assignment.contains(&var)
-            {
-                self.cell(Cell { region, base: Base::Pointer(var), offset: offset.constant, ty });
-            }
-        }
     }
 
     fn access(&mut self, program: &Program, access: Access, region: RegionId, ty: IntTy) {
@@ -211,14 +199,13 @@ impl Layout {
             next += 1;
             let Base::Pointer(pointer) = array.base else { continue };
             for &(_, value) in sources.iter().filter(|(var, _)| *var == pointer) {
-                let base = match program.exprs.get(value).kind {
-                    ExprKind::Var(var) => Base::Pointer(var),
-                    ExprKind::Const(addr) if program.as_address(value).is_some() => {
-                        Base::Address(addr)
-                    }
-                    _ => continue,
-                };
-                let alias = Array { base, ..array.clone() };
+                let (base, shift) =
+                    match (program.as_address(value), &program.exprs.get(value).kind) {
+                        (Some((object, offset)), _) => (Base::Object(object), offset.into()),
+                        (None, &ExprKind::Var(var)) => (Base::Pointer(var), 0),
+                        (None, _) => continue,
+                    };
+                let alias = Array { base, offset: array.offset + shift, ..array.clone() };
                 if self.arrays.iter().all(|known| known.key() != alias.key()) {
                     self.arrays.push(alias);
                 }
@@ -238,7 +225,8 @@ fn accesses(program: &Program) -> impl Iterator<Item = (ExprId, RegionId, IntTy)
 
 /// The SMT array that models a region.
 pub(crate) fn region_symbol(manager: &mut Manager, region: RegionId) -> Option<SymId> {
-    let addr = Base::Address(0).term(manager);
+    let width = pointer_bits(manager);
+    let addr = number(&mut manager.terms, 0, width);
     let value = manager.encoder.read(&mut manager.terms, region, addr, 8);
     let mut symbols = manager.terms.symbols(value).into_iter().map(|(symbol, _)| symbol);
     symbols.find(|&symbol| matches!(manager.terms.symbol_sort(symbol), Sort::Array { .. }))
@@ -297,7 +285,7 @@ mod tests {
             "int g[9]; void f(int *p) { for (int i = 0; i < 9; i++) p[i] = i; } int main(void) { f(g); return 0; }",
         );
         let bases: Vec<bool> =
-            found.arrays.iter().map(|array| matches!(array.base, Base::Address(_))).collect();
+            found.arrays.iter().map(|array| matches!(array.base, Base::Object(_))).collect();
         assert_eq!(bases, [false, true]);
     }
 }

@@ -8,7 +8,7 @@ use cfa::ids::{ExprId, VarId};
 use num_integer::gcd;
 use rustc_hash::FxHashMap;
 
-use crate::memory::address::{Address, Base, Bytes, Cursor, Index, Root};
+use crate::memory::address::{Address, Base, Bytes, Cursor, Index};
 use crate::syntax::single_assignment_variables;
 
 /// An address read as an array element.
@@ -24,7 +24,7 @@ pub(crate) struct Access {
 
 impl Access {
     /// `None` if the address has no index.
-    fn new(program: &Program, Address { root, offset }: Address) -> Option<Self> {
+    fn new(program: &Program, Address { base, offset }: Address) -> Option<Self> {
         let Bytes { constant, scaled: mut parts } = offset;
         let stride = parts.iter().fold(0, |all, part| gcd(all, part.factor));
         if stride == 0 {
@@ -32,11 +32,11 @@ impl Access {
         }
         parts.iter_mut().for_each(|part| part.factor /= stride);
         Some(Access {
-            base: root.base(program),
+            base,
             offset: constant.rem_euclid(stride),
             stride,
             index: Index { constant: constant.div_euclid(stride), parts, cursor: None },
-            length: root.length(program, stride),
+            length: base.length(program, stride),
         })
     }
 }
@@ -69,7 +69,7 @@ impl Pointers {
     /// The array element that an address presumably refers to.
     pub(crate) fn access(&self, program: &Program, addr: ExprId) -> Option<Access> {
         let address = Address::of(program, addr)?;
-        if let Root::Pointer(pointer) = address.root
+        if let Base::Pointer(pointer) = address.base
             && address.offset.scaled.is_empty()
         {
             let more = address.offset.constant;
@@ -89,13 +89,13 @@ impl Pointers {
             let &[value, ..] = self.values(pointer) else { return None };
             let mut address = Address::of(program, value)?;
             address.offset.constant += more;
-            match address.root {
+            match address.base {
                 // A self-increment indicates a cursor.
-                Root::Pointer(next) if next == pointer => return None,
-                Root::Pointer(next) if address.offset.scaled.is_empty() => {
+                Base::Pointer(next) if next == pointer => return None,
+                Base::Pointer(next) if address.offset.scaled.is_empty() => {
                     (pointer, more) = (next, address.offset.constant)
                 }
-                Root::Pointer(_) | Root::Object(_) => return Access::new(program, address),
+                Base::Pointer(_) | Base::Object(_) => return Access::new(program, address),
             }
         }
         None
@@ -104,20 +104,20 @@ impl Pointers {
     /// Resolves `pointer + more` for a pointer that advances, as in `p++`.
     fn cursor(&self, program: &Program, pointer: VarId, more: i128) -> Option<Access> {
         let mut vars = vec![pointer];
-        let (mut roots, mut stride, mut next) = (BTreeSet::new(), 0, 0);
+        let (mut bases, mut stride, mut next) = (BTreeSet::new(), 0, 0);
         while let Some(&var) = vars.get(next) {
             next += 1;
             let values = self.values(var);
             if values.is_empty() || var != pointer && self.single_assignment.contains(&var) {
-                roots.insert(Root::Pointer(var));
+                bases.insert(Base::Pointer(var));
                 continue;
             }
             for &value in values {
-                let Address { root, offset } = Address::of(program, value)?;
-                match root {
+                let Address { base, offset } = Address::of(program, value)?;
+                match base {
                     _ if !offset.scaled.is_empty() => return None,
-                    Root::Object(_) => _ = roots.insert(root),
-                    Root::Pointer(from) => {
+                    Base::Object(_) => _ = bases.insert(base),
+                    Base::Pointer(from) => {
                         stride = gcd(stride, offset.constant);
                         if !vars.contains(&from) {
                             vars.push(from);
@@ -129,12 +129,12 @@ impl Pointers {
                 return None;
             }
         }
-        let mut roots = roots.into_iter();
-        let (Some(root), None) = (roots.next(), roots.next()) else { return None };
+        let mut bases = bases.into_iter();
+        let (Some(base), None) = (bases.next(), bases.next()) else { return None };
         if stride == 0 {
             return None;
         }
-        let (base, length) = (root.base(program), root.length(program, stride));
+        let length = base.length(program, stride);
         let cursor = Some(Cursor { pointer, base, stride });
         let index = Index { constant: more.div_euclid(stride), parts: Vec::new(), cursor };
         Some(Access { base, offset: more.rem_euclid(stride), stride, index, length })

@@ -15,7 +15,7 @@ use rand_pcg::Pcg64Mcg;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::cutpoints::Cutpoint;
-use crate::memory::layout::{Array, Layout};
+use crate::memory::layout::{Array, Cell, Layout};
 use crate::sampling::Sampler;
 use crate::system::TransitionSystem;
 
@@ -226,8 +226,8 @@ fn snapshot(program: &Program, machine: &Interpreter, layout: &Layout) -> Sample
         .map(VarId::new)
         .filter_map(|var| Some((var, machine.variable(program, var)?)))
         .collect();
-    let cells =
-        layout.cells.iter().map(|cell| machine.peek(cell.address(&vars)?, cell.ty)).collect();
+    let peek = |cell: &Cell| machine.peek(cell.address(program, &vars)?, cell.ty);
+    let cells = layout.cells.iter().map(peek).collect();
     let arrays =
         layout.arrays.iter().map(|array| elements(program, machine, array, &vars)).collect();
     Sample { vars, cells, arrays }
@@ -240,7 +240,7 @@ fn elements(
     array: &Array,
     vars: &FxHashMap<VarId, i128>,
 ) -> Vec<(i128, i128)> {
-    let Some(start) = array.start(vars) else { return Vec::new() };
+    let Some(start) = array.start(program, vars) else { return Vec::new() };
     let uses = array.uses.iter().take(USES).flat_map(|index| index.rows().chain([index.clone()]));
     let centres = array.indices.iter().map(|var| vars.get(var).copied());
     let centres = centres.chain(uses.map(|index| index.value(program, vars))).flatten();

@@ -311,12 +311,12 @@ fn programs_with_memory_compute_what_compiled_ones_do() {
 
 /// The widths of the regions that an object lies in.
 fn widths(program: &Program, object: &str) -> Vec<Option<u32>> {
-    let object =
-        program.objects.iter().find(|other| &*other.name == object).expect("it is declared");
+    let index = program.objects.iter().position(|other| &*other.name == object);
+    let object = cfa::ObjectId::new(index.expect("it is declared"));
     program
         .regions
         .iter()
-        .filter(|region| region.objects.contains(&object.addr))
+        .filter(|region| region.objects.contains(&object))
         .map(|region| region.width)
         .collect()
 }

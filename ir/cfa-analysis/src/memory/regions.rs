@@ -6,7 +6,7 @@ use std::rc::Rc;
 
 use cfa::ir::Offsets;
 use cfa::objects::{Check, CopyShape};
-use cfa::{ExprId, ExprKind, Module, Object, ObjectOp, Op, Region, RegionId};
+use cfa::{ExprId, ExprKind, Module, Object, ObjectId, ObjectOp, Op, Region, RegionId};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::bases::Bases;
@@ -128,8 +128,8 @@ struct Fields<'a> {
     /// The classes that lie in [`RegionId::SHARED`].
     shared: BTreeSet<usize>,
     zeroed: FxHashSet<usize>,
-    /// The addresses of the declared objects of each class.
-    objects: FxHashMap<usize, Vec<u64>>,
+    /// The declared objects of each class.
+    objects: FxHashMap<usize, Vec<ObjectId>>,
     /// The regions by class and start of the field.
     ids: BTreeMap<(usize, i64), RegionId>,
 }
@@ -216,7 +216,7 @@ impl Partition {
     }
 
     fn use_one_region(&mut self, input: &Input<'_>, found: &mut PointsTo<'_>) {
-        self.regions[0].objects = input.module.objects.iter().map(|object| object.addr).collect();
+        self.regions[0].objects = (0..input.module.objects.len()).map(ObjectId::new).collect();
         for &(at, edge) in &input.edges {
             if accessed_pointer(&edge.op).is_some() {
                 self.of_edges.insert(at, vec![RegionId::SHARED]);
@@ -238,12 +238,12 @@ impl Partition {
             ids: BTreeMap::new(),
         };
         let mut roots = Vec::new();
-        for (at, object) in module.objects.iter().enumerate() {
-            let root = found.classes.find(at);
+        for object in (0..module.objects.len()).map(ObjectId::new) {
+            let root = found.classes.find(object.index());
             if fields.shared.contains(&root) {
-                self.regions[0].objects.push(object.addr);
+                self.regions[0].objects.push(object);
             }
-            fields.objects.entry(root).or_default().push(object.addr);
+            fields.objects.entry(root).or_default().push(object);
             roots.push(root);
         }
         roots.extend(input.edges.iter().filter_map(|&(at, _)| found.allocated_by(at)));

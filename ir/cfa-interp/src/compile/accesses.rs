@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Compilation of operations on memory.
 
-use cfa::{AllocKind, BinOp, ExprId, ExprKind, Object, Op, Program, Scope, VarId};
+use cfa::{AllocKind, ExprId, Object, Op, PointerExpr, Program, Scope, VarId};
 
 use super::Compiler;
 use crate::code::{Instr, Reg, RegTy};
@@ -137,25 +137,11 @@ impl Compiler<'_> {
     }
 }
 
-/// The unique object that contains a constant summand of a non-constant address.
+/// The declared object that a non-constant address is derived from, such as `a` for `&a[i].x`.
 fn base_object(program: &Program, address: ExprId) -> Option<&Object> {
-    let mut found = None;
-    let mut todo = vec![address];
-    while let Some(id) = todo.pop() {
-        match program.exprs.get(id).kind {
-            ExprKind::Binary(BinOp::Add, a, b) => todo.extend([a, b]),
-            ExprKind::Const(value) if id != address => {
-                let addr = u64::try_from(value).ok()?;
-                let at = program.objects.partition_point(|object| object.addr <= addr);
-                if let Some(object) = program.objects[..at].last()
-                    && addr - object.addr < object.size
-                    && found.replace(object).is_some()
-                {
-                    return None;
-                }
-            }
-            _ => {}
-        }
+    let PointerExpr::Offset { base, .. } = program.as_pointer(address)? else { return None };
+    match program.as_address(base) {
+        Some((object, _)) => Some(program.object(object)),
+        None => base_object(program, base),
     }
-    found
 }

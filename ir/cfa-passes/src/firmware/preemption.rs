@@ -6,8 +6,8 @@
 use cfa::firmware::External;
 use cfa::objects::CopyShape;
 use cfa::{
-    AllocKind, Architecture, BinOp, CmpOp, Construct, ExprId, FuncId, IntTy, Module, ObjectOp, Op,
-    Options, RegionId, Scope, UnOp, VarId,
+    AllocKind, Architecture, BinOp, CmpOp, Construct, ExprId, FuncId, IntTy, Module, ObjectId,
+    ObjectOp, Op, Options, RegionId, Scope, UnOp, VarId,
 };
 use cfa_analysis::Effects;
 use rustc_hash::{FxHashMap, FxHashSet};
@@ -128,12 +128,9 @@ impl<'s> Conflicts<'s> {
 
     fn sees_lifetimes(&self, context: usize) -> bool {
         let (module, handlers) = (&self.survey.module, &self.handlers[context]);
-        let is_interrupted_local = |addr: &u64| {
-            let index = module.objects.binary_search_by_key(addr, |object| object.addr);
-            index.is_ok_and(|index| match module.objects[index].scope {
-                Scope::Local(func) => self.context_of.get(&func) == Some(&context),
-                Scope::Global => false,
-            })
+        let is_interrupted_local = |object: &ObjectId| match module.objects[object.index()].scope {
+            Scope::Local(func) => self.context_of.get(&func) == Some(&context),
+            Scope::Global => false,
         };
         handlers.frees
             || handlers.loads.iter().chain(&handlers.stores).any(|region| {

@@ -263,11 +263,7 @@ impl Orders<'_> {
     /// Whether a region has only declared objects that satisfy a predicate.
     fn has_only(&self, region: RegionId, accepts: impl Fn(ObjectId, &Object) -> bool) -> bool {
         let (region, objects) = (&self.regions[region.index()], &self.module.objects);
-        let is_accepted = |addr: &u64| {
-            let index = objects.binary_search_by_key(addr, |object| object.addr);
-            index.is_ok_and(|at| accepts(ObjectId::new(at), &objects[at]))
-        };
-        !region.others && region.objects.iter().all(is_accepted)
+        !region.others && region.objects.iter().all(|&id| accepts(id, &objects[id.index()]))
     }
 
     /// Whether a call in one evaluation conflicts with the other evaluation.
