@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Exploration with merge-sep and merge-join, by number of variables, and refinement, by path
-//! length.
+//! Exploration, by number of variables, and refinement, by path length.
 
 use std::collections::BTreeSet;
 use std::fmt::Write;
@@ -14,9 +13,7 @@ use cpa_core::{
     CallstackCpa, Composite, Cx, Exploration, Handle, LocationCpa, Refinement, Refiner, Remerge,
     ReversePostOrder, Status, run,
 };
-use cpa_value::{
-    MergeKind, Precision, Preference, Sharing, ValueCpa, ValueRefiner, ValueTracker, ValueTransfer,
-};
+use cpa_value::{Precision, ValueCpa, ValueRefiner, ValueTracker, ValueTransfer};
 use criterion::{BenchmarkId, Criterion};
 
 /// A loop that increments one of `counters` variables per iteration; `others` stay constant.
@@ -55,17 +52,12 @@ struct Analysis {
 }
 
 impl Analysis {
-    fn new(
-        program: &Arc<Program>,
-        targets: &BTreeSet<NodeId>,
-        merge: MergeKind,
-        initial: Precision,
-    ) -> Self {
+    fn new(program: &Arc<Program>, targets: &BTreeSet<NodeId>, initial: Precision) -> Self {
         let transfer = Rc::new(ValueTransfer::new(Arc::clone(program)));
         let mut composite = Composite::new(Arc::clone(program));
         composite.add(LocationCpa::new(Arc::clone(program), targets.clone()).towards_targets());
         composite.add(CallstackCpa::new(Arc::clone(program)));
-        let value = composite.add(ValueCpa::new(Rc::clone(&transfer), merge, initial));
+        let value = composite.add(ValueCpa::new(Rc::clone(&transfer), initial));
         let exploration =
             Exploration::new(Box::new(ReversePostOrder::callstack_first()), Remerge::Keep);
         Self { composite, exploration, value, transfer }
@@ -88,28 +80,20 @@ fn main() {
     let mut criterion = Criterion::default().configure_from_args();
     let mut group = criterion.benchmark_group("values");
     group.sample_size(20);
-    let merges = [("merge-sep", MergeKind::Separate, 4), ("merge-join", MergeKind::Join, 40)];
-    for (name, merge, count) in merges {
-        for others in [0, 200] {
-            let (program, targets) = load(counters(count, others));
-            let id = BenchmarkId::new(format!("{name}, {count} counters"), count + others);
-            group.bench_function(id, |bench| {
-                bench.iter(|| {
-                    let mut analysis = Analysis::new(&program, &targets, merge, Precision::Full);
-                    black_box(analysis.run());
-                    analysis.exploration
-                });
+    for others in [0, 200] {
+        let (program, targets) = load(counters(4, others));
+        let id = BenchmarkId::new("exploration", 4 + others);
+        group.bench_function(id, |bench| {
+            bench.iter(|| {
+                let mut analysis = Analysis::new(&program, &targets, Precision::Full);
+                black_box(analysis.run());
+                analysis.exploration
             });
-        }
+        });
     }
     for branches in [20, 200] {
         let (program, targets) = load(path(branches));
-        let mut analysis = Analysis::new(
-            &program,
-            &targets,
-            MergeKind::Separate,
-            Precision::Everywhere(Rc::default()),
-        );
+        let mut analysis = Analysis::new(&program, &targets, Precision::Everywhere(Rc::default()));
         let Status::Target(target) = analysis.run() else {
             panic!("without values the error is reached")
         };
@@ -117,9 +101,8 @@ fn main() {
         group.bench_function(BenchmarkId::new("refinement", branches), |bench| {
             bench.iter(|| {
                 let transfer = Rc::clone(&analysis.transfer);
-                let tracker =
-                    ValueTracker::new(analysis.value, Rc::clone(&transfer), Sharing::Everywhere);
-                let mut refiner = ValueRefiner::new(transfer, Box::new(tracker), Preference::Best);
+                let tracker = ValueTracker::new(analysis.value, Rc::clone(&transfer));
+                let mut refiner = ValueRefiner::new(transfer, Box::new(tracker));
                 let answer =
                     refiner.refine(&mut Cx::unlimited(), arg, target).expect("there is no limit");
                 assert!(matches!(answer, Refinement::Spurious { .. }));

@@ -3,34 +3,23 @@
 
 use std::rc::Rc;
 
-use cpa_core::{Adjusted, At, Cpa, Cx, Fingerprint, Merge, Step, Stop};
+use cpa_core::{Cpa, Cx, Fingerprint, Step, Stop};
 
 use crate::precision::Precision;
 use crate::state::ValueState;
 use crate::transfer::ValueTransfer;
 
-/// How states at one location are merged.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub enum MergeKind {
-    /// Merge-sep: states are never combined.
-    #[default]
-    Separate,
-    /// Merge-join: keeps the values on which both states agree.
-    Join,
-}
-
-/// The Explicit-Value CPA.
+/// The Explicit-Value CPA, with merge-sep.
 #[derive(Debug)]
 pub struct ValueCpa {
     transfer: Rc<ValueTransfer>,
-    merge: MergeKind,
     initial: Precision,
 }
 
 impl ValueCpa {
     /// The analysis with the given initial precision.
-    pub fn new(transfer: Rc<ValueTransfer>, merge: MergeKind, initial: Precision) -> Self {
-        Self { transfer, merge, initial }
+    pub fn new(transfer: Rc<ValueTransfer>, initial: Precision) -> Self {
+        Self { transfer, initial }
     }
 }
 
@@ -53,8 +42,7 @@ impl Cpa for ValueCpa {
         step: Step,
         precision: &Precision,
     ) -> Result<Vec<ValueState>, Stop> {
-        let tracked = precision.at(step.destination(self.transfer.program()));
-        Ok(self.transfer.post(state, step, tracked).into_iter().collect())
+        Ok(self.transfer.post(state, step, precision.tracked()).into_iter().collect())
     }
 
     fn leq(
@@ -66,31 +54,8 @@ impl Cpa for ValueCpa {
         Ok(lesser.leq(greater))
     }
 
-    fn merge(
-        &mut self,
-        _cx: &mut Cx,
-        new: &ValueState,
-        reached: &ValueState,
-        _precision: &Precision,
-    ) -> Result<Merge<ValueState>, Stop> {
-        Ok(match self.merge {
-            MergeKind::Separate => Merge::Separate,
-            MergeKind::Join if new.leq(reached) => Merge::Contained,
-            MergeKind::Join => {
-                let mut joined = reached.clone();
-                joined.join(new);
-                Merge::Changed(joined)
-            }
-        })
-    }
-
-    fn merges(&self) -> bool {
-        self.merge != MergeKind::Separate
-    }
-
     fn fingerprint(&self, state: &ValueState) -> Option<Fingerprint> {
-        (self.merge == MergeKind::Separate)
-            .then(|| Fingerprint { shape: state.shape(), content: state.content() })
+        Some(Fingerprint { shape: state.shape(), content: state.content() })
     }
 
     fn project(&self, state: &ValueState, example: &ValueState) -> Option<u64> {
@@ -99,25 +64,5 @@ impl Cpa for ValueCpa {
 
     fn join_precision(&self, new: &Precision, old: &Precision) -> Precision {
         old.union(new)
-    }
-
-    fn adjust(
-        &mut self,
-        _cx: &mut Cx,
-        state: &ValueState,
-        precision: &Precision,
-        at: &At,
-    ) -> Result<Adjusted<ValueState, Precision>, Stop> {
-        if !matches!(precision, Precision::Located(_)) {
-            // The transfer relation already enforces a global precision.
-            return Ok(Adjusted::Unchanged);
-        }
-        let mut restricted = state.clone();
-        restricted.restrict(&self.transfer.lvalues.borrow(), precision.at(at.node));
-        Ok(if restricted == *state {
-            Adjusted::Unchanged
-        } else {
-            Adjusted::Keep(restricted, precision.clone())
-        })
     }
 }

@@ -4,13 +4,13 @@
 //!
 //! ```
 //! use std::{rc::Rc, sync::Arc};
-//! use cpa_value::{MergeKind, Precision, ValueCpa, ValueTransfer};
+//! use cpa_value::{Precision, ValueCpa, ValueTransfer};
 //!
 //! let source = cfa::Source { name: "a.c".into(), text: "int main(void) { return 0; }".into() };
 //! let program = Arc::new(cfa_c::load(&[source], &Default::default()).unwrap());
 //! let transfer = Rc::new(ValueTransfer::new(program.clone()));
 //! let mut composite = cpa_core::Composite::new(program);
-//! composite.add(ValueCpa::new(transfer, MergeKind::Separate, Precision::Full));
+//! composite.add(ValueCpa::new(transfer, Precision::Full));
 //! ```
 //!
 //! | Modules | Contents |
@@ -32,12 +32,10 @@ mod refiner;
 mod state;
 mod transfer;
 
-pub use crate::cpa::{MergeKind, ValueCpa};
+pub use crate::cpa::ValueCpa;
 pub use crate::lvalue::{Cell, Lvalue, Slot};
 pub use crate::precision::{Precision, SlotSet, Tracked};
 pub use crate::reducer::ValueReducer;
-pub use crate::refiner::{
-    Preference, RefinerStatistics, Restart, Sharing, Tracker, ValueRefiner, ValueTracker,
-};
+pub use crate::refiner::{RefinerStatistics, Restart, Tracker, ValueRefiner, ValueTracker};
 pub use crate::state::ValueState;
 pub use crate::transfer::ValueTransfer;

@@ -1,14 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Precisions: the tracked lvalues, globally or per location.
+//! Precisions: the tracked lvalues (Beyer and Löwe, 2013, section 3).
 //!
-//! ARG nodes inherit their precision, so a refinement affects only the subtree of its pivot. A
-//! global precision needs fewer refinements, a local one fewer states (Beyer and Löwe, 2013,
-//! section 3).
+//! ARG nodes inherit their precision, so a refinement affects only the subtree of its pivot.
 
-use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use cfa::NodeId;
 use fixedbitset::FixedBitSet;
 
 use crate::lvalue::Slot;
@@ -42,10 +38,6 @@ impl SlotSet {
     pub fn iter(&self) -> impl Iterator<Item = Slot> + '_ {
         self.0.ones().map(|slot| Slot(slot as u32))
     }
-
-    pub(crate) fn is_empty(&self) -> bool {
-        self.0.is_clear()
-    }
 }
 
 impl FromIterator<Slot> for SlotSet {
@@ -61,17 +53,13 @@ pub enum Precision {
     Full,
     /// The same lvalues at all locations.
     Everywhere(Rc<SlotSet>),
-    /// A set of lvalues per location.
-    Located(Rc<BTreeMap<NodeId, SlotSet>>),
 }
 
-/// The lvalues tracked at one location.
+/// The lvalues that a step tracks.
 #[derive(Clone, Copy, Debug)]
 pub enum Tracked<'a> {
     /// Everything.
     All,
-    /// Nothing.
-    Nothing,
     /// The given lvalues.
     Set(&'a SlotSet),
 }
@@ -80,19 +68,17 @@ impl Tracked<'_> {
     pub(crate) fn contains(self, slot: Slot) -> bool {
         match self {
             Tracked::All => true,
-            Tracked::Nothing => false,
             Tracked::Set(set) => set.0.contains(slot.0 as usize),
         }
     }
 }
 
 impl Precision {
-    /// The lvalues tracked at one location.
-    pub fn at(&self, node: NodeId) -> Tracked<'_> {
+    /// The tracked lvalues.
+    pub fn tracked(&self) -> Tracked<'_> {
         match self {
             Precision::Full => Tracked::All,
             Precision::Everywhere(set) => Tracked::Set(set),
-            Precision::Located(map) => map.get(&node).map_or(Tracked::Nothing, Tracked::Set),
         }
     }
 
@@ -107,19 +93,6 @@ impl Precision {
                 set.extend(two);
                 Precision::Everywhere(Rc::new(set))
             }
-            (Precision::Located(one), Precision::Located(two)) => {
-                if Rc::ptr_eq(one, two) {
-                    return self.clone();
-                }
-                let mut map = (**one).clone();
-                for (&node, set) in two.iter() {
-                    map.entry(node).or_default().extend(set);
-                }
-                Precision::Located(Rc::new(map))
-            }
-            // An analysis uses one kind only.
-            (Precision::Everywhere(_), Precision::Located(_))
-            | (Precision::Located(_), Precision::Everywhere(_)) => Precision::Full,
         }
     }
 }

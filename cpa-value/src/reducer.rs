@@ -10,7 +10,7 @@ use cpa_core::{Cx, Reducer, Site, Stop, Unfolding};
 
 use crate::cpa::ValueCpa;
 use crate::lvalue::{Lvalue, Slot};
-use crate::precision::{Precision, SlotSet};
+use crate::precision::Precision;
 use crate::state::ValueState;
 use crate::transfer::ValueTransfer;
 
@@ -64,24 +64,10 @@ impl Reducer for ValueReducer {
     fn reduce_precision(&mut self, block: BlockId, precision: &Precision) -> Precision {
         let block = self.blocks.get(block);
         let touches = |&slot: &Slot| self.concerns(block, slot, |var| block.vars.contains(&var));
-        let filter = |set: &SlotSet| set.iter().filter(touches).collect::<SlotSet>();
         match precision {
             Precision::Full => Precision::Full,
-            Precision::Everywhere(set) => Precision::Everywhere(Rc::new(filter(set))),
-            Precision::Located(map) => {
-                let program = self.transfer.program();
-                let inside = |node| {
-                    let func = program.node(node).func;
-                    block.own.contains(&node)
-                        || block.exits.contains(&node)
-                        || (block.functions.contains(&func)
-                            && (func != block.func || block.recursive))
-                };
-                let kept = map
-                    .iter()
-                    .filter(|(node, _)| inside(**node))
-                    .map(|(&node, set)| (node, filter(set)));
-                Precision::Located(Rc::new(kept.filter(|(_, set)| !set.is_empty()).collect()))
+            Precision::Everywhere(set) => {
+                Precision::Everywhere(Rc::new(set.iter().filter(touches).collect()))
             }
         }
     }

@@ -5,10 +5,9 @@
 //! or at its root. For any other path the refiner is inconclusive, so an exact one must follow it.
 
 use std::cell::Cell;
-use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use cfa::{NodeId, Op};
+use cfa::Op;
 use cpa_core::{Arg, ArgId, ComponentPrecision, Cut, Cx, Handle, Refinement, Refiner, Stop};
 use rustc_hash::FxHashSet;
 
@@ -17,28 +16,6 @@ use crate::interpolation::{Refutation, refutations};
 use crate::lvalue::{Lvalue, Slot, var_slot};
 use crate::precision::{Precision, SlotSet};
 use crate::transfer::ValueTransfer;
-
-/// The scope of newly tracked lvalues.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub enum Sharing {
-    /// All locations below the pivot.
-    #[default]
-    Everywhere,
-    /// Only the locations whose interpolant mentions them.
-    Location,
-}
-
-/// Which of the refutations of a path is used.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub enum Preference {
-    /// The cheapest one, which avoids loop counters if possible.
-    #[default]
-    Best,
-    /// The first one on the path.
-    Shortest,
-    /// The last one on the path.
-    Longest,
-}
 
 /// Where the exploration continues after a refinement.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -67,28 +44,20 @@ pub struct RefinerStatistics {
 pub trait Tracker {
     /// Whether the node lacks the value of a slot that a refutation needs there.
     fn lacks(&self, arg: &Arg, node: ArgId, slot: Slot) -> bool;
-    /// The refined precisions. `slots` are all lvalues of the refutation; `needed` lists them by
-    /// location.
-    fn track(
-        &self,
-        arg: &Arg,
-        target: ArgId,
-        slots: &SlotSet,
-        needed: &[(NodeId, SlotSet)],
-    ) -> Vec<ComponentPrecision>;
+    /// The refined precisions. `slots` are all lvalues of the refutation.
+    fn track(&self, arg: &Arg, target: ArgId, slots: &SlotSet) -> Vec<ComponentPrecision>;
 }
 
 /// Refines the precision of a [`ValueCpa`].
 pub struct ValueTracker {
     handle: Handle<ValueCpa>,
     transfer: Rc<ValueTransfer>,
-    sharing: Sharing,
 }
 
 impl ValueTracker {
     /// Tracks in the component with the given handle.
-    pub fn new(handle: Handle<ValueCpa>, transfer: Rc<ValueTransfer>, sharing: Sharing) -> Self {
-        Self { handle, transfer, sharing }
+    pub fn new(handle: Handle<ValueCpa>, transfer: Rc<ValueTransfer>) -> Self {
+        Self { handle, transfer }
     }
 }
 
@@ -97,23 +66,8 @@ impl Tracker for ValueTracker {
         !arg.state(node).get(self.handle).constrains(&self.transfer.lvalues.borrow(), slot)
     }
 
-    fn track(
-        &self,
-        arg: &Arg,
-        target: ArgId,
-        slots: &SlotSet,
-        needed: &[(NodeId, SlotSet)],
-    ) -> Vec<ComponentPrecision> {
-        let more = match self.sharing {
-            Sharing::Everywhere => Precision::Everywhere(Rc::new(slots.clone())),
-            Sharing::Location => {
-                let mut map = BTreeMap::<NodeId, SlotSet>::new();
-                for (node, slots) in needed {
-                    map.entry(*node).or_default().extend(slots);
-                }
-                Precision::Located(Rc::new(map))
-            }
-        };
+    fn track(&self, arg: &Arg, target: ArgId, slots: &SlotSet) -> Vec<ComponentPrecision> {
+        let more = Precision::Everywhere(Rc::new(slots.clone()));
         vec![self.handle.precision(arg.precision(target).get(self.handle).union(&more))]
     }
 }
@@ -122,7 +76,6 @@ impl Tracker for ValueTracker {
 pub struct ValueRefiner {
     transfer: Rc<ValueTransfer>,
     tracker: Box<dyn Tracker>,
-    preference: Preference,
     restart: Restart,
     /// Variables that count loop iterations: tracking them unrolls the loop.
     counters: FxHashSet<Slot>,
@@ -131,14 +84,10 @@ pub struct ValueRefiner {
 
 impl ValueRefiner {
     /// A refiner that reports its refutations to `tracker`.
-    pub fn new(
-        transfer: Rc<ValueTransfer>,
-        tracker: Box<dyn Tracker>,
-        preference: Preference,
-    ) -> Self {
+    pub fn new(transfer: Rc<ValueTransfer>, tracker: Box<dyn Tracker>) -> Self {
         let counters = counters(&transfer);
         let restart = Restart::default();
-        Self { transfer, tracker, preference, restart, counters, statistics: Rc::default() }
+        Self { transfer, tracker, restart, counters, statistics: Rc::default() }
     }
 
     /// Sets where the exploration continues after a refinement.
@@ -164,16 +113,6 @@ impl ValueRefiner {
         }
     }
 
-    fn choose(&self, refutations: Vec<Refutation>) -> Option<Refutation> {
-        match self.preference {
-            Preference::Best => refutations.into_iter().min_by_key(|refutation| {
-                refutation.slots.iter().map(|slot| u64::from(self.cost(slot))).sum::<u64>()
-            }),
-            Preference::Shortest => refutations.into_iter().next(),
-            Preference::Longest => refutations.into_iter().last(),
-        }
-    }
-
     fn count(&self, change: impl FnOnce(&mut RefinerStatistics)) {
         let mut statistics = self.statistics.get();
         change(&mut statistics);
@@ -190,7 +129,11 @@ impl Refiner for ValueRefiner {
         self.count(|statistics| statistics.paths += 1);
         let path = arg.path_to(target);
         let found = refutations(cx, &self.transfer, &path.steps, &|slot| self.cost(slot))?;
-        let Some(refutation) = self.choose(found) else {
+        // The cheapest refutation avoids loop counters if possible.
+        let cost = |refutation: &Refutation| {
+            refutation.slots.iter().map(|slot| u64::from(self.cost(slot))).sum::<u64>()
+        };
+        let Some(refutation) = found.into_iter().min_by_key(cost) else {
             return Ok(Refinement::Inconclusive);
         };
         let lacking = |position: &usize| {
@@ -205,13 +148,7 @@ impl Refiner for ValueRefiner {
             statistics.refuted += 1;
             statistics.lvalues += refutation.slots.iter().count() as u64;
         });
-        let located = refutation.needed.iter().zip(&path.nodes).map(|(slots, &node)| {
-            let slots: SlotSet = slots.iter().copied().collect();
-            (arg.location(node), slots)
-        });
-        let needed: Vec<(NodeId, SlotSet)> =
-            located.filter(|(_, slots)| !slots.is_empty()).collect();
-        let precisions = self.tracker.track(arg, target, &refutation.slots, &needed);
+        let precisions = self.tracker.track(arg, target, &refutation.slots);
         let pivot = match self.restart {
             Restart::Pivot => path.nodes[first_lacking],
             Restart::Root => path.nodes[0],

@@ -112,25 +112,6 @@ impl ValueState {
         slots
     }
 
-    /// Keeps only what both states agree on.
-    pub(crate) fn join(&mut self, other: &ValueState) {
-        for slot in self.slots() {
-            if self.map.get(slot.0) != other.map.get(slot.0) {
-                self.map.remove(slot.0);
-            }
-        }
-        if self.zeros != other.zeros {
-            let both = self.zeros.iter().flat_map(|one| {
-                other.zeros.iter().filter(|two| two.region == one.region).map(|two| Zeros {
-                    region: one.region,
-                    start: one.start.max(two.start),
-                    end: one.end.min(two.end),
-                })
-            });
-            self.zeros = both.filter(|zeros| zeros.start < zeros.end).collect();
-        }
-    }
-
     /// The lattice order: whether this state implies `greater`.
     pub(crate) fn leq(&self, greater: &ValueState) -> bool {
         let inside = |part: &Zeros| {
@@ -269,11 +250,6 @@ impl ValueState {
         let inside = |slot: &Slot| matches!(lvalues.lvalue(*slot), Lvalue::Cell(cell) if cell.region == region);
         slots.into_iter().filter(inside).for_each(|slot| self.forget(slot));
         self.cut_zeros(region, 0, u64::MAX);
-    }
-
-    /// Keeps only what is tracked.
-    pub(crate) fn restrict(&mut self, lvalues: &Lvalues, tracked: Tracked<'_>) {
-        self.retain(&|slot| tracked.contains(slot), &|of| tracked.contains(lvalues.zeros(of)));
     }
 
     /// Keeps the values of some slots and the zeros of some regions.

@@ -14,10 +14,7 @@ use cpa_core::{
     Arg, ArgId, CallstackCpa, Composite, Cx, Engine, Handle, LocationCpa, Progress, Reducers,
     Remerge, Step, Verdict,
 };
-use cpa_value::{
-    MergeKind, Precision, Preference, Sharing, ValueCpa, ValueReducer, ValueRefiner, ValueTracker,
-    ValueTransfer,
-};
+use cpa_value::{Precision, ValueCpa, ValueReducer, ValueRefiner, ValueTracker, ValueTransfer};
 
 struct Setup {
     program: Arc<Program>,
@@ -35,11 +32,11 @@ fn setup(text: &str, strategy: RefinementMode, max_cached: usize) -> Setup {
     let location = composite.add(LocationCpa::new(Arc::clone(&program), targets));
     let callstack = composite.add(CallstackCpa::new(Arc::clone(&program)));
     let nothing = Precision::Everywhere(Rc::default());
-    let value = composite.add(ValueCpa::new(Rc::clone(&machine), MergeKind::Separate, nothing));
+    let value = composite.add(ValueCpa::new(Rc::clone(&machine), nothing));
     let mut reducers = Reducers::new(location, callstack, &program);
     reducers.add(value, ValueReducer::new(Rc::clone(&machine), Rc::clone(&blocks)));
-    let tracker = ValueTracker::new(value, Rc::clone(&machine), Sharing::Everywhere);
-    let refiner = Box::new(ValueRefiner::new(machine, Box::new(tracker), Preference::Best));
+    let tracker = ValueTracker::new(value, Rc::clone(&machine));
+    let refiner = Box::new(ValueRefiner::new(machine, Box::new(tracker)));
     let settings = Settings {
         waitlist: Box::new(|| Box::new(ReversePostOrder::callstack_first())),
         remerge: Remerge::Prune,

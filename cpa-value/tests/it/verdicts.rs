@@ -11,28 +11,21 @@ use cpa_core::{
     CallstackCpa, Composite, Cx, Exploration, LocationCpa, Refinement, Refiner, Remerge,
     ReversePostOrder, Status, run,
 };
-use cpa_value::{
-    MergeKind, Precision, Preference, Sharing, ValueCpa, ValueRefiner, ValueTracker, ValueTransfer,
-};
+use cpa_value::{Precision, ValueCpa, ValueRefiner, ValueTracker, ValueTransfer};
 
 use crate::program;
 
 /// The verdict, the number of states, and the names of the tracked variables.
-fn verify(
-    text: &str,
-    sharing: Sharing,
-    initial: Precision,
-    merge: MergeKind,
-) -> (String, usize, String) {
+fn verify(text: &str, initial: Precision) -> (String, usize, String) {
     let program = program(text);
     let targets: BTreeSet<_> = program.targets(&Property::default_errors());
     let transfer = Rc::new(ValueTransfer::new(Arc::clone(&program)));
     let mut composite = Composite::new(Arc::clone(&program));
     composite.add(LocationCpa::new(Arc::clone(&program), targets).towards_targets());
     composite.add(CallstackCpa::new(Arc::clone(&program)));
-    let handle = composite.add(ValueCpa::new(Rc::clone(&transfer), merge, initial));
-    let tracker = ValueTracker::new(handle, Rc::clone(&transfer), sharing);
-    let mut refiner = ValueRefiner::new(Rc::clone(&transfer), Box::new(tracker), Preference::Best);
+    let handle = composite.add(ValueCpa::new(Rc::clone(&transfer), initial));
+    let tracker = ValueTracker::new(handle, Rc::clone(&transfer));
+    let mut refiner = ValueRefiner::new(Rc::clone(&transfer), Box::new(tracker));
     let mut exploration =
         Exploration::new(Box::new(ReversePostOrder::callstack_first()), Remerge::Keep);
     let cx = &mut Cx::unlimited();
@@ -74,10 +67,7 @@ fn verify(
 
 fn cegar(text: &str) -> (String, String) {
     let none = Precision::Everywhere(Rc::default());
-    let (verdict, _, tracked) = verify(text, Sharing::Everywhere, none, MergeKind::Separate);
-    let located = Precision::Located(Rc::default());
-    let (again, ..) = verify(text, Sharing::Location, located, MergeKind::Separate);
-    assert_eq!(verdict, again, "where variables are tracked does not matter");
+    let (verdict, _, tracked) = verify(text, none);
     (verdict, tracked)
 }
 
@@ -187,13 +177,9 @@ fn relations_are_inconclusive() {
 }
 
 #[test]
-fn everything_tracked_unrolls_and_join_forgets() {
+fn everything_tracked_unrolls() {
     let text = "int main(void) { int i = 0; int d; while (i < 50) { i = i + 1; } if (i != 50) reach_error(); return 0; }";
-    let (verdict, states, _) =
-        verify(text, Sharing::Everywhere, Precision::Full, MergeKind::Separate);
+    let (verdict, states, _) = verify(text, Precision::Full);
     assert_eq!(verdict, "TRUE");
     assert!(states > 100);
-    let (verdict, states, _) = verify(text, Sharing::Everywhere, Precision::Full, MergeKind::Join);
-    assert_eq!(verdict, "UNKNOWN");
-    assert!(states < 20);
 }

@@ -181,8 +181,6 @@ options! {
     "cpa.bam.useCopyOnWriteRefinement" bam_copy: bool = "true";
     /// The capacity of the BAM cache in block graphs; 0 means no limit.
     "cpa.bam.maxCachedBlocks" bam_max_cached: u32 = "0";
-    /// How states of the value analysis are merged.
-    "cpa.value.merge" value_merge: cpa_value::MergeKind = "SEP";
     /// The numerical domain of the octagon analysis. Over the integers, `polyhedra-strict` equals
     /// `polyhedra`.
     "cpa.numeric.domain" numeric_domain: cpa_octagon::domain::DomainKind = "octagon";
@@ -206,10 +204,6 @@ options! {
     /// Shape analysis: the initial abstraction level, from 0 (finest) to 3. Increases as states
     /// accumulate at a loop head.
     "cpa.shape.coarseness" shape_coarse: u32 = "0";
-    /// The scope in which the value analysis tracks a variable after refinement.
-    "cpa.value.precision.sharing" value_sharing: cpa_value::Sharing = "SCOPE";
-    /// Which infeasible prefix of a path the value analysis refutes.
-    "cpa.value.refinement.prefixPreference" value_prefixes: cpa_value::Preference = "DOMAIN_MIN";
     /// Let the value analysis remember that a variable of unknown value is not zero.
     "cpa.value.trackNonZero" value_non_zero: bool = "false";
     /// Where the value analysis continues after a refinement: at the first state of the path that

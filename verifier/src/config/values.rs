@@ -217,8 +217,4 @@ choice!(cpa_predicate::Representation: Bdd = "BDD", Smt = "FORMULA");
 choice!(cpa_predicate::Sharing:
     Path = "PATH", Location = "LOCATION", Function = "FUNCTION", Global = "GLOBAL");
 choice!(cpa_predicate::Strategy: Predicate = "PREDICATE", Impact = "IMPACT", Both = "BOTH");
-choice!(cpa_value::MergeKind: Separate = "SEP", Join = "JOIN");
-choice!(cpa_value::Preference:
-    Best = "DOMAIN_MIN", Shortest = "LENGTH_MIN", Longest = "LENGTH_MAX");
 choice!(cpa_value::Restart: Pivot = "PIVOT", Root = "ROOT");
-choice!(cpa_value::Sharing: Everywhere = "SCOPE", Location = "LOCATION");

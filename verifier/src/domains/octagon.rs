@@ -4,13 +4,13 @@
 use std::rc::Rc;
 
 use algo_absint::AbstractInterpreter;
-use cfa::{NodeId, VarId};
+use cfa::VarId;
 use cpa_core::{Arg, ArgId, ComponentPrecision, Engine, Handle, Remerge};
 use cpa_octagon::{
     MergeKind, OctagonCpa, OctagonDomain, OctagonOptions, OctagonReducer, OctagonRefiner,
     Thresholds, Transfer,
 };
-use cpa_value::{Lvalue, Preference, Slot, SlotSet, Tracker, ValueRefiner, ValueTransfer};
+use cpa_value::{Lvalue, Slot, SlotSet, Tracker, ValueRefiner, ValueTransfer};
 
 use super::Assembly;
 use crate::config::InitialPrecision;
@@ -62,7 +62,7 @@ pub(crate) fn add(task: &Task, assembly: &mut Assembly) -> Handle<OctagonCpa> {
         // The delegating refiner of Stieglmaier (2014): explicit values first, then octagons.
         let values = Rc::new(ValueTransfer::new(program.clone()));
         let tracker = Box::new(OctagonTracker { handle, values: values.clone() });
-        super::value::add_refiner(assembly, ValueRefiner::new(values, tracker, Preference::Best));
+        super::value::add_refiner(assembly, ValueRefiner::new(values, tracker));
         assembly.refiners.push(Box::new(OctagonRefiner::new(
             transfer,
             handle,
@@ -101,13 +101,7 @@ impl Tracker for OctagonTracker {
         }
     }
 
-    fn track(
-        &self,
-        arg: &Arg,
-        target: ArgId,
-        slots: &SlotSet,
-        _needed: &[(NodeId, SlotSet)],
-    ) -> Vec<ComponentPrecision> {
+    fn track(&self, arg: &Arg, target: ArgId, slots: &SlotSet) -> Vec<ComponentPrecision> {
         let vars = slots.iter().filter_map(|slot| self.var(slot)).collect();
         vec![OctagonRefiner::track(self.handle, arg, target, vars)]
     }

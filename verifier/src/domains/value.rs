@@ -3,10 +3,9 @@
 
 use std::rc::Rc;
 
-use cpa_core::{Remerge, Statistics};
+use cpa_core::Statistics;
 use cpa_value::{
-    MergeKind, Precision, Restart, Sharing, ValueCpa, ValueReducer, ValueRefiner, ValueTracker,
-    ValueTransfer,
+    Precision, Restart, ValueCpa, ValueReducer, ValueRefiner, ValueTracker, ValueTransfer,
 };
 
 use super::Assembly;
@@ -25,20 +24,17 @@ pub(super) fn install(task: &Task, assembly: &mut Assembly) -> Result<(), Error>
         values = values.tracking_non_zero();
     }
     let values = Rc::new(values);
-    let initial = match config.value_sharing {
-        _ if config.algorithm == Technique::Cpa => Precision::Full,
-        Sharing::Everywhere => Precision::Everywhere(Rc::default()),
-        Sharing::Location => Precision::Located(Rc::default()),
+    let initial = if config.algorithm == Technique::Cpa {
+        Precision::Full
+    } else {
+        Precision::Everywhere(Rc::default())
     };
-    let handle = assembly.composite.add(ValueCpa::new(values.clone(), config.value_merge, initial));
-    if config.value_merge != MergeKind::Separate {
-        assembly.remerge = Remerge::Keep;
-    }
+    let handle = assembly.composite.add(ValueCpa::new(values.clone(), initial));
     if let Some((blocks, reducers)) = &mut assembly.bam {
         reducers.add(handle, ValueReducer::new(values.clone(), blocks.clone()));
     }
-    let tracker = ValueTracker::new(handle, values.clone(), config.value_sharing);
-    let refiner = ValueRefiner::new(values, Box::new(tracker), config.value_prefixes);
+    let tracker = ValueTracker::new(handle, values.clone());
+    let refiner = ValueRefiner::new(values, Box::new(tracker));
     add_refiner(assembly, refiner.restarting_at(config.value_restart));
     assembly.exporters.push(Box::new(move |state, _, facts| {
         facts.values.extend(state.get(handle).known_vars(&program));
