@@ -67,7 +67,6 @@ fn analyse(program: &Arc<Program>, targets: &BTreeSet<NodeId>) -> (Bam, Verdict)
         waitlist: Box::new(|| Box::new(ReversePostOrder::callstack_first())),
         remerge: Remerge::Prune,
         strategy: RefinementMode::InPlace,
-        max_cached: 0,
     };
     let parts = Parts { composite, reducers, blocks, refiner: Box::new(AlwaysFeasible) };
     let mut bam = Bam::new(parts, settings).expect("both analyses have reducers");

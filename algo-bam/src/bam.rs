@@ -38,8 +38,6 @@ pub struct Settings {
     pub remerge: Remerge,
     /// Copy-on-write or in-place refinement.
     pub strategy: RefinementMode,
-    /// The capacity of the cache in block graphs; 0 means no limit.
-    pub max_cached: usize,
 }
 
 /// Event counters.
@@ -65,7 +63,6 @@ pub struct Bam {
     pub(crate) store: Cache,
     pub(crate) main: Option<GraphId>,
     pub(crate) counters: Counters,
-    pub(crate) next_collection: usize,
     refiner: Box<dyn Refiner>,
     pending: Option<Found>,
     stalls: StallDetector,
@@ -94,7 +91,6 @@ impl Bam {
             store: Cache::default(),
             main: None,
             counters: Counters::default(),
-            next_collection: 0,
             refiner,
             pending: None,
             stalls: StallDetector::default(),
@@ -227,8 +223,7 @@ impl Engine for Bam {
             .with("Cache misses", cache.misses)
             .with("Number of CEGAR refinements", run.refinements)
             .with("Refinements for missing block abstractions", run.holes)
-            .with("Copies of block graphs", cache.copies)
-            .with("Block graphs dropped from the cache", cache.evicted);
+            .with("Copies of block graphs", cache.copies);
         let Some(main) = self.main else { return own };
         let components = self.reporters.iter().map(|report| report(self.store.get(main).arg()));
         components.fold(own, Statistics::and)

@@ -58,8 +58,6 @@ pub struct BlockGraph {
     pub(crate) pending: BTreeSet<ArgId>,
     /// Whether this graph and all graphs it uses are fully explored and free of targets.
     pub settled: bool,
-    /// The logical time of the last lookup, for LRU eviction.
-    pub(crate) used: u64,
 }
 
 impl BlockGraph {
@@ -80,7 +78,6 @@ impl BlockGraph {
             targets: BTreeSet::new(),
             pending: BTreeSet::new(),
             settled: false,
-            used: 0,
         }
     }
 
@@ -101,7 +98,6 @@ impl BlockGraph {
             targets: self.targets.clone(),
             pending: self.pending.clone(),
             settled: false,
-            used: self.used,
         }
     }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The cache of block graphs, keyed by block, reduced state and reduced precision.
 //!
-//! A graph that was replaced by a copy or evicted stays alive while another graph refers to it.
+//! A graph that was replaced by a copy stays alive while another graph refers to it.
 
 use std::collections::BTreeSet;
 
@@ -20,8 +20,6 @@ pub struct CacheCounters {
     pub partial: u64,
     /// Lookups that found nothing.
     pub misses: u64,
-    /// Graphs evicted because of the capacity.
-    pub evicted: u64,
     /// Copies made by refinements.
     pub copies: u64,
 }
@@ -31,9 +29,6 @@ pub struct CacheCounters {
 pub struct Cache {
     slots: Vec<Option<Box<BlockGraph>>>,
     cache: FxHashMap<(BlockId, u64), Vec<GraphId>>,
-    /// The key that each cached graph is found by.
-    keys: FxHashMap<GraphId, (BlockId, u64)>,
-    clock: u64,
     pub(crate) counters: CacheCounters,
 }
 
@@ -62,14 +57,9 @@ impl Cache {
         self.slots.len()
     }
 
-    /// The number of graphs in the cache.
-    pub fn cached(&self) -> usize {
-        self.keys.len()
-    }
-
     /// Whether a lookup can return this graph.
     pub fn is_cached(&self, id: GraphId) -> bool {
-        self.keys.contains_key(&id)
+        self.cache.values().any(|bucket| bucket.contains(&id))
     }
 
     /// The event counters.
@@ -91,15 +81,11 @@ impl Cache {
         reducers: &mut Reducers,
         (block, state, precision): (BlockId, &State, &Precision),
     ) -> Result<Option<GraphId>, Stop> {
-        self.clock += 1;
         let key = key(cpa, reducers, block, state);
         let candidates = self.cache.get(&key).cloned().unwrap_or_default();
         for id in candidates {
             let known = self.get(id);
             if known.precision == *precision && cpa.equal(cx, &known.entry, state)? {
-                let clock = self.clock;
-                let known = self.get_mut(id);
-                known.used = clock;
                 let settled = known.settled;
                 self.counters.hits += u64::from(settled);
                 self.counters.partial += u64::from(!settled);
@@ -114,44 +100,16 @@ impl Cache {
     pub(crate) fn register(&mut self, cpa: &Composite, reducers: &mut Reducers, id: GraphId) {
         let graph = self.get(id);
         let key = key(cpa, reducers, graph.block, &graph.entry);
-        let bucket = self.cache.get(&key).cloned().unwrap_or_default();
-        let copy = |other: &GraphId| self.get(*other).entry.same(&graph.entry);
-        let (replaced, mut kept): (Vec<GraphId>, Vec<GraphId>) = bucket.into_iter().partition(copy);
-        for old in replaced {
-            self.keys.remove(&old);
-        }
+        let mut kept = self.cache.get(&key).cloned().unwrap_or_default();
+        kept.retain(|&other| !self.get(other).entry.same(&graph.entry));
         kept.push(id);
         self.cache.insert(key, kept);
-        self.keys.insert(id, key);
-        let clock = self.clock;
-        self.get_mut(id).used = clock;
-    }
-
-    /// Evicts the least recently used graphs until at most `bound` remain.
-    pub(crate) fn evict(&mut self, bound: usize) {
-        if self.keys.len() <= bound {
-            return;
-        }
-        let mut order: Vec<(u64, GraphId)> =
-            self.keys.keys().map(|&id| (self.get(id).used, id)).collect();
-        order.sort_unstable();
-        for &(_, id) in order.iter().take(self.keys.len() - bound) {
-            if let Some(key) = self.keys.remove(&id)
-                && let Some(bucket) = self.cache.get_mut(&key)
-            {
-                bucket.retain(|&other| other != id);
-                if bucket.is_empty() {
-                    self.cache.remove(&key);
-                }
-                self.counters.evicted += 1;
-            }
-        }
     }
 
     /// Frees the graphs that are unreachable from the index and from `root`.
     pub(crate) fn collect(&mut self, root: GraphId) {
         let mut alive: BTreeSet<GraphId> = BTreeSet::new();
-        let mut open: Vec<GraphId> = self.keys.keys().copied().chain([root]).collect();
+        let mut open: Vec<GraphId> = self.cache.values().flatten().copied().chain([root]).collect();
         while let Some(id) = open.pop() {
             if alive.insert(id) {
                 let graph = self.get(id);

@@ -42,7 +42,6 @@ impl Bam {
         let mut stack = vec![self.start(cx)?];
         while let Some(&top) = stack.last() {
             cx.check()?;
-            self.limit_memory();
             let graph = self.store.get(top);
             if let Some(target) = graph.target() {
                 return Ok(Some((top, target)));
@@ -77,18 +76,6 @@ impl Bam {
             stack.pop();
         }
         Ok(None)
-    }
-
-    /// Collects evicted graphs, at amortised intervals.
-    fn limit_memory(&mut self) {
-        if let Some(main) = self.main
-            && self.settings.max_cached > 0
-            && self.store.created() > self.next_collection
-        {
-            self.store.collect(main);
-            self.next_collection =
-                self.store.created() + self.store.len().max(self.settings.max_cached);
-        }
     }
 
     fn settle(&mut self, id: GraphId) {
@@ -307,9 +294,6 @@ impl Bam {
         exploration.start_at(&self.cpa, entry.clone(), precision.clone(), location);
         let id = self.store.insert(BlockGraph::new(block, entry, precision, exploration));
         self.store.register(&self.cpa, &mut self.reducers, id);
-        if self.settings.max_cached > 0 {
-            self.store.evict(self.settings.max_cached);
-        }
         Ok(id)
     }
 

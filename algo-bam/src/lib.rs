@@ -27,7 +27,6 @@
 //!     waitlist: Box::new(|| Box::new(Dfs::default())),
 //!     remerge: Remerge::Prune,
 //!     strategy: algo_bam::RefinementMode::CopyOnWrite,
-//!     max_cached: 0,
 //! })?;
 //! assert_eq!(bam.run(&mut Cx::unlimited()).verdict(), &Verdict::True);
 //! # Ok::<(), Box<dyn std::error::Error>>(())

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! BAM with explicit values: Figures 2 and 3 of Beyer and Friedberger (2018), recursion, eviction
-//! and proof export.
+//! BAM with explicit values: Figures 2 and 3 of Beyer and Friedberger (2018), recursion and proof
+//! export.
 
 use std::collections::BTreeSet;
 use std::rc::Rc;
@@ -22,7 +22,7 @@ struct Setup {
     location: Handle<LocationCpa>,
 }
 
-fn setup(text: &str, strategy: RefinementMode, max_cached: usize) -> Setup {
+fn setup(text: &str, strategy: RefinementMode) -> Setup {
     let source = Source { name: "t.c".into(), text: text.into() };
     let program = Arc::new(cfa_c::load(&[source], &Options::default()).unwrap());
     let blocks = Rc::new(Blocks::find(&program, Partitioning::default()));
@@ -41,7 +41,6 @@ fn setup(text: &str, strategy: RefinementMode, max_cached: usize) -> Setup {
         waitlist: Box::new(|| Box::new(ReversePostOrder::callstack_first())),
         remerge: Remerge::Prune,
         strategy,
-        max_cached,
     };
     let bam = Bam::new(Parts { composite, reducers, blocks, refiner }, settings).unwrap();
     Setup { program, bam, location }
@@ -95,7 +94,7 @@ fn cached(setup: &Setup, callee: &str) -> GraphId {
 
 #[test]
 fn figure_3b_copies_what_is_cut() {
-    let mut setup = setup(FIGURE_2, RefinementMode::CopyOnWrite, 0);
+    let mut setup = setup(FIGURE_2, RefinementMode::CopyOnWrite);
     until_refined(&mut setup);
     let store = setup.bam.store();
     let main = setup.bam.main().unwrap();
@@ -124,7 +123,7 @@ fn figure_3b_copies_what_is_cut() {
 
 #[test]
 fn figure_3a_leaves_a_hole() {
-    let mut setup = setup(FIGURE_2, RefinementMode::InPlace, 0);
+    let mut setup = setup(FIGURE_2, RefinementMode::InPlace);
     until_refined(&mut setup);
     let store = setup.bam.store();
     let main = setup.bam.main().unwrap();
@@ -145,7 +144,7 @@ fn one_refinement_does_the_same() {
     let text = "void reach_error(void); int h(int x) { int y = x; return y; }
         int main(void) { int r = h(3); r = h(3); if (r != 3) { reach_error(); } return r; }";
     let run = |strategy| {
-        let mut setup = setup(text, strategy, 0);
+        let mut setup = setup(text, strategy);
         assert_eq!(verdict(&mut setup), "TRUE");
         let counters = setup.bam.counters().clone();
         assert_eq!(counters.refinements, 1);
@@ -207,26 +206,13 @@ fn recursion_without_bound() {
                 "void reach_error(void); int nondet(void) {{ extern int __VERIFIER_nondet_int(void); \
                 return __VERIFIER_nondet_int(); }} {text}"
             );
-            let mut setup = setup(&text, strategy, 0);
+            let mut setup = setup(&text, strategy);
             let found = verdict(&mut setup);
             // Feasible recursive paths are decided by a solver, which is not part of this test.
             let possible = if *expected == "FALSE" { "UNKNOWN" } else { "TRUE" };
             assert_eq!(found, possible, "{strategy:?}: program {number}");
         }
     }
-}
-
-#[test]
-fn blocks_are_forgotten_and_computed_again() {
-    let calls: String =
-        (0..6).map(|n| format!("g = {n}; r = h(); if (r != {n}) {{ reach_error(); }} ")).collect();
-    let text = format!(
-        "void reach_error(void); int g; int h(void) {{ int y = g; return y; }}
-        int main(void) {{ int r; int i; for (i = 0; i < 2; i++) {{ {calls} }} return 0; }}"
-    );
-    let mut setup = setup(&text, RefinementMode::CopyOnWrite, 2);
-    assert_eq!(verdict(&mut setup), "TRUE");
-    assert!(setup.bam.store().cached() <= 2 && setup.bam.store().counters().evicted > 0);
 }
 
 /// The steps that control flow has from a location.
@@ -289,7 +275,7 @@ fn proofs_are_complete() {
         int f(int x) { if (x <= 0) { return 3; } int r = f(x - 1); return r; }
         int main(void) { int r = f(__VERIFIER_nondet_int()); if (r != 3) { reach_error(); } return 0; }";
     for text in [FIGURE_2, loops, recursive] {
-        let mut setup = setup(text, RefinementMode::CopyOnWrite, 0);
+        let mut setup = setup(text, RefinementMode::CopyOnWrite);
         assert_eq!(verdict(&mut setup), "TRUE");
         check_proof(&setup);
     }

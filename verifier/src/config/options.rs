@@ -179,8 +179,6 @@ options! {
     "cpa.bam.minBlockSize" bam_min_size: u32 = "10";
     /// Use copy-on-write refinement instead of in-place refinement.
     "cpa.bam.useCopyOnWriteRefinement" bam_copy: bool = "true";
-    /// The capacity of the BAM cache in block graphs; 0 means no limit.
-    "cpa.bam.maxCachedBlocks" bam_max_cached: u32 = "0";
     /// The numerical domain of the octagon analysis. Over the integers, `polyhedra-strict` equals
     /// `polyhedra`.
     "cpa.numeric.domain" numeric_domain: cpa_octagon::domain::DomainKind = "octagon";

@@ -57,7 +57,6 @@ pub fn bam(task: &Task) -> Result<Bam, Error> {
     let settings = Settings {
         remerge: assembly.remerge,
         strategy: if config.bam_copy { CopyOnWrite } else { InPlace },
-        max_cached: config.bam_max_cached as usize,
         waitlist: Box::new(move || waitlist(&config)),
     };
     let parts = Parts { composite: assembly.composite, reducers, blocks, refiner };

@@ -57,7 +57,6 @@ impl ModuleAnalysis {
         let settings = Settings {
             remerge: Remerge::Keep,
             strategy: RefinementMode::CopyOnWrite,
-            max_cached: config.bam_max_cached as usize,
             waitlist: Box::new(move || waitlist(&config)),
         };
         Ok(Box::new(Bam::new(Parts { composite, reducers, blocks, refiner }, settings)?))
