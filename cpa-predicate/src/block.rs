@@ -53,8 +53,6 @@ impl BlockOptions {
     /// blk^l: large blocks from loop head to loop head, calls are inlined.
     pub const LOOPS: BlockOptions =
         BlockOptions { at_loops: true, at_targets: true, unrolled: false, ..Self::NEVER };
-    /// abs^LBE or blk^lf: loop heads, calls and returns.
-    pub const LBE: BlockOptions = BlockOptions { at_functions: true, ..Self::LOOPS };
 }
 
 /// Why a block ended; also counted in the statistics.

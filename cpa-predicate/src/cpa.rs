@@ -132,11 +132,6 @@ impl PredicateState {
         let activation = self.calls.activation(manager.encoder.program(), step);
         manager.follow(&self.path, step, activation)
     }
-
-    /// The longest path of the block so far, in edges.
-    pub fn length(&self) -> u32 {
-        self.length
-    }
 }
 
 impl PartialEq for PredicateState {

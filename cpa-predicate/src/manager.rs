@@ -176,11 +176,6 @@ impl Manager {
         self.settings = settings;
     }
 
-    /// How abstractions are computed.
-    pub fn settings(&self) -> &Settings {
-        &self.settings
-    }
-
     /// The name of the BDD library in use.
     pub fn bdd_library(&self) -> &'static str {
         self.regions.library()

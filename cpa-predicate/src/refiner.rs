@@ -22,7 +22,7 @@ use smt_itp::{Hints, PathQuery, PathResult, Portfolio, Sequence, Witness};
 
 use crate::abstract_path::{ArgView, Block};
 use crate::cpa::PredicateCpa;
-use crate::impact::{ATTEMPT_TIMEOUT, Strengthener, sufficient_suffix};
+use crate::impact::{ATTEMPT_TIMEOUT, Strengthener};
 use crate::manager::{Manager, limits};
 use crate::precision::{Precision, PredId, Scope, Sharing};
 use crate::stats::Times;
@@ -47,8 +47,6 @@ pub struct RefinerOptions {
     pub strategy: Strategy,
     /// Where new predicates are tracked.
     pub sharing: Sharing,
-    /// Strengthen only an infeasible suffix of the path, if there is one.
-    pub suffix: bool,
     /// Whether atoms become predicates; otherwise whole interpolants do.
     pub split_atoms: bool,
     /// An interpolant with more atoms than this becomes a predicate as a whole, except in
@@ -66,7 +64,6 @@ impl Default for RefinerOptions {
         Self {
             strategy: Strategy::Predicate,
             sharing: Sharing::Path,
-            suffix: false,
             split_atoms: true,
             max_atoms: 32,
             max_invariant_atoms: 8,
@@ -124,32 +121,6 @@ impl PredicateRefiner {
         Times::add(&mut manager.stats.times.interpolation, cx, start);
         cx.check()?;
         Ok(result)
-    }
-
-    /// Strengthens a short suffix of the path that is infeasible from its first abstraction
-    /// formula.
-    fn refute_suffix(
-        &self,
-        cx: &mut Cx,
-        manager: &mut Manager,
-        arg: &Arg,
-        path: &[ArgId],
-    ) -> Result<Option<Refinement>, Stop> {
-        let (start, limits) = (cx.elapsed(), limits(cx).at_most(ATTEMPT_TIMEOUT));
-        let first = sufficient_suffix(cx, manager, self.view(arg), path, Terms::fls(), &limits)?;
-        Times::add(&mut manager.stats.times.interpolation, cx, start);
-        let Some(first) = first.filter(|first| first + 2 < path.len()) else { return Ok(None) };
-        let path = &path[first..];
-        let blocks = self.view(arg).blocks_from(manager, path)?;
-        let hints = self.view(arg).hints(manager, &path[..path.len() - 1]);
-        Ok(match self.solve(cx, manager, &PathQuery { blocks }, &hints)? {
-            PathResult::Infeasible(mut sequence) => {
-                // Skip the cut point directly after the assumption.
-                sequence.interpolants.remove(0);
-                Some(self.spurious(cx, manager, arg, path, &sequence)?)
-            }
-            PathResult::Feasible(_) | PathResult::Unknown(_) => None,
-        })
     }
 
     /// Whether the target at the end of `path` is in the ARG only because the solver did not decide its
@@ -399,12 +370,6 @@ impl Refiner for PredicateRefiner {
         if path.len() == 1 {
             // The program begins at the target.
             return Ok(Refinement::Feasible(Counterexample::default()));
-        }
-        if self.options.strategy != Strategy::Predicate
-            && self.options.suffix
-            && let Some(refinement) = self.refute_suffix(cx, manager, arg, &path)?
-        {
-            return Ok(refinement);
         }
         let mut blocks = Vec::with_capacity(path.len());
         for pair in path.windows(2) {

@@ -156,8 +156,6 @@ options! {
     "cpa.predicate.bdd" bdd: BddChoice = "oxidd";
     /// Whether interpolants yield predicates, strengthen the states of the path (IMPACT), or both.
     "cpa.predicate.refinement.strategy" strategy: cpa_predicate::Strategy = "PREDICATE";
-    /// Let IMPACT strengthen only an infeasible suffix of the path, if there is one.
-    "cpa.predicate.refinement.suffix" suffix: bool = "false";
     /// Try abstract counterexamples with more iterations of their loops before refining them. The
     /// search gets a share of the CPU time, so the number of refinements may vary between runs.
     "cpa.predicate.refinement.unwindLoops" unwind_loops: bool = "false";

@@ -58,7 +58,6 @@ pub(super) fn install(task: &Task, assembly: &mut Assembly) -> Result<(), Error>
     let options = RefinerOptions {
         strategy: config.strategy,
         sharing: config.predicate_sharing,
-        suffix: config.suffix,
         split_atoms: config.split_atoms,
         unwind: config.unwind_loops,
         ..RefinerOptions::default()
