@@ -24,7 +24,7 @@
 //! * Driver: `portfolio`, `feasibility`, `checker`, `simplify`, `divergence`, `budget`.
 //! * Engines: `path_invariants`, `ic3`, `stepwise`, `newton`.
 //! * Slicing: `graph`, `ssa`, `unsat_core`, `slice`.
-//! * Preconditions: `weakest_pre`, `quantifier_elimination`, `wraparound`.
+//! * Preconditions: `weakest_pre`, `quantifier_elimination`.
 //! * Abstraction: `hoare`, `generalise`.
 //! * Candidate generation: `templates`, `path_program`, `samples`, `affine_equalities`.
 //!
@@ -57,7 +57,6 @@ mod templates;
 mod tests;
 mod unsat_core;
 mod weakest_pre;
-mod wraparound;
 
 pub use budget::{Attempt, Budget};
 pub use config::{EngineKind, PortfolioConfig};

@@ -7,15 +7,13 @@
 use crate::task::{Proposal, Task};
 use crate::unsat_core::{infeasible_slice, slice_for};
 use crate::weakest_pre::WeakestPre;
-use crate::wraparound::WrapCases;
 
 /// Interpolates with the weakest preconditions of an infeasible slice, which is derived from an
 /// earlier sequence or else from an unsatisfiable core.
 pub(crate) fn interpolate(task: &mut Task<'_>) -> Result<Proposal, String> {
     let local = task.found.sequence.clone().and_then(|cuts| slice_for(task, &cuts));
     let slice = local.map_or_else(|| infeasible_slice(task), Ok)?;
-    let cases = WrapCases::default();
-    let mut backward = WeakestPre::new(task.path, slice, &cases, task.solver, &task.attempt);
+    let mut backward = WeakestPre::new(task.path, slice, task.solver, &task.attempt);
     let mut cuts = backward.sequence(task.terms)?;
     cuts.remove(0);
     Ok(Proposal::Preconditions(cuts))

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Sampled executions of a feasible prefix of a path.
+//! Sampled executions of the first block of a path.
 //!
 //! Samples only suggest candidates, which are checked later. Soft constraints steer inputs to small
 //! random values, which makes coincidental equalities rare.
@@ -27,103 +27,33 @@ const SOFT: &str = "soft!";
 /// The values of the variables at some point.
 pub(crate) type State = BTreeMap<SymId, Value>;
 
-/// Executions of the first blocks of a path.
-#[derive(Default)]
-pub(crate) struct Samples {
-    runs: Vec<Witness>,
-}
-
-impl Samples {
-    /// Samples the longest feasible proper prefix.
-    pub(crate) fn new(task: &mut Task<'_>) -> Self {
-        let composed = ComposedPath::new(task.terms, task.path);
-        // Usually only the last block is infeasible; otherwise bisect.
-        let (mut few, mut many) = (0, composed.conditions.len().min(task.path.len() - 1));
-        let (mut best, mut next) = (Vec::new(), many);
-        for _ in 0..5 {
-            if few == many {
-                break;
-            }
-            let found = runs(task, &composed, next);
-            if found.is_empty() {
-                many = next - 1;
-            } else {
-                (few, best) = (next, found);
-            }
-            next = (few + many).div_ceil(2);
-        }
-        Samples { runs: best }
-    }
-
-    /// Replays the samples, continuing past their end where possible. Calls `at_edge` for each
-    /// outgoing edge of a visited node and `at_cut` for each cut reached.
-    pub(crate) fn replay(
-        &self,
-        task: &Task<'_>,
-        mut at_edge: impl FnMut(usize, u32, &State),
-        mut at_cut: impl FnMut(usize, &State),
-    ) {
-        let path = task.path;
-        for run in &self.runs {
-            let mut state: State = run.initial.iter().cloned().collect();
-            let mut steps = run.steps.iter();
-            let (mut block, mut node) = (0, 0);
-            while block < path.len() {
-                let dag = path.dag(block);
-                if node == dag.nodes - 1 {
-                    if block < path.len() - 1 {
-                        at_cut(block, &state);
-                    }
-                    (block, node) = (block + 1, 0);
-                    continue;
-                }
-                let outs = path.graphs[block].outs(node);
-                for &e in outs {
-                    at_edge(block, e, &state);
-                }
-                let value = |t: TermId| task.terms.eval(t, &mut |sym, _| state[&sym].clone());
-                let (edge, input) = match steps.next() {
-                    Some(step) => (step.edge as u32, step.input.clone()),
-                    None => {
-                        let open = outs.iter().find(|&&e| match dag.edges[e as usize].stmt {
-                            Stmt::Assume(cond) => value(cond) == Value::Bool(true),
-                            Stmt::Skip | Stmt::Assign(..) => true,
-                            Stmt::Havoc(_) => false,
-                        });
-                        match open {
-                            Some(&e) => (e, None),
-                            None => break,
-                        }
-                    }
-                };
-                let written = match dag.edges[edge as usize].stmt {
-                    Stmt::Skip | Stmt::Assume(_) => None,
-                    Stmt::Assign(sym, t) => Some((sym, value(t))),
-                    Stmt::Havoc(sym) => input.map(|v| (sym, v)),
-                };
-                state.extend(written);
-                node = dag.edges[edge as usize].to;
-            }
-        }
-    }
-}
-
 /// Some states after the first block of the path.
 pub(crate) fn states_after_first_block(task: &mut Task<'_>) -> Vec<State> {
-    let (composed, mut states) = (ComposedPath::new(task.terms, task.path), Vec::new());
-    let runs = runs(task, &composed, 1);
-    let at_cut = |cut, state: &State| states.extend((cut == 0).then(|| state.clone()));
-    Samples { runs }.replay(task, |_, _, _| {}, at_cut);
-    states
+    let composed = ComposedPath::new(task.terms, task.path);
+    let runs = runs(task, &composed);
+    runs.iter().map(|run| end_state(task, run)).collect()
 }
 
-/// A few executions of the first blocks.
-fn runs(task: &mut Task<'_>, composed: &ComposedPath, blocks: usize) -> Vec<Witness> {
+/// The state after an execution of the first block.
+fn end_state(task: &Task<'_>, run: &Witness) -> State {
+    let mut state: State = run.initial.iter().cloned().collect();
+    for step in &run.steps {
+        let value = |t: TermId| task.terms.eval(t, &mut |sym, _| state[&sym].clone());
+        let written = match task.path.dag(0).edges[step.edge].stmt {
+            Stmt::Skip | Stmt::Assume(_) => None,
+            Stmt::Assign(sym, t) => Some((sym, value(t))),
+            Stmt::Havoc(sym) => step.input.clone().map(|input| (sym, input)),
+        };
+        state.extend(written);
+    }
+    state
+}
+
+/// A few executions of the first block.
+fn runs(task: &mut Task<'_>, composed: &ComposedPath) -> Vec<Witness> {
     let choices = composed.choices(task.terms);
     task.solver.push();
-    for &condition in &composed.conditions[..blocks] {
-        task.solver.assert(task.terms, condition);
-    }
+    task.solver.assert(task.terms, composed.conditions[0]);
     let mut found = Vec::new();
     let mut rng = Pcg32::seed_from_u64(0);
     let guard = task.terms.symbol(SOFT, Sort::Bool);
@@ -143,7 +73,7 @@ fn runs(task: &mut Task<'_>, composed: &ComposedPath, blocks: usize) -> Vec<Witn
             match task.solver.check(task.terms, &soft_literals, &task.attempt) {
                 CheckResult::Sat(model) => {
                     let run = composed.run(task.terms, &model);
-                    found.extend(run.and_then(|run| run.walk(task.terms, task.path, blocks)));
+                    found.extend(run.and_then(|run| run.walk(task.terms, task.path, 1)));
                     break;
                 }
                 CheckResult::Unsat(core) if core.is_empty() => break,

@@ -12,7 +12,6 @@ use crate::simplify::fewer_disjuncts;
 use crate::slice::Slice;
 use crate::task::{Proposal, Task};
 use crate::weakest_pre::WeakestPre;
-use crate::wraparound::WrapCases;
 use itertools::Itertools;
 use smt::path::PathFormula;
 use smt::term::{SymId, TermId, Terms};
@@ -24,13 +23,12 @@ const MAX_ATOMS: usize = 200;
 pub(crate) fn interpolate(task: &mut Task<'_>) -> Result<Proposal, String> {
     let cuts = task.path.len() - 1;
     let composed = ComposedPath::new(task.terms, task.path);
-    let cases = WrapCases::new(task);
     let mut interpolants = vec![TermId::FALSE; cuts];
     let mut goal = TermId::FALSE;
     // Syntactically unreachable cuts keep `false`.
     for cut in (0..cuts.min(composed.conditions.len())).rev() {
         let prefix = composed.prefix(task.terms, cut);
-        goal = step(task, cut + 1, &prefix, goal, &cases)?;
+        goal = step(task, cut + 1, &prefix, goal)?;
         interpolants[cut] = goal;
         if goal == TermId::TRUE {
             interpolants[..cut].fill(TermId::TRUE);
@@ -46,7 +44,6 @@ fn step(
     block: usize,
     prefix: &PathFormula,
     goal: TermId,
-    cases: &WrapCases,
 ) -> Result<TermId, String> {
     if task.open_block(block).implies(&[], goal) {
         return Ok(TermId::TRUE);
@@ -55,15 +52,7 @@ fn step(
     if task.preserves(block, goal) && task.open(Some(prefix)).implies(&[], goal) {
         return Ok(goal);
     }
-    // First speculate that nothing wraps around.
-    if !cases.is_empty() {
-        for cases in [cases, &cases.without_requirements()] {
-            if let Ok(guess) = replaced(task, block, prefix, goal, cases) {
-                return Ok(guess);
-            }
-        }
-    }
-    replaced(task, block, prefix, goal, &WrapCases::default())
+    replaced(task, block, prefix, goal)
 }
 
 /// Replaces each atom that computes with variables whose values the prefix fixes by those values, as
@@ -87,17 +76,16 @@ fn value_of(terms: &mut Terms, prefix: &PathFormula, sym: SymId) -> Option<TermI
     terms.as_value(value).is_some().then(|| terms.eq(var, value))
 }
 
-/// The precondition of `goal` under `cases`, generalised with respect to `prefix`.
+/// The precondition of `goal`, generalised with respect to `prefix`.
 fn replaced(
     task: &mut Task<'_>,
     block: usize,
     prefix: &PathFormula,
     goal: TermId,
-    cases: &WrapCases,
 ) -> Result<TermId, String> {
     let formula = task.path.formulas[block].as_ref();
     let slice = Slice::uniform(task.path, true);
-    let mut backward = WeakestPre::new(task.path, slice, cases, task.solver, &task.attempt);
+    let mut backward = WeakestPre::new(task.path, slice, task.solver, &task.attempt);
     let precondition = backward.block(task.terms, block, goal);
     let mut atoms = match precondition {
         Ok(precondition) if task.hints.is_straight() => {
@@ -123,11 +111,5 @@ fn replaced(
         return Ok(solution);
     }
     let precondition = precondition?;
-    let suffices = cases.is_empty() || task.open(formula).implies(&[precondition], goal);
-    let mut open = task.open(Some(prefix));
-    let explained = cases.is_empty() || suffices && open.implies(&[], precondition);
-    if !explained {
-        return Err("the path may wrap around".to_owned());
-    }
-    Ok(fewer_disjuncts(&mut open, &[], precondition))
+    Ok(fewer_disjuncts(&mut task.open(Some(prefix)), &[], precondition))
 }

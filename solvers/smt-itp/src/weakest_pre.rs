@@ -5,13 +5,11 @@
 //! applied as one simultaneous substitution, so the postcondition is traversed once per chain.
 //!
 //! A havoc introduces a universal quantifier, which [`forall`] eliminates. If that fails for a
-//! dropped assignment, the assignment is restored; a larger slice is still infeasible. Side
-//! conditions of [`WrapCases`] become conjuncts of the precondition.
+//! dropped assignment, the assignment is restored; a larger slice is still infeasible.
 
 use crate::graph::Path;
 use crate::quantifier_elimination::{MAX_INSTANCES, forall};
 use crate::slice::{Reads, Slice};
-use crate::wraparound::WrapCases;
 use smt::path::{PathFormula, Stmt};
 use smt::solver::{Limits, Solver};
 use smt::term::{SymId, TermId, Terms};
@@ -29,7 +27,6 @@ pub(crate) struct WeakestPre<'a, 'q> {
     pub(crate) slice: Slice,
     pub(crate) solver: &'a mut dyn Solver,
     pub(crate) limits: &'a Limits,
-    cases: &'a WrapCases,
     reads: Reads,
 }
 
@@ -37,11 +34,10 @@ impl<'a, 'q> WeakestPre<'a, 'q> {
     pub(crate) fn new(
         path: &'a Path<'q>,
         slice: Slice,
-        cases: &'a WrapCases,
         solver: &'a mut dyn Solver,
         limits: &'a Limits,
     ) -> Self {
-        WeakestPre { path, slice, solver, limits, cases, reads: Reads::default() }
+        WeakestPre { path, slice, solver, limits, reads: Reads::default() }
     }
 
     /// The weakest precondition of `false` at the entry of each block.
@@ -116,20 +112,14 @@ impl<'a, 'q> WeakestPre<'a, 'q> {
             let needed = self.needed(terms, block, chain, post);
             let mut formula = PathFormula::empty();
             let mut havocked: Vec<(TermId, SymId, u32)> = Vec::new();
-            let mut required = Vec::new();
-            for &(edge, stmt, case) in needed.iter().rev() {
-                if case != TermId::TRUE {
-                    let case = formula.instantiate(terms, case);
-                    required.push(terms.implies(formula.pc, case));
-                }
+            for &(edge, stmt) in needed.iter().rev() {
                 formula.apply(terms, &stmt);
                 if let Stmt::Havoc(sym) = stmt {
                     havocked.push((formula.value(terms, sym), sym, edge));
                 }
             }
             let after = formula.instantiate(terms, post);
-            required.push(terms.implies(formula.pc, after));
-            let mut pre = terms.and_all(&required);
+            let mut pre = terms.implies(formula.pc, after);
             let mut restored = false;
             // Eliminate the innermost quantifier first.
             for &(instance, sym, edge) in havocked.iter().rev() {
@@ -165,27 +155,26 @@ impl<'a, 'q> WeakestPre<'a, 'q> {
         }
     }
 
-    /// The assumptions and live assignments of a chain with their side conditions, in reverse
-    /// order.
+    /// The assumptions and live assignments of a chain, in reverse order.
     fn needed(
         &mut self,
         terms: &Terms,
         block: usize,
         chain: &[u32],
         post: TermId,
-    ) -> Vec<(u32, Stmt, TermId)> {
+    ) -> Vec<(u32, Stmt)> {
         let mut live: std::collections::BTreeSet<SymId> =
             self.reads.of(terms, post).iter().copied().collect();
         let mut needed = Vec::new();
         for &edge in chain.iter().rev() {
-            let (stmt, case) = self.cases.of(block, edge, self.slice.stmt(self.path, block, edge));
+            let stmt = self.slice.stmt(self.path, block, edge);
             if stmt == Stmt::Skip || stmt.target().is_some_and(|sym| !live.remove(&sym)) {
                 continue;
             }
-            for t in stmt.term().into_iter().chain([case]) {
+            if let Some(t) = stmt.term() {
                 live.extend(self.reads.of(terms, t));
             }
-            needed.push((edge, stmt, case));
+            needed.push((edge, stmt));
         }
         needed
     }
