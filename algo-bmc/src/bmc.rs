@@ -170,11 +170,6 @@ impl Bmc {
         self.unrolling.arg()
     }
 
-    /// Options of [`Bmc`].
-    pub fn options(&self) -> &Options {
-        &self.options
-    }
-
     /// The reason why TRUE is no longer possible, if any.
     pub fn open(&self) -> Option<&Reason> {
         self.open.as_ref()

@@ -373,11 +373,6 @@ impl Program {
         Printer { exprs, vars, funcs, objects, regions }
     }
 
-    /// An expression in C's notation.
-    pub fn display_expr(&self, id: ExprId) -> String {
-        self.printer().display_expr(id)
-    }
-
     /// An operation: `[x < 10]` for assumptions, `x = y + 1` for assignments.
     pub fn display_op(&self, op: &Op) -> String {
         self.printer().display_op(op)

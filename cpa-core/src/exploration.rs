@@ -51,8 +51,6 @@ pub struct Counters {
     pub covered: u64,
     /// Successful forced coverings.
     pub forced: u64,
-    /// States that became waiting nodes.
-    pub added: u64,
     /// Nodes removed, by refinements or merges.
     pub removed: u64,
     /// The maximum size of the waitlist.
@@ -194,7 +192,6 @@ impl Exploration {
         parent: Option<(ArgId, Step)>,
     ) -> ArgId {
         let id = self.insert(cpa, state, precision, location, parent);
-        self.statistics.added += 1;
         self.make_reached(id);
         self.enqueue(id);
         id

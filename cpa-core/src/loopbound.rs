@@ -159,11 +159,6 @@ impl LoopBoundCpa {
         self.truncated = false;
     }
 
-    /// What is counted.
-    pub fn counting(&self) -> Counting {
-        self.counting
-    }
-
     /// The counters of a path that starts at `node` inside the given calls, outermost first.
     pub fn start(&self, calls: &[EdgeId], node: NodeId) -> LoopCounters {
         // The number of visits comes before everything else in a position.

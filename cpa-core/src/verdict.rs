@@ -100,15 +100,14 @@ impl fmt::Display for Verdict {
     }
 }
 
-/// Whether an analysis was sound and precise. It can only be lowered.
+/// Whether an analysis was sound. It can only be lowered.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Assurance {
     not_sound: Vec<String>,
-    not_precise: Vec<String>,
 }
 
 impl Assurance {
-    /// Sound and precise.
+    /// Sound.
     pub fn full() -> Self {
         Self::default()
     }
@@ -116,23 +115,9 @@ impl Assurance {
     pub fn sound(&self) -> bool {
         self.not_sound.is_empty()
     }
-    /// Whether a counterexample is real.
-    pub fn precise(&self) -> bool {
-        self.not_precise.is_empty()
-    }
     /// Records that states were dropped.
     pub fn lower_sound(&mut self, why: impl Into<String>) {
         self.not_sound.push(why.into());
-    }
-    /// Records that counterexamples may be spurious.
-    pub fn lower_precise(&mut self, why: impl Into<String>) {
-        self.not_precise.push(why.into());
-    }
-    /// The meet of two assurances.
-    pub fn and(mut self, other: &Assurance) -> Self {
-        self.not_sound.extend(other.not_sound.iter().cloned());
-        self.not_precise.extend(other.not_precise.iter().cloned());
-        self
     }
 }
 
@@ -145,15 +130,11 @@ pub struct Outcome {
 }
 
 impl Outcome {
-    /// Clamps the verdict: a proof that is not sound and a counterexample that is not precise
-    /// become `Unknown`.
+    /// Clamps the verdict: a proof that is not sound becomes `Unknown`.
     pub fn conclude(verdict: Verdict, assurance: Assurance, mut assumptions: Vec<String>) -> Self {
         let verdict = match verdict {
             Verdict::True if !assurance.sound() => {
                 Verdict::Unknown(Reason::NotSound(assurance.not_sound.join("; ")))
-            }
-            Verdict::False(_) if !assurance.precise() => {
-                Verdict::Unknown(Reason::NotPrecise(assurance.not_precise.join("; ")))
             }
             Verdict::True | Verdict::False(_) | Verdict::Unknown(_) => verdict,
         };
@@ -216,42 +197,25 @@ impl Outcome {
 mod tests {
     use super::*;
 
-    fn conclude(verdict: Verdict, sound: bool, precise: bool) -> String {
+    fn conclude(verdict: Verdict, sound: bool) -> String {
         let mut assurance = Assurance::full();
         if !sound {
             assurance.lower_sound("loops were unrolled only 3 times");
-        }
-        if !precise {
-            assurance.lower_precise("division is uninterpreted");
         }
         Outcome::conclude(verdict, assurance, Vec::new()).verdict().to_string()
     }
 
     #[test]
     fn an_unsound_proof_is_no_proof() {
-        assert_eq!(conclude(Verdict::True, true, false), "TRUE");
+        assert_eq!(conclude(Verdict::True, true), "TRUE");
         assert_eq!(
-            conclude(Verdict::True, false, true),
+            conclude(Verdict::True, false),
             "UNKNOWN (a proof was found, but not all states were explored: loops were unrolled only 3 times)"
         );
     }
 
     #[test]
-    fn an_imprecise_counterexample_is_no_counterexample() {
-        let run = || Verdict::False(Counterexample::default());
-        assert_eq!(conclude(run(), false, true), "FALSE");
-        assert_eq!(
-            conclude(run(), true, false),
-            "UNKNOWN (a counterexample was found, but it may be spurious: division is uninterpreted)"
-        );
-    }
-
-    #[test]
-    fn assurance_is_only_lowered_and_assumptions_are_listed_once() {
-        let mut low = Assurance::full();
-        low.lower_sound("x");
-        assert!(!Assurance::full().and(&low).sound());
-        assert!(!low.clone().and(&Assurance::full()).sound());
+    fn assumptions_are_listed_once() {
         let outcome = Outcome::conclude(
             Verdict::True,
             Assurance::full(),

@@ -275,21 +275,6 @@ impl<E: Bound> Octagon<E> {
         result
     }
 
-    /// Narrowing: replaces infinite bounds by those of `other`. Requires `other.leq(self)`. O(n³).
-    pub fn narrow(&self, other: &Self) -> Self {
-        if self.empty || other.empty {
-            return other.clone();
-        }
-        let entries = self
-            .entries
-            .iter()
-            .zip(&other.entries)
-            .map(|(old, new)| if *old == E::INF { *new } else { *old });
-        let mut result = Self { entries: entries.collect(), ..self.clone() };
-        result.close();
-        result
-    }
-
     /// Appends unconstrained dimensions. O(n²).
     pub fn add_dims(&mut self, count: usize) {
         let mut bigger = Self::top(self.dims + count);
@@ -376,13 +361,6 @@ impl Octagon<i64> {
         if least != greatest {
             self.tighten();
         }
-    }
-
-    /// `x := ±y + c` for some c between the bounds, where y is another dimension. O(n²).
-    pub fn copy(&mut self, dim: usize, from: Signed, least: i128, greatest: i128) {
-        self.forget(dim);
-        self.constrain(Signed::plus(dim), -from, greatest);
-        self.constrain(Signed::minus(dim), from, -least);
     }
 }
 
@@ -488,7 +466,6 @@ mod tests {
             check_tight(&a.meet(&b), &both);
             let widened = a.widen(&a.join(&b), &[0, 5]);
             prop_assert!(a.leq(&widened) && b.leq(&widened));
-            prop_assert!(a.join(&b).narrow(&a).leq(&a.join(&b)));
         }
 
         #[test]
@@ -508,7 +485,10 @@ mod tests {
                 }
                 assigned.shift(0, least, greatest);
             } else {
-                assigned.copy(0, Signed { dim: from, negative }, least, greatest);
+                let from = Signed { dim: from, negative };
+                assigned.forget(0);
+                assigned.constrain(Signed::plus(0), -from, greatest);
+                assigned.constrain(Signed::minus(0), from, -least);
             }
             check_tight(&assigned, &image(&|p, c| if negative { c - p[from] } else { c + p[from] }));
             let mut forgotten = octagon.clone();

@@ -365,7 +365,6 @@ impl Refiner for PredicateRefiner {
         let path = self.view(arg).abstraction_path(target);
         let shared = Rc::clone(&self.manager);
         let manager = &mut *shared.borrow_mut();
-        manager.stats.refinements += 1;
         manager.stats.max_path = manager.stats.max_path.max(path.len() - 1);
         if path.len() == 1 {
             // The program begins at the target.

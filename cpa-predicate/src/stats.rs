@@ -47,8 +47,6 @@ pub struct Statistics {
     pub total_block: u64,
     /// Blocks.
     pub blocks: u64,
-    /// Refinements of the predicate refiner.
-    pub refinements: u64,
     /// Longest abstract counterexample, in blocks.
     pub max_path: usize,
     /// Time per phase.

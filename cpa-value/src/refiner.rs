@@ -32,8 +32,6 @@ pub enum Restart {
 /// Counters of the refiner.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct RefinerStatistics {
-    /// Paths that were examined.
-    pub paths: u64,
     /// Paths found infeasible.
     pub refuted: u64,
     /// The total number of lvalues in the chosen refutations.
@@ -126,7 +124,6 @@ impl Refiner for ValueRefiner {
     }
 
     fn refine(&mut self, cx: &mut Cx, arg: &Arg, target: ArgId) -> Result<Refinement, Stop> {
-        self.count(|statistics| statistics.paths += 1);
         let path = arg.path_to(target);
         let found = refutations(cx, &self.transfer, &path.steps, &|slot| self.cost(slot))?;
         // The cheapest refutation avoids loop counters if possible.

@@ -228,14 +228,6 @@ pub struct Field<'a> {
     pub plain: bool,
 }
 
-impl Field<'_> {
-    /// Whether a member has an explicit alignment.
-    pub fn is_aligned(&self) -> bool {
-        !self.alignas.is_empty()
-            || self.attributes.iter().any(|attribute| attribute.aligned.is_some())
-    }
-}
-
 #[derive(Clone, Debug)]
 pub enum Declarator<'a> {
     Name(&'a str, Range),
