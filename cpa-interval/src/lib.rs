@@ -19,8 +19,7 @@
 //! | `widening` | inclusion, join, widening with thresholds |
 //! | `affine`, `zonotope` | affine arithmetic; inclusion and widening of zonotopes |
 //! | `transfer` | the transfer relation, shared by everything below |
-//! | `cpa` | [`IntervalCpa`], for composite analyses |
-//! | `domain`, `roles` | [`IntervalDomain`], for the iterator of `algo-absint`; the variables that partition its states |
+//! | `domain`, `roles` | [`IntervalDomain`], for the iterator of `algo-absint` and the CPA algorithm; the variables that partition its states |
 //! | `zonotope_domain` | [`ZonotopeDomain`], which keeps affine forms across iterations |
 //! | `branch_and_bound`, `input_box` | [`BranchAndBound`] |
 //! | `set_domain`, `set_state` | [`SetDomain`]: unions of intervals with congruences, for invariant generation |
@@ -28,7 +27,6 @@
 mod affine;
 mod assume;
 mod branch_and_bound;
-mod cpa;
 mod domain;
 mod eval;
 mod input_box;
@@ -43,7 +41,6 @@ mod zonotope;
 mod zonotope_domain;
 
 pub use branch_and_bound::BranchAndBound;
-pub use cpa::IntervalCpa;
 pub use domain::IntervalDomain;
 pub use set_domain::{SetDomain, SetPrecision};
 pub use set_state::SetState;

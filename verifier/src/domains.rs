@@ -5,7 +5,6 @@
 //! [`Assembly`]. The CPA algorithm, CEGAR and BAM all run on what was assembled. A domain may also
 //! run on the iterator of `algo-absint`.
 
-mod interval;
 pub(crate) mod octagon;
 pub(crate) mod predicate;
 mod shape;
@@ -37,11 +36,7 @@ use crate::{Config, Error, Task};
 pub const DOMAINS: &[Domain] = &[
     Domain::of_cpa("predicate", predicate::install),
     Domain::of_cpa("value", value::install),
-    Domain {
-        name: "interval",
-        install: interval::install,
-        interpret: Some(interpret::<IntervalDomain>),
-    },
+    Domain::of::<IntervalDomain>(),
     Domain { name: "octagon", install: octagon::install, interpret: Some(octagon::interpret) },
     Domain::of_cpa("shape", shape::install),
     Domain::of::<sign::SignDomain>(),

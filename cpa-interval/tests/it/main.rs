@@ -13,11 +13,12 @@ use algo_intervals::{IntervalProver, Strategy};
 use cfa::{IntTy, Options, Program, Property, Source};
 use cfa_interp::{Code, End, InputRequest, Inputs, Interpreter, Setup, Storage};
 use cpa_core::cpa_algorithm::at_target;
+use cpa_core::domain::{Cfg, DomainCpa, Passes};
 use cpa_core::{
     CallstackCpa, Composite, Cx, Engine, Exploration, LocationCpa, Remerge, ReversePostOrder,
     Status, Verdict,
 };
-use cpa_interval::IntervalCpa;
+use cpa_interval::IntervalDomain;
 use rand::prelude::*;
 use rand_pcg::Pcg64Mcg;
 
@@ -47,7 +48,8 @@ fn proved_by_cpa(program: &Arc<Program>) -> bool {
     let mut cpa = Composite::new(Arc::clone(program));
     cpa.add(LocationCpa::new(Arc::clone(program), program.targets(&Property::default_errors())));
     cpa.add(CallstackCpa::new(Arc::clone(program)));
-    cpa.add(IntervalCpa::new(Arc::clone(program)));
+    let domain = IntervalDomain::new(program, &Cfg::Program(Arc::clone(program)));
+    cpa.add(domain.and_then(DomainCpa::new).unwrap().widening());
     let mut reached =
         Exploration::new(Box::new(ReversePostOrder::callstack_first()), Remerge::Keep);
     cpa_core::run(&mut Cx::unlimited(), &mut cpa, &mut reached, &mut at_target, None)
