@@ -3,8 +3,6 @@
 //!
 //! A graph that was replaced by a copy stays alive while another graph refers to it.
 
-use std::collections::BTreeSet;
-
 use cfa::BlockId;
 use cpa_core::{Composite, Cx, Precision, Reducers, State, Stop};
 use rustc_hash::FxHashMap;
@@ -108,15 +106,11 @@ impl Cache {
 
     /// Frees the graphs that are unreachable from the index and from `root`.
     pub(crate) fn collect(&mut self, root: GraphId) {
-        let mut alive: BTreeSet<GraphId> = BTreeSet::new();
-        let mut open: Vec<GraphId> = self.cache.values().flatten().copied().chain([root]).collect();
-        while let Some(id) = open.pop() {
-            if alive.insert(id) {
-                let graph = self.get(id);
-                open.extend(graph.uses.values().flatten().map(|usage| usage.inner));
-                open.extend(graph.links.values().map(|link| link.inner));
-            }
-        }
+        let alive = cfa::reachable(self.cache.values().flatten().copied().chain([root]), |id| {
+            let graph = self.get(id);
+            let used = graph.uses.values().flatten().map(|usage| usage.inner);
+            used.chain(graph.links.values().map(|link| link.inner))
+        });
         for (index, slot) in self.slots.iter_mut().enumerate() {
             if !alive.contains(&GraphId::new(index)) {
                 *slot = None;

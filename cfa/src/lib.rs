@@ -14,7 +14,7 @@
 //! - The module of a program: [`objects`], `derivation`.
 //! - Semantics: [`mod@eval`], `machine_model`, `libc`, [`assertions`], [`checks`], [`property`],
 //!   [`firmware`].
-//! - Analyses: [`loops`], [`liveness`], [`postdominators`], `scc`, `relevance`.
+//! - Analyses: [`loops`], [`liveness`], [`postdominators`], `reachability`, `scc`, `relevance`.
 //! - Transformations: [`builder`], `rewrite`, `slice`, `path_program`, `summarized`.
 //! - Source mapping: [`location`], [`encoding`], [`names`], [`sites`], [`cexpr`], [`dump`].
 
@@ -44,6 +44,7 @@ mod path_program;
 pub mod postdominators;
 mod program;
 pub mod property;
+mod reachability;
 mod relevance;
 mod rewrite;
 mod roles;
@@ -77,6 +78,7 @@ pub use numeric::floats;
 pub use objects::{Module, ObjectOp, PointerExpr, removed_by_passes};
 pub use program::{Allocation, MAX_ARGC, Options, Program, Source, UndefinedFunctions, Unwinding};
 pub use property::{Property, PropertyError};
+pub use reachability::reachable;
 pub use rewrite::Rewriter;
 pub use roles::{Contract, FunctionRole, Role};
 pub use scc::{components, on_cycles};

@@ -7,6 +7,7 @@
 use crate::ids::{EdgeId, FuncId, NodeId, VarId};
 use crate::ir::Scope;
 use crate::program::Program;
+use crate::reachability::reachable;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 /// Calls `visit` with each local, and the nodes at which it is live. The
@@ -115,11 +116,11 @@ impl Current {
 
 /// The variables that may be written before a node but not after it.
 fn written_last(program: &Program, locals: &[VarId], node: NodeId) -> FxHashSet<VarId> {
-    let before = reached(node, |node, found| {
-        found.extend(program.node(node).entering.iter().map(|&edge| program.edge(edge).src));
+    let before = reachable([node], |node| {
+        program.node(node).entering.iter().map(|&edge| program.edge(edge).src)
     });
-    let after = reached(node, |node, found| {
-        found.extend(program.node(node).leaving.iter().map(|&edge| program.edge(edge).dst));
+    let after = reachable([node], |node| {
+        program.node(node).leaving.iter().map(|&edge| program.edge(edge).dst)
     });
     let written = |from: &FxHashSet<NodeId>, to: &FxHashSet<NodeId>| -> FxHashSet<VarId> {
         let edges = from
@@ -133,15 +134,4 @@ fn written_last(program: &Program, locals: &[VarId], node: NodeId) -> FxHashSet<
     let is_last =
         |var: &VarId| (earlier.contains(var) || params.contains(var)) && !later.contains(var);
     locals.iter().copied().filter(is_last).collect()
-}
-
-/// All nodes that are reached from one, itself included.
-pub(crate) fn reached(from: NodeId, next: impl Fn(NodeId, &mut Vec<NodeId>)) -> FxHashSet<NodeId> {
-    let mut seen = FxHashSet::from_iter([from]);
-    let (mut waiting, mut found) = (vec![from], Vec::new());
-    while let Some(node) = waiting.pop() {
-        next(node, &mut found);
-        waiting.extend(found.drain(..).filter(|&node| seen.insert(node)));
-    }
-    seen
 }

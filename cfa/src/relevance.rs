@@ -5,10 +5,19 @@ use std::collections::BTreeSet;
 
 use crate::Construct;
 use crate::ids::NodeId;
-use crate::ir::Op;
+use crate::ir::{Edge, Op};
 use crate::program::Program;
 
 impl Program {
+    /// The destination of an edge and, for a call, the entry of the callee.
+    pub fn followers(&self, edge: &Edge) -> impl Iterator<Item = NodeId> + use<> {
+        let body = match edge.op {
+            Op::Call { callee, .. } => self.func(callee).body,
+            _ => None,
+        };
+        body.map(|body| body.entry).into_iter().chain([edge.dst])
+    }
+
     /// The locations with an interprocedural path to `targets`, these included. An unsupported
     /// construct leads to every target unless it is known to execute no code of the program, and
     /// only assertions are checked.
@@ -43,15 +52,7 @@ impl Program {
                 Op::Object(_) => crate::removed_by_passes(),
             }
         }
-        let mut open: Vec<NodeId> = found.iter().copied().collect();
-        while let Some(node) = open.pop() {
-            for &previous in &before[node.index()] {
-                if found.insert(previous) {
-                    open.push(previous);
-                }
-            }
-        }
-        found
+        crate::reachable(found, |node| before[node.index()].iter().copied()).into_iter().collect()
     }
 }
 

@@ -12,7 +12,6 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::ids::{EdgeId, FuncId, NodeId, RegionId, VarId};
 use crate::ir::{Edge, HavocOrigin, Op, Scope};
-use crate::liveness::reached;
 use crate::loops::Loops;
 use crate::postdominators::Postdominators;
 use crate::program::Program;
@@ -165,14 +164,9 @@ impl Program {
             }
             _ => false,
         };
-        let nodes = reached(self.entry, |node, found| {
+        let nodes = crate::reachable([self.entry], |node| {
             let edges = self.node(node).leaving.iter().map(|&id| self.edge(id));
-            for edge in edges.filter(|edge| !is_never(edge)) {
-                found.push(edge.dst);
-                if let Op::Call { callee, .. } = edge.op {
-                    found.extend(self.func(callee).body.map(|body| body.entry));
-                }
-            }
+            edges.filter(|edge| !is_never(edge)).flat_map(|edge| self.followers(edge))
         });
         nodes.iter().flat_map(|&node| self.node(node).leaving.iter().copied()).collect()
     }

@@ -321,16 +321,8 @@ impl Arg {
         from: &[ArgId],
         next: impl Fn(&Node) -> &Vec<(ArgId, Step)>,
     ) -> BTreeSet<ArgId> {
-        let mut seen: BTreeSet<ArgId> = from.iter().copied().collect();
-        let mut stack: Vec<ArgId> = seen.iter().copied().collect();
-        while let Some(id) = stack.pop() {
-            for &(neighbour, _) in next(self.node(id)) {
-                if seen.insert(neighbour) {
-                    stack.push(neighbour);
-                }
-            }
-        }
-        seen
+        let neighbours = |id| next(self.node(id)).iter().map(|&(neighbour, _)| neighbour);
+        cfa::reachable(from.iter().copied(), neighbours).into_iter().collect()
     }
 
     /// Whether `to` is a descendant of `from` or equal to it. The search is bidirectional, since

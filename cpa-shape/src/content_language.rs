@@ -161,21 +161,12 @@ impl Language {
 
     /// Removes letters that occur in no word; `None` if the language is empty.
     fn trimmed(&self) -> Option<Self> {
-        let reach = |from: &BTreeSet<usize>, forward: bool| {
-            let mut reached = from.clone();
-            let mut open: Vec<usize> = from.iter().copied().collect();
-            while let Some(at) = open.pop() {
-                for &(one, other) in &self.pairs {
-                    let (from, to) = if forward { (one, other) } else { (other, one) };
-                    if from == at && reached.insert(to) {
-                        open.push(to);
-                    }
-                }
-            }
-            reached
-        };
-        let (begun, ended) = (reach(&self.first, true), reach(&self.last, false));
-        let kept: Vec<usize> = begun.intersection(&ended).copied().collect();
+        let after = |at| self.pairs.iter().filter(move |pair| pair.0 == at).map(|pair| pair.1);
+        let before = |at| self.pairs.iter().filter(move |pair| pair.1 == at).map(|pair| pair.0);
+        let begun = cfa::reachable(self.first.iter().copied(), after);
+        let ended = cfa::reachable(self.last.iter().copied(), before);
+        let mut kept: Vec<usize> = begun.intersection(&ended).copied().collect();
+        kept.sort_unstable();
         let index = |at: usize| kept.binary_search(&at).ok();
         let both = |(one, other): &(usize, usize)| Some((index(*one)?, index(*other)?));
         (!kept.is_empty()).then(|| Self {

@@ -331,21 +331,13 @@ impl Graph {
 
     /// Garbage collection: drops unreachable objects and unconstrained symbols.
     pub(crate) fn collect(&mut self, program: &cfa::Program) {
-        let mut reached = BTreeSet::new();
-        let mut open: Vec<ObjectId> = self.vars.values().filter_map(target).collect();
-        open.extend(self.objects.keys().filter(|id| matches!(id, ObjectId::Fixed(_))));
-        while let Some(id) = open.pop() {
-            if reached.insert(id) {
-                open.extend(self.object(id).cells.values().filter_map(|cell| target(&cell.value)));
-                open.extend(
-                    self.object(id)
-                        .value_sets
-                        .values()
-                        .flat_map(|value_set| &value_set.pointers)
-                        .map(|to| to.object),
-                );
-            }
-        }
+        let fixed = self.objects.keys().copied().filter(|id| matches!(id, ObjectId::Fixed(_)));
+        let reached = cfa::reachable(self.vars.values().filter_map(target).chain(fixed), |id| {
+            let object = self.object(id);
+            let stored = object.cells.values().filter_map(|cell| target(&cell.value));
+            let possible = object.value_sets.values().flat_map(|value_set| &value_set.pointers);
+            stored.chain(possible.map(|to| to.object))
+        });
         // The pointers of a value set are only possible edges.
         self.complete = self.complete
             && self.objects.iter().all(|(id, object)| {

@@ -398,14 +398,10 @@ impl Transfer {
     /// Sorted widening thresholds for difference constraints.
     pub(crate) fn distances(&self) -> Vec<i128> {
         let exprs = &self.program.exprs;
-        let mut constants = BTreeSet::new();
-        let mut open: Vec<ExprId> =
-            exprs.ids().filter(|id| matches!(exprs.get(*id).kind, ExprKind::Cmp(..))).collect();
-        let mut seen: BTreeSet<ExprId> = open.iter().copied().collect();
-        while let Some(id) = open.pop() {
-            constants.extend(exprs.as_const(id));
-            open.extend(exprs.operands(id).filter(|operand| seen.insert(*operand)));
-        }
+        let comparisons = exprs.ids().filter(|id| matches!(exprs.get(*id).kind, ExprKind::Cmp(..)));
+        let compared = cfa::reachable(comparisons, |id| exprs.operands(id));
+        let constants =
+            BTreeSet::from_iter(compared.into_iter().filter_map(|id| exprs.as_const(id)));
         let mut distances = BTreeSet::from([0, 1]);
         if constants.len() <= THRESHOLDS {
             let large = constants.into_iter().filter(|constant: &i128| constant.unsigned_abs() > 1);

@@ -640,17 +640,13 @@ fn first_unsupported(program: &Program) -> Option<(&cfa::Edge, &cfa::Construct)>
     let (mut open, mut seen) = (VecDeque::from([program.entry]), BTreeSet::new());
     while let Some(node) = open.pop_front() {
         for edge in program.node(node).leaving.iter().map(|&id| program.edge(id)) {
-            let entry = match &edge.op {
-                cfa::Op::Unsupported { construct }
-                    if program.is_users(edge.span)
-                        && *construct != cfa::Construct::InvalidCallee =>
-                {
-                    return Some((edge, construct));
-                }
-                cfa::Op::Call { callee, .. } => program.func(*callee).body.map(|body| body.entry),
-                _ => None,
-            };
-            open.extend(entry.into_iter().chain([edge.dst]).filter(|&next| seen.insert(next)));
+            if let cfa::Op::Unsupported { construct } = &edge.op
+                && program.is_users(edge.span)
+                && *construct != cfa::Construct::InvalidCallee
+            {
+                return Some((edge, construct));
+            }
+            open.extend(program.followers(edge).filter(|&next| seen.insert(next)));
         }
     }
     None

@@ -52,14 +52,7 @@ impl CallGraph {
 
     /// The `roots` and their transitive callees.
     pub fn reachable(&self, roots: impl IntoIterator<Item = FuncId>) -> BTreeSet<FuncId> {
-        let mut found = BTreeSet::new();
-        let mut worklist = Vec::from_iter(roots);
-        while let Some(func) = worklist.pop() {
-            if found.insert(func) {
-                worklist.extend(self.callees(func));
-            }
-        }
-        found
+        cfa::reachable(roots, |func| self.callees(func).iter().copied()).into_iter().collect()
     }
 
     /// The number of the strongly connected component of a function.

@@ -14,12 +14,9 @@ fn invalid_goto_targets_are_unsupported() {
     let behind = unsupported.next().expect("there is one").dst;
     assert!(unsupported.next().is_none());
     // The error is reachable from the unsupported edge.
-    let (mut todo, mut seen) = (vec![behind], std::collections::BTreeSet::new());
-    while let Some(node) = todo.pop() {
-        if seen.insert(node) {
-            todo.extend(program.node(node).leaving.iter().map(|edge| program.edge(*edge).dst));
-        }
-    }
+    let seen = cfa::reachable([behind], |node| {
+        program.node(node).leaving.iter().map(|edge| program.edge(*edge).dst)
+    });
     let error =
         program.calls.iter().find(|(name, ..)| &**name == "reach_error").expect("it is called");
     assert!(seen.contains(&error.1));

@@ -25,21 +25,9 @@ fn found(text: &str) -> (Vec<String>, bool) {
 }
 
 fn reachable(program: &Program) -> BTreeSet<NodeId> {
-    let mut seen = BTreeSet::from([program.entry]);
-    let mut open = vec![program.entry];
-    while let Some(node) = open.pop() {
-        for &edge in &program.node(node).leaving {
-            let edge = program.edge(edge);
-            let body = match edge.op {
-                Op::Call { callee, .. } => program.func(callee).body.map(|body| body.entry),
-                _ => None,
-            };
-            open.extend(
-                [Some(edge.dst), body].into_iter().flatten().filter(|node| seen.insert(*node)),
-            );
-        }
-    }
-    seen
+    let leaving = |node| program.node(node).leaving.iter();
+    let next = |node| leaving(node).flat_map(|&edge| program.followers(program.edge(edge)));
+    cfa::reachable([program.entry], next).into_iter().collect()
 }
 
 #[test]

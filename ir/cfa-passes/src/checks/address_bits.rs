@@ -103,13 +103,9 @@ impl Instrumenter<'_> {
         if matches!(op, Op::Assign { .. } | Op::Store { .. } | Op::Call { .. }) {
             todo.retain(|&operand| !self.is_copy(operand));
         }
-        let (mut vars, mut seen) = (Vec::new(), FxHashSet::default());
-        while let Some(id) = todo.pop() {
-            if seen.insert(id) {
-                vars.extend(punned.get(&id).into_iter().flatten());
-                todo.extend(exprs.operands(id));
-            }
-        }
+        let parts = cfa::reachable(todo, |id| exprs.operands(id));
+        let mut vars =
+            Vec::from_iter(parts.iter().filter_map(|id| punned.get(id)).flatten().copied());
         vars.sort_unstable();
         vars.dedup();
         vars.retain(|&var| self.addresses.contains(&Carrier::Var(var)));

@@ -264,12 +264,8 @@ impl Instrumenter<'_> {
         let component = cfa::components(graph.len(), successor);
         let mut predecessors = vec![Vec::new(); graph.len()];
         graph.edges.iter().for_each(|edge| predecessors[edge.dst.index()].push(edge.src));
-        let (mut returning, mut open) =
-            (FxHashSet::default(), Vec::from_iter(self.annotations.scopes.returns.iter().copied()));
-        while let Some(node) = open.pop() {
-            returning.insert(node);
-            open.append(&mut predecessors[node.index()]);
-        }
+        let returns = self.annotations.scopes.returns.iter().copied();
+        let returning = cfa::reachable(returns, |node| predecessors[node.index()].iter().copied());
         let (mut seen, mut endless) = (FxHashSet::default(), Vec::new());
         for &at in &self.edges {
             let edge = &graph.edges[at];

@@ -123,13 +123,10 @@ impl Instrumenter<'_> {
     /// Whether an edge lies on a cycle of its function that avoids some others.
     fn may_repeat(&self, edge: usize, avoided: &[usize]) -> bool {
         let edges = &self.module.graph.edges;
-        let (mut open, mut seen) = (vec![edges[edge].dst], FxHashSet::default());
-        while let Some(node) = open.pop() {
-            if seen.insert(node) {
-                let leaving = self.leaving.of(node.index()).iter().map(|&at| at as usize);
-                open.extend(leaving.filter(|at| !avoided.contains(at)).map(|at| edges[at].dst));
-            }
-        }
+        let seen = cfa::reachable([edges[edge].dst], |node| {
+            let leaving = self.leaving.of(node.index()).iter().map(|&at| at as usize);
+            leaving.filter(|at| !avoided.contains(at)).map(|at| edges[at].dst)
+        });
         seen.contains(&edges[edge].src)
     }
 
