@@ -214,7 +214,7 @@ mod tests {
     use std::sync::Arc;
 
     use smt::BvCmp;
-    use smt::solver::{CheckResult, Solver, SolverStats, Timed};
+    use smt::solver::{CheckResult, Solver, Timed};
 
     use super::*;
     use crate::manager::Settings;
@@ -274,9 +274,6 @@ mod tests {
         fn assert(&mut self, _: &Terms, _: TermId) {}
         fn check(&mut self, _: &mut Terms, _: &[TermId], _: &Limits) -> CheckResult<'_> {
             CheckResult::Unknown("stub".into())
-        }
-        fn stats(&self) -> SolverStats {
-            SolverStats::default()
         }
     }
 

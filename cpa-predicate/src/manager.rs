@@ -183,9 +183,8 @@ impl Manager {
 
     /// The time spent in the incremental solvers.
     pub fn solver_time(&self) -> Duration {
-        let branches =
-            self.branches.as_ref().map_or(Duration::ZERO, |branches| branches.stats().time);
-        self.solver.stats().time + branches
+        let branches = self.branches.as_ref().map_or(Duration::ZERO, IncrementalSolver::time);
+        self.solver.time() + branches
     }
 
     /// The strongest postcondition of `path` under `step`. `activation` is the recursion depth of a

@@ -4,9 +4,11 @@
 //! Consecutive paths share a prefix, whose conditions stay on the solver's assertion stack. Cached
 //! models often satisfy the extended path without a solver call.
 
+use std::time::Duration;
+
 use cpa_core::{Cx, Stop};
 use rustc_hash::FxHashSet;
-use smt::solver::{CheckResult, Solver, SolverStats, Timed};
+use smt::solver::{CheckResult, Solver, Timed};
 use smt::{TermId, Terms, Value};
 
 use crate::formula::Formula;
@@ -31,8 +33,8 @@ impl IncrementalSolver {
         Self { solver: Timed::new(solver), scopes: Vec::new(), models: ModelCache::default() }
     }
 
-    pub(crate) fn stats(&self) -> SolverStats {
-        self.solver.stats()
+    pub(crate) fn time(&self) -> Duration {
+        self.solver.time()
     }
 
     /// Whether a cached model satisfies `path`.

@@ -4,7 +4,7 @@
 use std::rc::Rc;
 use std::time::Duration;
 
-use smt::solver::{CheckResult, Core, Limits, Model, Solver, SolverStats};
+use smt::solver::{CheckResult, Core, Limits, Model, Solver};
 use smt::{TermId, Terms};
 use smt_z3::{Z3Config, Z3Solver};
 
@@ -29,7 +29,6 @@ pub struct LayeredSolver {
     /// Holds the same assertions. It allocates nothing before its first check.
     z3: Z3Solver,
     integers: Z3Solver,
-    stats: SolverStats,
 }
 
 impl LayeredSolver {
@@ -40,10 +39,10 @@ impl LayeredSolver {
 
     /// Like [`LayeredSolver::new`], with a choice of the form of sums.
     pub fn with_sums(config: &Z3Config, sums: Sums) -> Self {
-        let (assertions, scopes, stats) = Default::default();
+        let (assertions, scopes) = Default::default();
         let (fragments, instances) = (Fragments::new(sums), Instances::new(sums));
         let (z3, integers) = (Z3Solver::new(config), Z3Solver::new(&Z3Config::integers()));
-        Self { assertions, scopes, fragments, instances, z3, integers, stats }
+        Self { assertions, scopes, fragments, instances, z3, integers }
     }
 
     /// Decides a conjunction. A core has positions in `formulas[1..]`.
@@ -161,7 +160,6 @@ impl Solver for LayeredSolver {
     }
 
     fn assert(&mut self, terms: &Terms, formula: TermId) {
-        self.stats.assertions += 1;
         self.assertions.push(formula);
         self.z3.assert(terms, formula);
     }
@@ -174,7 +172,7 @@ impl Solver for LayeredSolver {
     ) -> CheckResult<'s> {
         let asserted = if self.assertions.is_empty() { &[TermId::TRUE] } else { &*self.assertions };
         let (formulas, skipped) = ([asserted, assumptions].concat(), asserted.len() - 1);
-        let result = match self.fragments.of(terms, &formulas) {
+        match self.fragments.of(terms, &formulas) {
             Fragment::Full => self.z3.check(terms, assumptions, limits),
             fragment => match self.decide(terms, &formulas, fragment, limits) {
                 Some(Decision::Sat(values)) => CheckResult::Sat(Model::new(values)),
@@ -184,12 +182,6 @@ impl Solver for LayeredSolver {
                 None if limits.interrupted() => CheckResult::Unknown("interrupted".into()),
                 None => CheckResult::Unknown("timeout".into()),
             },
-        };
-        self.stats.count(&result);
-        result
-    }
-
-    fn stats(&self) -> SolverStats {
-        SolverStats { rebuilt: self.z3.stats().rebuilt, ..self.stats.clone() }
+        }
     }
 }

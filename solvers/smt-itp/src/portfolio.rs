@@ -53,7 +53,7 @@ pub struct EngineStats {
 /// The portfolio. Keeps its solver between calls; all calls must use the same term store.
 pub struct Portfolio {
     config: PortfolioConfig,
-    solver: Box<dyn Solver>,
+    solver: Timed<Box<dyn Solver>>,
     engines: Engines,
     budgets: Budgets,
     stats: Vec<EngineStats>,
@@ -89,13 +89,13 @@ impl Portfolio {
     /// A portfolio on a solver of its own.
     pub fn new(config: PortfolioConfig) -> Self {
         let solver = LayeredSolver::new(&config.solver());
-        Portfolio::with_solver(config, Box::new(Timed::new(solver)))
+        Portfolio::with_solver(config, Box::new(solver))
     }
 
     /// A portfolio that logs its queries as SMT-LIB; `out` receives whole lines.
     pub fn recorded(config: PortfolioConfig, out: impl FnMut(&str) + 'static) -> Self {
         let solver = Recorded::new(LayeredSolver::new(&config.solver()), out);
-        Portfolio::with_solver(config, Box::new(Timed::new(solver)))
+        Portfolio::with_solver(config, Box::new(solver))
     }
 
     fn with_solver(config: PortfolioConfig, solver: Box<dyn Solver>) -> Self {
@@ -103,7 +103,7 @@ impl Portfolio {
         let stats = config.engines.iter().map(named).collect();
         let engines = Engines { ic3: Ic3::new(&config), invariants: PathInvariants::default() };
         let budgets = Budgets::new(&config);
-        Portfolio { config, solver, engines, budgets, stats }
+        Portfolio { config, solver: Timed::new(solver), engines, budgets, stats }
     }
 
     /// Statistics per engine, in configuration order.
@@ -111,9 +111,9 @@ impl Portfolio {
         &self.stats
     }
 
-    /// The wall time spent in the solver so far.
+    /// The CPU time spent in the solver so far.
     pub fn solver_time(&self) -> Duration {
-        self.solver.stats().time
+        self.solver.time()
     }
 
     /// A witness of a path, or `None` if it is infeasible.
@@ -127,7 +127,7 @@ impl Portfolio {
         limits: &Limits,
     ) -> Result<Option<Witness>, String> {
         let path = Path::new(terms, query);
-        match feasibility(terms, &mut *self.solver, &path, limits) {
+        match feasibility(terms, &mut self.solver, &path, limits) {
             Feasibility::Feasible(witness) => Ok(Some(witness)),
             Feasibility::Infeasible => Ok(None),
             Feasibility::Unknown(why) => Err(why),
@@ -147,7 +147,7 @@ impl Portfolio {
             return PathResult::Feasible(Witness { steps: Vec::new(), initial: Vec::new() });
         }
         let path = Path::new(terms, query);
-        let mut task = Task::new(terms, &mut *self.solver, &path, hints, &self.config, limits);
+        let mut task = Task::new(terms, &mut self.solver, &path, hints, &self.config, limits);
         let mut selection = Selection {
             engines: &mut self.engines,
             stats: &mut self.stats,

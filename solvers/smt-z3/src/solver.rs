@@ -5,7 +5,7 @@
 //! running out of memory, in the same context after any other failure or interrupt. For example,
 //! the QF_BV solver keeps answering unknown once it has been interrupted during bit-blasting.
 
-use smt::solver::{CheckResult, Limits, Model, Solver, SolverStats};
+use smt::solver::{CheckResult, Limits, Model, Solver};
 use smt::{Error, Sort, TermId, Terms};
 
 use crate::config::Z3Config;
@@ -24,7 +24,7 @@ pub struct Z3Solver {
     errors: Vec<Option<Error>>,
     /// The component to rebuild before the next check.
     stale: Stale,
-    stats: SolverStats,
+    rebuilds: u64,
 }
 
 #[derive(Copy, Clone, Eq, PartialEq, Ord, PartialOrd)]
@@ -57,7 +57,7 @@ impl Z3Solver {
             is_new: true,
             assertions: vec![Vec::new()],
             errors: vec![None],
-            stats: SolverStats::default(),
+            rebuilds: 0,
         }
     }
 
@@ -77,9 +77,14 @@ impl Z3Solver {
         self.errors.last_mut().expect("the outermost scope is never closed").get_or_insert(error);
     }
 
+    /// How often the solver was rebuilt after it failed or was interrupted.
+    pub fn rebuilds(&self) -> u64 {
+        self.rebuilds
+    }
+
     /// Replaces the stale component and replays the assertions.
     fn rebuild(&mut self, terms: &Terms) -> Result<(), Error> {
-        self.stats.rebuilt += u64::from(!std::mem::take(&mut self.is_new));
+        self.rebuilds += u64::from(!std::mem::take(&mut self.is_new));
         match (self.stale, &mut self.state) {
             (Stale::No, _) => return Ok(()),
             (Stale::Solver, Some(state)) => state.clear(&self.config)?,
@@ -136,7 +141,6 @@ impl Solver for Z3Solver {
 
     fn assert(&mut self, terms: &Terms, formula: TermId) {
         debug_assert_eq!(terms.sort(formula), Sort::Bool, "formulas are asserted");
-        self.stats.assertions += 1;
         self.assertions.last_mut().expect("the outermost scope is never closed").push(formula);
         self.act(|state| state.assert(terms, formula));
     }
@@ -147,7 +151,6 @@ impl Solver for Z3Solver {
         assumptions: &[TermId],
         limits: &Limits,
     ) -> CheckResult<'s> {
-        self.stats.checks += 1;
         let mut answer = self.check_inner(terms, assumptions, limits);
         if matches!(&answer, Err(Error::GaveUp(reason)) if reason.contains("cancel")) {
             // A late interrupt meant for an earlier call has cancelled this one.
@@ -164,24 +167,15 @@ impl Solver for Z3Solver {
             answer = self.check_inner(terms, assumptions, limits);
         }
         match answer {
-            Ok(Answer::Unsat(core)) => {
-                self.stats.unsat += 1;
-                CheckResult::Unsat(core)
-            }
+            Ok(Answer::Unsat(core)) => CheckResult::Unsat(core),
             Ok(Answer::Sat(model)) => {
-                self.stats.sat += 1;
                 let state = self.state.as_ref().expect("the check has built the stack");
                 CheckResult::Sat(Model::new(state.assignment(model)))
             }
             Err(error) => {
-                self.stats.unknown += 1;
                 self.stale = self.stale.max(Stale::after(&error));
                 CheckResult::Unknown(error.to_string())
             }
         }
-    }
-
-    fn stats(&self) -> SolverStats {
-        self.stats.clone()
     }
 }

@@ -31,8 +31,6 @@ fn a_record_is_a_script() {
     solver.assert(&terms, negative);
     assert!(solver.check(&mut terms, &[], &limits).is_sat());
     solver.pop();
-    let stats = solver.stats();
-    assert_eq!((stats.checks, stats.assertions, stats.sat, stats.unsat), (2, 2, 1, 1));
 
     drop(solver);
     expect![[r#"

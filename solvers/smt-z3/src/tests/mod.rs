@@ -59,8 +59,6 @@ fn scopes_and_assumptions() {
         };
         assert_eq!(model.holds(&terms, ge), Some(true));
         assert!(model.eval(&terms, x).unwrap().as_unsigned().unwrap() >= 5);
-        drop(model);
-        assert_eq!(solver.stats().checks, 6);
     }
 }
 

@@ -11,14 +11,12 @@ mod clock;
 mod limits;
 mod model;
 mod recorded;
-mod stats;
 mod timed;
 
 pub use clock::{Deadline, Stopwatch, ThreadClock};
 pub use limits::{Limits, TimeLeft};
 pub use model::{Assignment, Model};
 pub use recorded::Recorded;
-pub use stats::SolverStats;
 pub use timed::Timed;
 
 use crate::term::{TermId, Terms};
@@ -108,9 +106,6 @@ pub trait Solver {
         assumptions: &[TermId],
         limits: &Limits,
     ) -> CheckResult<'s>;
-
-    /// Cumulative statistics.
-    fn stats(&self) -> SolverStats;
 }
 
 impl<S: Solver + ?Sized> Solver for Box<S> {
@@ -133,9 +128,5 @@ impl<S: Solver + ?Sized> Solver for Box<S> {
         limits: &Limits,
     ) -> CheckResult<'s> {
         (**self).check(terms, assumptions, limits)
-    }
-
-    fn stats(&self) -> SolverStats {
-        (**self).stats()
     }
 }

@@ -3,7 +3,7 @@
 
 use indexmap::IndexSet;
 
-use super::{CheckResult, Limits, Solver, SolverStats};
+use super::{CheckResult, Limits, Solver};
 use crate::term::{PREAMBLE, SmtLib, TermId, Terms};
 
 /// Streams an SMT-LIB 2 script of all calls to a callback, with the results as comments.
@@ -87,9 +87,5 @@ impl<S: Solver, F: FnMut(&str)> Solver for Recorded<S, F> {
             CheckResult::Unknown(_) => "; unknown\n",
         });
         result
-    }
-
-    fn stats(&self) -> SolverStats {
-        self.inner.stats()
     }
 }

@@ -4,7 +4,7 @@
 use std::time::Duration;
 
 use super::clock::ThreadClock;
-use super::{CheckResult, Limits, Solver, SolverStats};
+use super::{CheckResult, Limits, Solver};
 use crate::term::{TermId, Terms};
 
 /// Runs `work` and adds its CPU time to `total`, if the system has clocks for threads.
@@ -16,7 +16,7 @@ fn measured<R>(total: &mut Duration, work: impl FnOnce() -> R) -> R {
     result
 }
 
-/// Measures the CPU time of the calls into another solver and adds it to the statistics.
+/// Measures the CPU time of the calls into another solver.
 pub struct Timed<S> {
     inner: S,
     time: Duration,
@@ -26,6 +26,11 @@ impl<S: Solver> Timed<S> {
     /// Wraps a solver.
     pub fn new(inner: S) -> Self {
         Timed { inner, time: Duration::ZERO }
+    }
+
+    /// The CPU time of all calls so far.
+    pub fn time(&self) -> Duration {
+        self.time
     }
 }
 
@@ -49,9 +54,5 @@ impl<S: Solver> Solver for Timed<S> {
         limits: &Limits,
     ) -> CheckResult<'s> {
         measured(&mut self.time, || self.inner.check(terms, assumptions, limits))
-    }
-
-    fn stats(&self) -> SolverStats {
-        SolverStats { time: self.time, ..self.inner.stats() }
     }
 }
