@@ -2,26 +2,19 @@
 //! Counterexamples are executed: the harness feeds the inputs, whatever their types are, and the
 //! run ends at the error.
 
-use std::path::PathBuf;
 use std::process::Command;
-use std::sync::atomic::{AtomicU32, Ordering};
 
-fn verify(name: &str, text: &str, arguments: &[&str]) -> String {
-    // Tests run at the same time, and some use the same names.
-    static NUMBER: AtomicU32 = AtomicU32::new(0);
-    let number = NUMBER.fetch_add(1, Ordering::Relaxed);
-    let folder =
-        std::env::temp_dir().join(format!("cpa-verify-{}-{number}-{name}", std::process::id()));
-    std::fs::create_dir_all(&folder).unwrap();
-    let file: PathBuf = folder.join("program.c");
-    std::fs::write(&file, text).unwrap();
+use crate::folder::Folder;
+
+fn verify(text: &str, arguments: &[&str]) -> String {
+    let folder = Folder::new();
+    let file = folder.file("program.c", text);
     let mut command = Command::new(env!("CARGO_BIN_EXE_cpa-verify"));
     if !arguments.contains(&"--spec") && !arguments.contains(&"--checks") {
         command.args(["--checks", "assertions"]);
     }
     command.args(["--confirm", "--timelimit", "60s", "--cores", "1"]).args(arguments).arg(&file);
     let output = command.output().unwrap();
-    std::fs::remove_dir_all(&folder).unwrap();
     String::from_utf8(output.stdout).unwrap()
 }
 
@@ -37,7 +30,7 @@ fn inputs_of_all_types_are_fed() {
                   if (n == 700 && d > 1.5 && d < 1.75 && __VERIFIER_nondet_flag() == 1\n\
                     && __VERIFIER_nondet_bool() == 1 && other(3) == -7) reach_error();\n}\n";
     for width in ["--32", "--64"] {
-        let lines = verify("types", &format!("{HEAD}{text}"), &[width]);
+        let lines = verify(&format!("{HEAD}{text}"), &[width]);
         assert!(lines.contains("\nConfirmed: "), "{lines}");
         assert!(
             lines.contains("__VERIFIER_nondet_flag() = 1\n") && lines.contains("other() = -7\n"),
@@ -51,7 +44,7 @@ fn errors_of_the_program_and_labels_are_seen() {
     // The program's own error function would not exit with the harness's code.
     let own = "extern void abort(void); void reach_error(void) { abort(); }\n\
                int main(int argc, char **argv) { if (argc == 3) reach_error(); }";
-    let lines = verify("own", own, &[]);
+    let lines = verify(own, &[]);
     assert!(lines.contains("\nConfirmed: "), "{lines}");
     // It has its own `assert`, too, and calls what the library's one would call.
     let assert = "void __assert_fail(const char *, const char *, unsigned, const char *); void reach_error(void);\n\
@@ -59,12 +52,12 @@ fn errors_of_the_program_and_labels_are_seen() {
                   int main(void) { int n = __VERIFIER_nondet_int(); if (n == 7) __assert_fail(\"\", \"\", 1, \"\"); assert(n != 5); }";
     let property = std::env::temp_dir().join(format!("cpa-verify-{}.prp", std::process::id()));
     std::fs::write(&property, "CHECK( init(main()), LTL(G ! call(reach_error())) )").unwrap();
-    let lines = verify("assert", assert, &["--spec", property.to_str().unwrap()]);
+    let lines = verify(assert, &["--spec", property.to_str().unwrap()]);
     assert!(lines.contains("\nConfirmed: "), "{lines}");
     let label = "int __VERIFIER_nondet_int(void);\nint main(void) {\n  if (__VERIFIER_nondet_int() == 5) goto ERROR;\n\
                    return 0;\nERROR: goto ERROR;\n}";
     std::fs::write(&property, "CHECK( init(main()), LTL(G ! label(ERROR)) )").unwrap();
-    let lines = verify("label", label, &["--spec", property.to_str().unwrap()]);
+    let lines = verify(label, &["--spec", property.to_str().unwrap()]);
     std::fs::remove_file(property).unwrap();
     assert!(lines.contains("\nConfirmed: "), "{lines}");
 }
@@ -75,7 +68,7 @@ fn the_number_of_arguments_is_not_negative() {
         let text = format!(
             "void reach_error(void);\nint main(int argc, char **argv) {{ if ({cond}) reach_error(); }}"
         );
-        verify("arguments", &text, &[])
+        verify(&text, &[])
     };
     for cond in ["argc > 3", "argc > 1 && argc * argc == 49", "argv && argc == 2"] {
         let lines = with(cond);
@@ -86,29 +79,29 @@ fn the_number_of_arguments_is_not_negative() {
         assert!(lines.contains("Verification result: TRUE"), "{cond}: {lines}");
     }
     let text = "void reach_error(void);\nint start(int argc, char **argv) { if (argc < 0) reach_error(); return 0; }";
-    let lines = verify("other-entry", text, &["--entry-function", "start"]);
+    let lines = verify(text, &["--entry-function", "start"]);
     assert!(lines.contains("\nConfirmed: "), "{lines}");
 }
 
 /// The order of evaluation is unspecified.
 #[test]
 fn verdicts_hold_for_all_orders_of_evaluation() {
-    let given = |name: &str, statements: &str, arguments: &[&str]| {
+    let given = |statements: &str, arguments: &[&str]| {
         let text = format!(
             "void reach_error(void); int __VERIFIER_nondet_int(void); int g;\n\
              int next(void) {{ return ++g; }} int any(void) {{ return __VERIFIER_nondet_int(); }}\n\
              int last(void) {{ return g--; }}\n\
              int main(void) {{ {statements} return 0; }}"
         );
-        verify(name, &text, arguments)
+        verify(&text, arguments)
     };
-    let with = |name: &str, statements: &str| given(name, statements, &[]);
+    let with = |statements: &str| given(statements, &[]);
     for (name, statements) in [
         ("both", "if (next() - next() == -1) reach_error();"),
         ("other", "if (next() - next() == 1) reach_error();"),
         ("beside", "if (g + next() == 1) reach_error();"),
     ] {
-        let lines = given(name, statements, &["--preset", "bmc-incremental"]);
+        let lines = given(statements, &["--preset", "bmc-incremental"]);
         assert!(lines.contains("Verification result: UNKNOWN"), "{name}: {lines}");
         assert!(lines.contains("unspecified order of evaluation"), "{name}: {lines}");
         // The reason points to the statement.
@@ -118,27 +111,25 @@ fn verdicts_hold_for_all_orders_of_evaluation() {
         ("neither", "if (next() - next() == 0) reach_error();"),
         ("either", "int d = next() - next(); if (d != 1 && d != -1) reach_error();"),
     ] {
-        let lines = with(name, statements);
+        let lines = with(statements);
         assert!(lines.contains("Verification result: TRUE"), "{name}: {lines}");
     }
-    let lines = with("many", "if (next() - (next(), last()) == 1) reach_error();");
+    let lines = with("if (next() - (next(), last()) == 1) reach_error();");
     assert!(lines.contains("Verification result: TRUE"), "{lines}");
     assert!(lines.contains("evaluated from left to right"), "{lines}");
-    let lines = with("inputs", "if (any() - any() == 7) reach_error();");
+    let lines = with("if (any() - any() == 7) reach_error();");
     assert!(lines.contains("\nConfirmed: "), "{lines}");
-    let lines = with("before", "if (any() == 7) reach_error(); g = next() + next();");
+    let lines = with("if (any() == 7) reach_error(); g = next() + next();");
     assert!(lines.contains("\nConfirmed: "), "{lines}");
-    let lines = with(
-        "after",
-        "int x = next(); x += next(); if (x != 3) reach_error(); g = last() + last();",
-    );
+    let lines =
+        with("int x = next(); x += next(); if (x != 3) reach_error(); g = last() + last();");
     assert!(lines.contains("Verification result: TRUE"), "{lines}");
 }
 
 /// The order of equal elements is unspecified, which matters only if they are distinguishable.
 #[test]
 fn verdicts_hold_for_all_orders_of_equal_elements() {
-    let with = |name: &str, elements: &str, cond: &str| {
+    let with = |elements: &str, cond: &str| {
         let text = format!(
             "typedef unsigned long U; void reach_error(void); struct pair {{ int key, value; }} *f, x = {{3, 0}};\n\
              void qsort(void *, U, U, int (*)(const void *, const void *));\n\
@@ -148,7 +139,7 @@ fn verdicts_hold_for_all_orders_of_equal_elements() {
              qsort(a, 3, sizeof *a, compare); f = bsearch(&x, a, 3, sizeof *a, compare);\n\
              if ({cond}) reach_error(); }}"
         );
-        verify(name, &text, &["--preset", "bmc-incremental", "--64"])
+        verify(&text, &["--preset", "bmc-incremental", "--64"])
     };
     let (numbers, pairs) = ("int a[] = {3, 1, 3}", "struct pair a[] = {{3, 7}, {1, 1}, {3, 7}}");
     let different = "struct pair a[] = {{3, 7}, {1, 1}, {3, 8}}";
@@ -162,7 +153,7 @@ fn verdicts_hold_for_all_orders_of_equal_elements() {
         ("order", different, "a[1].value == 8", "UNKNOWN"),
         ("other-order", different, "a[1].value == 7", "UNKNOWN"),
     ] {
-        let lines = with(name, elements, cond);
+        let lines = with(elements, cond);
         assert!(lines.contains(&format!("Verification result: {verdict}")), "{name}: {lines}");
         // The reason points to the call, not into the library model.
         let place = if name == "numbers" {
@@ -172,19 +163,19 @@ fn verdicts_hold_for_all_orders_of_equal_elements() {
         };
         assert!(verdict != "UNKNOWN" || lines.contains(place), "{name}: {lines}");
     }
-    let only_sorted = |name: &str, elements: &str, cond: &str| {
+    let only_sorted = |elements: &str, cond: &str| {
         let text = format!(
             "typedef unsigned long U; void reach_error(void); struct pair {{ int key, value; }};\n\
              void qsort(void *, U, U, int (*)(const void *, const void *));\n\
              int compare(const void *a, const void *b) {{ return *(const int *)a - *(const int *)b; }}\n\
              int main(void) {{ {elements}; qsort(a, 3, sizeof *a, compare); if ({cond}) reach_error(); }}"
         );
-        verify(name, &text, &["--64"])
+        verify(&text, &["--64"])
     };
     for (name, elements, cond) in
         [("equal", numbers, "a[1] == a[2]"), ("equal-pairs", pairs, "a[1].value == a[2].value")]
     {
-        let lines = only_sorted(name, elements, cond);
+        let lines = only_sorted(elements, cond);
         assert!(lines.contains("Verification result: FALSE"), "{name}: {lines}");
     }
 }
@@ -192,11 +183,11 @@ fn verdicts_hold_for_all_orders_of_equal_elements() {
 /// The arguments end with a null pointer, and none before is one.
 #[test]
 fn the_arguments_of_the_program() {
-    let with = |name: &str, statements: &str, arguments: &[&str]| {
+    let with = |statements: &str, arguments: &[&str]| {
         let text = format!(
             "void reach_error(void);\nint main(int argc, char **argv) {{ int n = 0; {statements} }}"
         );
-        verify(name, &text, arguments)
+        verify(&text, arguments)
     };
     for size in ["--32", "--64"] {
         for (name, statements, verdict) in [
@@ -212,7 +203,7 @@ fn the_arguments_of_the_program() {
             ("not-null", "if (argc > 1 && argv[1]) reach_error();", "FALSE"),
         ] {
             let preset = if verdict == "TRUE" { "bmc-incremental" } else { "default" };
-            let lines = with(name, statements, &["--preset", preset, size]);
+            let lines = with(statements, &["--preset", preset, size]);
             assert!(
                 lines.contains(&format!("Verification result: {verdict}")),
                 "{name} {size}: {lines}"
@@ -224,12 +215,12 @@ fn the_arguments_of_the_program() {
 /// A verdict must not depend on the placement of objects.
 #[test]
 fn verdicts_hold_for_all_layouts() {
-    let with = |name: &str, statements: &str| {
+    let with = |statements: &str| {
         let text = format!(
             "void reach_error(void); void *malloc(unsigned long); int __VERIFIER_nondet_int(void); int a[4], b[4];\n\
              int main(void) {{ int *p = a, *q = b; a[0] = 1; b[0] = 2; {statements} }}"
         );
-        verify(name, &text, &["--no-malloc-may-fail"])
+        verify(&text, &["--no-malloc-may-fail"])
     };
     for (name, statements) in [
         ("order", "if (p < q) reach_error();"),
@@ -241,20 +232,17 @@ fn verdicts_hold_for_all_layouts() {
             "p = malloc(16); q = malloc(16); if ((unsigned long)p > (unsigned long)q) reach_error();",
         ),
     ] {
-        let lines = with(name, statements);
+        let lines = with(statements);
         assert!(lines.contains("Verification result: UNKNOWN"), "{name}: {lines}");
         assert!(lines.contains("it depends on what is not modelled ("), "{name}: {lines}");
     }
-    let lines =
-        with("both", "int *low = p < q ? p : q; if (*low != 1 && *low != 2) reach_error();");
+    let lines = with("int *low = p < q ? p : q; if (*low != 1 && *low != 2) reach_error();");
     assert!(lines.contains("Verification result: TRUE"), "{lines}");
     let lines = with(
-        "one",
         "int n = __VERIFIER_nondet_int(); if (p + 4 > a + 3 && &a[3] - p == 3 && n == 7) reach_error();",
     );
     assert!(lines.contains("Verification result: FALSE"), "{lines}");
-    let lines =
-        with("neither", "if (p < q) a[1] = 1; if (__VERIFIER_nondet_int() == 7) reach_error();");
+    let lines = with("if (p < q) a[1] = 1; if (__VERIFIER_nondet_int() == 7) reach_error();");
     assert!(!lines.contains("Verification result: TRUE"), "{lines}");
 }
 
@@ -262,7 +250,7 @@ fn verdicts_hold_for_all_layouts() {
 fn uninitialised_values_are_not_confirmed() {
     let text =
         "extern void reach_error(void);\nint main(void) { int x; if (x == 77) reach_error(); }";
-    let lines = verify("uninitialised", text, &[]);
+    let lines = verify(text, &[]);
     assert!(
         lines.contains("\nNot confirmed by execution: ")
             && lines.contains("main::x has the value 77"),
@@ -313,14 +301,14 @@ fn library_inputs_are_fed() {
             "if (strcmp(\"b\", \"a\") > 0 && rand() == 17 && __VERIFIER_nondet_int() == 3) reach_error();",
         ),
     ] {
-        let lines = verify(name, &format!("{head}int main(void) {{ {main} }}\n"), &["--64"]);
+        let lines = verify(&format!("{head}int main(void) {{ {main} }}\n"), &["--64"]);
         assert!(lines.contains("\nConfirmed: "), "{name}: {lines}");
     }
     // The character after a scanned number is not a digit.
     let text = format!(
         "{head}int main(void) {{ int x; if (scanf(\"%d\", &x) == 1 && getchar() == '5') reach_error(); }}\n"
     );
-    let lines = verify("restricted", &text, &["--64", "--preset", "bmc"]);
+    let lines = verify(&text, &["--64", "--preset", "bmc"]);
     assert!(lines.contains("Verification result: UNKNOWN"), "{lines}");
     assert!(lines.contains("it depends on what is not modelled (result of 'getchar')"), "{lines}");
 }
@@ -336,7 +324,7 @@ fn counterexamples_through_posix_are_confirmed() {
         ("stat", include_str!("../programs/posix/stat-size-bug.c")),
         ("longjmp", include_str!("../programs/posix/longjmp-double-free-bug.c")),
     ] {
-        let lines = verify(name, text, &["--checks", "default"]);
+        let lines = verify(text, &["--checks", "default"]);
         assert!(lines.contains("\nConfirmed: "), "{name}: {lines}");
     }
 }

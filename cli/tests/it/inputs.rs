@@ -4,28 +4,7 @@
 use std::path::PathBuf;
 use std::process::{Command, Output};
 
-/// A temporary directory.
-struct Folder(PathBuf);
-
-impl Folder {
-    fn new(name: &str) -> Folder {
-        let path = std::env::temp_dir().join(format!("cpa-verify-{}-{name}", std::process::id()));
-        std::fs::create_dir_all(&path).unwrap();
-        Folder(path)
-    }
-
-    fn file(&self, name: &str, text: impl AsRef<[u8]>) -> PathBuf {
-        let path = self.0.join(name);
-        std::fs::write(&path, text).unwrap();
-        path
-    }
-}
-
-impl Drop for Folder {
-    fn drop(&mut self) {
-        let _ = std::fs::remove_dir_all(&self.0);
-    }
-}
+use crate::folder::Folder;
 
 fn verify(arguments: &[&str], files: &[&PathBuf]) -> Output {
     let mut command = Command::new(env!("CARGO_BIN_EXE_cpa-verify"));
@@ -38,7 +17,7 @@ fn verify(arguments: &[&str], files: &[&PathBuf]) -> Output {
 
 #[test]
 fn several_files_are_preprocessed_and_linked() {
-    let folder = Folder::new("linked");
+    let folder = Folder::new();
     folder.file("a.h", "#define LIMIT 10\nextern int shared; int twice(int x);\n");
     let text = "#include \"a.h\"\nextern void reach_error(void); extern unsigned char __VERIFIER_nondet_uchar(void);\n\
                 int main(void) {\n  int x = __VERIFIER_nondet_uchar();\n  shared = x;\n\
@@ -63,7 +42,7 @@ fn several_files_are_preprocessed_and_linked() {
 
 #[test]
 fn malformed_input_gets_one_clear_error() {
-    let folder = Folder::new("bad");
+    let folder = Folder::new();
     let deep =
         format!("int x; int main(void) {{ x = {}1{}; }}", "(".repeat(10_000), ")".repeat(10_000));
     let line = format!("int x; int main(void) {{ x = 1{}; return }}", " + x".repeat(300_000));
@@ -95,16 +74,16 @@ fn malformed_input_gets_one_clear_error() {
         errors.contains("wide.c:2:") && errors.contains("pass --64"),
         "headers for 64 bits only: {errors}"
     );
-    let output = verify(&[], &[&folder.0]);
+    let output = verify(&[], &[&folder.to_owned()]);
     let errors = String::from_utf8(output.stderr).unwrap();
     assert_eq!((output.status.code(), errors.lines().count()), (Some(2), 1), "a folder: {errors}");
-    let output = verify(&[], &[&folder.0.join("nowhere.c")]);
+    let output = verify(&[], &[&folder.join("nowhere.c")]);
     assert_eq!(output.status.code(), Some(2));
 }
 
 #[test]
 fn long_lines_and_many_statements_are_read() {
-    let folder = Folder::new("long");
+    let folder = Folder::new();
     let sum = format!("int x; int main(void) {{ x = 1{}; return x; }}", " + x".repeat(300_000));
     let many = format!("int x; int main(void) {{ {} return x; }}", "x = x + 1; ".repeat(90_000));
     for (name, text) in [("sum.c", sum), ("many.c", many)] {
@@ -121,7 +100,7 @@ fn long_lines_and_many_statements_are_read() {
 
 #[test]
 fn the_automaton_is_printed_as_json() {
-    let folder = Folder::new("json");
+    let folder = Folder::new();
     let file =
         folder.file("a.c", "int x; int main(void) {\n  while (x < 3) x = x + 1;\n  return 0; }");
     let output = verify(&["--dump", "cfa", "--format", "json"], &[&file]);
@@ -177,7 +156,7 @@ fn configurations(experiment: &toml::Table) -> Vec<Vec<String>> {
 #[test]
 fn experiments_use_options_that_exist() {
     let folder = PathBuf::from(concat!(env!("CARGO_MANIFEST_DIR"), "/../experiments"));
-    let program = Folder::new("experiments");
+    let program = Folder::new();
     let file = program.file("p.c", "int main(void) { return 0; }");
     let mut checked = std::collections::BTreeSet::new();
     for entry in std::fs::read_dir(folder).unwrap() {
@@ -204,7 +183,7 @@ fn experiments_use_options_that_exist() {
 
 #[test]
 fn summarised_automata_are_printed_and_analysed() {
-    let folder = Folder::new("summarised");
+    let folder = Folder::new();
     let file = folder.file("p.c", "int main(void) { int x = 9; while (x) x--; return x; }");
     let text = |output: Output| {
         format!(

@@ -4,6 +4,7 @@
 mod checks;
 mod compilers;
 mod confirm;
+mod folder;
 mod inputs;
 mod layouts;
 mod output;

@@ -3,26 +3,14 @@
 
 use std::collections::BTreeSet;
 use std::io::{Read, Write};
-use std::path::{Path, PathBuf};
+use std::path::Path;
 use std::process::{Command, Stdio};
 
-fn folder(name: &str, program: &str) -> PathBuf {
-    let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("output-{name}"));
-    let _ = std::fs::remove_dir_all(&folder);
-    std::fs::create_dir_all(&folder).unwrap();
-    std::fs::write(folder.join("p.c"), program).unwrap();
-    folder
-}
+use crate::folder::Folder;
 
-fn verify(folder: &Path, arguments: &[&str]) -> String {
-    let mut command = Command::new(env!("CARGO_BIN_EXE_cpa-verify"));
-    command.args(["--checks", "assertions"]);
-    command
-        .args(["--timelimit", "60s", "--cores", "1"])
-        .args(arguments)
-        .arg("p.c")
-        .current_dir(folder);
-    String::from_utf8(command.output().unwrap().stdout).unwrap()
+fn verify(folder: &Folder, arguments: &[&str]) -> String {
+    let output = folder.run(&["--checks", "assertions", "--timelimit", "60s"], arguments);
+    String::from_utf8(output.stdout).unwrap()
 }
 
 fn files(folder: &Path) -> BTreeSet<String> {
@@ -36,21 +24,21 @@ const SAFE: &str = "extern void reach_error(void); extern int __VERIFIER_nondet_
 
 #[test]
 fn the_statistics_name_the_cause_of_an_unknown_verdict() {
-    let folder = folder("cause", SAFE);
+    let folder = Folder::with_program(SAFE);
     let printed = verify(&folder, &["--preset", "bmc", "--unwind", "1", "--stats"]);
     assert!(printed.contains("Cause of UNKNOWN: unwinding\n"), "{printed}");
 }
 
 #[test]
 fn nothing_is_written_without_being_asked_for() {
-    let folder = folder("nothing", SAFE);
+    let folder = Folder::with_program(SAFE);
     assert!(verify(&folder, &["--preset", "predicate", "--stats"]).contains("TRUE"));
     assert_eq!(files(&folder), BTreeSet::from(["p.c".to_string()]));
 }
 
 #[test]
 fn the_folder_has_everything() {
-    let folder = folder("all", SAFE);
+    let folder = Folder::with_program(SAFE);
     let printed =
         verify(&folder, &["--preset", "predicate", "--output-path", "out", "--dump", "queries"]);
     assert!(printed.contains("directory \"out\"") && !printed.contains("Total time"), "{printed}");
@@ -78,13 +66,9 @@ fn the_folder_has_everything() {
     assert!(read("CPALog.txt").contains("Stage analysis: TRUE"));
     assert!(read("interpolation-1.smt2").contains("; unsat"));
     // The options can be used again, and give the same.
-    std::fs::write(
-        folder.join("again.toml"),
-        read("usedConfiguration.toml").replace("\"out\"", "\"\""),
-    )
-    .unwrap();
+    folder.file("again.toml", read("usedConfiguration.toml").replace("\"out\"", "\"\""));
     assert!(verify(&folder, &["--config", "again.toml"]).contains("TRUE"));
-    std::fs::write(folder.join("p.c"), SAFE.replace("x != y", "x == 2")).unwrap();
+    folder.file("p.c", SAFE.replace("x != y", "x == 2"));
     assert!(verify(&folder, &["--preset", "predicate", "--output-path", "bug"]).contains("FALSE"));
     let written = files(&folder.join("bug"));
     assert!(
@@ -97,7 +81,7 @@ fn the_folder_has_everything() {
 
 #[test]
 fn dumps_precede_the_result() {
-    let folder = folder("dumps", SAFE);
+    let folder = Folder::with_program(SAFE);
     let printed = verify(&folder, &["--preset", "predicate", "--dump", "arg"]);
     assert!(
         printed.starts_with("a0 n0: ") && printed.trim_end().ends_with("chosen configuration."),
@@ -120,19 +104,19 @@ fn dumps_precede_the_result() {
 
 #[test]
 fn an_interrupt_shuts_down_cleanly() {
-    let folder = folder("interrupt", SAFE);
+    let folder = Folder::with_program(SAFE);
     let mut command = Command::new(env!("CARGO_BIN_EXE_cpa-verify"));
     command.args(["--checks", "assertions"]);
     assert!(Command::new("mkfifo").arg(folder.join("s.toml")).status().unwrap().success());
     command
         .args(["--option", "analysis.schedule=s.toml", "--stats", "--output-path", "out", "p.c"])
-        .current_dir(&folder);
+        .current_dir(&*folder);
     let mut child = command.stdout(Stdio::piped()).stderr(Stdio::null()).spawn().unwrap();
     // Handshake: the pipe opens when the schedule is read, after the signal handlers are set.
     let mut pipe = std::fs::File::create(folder.join("s.toml")).unwrap();
     // Later reads find a regular file.
     let schedule = "[[stage]]\nname = 'a'\npreset = 'execution'";
-    std::fs::write(folder.join("regular.toml"), schedule).unwrap();
+    folder.file("regular.toml", schedule);
     std::fs::rename(folder.join("regular.toml"), folder.join("s.toml")).unwrap();
     pipe.write_all(schedule.as_bytes()).unwrap();
     drop(pipe);
@@ -159,7 +143,7 @@ fn an_interrupt_shuts_down_cleanly() {
 
 #[test]
 fn an_unknown_verdict_is_explained() {
-    let printed = verify(&folder("explain", SAFE), &["--preset", "bmc", "--explain-unknown"]);
+    let printed = verify(&Folder::with_program(SAFE), &["--preset", "bmc", "--explain-unknown"]);
     assert!(
         printed.contains("loops still iterating: p.c:4:3 (") && printed.contains("Try: "),
         "{printed}"
@@ -168,7 +152,8 @@ fn an_unknown_verdict_is_explained() {
 
 #[test]
 fn a_fatal_signal_is_an_internal_error() {
-    let pipe = folder("fatal-signal", SAFE).join("pipe.c");
+    let folder = Folder::new();
+    let pipe = folder.join("pipe.c");
     assert!(Command::new("mkfifo").arg(&pipe).status().unwrap().success());
     let mut command = Command::new(env!("CARGO_BIN_EXE_cpa-verify"));
     let child = command.arg(&pipe).stderr(Stdio::piped()).spawn().unwrap();
@@ -192,7 +177,7 @@ fn the_state_at_a_line_is_in_terms_of_the_source() {
             n = a[0];
           return n;
         }";
-    let folder = folder("state-at", program);
+    let folder = Folder::with_program(program);
     let printed = verify(&folder, &["--64", "--state-at", "5"]);
     for fact in ["At p.c:5", "n is in 1..255", "i - n <= -1", "(size 4 * n) at offset 0"] {
         assert!(printed.contains(fact), "{printed}");
@@ -209,7 +194,7 @@ fn a_pointer_without_an_object_is_not_printed_as_a_number() {
           char *device = (char *)0x4000, *computed = (char *)(long)(1.5 * any());
           return device == computed;
         }";
-    let printed = verify(&folder("state-at-address", program), &["--64", "--state-at", "4"]);
+    let printed = verify(&Folder::with_program(program), &["--64", "--state-at", "4"]);
     for fact in ["device is the address 0x4000", "computed may point anywhere"] {
         assert!(printed.contains(fact), "{printed}");
     }

@@ -1,33 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The HTML report is self-contained, escapes the source, and works in a browser.
 
-use std::path::{Path, PathBuf};
-use std::process::Command;
+use crate::folder::Folder;
 
 #[path = "../../../scripts/browser.rs"]
 mod browser;
 
-fn folder(name: &str) -> PathBuf {
-    let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("report-{name}"));
-    let _ = std::fs::remove_dir_all(&folder);
-    std::fs::create_dir_all(&folder).unwrap();
-    folder
+fn report(text: &str) -> String {
+    report_with(text, &["--checks", "assertions"])
 }
 
-fn report(name: &str, text: &str) -> String {
-    report_with(name, text, &["--checks", "assertions"])
-}
-
-fn report_with(name: &str, text: &str, arguments: &[&str]) -> String {
-    let folder = folder(name);
-    std::fs::write(folder.join("p.c"), text).unwrap();
-    let mut command = Command::new(env!("CARGO_BIN_EXE_cpa-verify"));
-    command.args(arguments);
-    command
-        .args(["--report", "r.html", "--timelimit", "20s", "--cores", "1", "p.c"])
-        .current_dir(&folder);
-    assert!(command.output().unwrap().status.success());
-    std::fs::read_to_string(folder.join("r.html")).unwrap()
+fn report_with(text: &str, arguments: &[&str]) -> String {
+    let folder = Folder::with_program(text);
+    assert!(folder.run(&["--report", "r.html", "--timelimit", "20s"], arguments).status.success());
+    folder.read("r.html")
 }
 
 const SAFE: &str = "extern void reach_error(void); extern int __VERIFIER_nondet_int(void); // </script><b>&\n\
@@ -36,7 +22,7 @@ const SAFE: &str = "extern void reach_error(void); extern int __VERIFIER_nondet_
 
 #[test]
 fn reports_stand_alone() {
-    let page = report("true", SAFE);
+    let page = report(SAFE);
     assert!(
         page.contains("TRUE") && page.contains("\"line\":4") && page.contains("x == y"),
         "{page}"
@@ -45,7 +31,7 @@ fn reports_stand_alone() {
     assert!(page.contains("Starting stage"), "{page}");
     // The text of the program ends no element of the page.
     assert_eq!(page.matches("</script>").count(), 2);
-    let page = report("false", &SAFE.replace("x != y", "x == 2"));
+    let page = report(&SAFE.replace("x != y", "x == 2"));
     assert!(page.contains("the error is reached") && page.contains("\"matters\":true"), "{page}");
     let outside = page.replace("http://www.w3.org/2000/svg", "");
     assert!(!outside.contains("http:") && !outside.contains("https:") && !outside.contains("src="));
@@ -74,8 +60,8 @@ const USE: &str = "(() => {
 
 #[test]
 fn reports_are_used_in_a_browser() {
-    let page = report("browser-false", &SAFE.replace("x != y", "x == 2"));
-    let Some(seen) = browser::open(&folder("browser-1"), &page, USE) else { return };
+    let page = report(&SAFE.replace("x != y", "x == 2"));
+    let Some(seen) = browser::open(&Folder::new(), &page, USE) else { return };
     assert_eq!(seen.errors, "");
     let value: serde_json::Value = serde_json::from_str(&seen.value).unwrap();
     let tabs = ["Source", "Checks", "Control flow", "Result", "Statistics", "Log", "Options"];
@@ -88,8 +74,8 @@ fn reports_are_used_in_a_browser() {
     assert_eq!(value["violated"], "reach_error()");
     assert_eq!(value["steps"], serde_json::json!([1, 1, 1]), "{value}");
     assert!(value["values"].as_str().unwrap().contains("x = 2"), "{value}");
-    let page = report("browser-true", SAFE);
-    let seen = browser::open(&folder("browser-2"), &page, USE).unwrap();
+    let page = report(SAFE);
+    let seen = browser::open(&Folder::new(), &page, USE).unwrap();
     assert_eq!(seen.errors, "");
     let value: serde_json::Value = serde_json::from_str(&seen.value).unwrap();
     assert_eq!(value["invariants"], 1, "{value}");
@@ -117,8 +103,8 @@ fn open_lines_are_found_among_many_checks() {
          int main(void) {{\nint n = input(); near(n);\nwhile (input()) {{}}\na[n & 3] = 2;\n}}",
         "a[n & 7] = 1;\n".repeat(994)
     );
-    let page = report_with("review", &text, &["--unwind", "2"]);
-    let Some(seen) = browser::open(&folder("browser-4"), &page, REVIEW) else { return };
+    let page = report_with(&text, &["--unwind", "2"]);
+    let Some(seen) = browser::open(&Folder::new(), &page, REVIEW) else { return };
     assert_eq!(seen.errors, "");
     let mut value: serde_json::Value = serde_json::from_str(&seen.value).unwrap();
     assert!(value["drawn"].take().as_u64().unwrap() < 500);
@@ -154,8 +140,8 @@ fn a_large_report_opens_without_errors() {
     }
     text += "  if (s == 66) reach_error();\n  return 0;\n}\n";
     assert!(text.lines().count() > 2000);
-    let page = report("large", &text);
+    let page = report(&text);
     assert!(page.len() < 5_000_000, "{}", page.len());
-    let Some(seen) = browser::open(&folder("browser-3"), &page, USE) else { return };
+    let Some(seen) = browser::open(&Folder::new(), &page, USE) else { return };
     assert_eq!(seen.errors, "");
 }

@@ -1,24 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The default configuration runs on a slice of the program; its answers are about the program.
 
-use std::path::{Path, PathBuf};
 use std::process::Command;
+
+use crate::folder::Folder;
 
 const HEAD: &str = "extern void reach_error(void); extern unsigned __VERIFIER_nondet_uint(void); extern int getchar(void);\n";
 
 /// Standard output and the log of a run; the folder has the program `p.c`.
-fn run(name: &str, text: &str, options: &[&str]) -> (String, String, PathBuf) {
-    let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("slices-{name}"));
-    let _ = std::fs::remove_dir_all(&folder);
-    std::fs::create_dir_all(&folder).unwrap();
-    std::fs::write(folder.join("p.c"), format!("{HEAD}{text}")).unwrap();
-    let mut command = Command::new(env!("CARGO_BIN_EXE_cpa-verify"));
-    command.args(["--checks", "assertions"]);
-    command
-        .args(["--option", "limits.time.cpu=60s", "--cores", "1", "--output-path", "out"])
-        .args(options);
-    let output = command.arg("p.c").current_dir(&folder).output().unwrap();
-    let log = std::fs::read_to_string(folder.join("out/CPALog.txt")).unwrap();
+fn run(text: &str, options: &[&str]) -> (String, String, Folder) {
+    let folder = Folder::with_program(&format!("{HEAD}{text}"));
+    let common =
+        ["--checks", "assertions", "--option", "limits.time.cpu=60s", "--output-path", "out"];
+    let output = folder.run(&common, options);
+    let log = folder.read("out/CPALog.txt");
     (String::from_utf8(output.stdout).unwrap(), log, folder)
 }
 
@@ -29,11 +24,11 @@ fn sliced_inputs_do_not_shift_the_others() {
         for (unsigned i = 0; i < n; i++) sum += i * __VERIFIER_nondet_uint();\n\
         unsigned x = __VERIFIER_nondet_uint(), y = __VERIFIER_nondet_uint();\n\
         if (x * 3 == 123456789 && sum < 10) reach_error();\n  return y; }\n";
-    let (printed, log, _) = run("inputs", text, &["--confirm"]);
+    let (printed, log, _) = run(text, &["--confirm"]);
     assert!(printed.contains("Verification result: FALSE"), "{printed}\n{log}");
     assert!(printed.contains("Confirmed: executed"), "{printed}");
     let without = text.replace(" && sum < 10", "");
-    let (printed, log, _) = run("inputs", &without, &["--confirm"]);
+    let (printed, log, _) = run(&without, &["--confirm"]);
     assert!(log.contains("The slice leaves out"), "{log}");
     assert!(
         printed.contains("Verification result: FALSE") && printed.contains("Confirmed: executed"),
@@ -45,7 +40,7 @@ fn sliced_inputs_do_not_shift_the_others() {
 fn an_error_after_an_infinite_loop_is_unreachable() {
     // The slice drops the loop. The limit only shortens the failing concretisation.
     let text = "int main(void) {\n  unsigned x = 1;\n  while (x) { x = x * 3 | 1; }\n  reach_error();\n  return 0; }\n";
-    let (printed, log, _) = run("endless", text, &["--timelimit", "8s"]);
+    let (printed, log, _) = run(text, &["--timelimit", "8s"]);
     assert!(log.contains("Counterexample not reproduced"), "{log}");
     assert!(printed.contains("Verification result: TRUE"), "{printed}\n{log}");
 }
@@ -57,17 +52,17 @@ fn evidence_is_about_the_program() {
         for (unsigned i = 0; i < n; i++) { seen += i; }\n\
         while (getchar() != 'q') { seen++; if (x < 100) x = next(x, 7); }\n\
         if (x > 100) reach_error();\n  return seen; }\n";
-    let (printed, log, folder) = run("evidence", text, &["--witness", "w.yml"]);
+    let (printed, log, folder) = run(text, &["--witness", "w.yml"]);
     assert!(log.contains("The slice leaves out"), "{log}");
     assert!(printed.contains("Verification result: TRUE"), "{printed}\n{log}");
-    let witness = std::fs::read_to_string(folder.join("w.yml")).unwrap();
+    let witness = folder.read("w.yml");
     // Of these variables the slice knows nothing, but that its calls of the function pass 0.
     assert!(
         !witness.contains("seen") && !witness.contains(" l == 0") && witness.contains("x "),
         "{witness}"
     );
     let mut check = Command::new(env!("CARGO_BIN_EXE_cpa-verify"));
-    check.args(["--timelimit", "60s", "--validate-witness", "w.yml", "p.c"]).current_dir(&folder);
+    check.args(["--timelimit", "60s", "--validate-witness", "w.yml", "p.c"]).current_dir(&*folder);
     let printed = String::from_utf8(check.output().unwrap().stdout).unwrap();
     assert!(printed.contains("the witness is accepted"), "{printed}");
 }

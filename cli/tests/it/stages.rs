@@ -1,33 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Portfolio schedules: time slices and memory pressure.
 
-use std::path::Path;
 use std::process::Command;
 
+use crate::folder::Folder;
+
 /// Standard output and the log of a run with these stages: name, preset, time slice.
-fn run(name: &str, stages: &[(&str, &str, &str)], text: &str, limits: &[&str]) -> (String, String) {
-    let folder = Path::new(env!("CARGO_TARGET_TMPDIR")).join(format!("stages-{name}"));
-    let _ = std::fs::remove_dir_all(&folder);
-    std::fs::create_dir_all(&folder).unwrap();
+fn run(stages: &[(&str, &str, &str)], text: &str, limits: &[&str]) -> (String, String) {
+    let folder = Folder::with_program(text);
     let stage = |(name, preset, slice): &(&str, &str, &str)| {
         format!("[[stage]]\nname = \"{name}\"\npreset = \"{preset}\"\ntime_slice = \"{slice}\"\n")
     };
-    std::fs::write(folder.join("schedule.toml"), stages.iter().map(stage).collect::<String>())
-        .unwrap();
-    std::fs::write(folder.join("p.c"), text).unwrap();
-    let mut command = Command::new(env!("CARGO_BIN_EXE_cpa-verify"));
-    command.args(["--checks", "assertions"]);
-    command.args([
-        "--option",
-        "analysis.schedule=schedule.toml",
-        "--stats",
-        "--cores",
-        "1",
-        "--output-path",
-        "out",
-    ]);
-    let output = command.args(limits).arg("p.c").current_dir(&folder).output().unwrap();
-    let log = std::fs::read_to_string(folder.join("out/CPALog.txt")).unwrap();
+    folder.file("schedule.toml", stages.iter().map(stage).collect::<String>());
+    let schedule = "analysis.schedule=schedule.toml";
+    let common =
+        ["--checks", "assertions", "--option", schedule, "--stats", "--output-path", "out"];
+    let output = folder.run(&common, limits);
+    let log = folder.read("out/CPALog.txt");
     (String::from_utf8(output.stdout).unwrap(), log)
 }
 
@@ -39,7 +28,7 @@ fn a_stage_continues_where_it_was_suspended() {
           for (i = 0; i < 300; i++) for (j = 0; j < 200; j++) b[i][j] = a[i][j];\n\
           for (i = 0; i < 300; i++) for (j = 0; j < 200; j++) if (a[i][j] != b[i][j]) reach_error();\n}\n";
     let stages = [("summaries", "summaries", "1us"), ("paths", "symexec", "1us")];
-    let (printed, log) = run("waiting", &stages, copied, &["--timelimit", "60s"]);
+    let (printed, log) = run(&stages, copied, &["--timelimit", "60s"]);
     assert!(printed.contains("Verification result: TRUE"), "{printed}");
     assert!(printed.contains("Number of attempts to summarise loops: 1\n"), "{printed}");
     assert!(log.contains("Starting stage summaries, time slice 2"), "{log}");
@@ -57,10 +46,10 @@ fn k_induction_uses_the_bounds_of_an_inconclusive_octagon_analysis() {
         }";
     let stages =
         [("octagons", "octagon-widening", "1000s"), ("plain", "kinduction-plain", "1000s")];
-    let (printed, log) = run("shared", &stages, text, &["--timelimit", "60s"]);
+    let (printed, log) = run(&stages, text, &["--timelimit", "60s"]);
     assert!(printed.contains("Verification result: TRUE"), "{printed}\n{log}");
     assert!(printed.contains("Found by: plain"), "{printed}");
-    let (printed, _) = run("alone", &stages[1..], text, &["--timelimit", "2s"]);
+    let (printed, _) = run(&stages[1..], text, &["--timelimit", "2s"]);
     assert!(printed.contains("Verification result: UNKNOWN"), "{printed}");
 }
 
@@ -72,7 +61,7 @@ fn memory_pressure_drops_one_stage() {
           while (1) { i++; even += 2; if (even & 1) reach_error(); }\n}\n";
     let stages = [("values", "value-nocegar", "1000s"), ("induction", "kinduction", "1000s")];
     let (printed, log) =
-        run("memory", &stages, text, &["--option", "cfa.slice=false", "--memlimit", "200MB"]);
+        run(&stages, text, &["--option", "cfa.slice=false", "--memlimit", "200MB"]);
     assert!(log.contains("Memory pressure: dropping stage values"), "{log}");
     assert!(
         printed.contains("Verification result: TRUE") && printed.contains("Found by: induction"),

@@ -7,38 +7,11 @@ use std::process::Command;
 
 use report::instrument::{VIOLATED, with_checks};
 
-struct Folder(PathBuf);
+use crate::folder::Folder;
 
-impl Folder {
-    fn new(name: &str, program: &str) -> Folder {
-        let path =
-            std::env::temp_dir().join(format!("cpa-verify-{}-witness-{name}", std::process::id()));
-        std::fs::create_dir_all(&path).unwrap();
-        std::fs::write(path.join("p.c"), program).unwrap();
-        Folder(path)
-    }
-
-    fn verify(&self, arguments: &[&str]) -> String {
-        let mut command = Command::new(env!("CARGO_BIN_EXE_cpa-verify"));
-        command.args(["--checks", "assertions"]);
-        command
-            .args(["--timelimit", "20s", "--cores", "1"])
-            .args(arguments)
-            .arg("p.c")
-            .current_dir(&self.0);
-        let output = command.output().unwrap();
-        String::from_utf8(output.stdout).unwrap() + &String::from_utf8(output.stderr).unwrap()
-    }
-
-    fn witness(&self) -> String {
-        std::fs::read_to_string(self.0.join("w.yml")).unwrap()
-    }
-}
-
-impl Drop for Folder {
-    fn drop(&mut self) {
-        let _ = std::fs::remove_dir_all(&self.0);
-    }
+fn verify(folder: &Folder, arguments: &[&str]) -> String {
+    let output = folder.run(&["--checks", "assertions", "--timelimit", "20s"], arguments);
+    String::from_utf8([output.stdout, output.stderr].concat()).unwrap()
 }
 
 /// The compiler's diagnostics if it rejects a program.
@@ -79,69 +52,64 @@ const SAFE: &str = "extern void reach_error(void); extern int __VERIFIER_nondet_
 
 #[test]
 fn every_kind_of_proof_has_a_witness_that_is_accepted() {
-    let folder = Folder::new("safe", SAFE);
+    let folder = Folder::with_program(SAFE);
     let mut with_invariants = 0;
     for preset in ["default", "predicate", "kinduction", "octagon-widening"] {
-        let printed = folder.verify(&["--preset", preset, "--witness", "w.yml"]);
+        let printed = verify(&folder, &["--preset", preset, "--witness", "w.yml"]);
         if !printed.contains("result: TRUE") {
             assert!(printed.contains("result: UNKNOWN"), "{preset}: {printed}");
             continue;
         }
-        with_invariants += usize::from(folder.witness().contains("type: loop_invariant"));
-        let printed = folder.verify(&["--validate-witness", "w.yml"]);
+        with_invariants += usize::from(folder.read("w.yml").contains("type: loop_invariant"));
+        let printed = verify(&folder, &["--validate-witness", "w.yml"]);
         assert!(
             printed.contains("the witness is accepted"),
             "{preset}: {printed}\n{}",
-            folder.witness()
+            folder.read("w.yml")
         );
     }
     assert!(with_invariants >= 3, "{with_invariants}");
-    assert!(folder.verify(&["--self-check"]).contains("was accepted by the self-check"));
+    assert!(verify(&folder, &["--self-check"]).contains("was accepted by the self-check"));
 }
 
 #[test]
 fn inductive_witnesses_are_told_from_those_that_are_proved_again() {
-    let folder = Folder::new("inductive", SAFE);
-    folder.verify(&["--preset", "predicate", "--witness", "w.yml"]);
-    let printed = folder.verify(&["--validate-witness", "w.yml"]);
+    let folder = Folder::with_program(SAFE);
+    verify(&folder, &["--preset", "predicate", "--witness", "w.yml"]);
+    let printed = verify(&folder, &["--validate-witness", "w.yml"]);
     assert!(printed.contains("its invariants are inductive"), "{printed}");
-    let text = folder.witness();
+    let text = folder.read("w.yml");
     let without_invariants = format!("{}content: []\n", &text[..text.find("content:").unwrap()]);
-    std::fs::write(folder.0.join("w.yml"), without_invariants).unwrap();
-    let printed = folder.verify(&["--validate-witness", "w.yml"]);
+    folder.file("w.yml", without_invariants);
+    let printed = verify(&folder, &["--validate-witness", "w.yml"]);
     assert!(printed.contains("had to be proved again"), "{printed}");
 }
 
 #[test]
 fn a_proof_by_execution_has_invariants() {
-    let folder = Folder::new("executed", &SAFE.replace("n = __VERIFIER_nondet_int()", "n = 9"));
-    assert!(folder.verify(&["--execution", "--witness", "w.yml"]).contains("result: TRUE"));
-    assert!(folder.witness().contains("type: loop_invariant"), "{}", folder.witness());
+    let folder = Folder::with_program(&SAFE.replace("n = __VERIFIER_nondet_int()", "n = 9"));
+    assert!(verify(&folder, &["--execution", "--witness", "w.yml"]).contains("result: TRUE"));
+    assert!(folder.read("w.yml").contains("type: loop_invariant"), "{}", folder.read("w.yml"));
 }
 
 #[test]
 fn wrong_witnesses_are_rejected() {
-    let folder = Folder::new("wrong", SAFE);
-    folder.verify(&["--preset", "predicate", "--witness", "w.yml"]);
-    let text = folder.witness();
+    let folder = Folder::with_program(SAFE);
+    verify(&folder, &["--preset", "predicate", "--witness", "w.yml"]);
+    let text = folder.read("w.yml");
     let start = text.find("      value: ").unwrap();
     let end = start + text[start..].find('\n').unwrap();
-    std::fs::write(
-        folder.0.join("w.yml"),
-        format!("{}      value: \"x < 3\"{}", &text[..start], &text[end..]),
-    )
-    .unwrap();
-    let printed = folder.verify(&["--validate-witness", "w.yml"]);
+    folder.file("w.yml", format!("{}      value: \"x < 3\"{}", &text[..start], &text[end..]));
+    let printed = verify(&folder, &["--validate-witness", "w.yml"]);
     assert!(printed.contains("rejected: p.c:5: the invariant does not hold"), "{printed}");
-    std::fs::write(folder.0.join("p.c"), SAFE.replace("x = 0", "x = 1 - 1")).unwrap();
-    let printed = folder.verify(&["--validate-witness", "w.yml"]);
+    folder.file("p.c", SAFE.replace("x = 0", "x = 1 - 1"));
+    let printed = verify(&folder, &["--validate-witness", "w.yml"]);
     assert!(printed.contains("another version of p.c"), "{printed}");
-    std::fs::write(
-        folder.0.join("w.yml"),
+    folder.file(
+        "w.yml",
         text.replace("line: 5", "line: many").replace("language: C", "language: Java"),
-    )
-    .unwrap();
-    let printed = folder.verify(&["--validate-witness", "w.yml"]);
+    );
+    let printed = verify(&folder, &["--validate-witness", "w.yml"]);
     assert!(
         printed.contains("'line' is not a positive number")
             && printed.contains("'language' is 'Java'"),
@@ -151,26 +119,20 @@ fn wrong_witnesses_are_rejected() {
 
 #[test]
 fn a_violation_is_followed() {
-    let folder = Folder::new(
-        "bug",
+    let folder = Folder::with_program(
         "extern void reach_error(void); extern int __VERIFIER_nondet_int(void);\nextern double __VERIFIER_nondet_double(void);\n\
          int main(void) {\n  int x = __VERIFIER_nondet_int();\n  double d = __VERIFIER_nondet_double();\n\
            if (x == -2147483647 - 1 && d * 3 == 1.5)\n    reach_error();\n}\n",
     );
-    let printed = folder.verify(&[
-        "--preset",
-        "bmc",
-        "--witness",
-        "w.yml",
-        "--witness-format",
-        "2.1",
-        "--self-check",
-    ]);
+    let printed = verify(
+        &folder,
+        &["--preset", "bmc", "--witness", "w.yml", "--witness-format", "2.1", "--self-check"],
+    );
     assert!(printed.contains("result: FALSE"), "{printed}");
-    let printed = folder.verify(&["--validate-witness", "w.yml"]);
+    let printed = verify(&folder, &["--validate-witness", "w.yml"]);
     assert!(printed.contains("the witness is accepted: the execution"), "{printed}");
-    std::fs::write(folder.0.join("w.yml"), folder.witness().replace("-2147483648", "7")).unwrap();
-    let printed = folder.verify(&["--validate-witness", "w.yml"]);
+    folder.file("w.yml", folder.read("w.yml").replace("-2147483648", "7"));
+    let printed = verify(&folder, &["--validate-witness", "w.yml"]);
     assert!(
         printed.contains("does not reach the error") && printed.contains("UNKNOWN"),
         "{printed}"
@@ -180,50 +142,48 @@ fn a_violation_is_followed() {
 /// A number that `scanf` reads is not what it returns.
 #[test]
 fn scanned_values_are_not_return_values() {
-    let folder = Folder::new(
-        "read",
+    let folder = Folder::with_program(
         "extern void reach_error(void); extern int __VERIFIER_nondet_int(void); int scanf(const char *, ...);\n\
          int main(void) {\n  int x, y = __VERIFIER_nondet_int();\n\
            if (scanf(\"%d\", &x) == 1 && x == 7 && y == 9)\n    reach_error();\n}\n",
     );
-    let printed = folder.verify(&["--preset", "bmc", "--witness", "w.yml"]);
+    let printed = verify(&folder, &["--preset", "bmc", "--witness", "w.yml"]);
     assert!(printed.contains("result: FALSE"), "{printed}");
-    let witness = folder.witness();
+    let witness = folder.read("w.yml");
     assert_eq!(witness.matches("function_return").count(), 1, "{witness}");
     assert!(witness.contains("\\result == 9"), "{witness}");
 }
 
 #[test]
 fn nan_violations_are_validated_with_both_signs() {
-    let folder = Folder::new(
-        "nan",
+    let folder = Folder::with_program(
         "extern void reach_error(void); extern double __VERIFIER_nondet_double(void);\nint main(void) {\n\
            double d = __VERIFIER_nondet_double();\n  union { double d; unsigned long long u; } b;\n  b.d = d * 0;\n\
            if (b.d != b.d && (b.u >> 52 & 2047) == 2047)\n    reach_error();\n}\n",
     );
-    let printed = folder.verify(&["--preset", "bmc", "--witness", "w.yml", "--self-check"]);
+    let printed = verify(&folder, &["--preset", "bmc", "--witness", "w.yml", "--self-check"]);
     assert!(printed.contains("result: FALSE"), "{printed}");
-    let printed = folder.verify(&["--validate-witness", "w.yml"]);
+    let printed = verify(&folder, &["--validate-witness", "w.yml"]);
     assert!(printed.contains("the witness is accepted: the execution"), "{printed}");
 }
 
 #[test]
 fn results_are_machine_readable() {
-    let folder = Folder::new("json", SAFE);
+    let folder = Folder::with_program(SAFE);
     let json: serde_json::Value =
-        serde_json::from_str(&folder.verify(&["--json", "--preset", "predicate"])).unwrap();
+        serde_json::from_str(&verify(&folder, &["--json", "--preset", "predicate"])).unwrap();
     assert_eq!(
         (json["verdict"].as_str(), json["property"].as_str()),
         (Some("true"), Some("assertions"))
     );
     assert_eq!(json["invariants"][0]["location"]["line"], 5);
-    std::fs::write(folder.0.join("p.c"), SAFE.replace("x != y", "x == y")).unwrap();
-    let sarif: serde_json::Value = serde_json::from_str(&folder.verify(&["--sarif"])).unwrap();
+    folder.file("p.c", SAFE.replace("x != y", "x == y"));
+    let sarif: serde_json::Value = serde_json::from_str(&verify(&folder, &["--sarif"])).unwrap();
     let result = &sarif["runs"][0]["results"][0];
     assert_eq!(result["kind"], "fail");
     assert_eq!(result["locations"][0]["physicalLocation"]["region"]["startLine"], 9);
     let json: serde_json::Value =
-        serde_json::from_str(&folder.verify(&["--json", "--confirm"])).unwrap();
+        serde_json::from_str(&verify(&folder, &["--json", "--confirm"])).unwrap();
     assert_eq!(json["counterexample"]["confirmation"]["confirmed"], true);
     let steps = json["counterexample"]["steps"].as_array().unwrap();
     assert!(steps.iter().any(|step| step["kind"] == "branch" && step["values"]["y"] == "0"));
@@ -231,19 +191,19 @@ fn results_are_machine_readable() {
 
 #[test]
 fn graphml_says_the_same() {
-    let folder = Folder::new("graphml", SAFE);
+    let folder = Folder::with_program(SAFE);
     let arguments = ["--preset", "predicate", "--witness", "w.yml", "--witness-format", "graphml"];
-    folder.verify(&arguments);
-    let text = folder.witness();
+    verify(&folder, &arguments);
+    let text = folder.read("w.yml");
     assert!(text.contains("<data key=\"witness-type\">correctness_witness</data>"), "{text}");
     assert!(
         text.contains("<data key=\"invariant\">x == y")
             && text.contains("<data key=\"startline\">5</data>"),
         "{text}"
     );
-    std::fs::write(folder.0.join("p.c"), SAFE.replace("x != y", "x == y && n == -5")).unwrap();
-    folder.verify(&arguments);
-    let text = folder.witness();
+    folder.file("p.c", SAFE.replace("x != y", "x == y && n == -5"));
+    verify(&folder, &arguments);
+    let text = folder.read("w.yml");
     assert!(text.contains("xmlns:xsi=\"http://www.w3.org/2001/XMLSchema-instance\""), "{text}");
     assert!(text.contains("violation_witness") && text.contains("\\result == -5;"), "{text}");
     for tag in ["node", "edge", "graph", "graphml", "data"] {
@@ -261,8 +221,7 @@ fn graphml_says_the_same() {
 #[test]
 fn invariants_are_in_scope() {
     // Names that are hidden and visible again, in all kinds of loops.
-    let folder = Folder::new(
-        "scope",
+    let folder = Folder::with_program(
         "extern void reach_error(void); extern int __VERIFIER_nondet_int(void);\nint x = 0;\n\
          static int twice(int n) {\n  int x = 0;\n  for (int i = 0; i < n; i++) { int twice = 2; x = x + twice; if (x > 2000) break; }\n\
            return x;\n}\n\
@@ -273,13 +232,13 @@ fn invariants_are_in_scope() {
     );
     let mut claims = 0;
     for preset in ["default", "predicate", "kinduction", "octagon-widening"] {
-        folder.verify(&["--preset", preset, "--output-path", "out"]);
-        let Ok(witness) = std::fs::read_to_string(folder.0.join("out/witness.yml")) else {
+        verify(&folder, &["--preset", preset, "--output-path", "out"]);
+        let Ok(witness) = std::fs::read_to_string(folder.join("out/witness.yml")) else {
             continue;
         };
-        claims += compiled_with_checks(&folder.0.join("p.c"), &witness)
+        claims += compiled_with_checks(&folder.join("p.c"), &witness)
             .unwrap_or_else(|why| panic!("{preset}: {why}"));
-        std::fs::remove_dir_all(folder.0.join("out")).unwrap();
+        std::fs::remove_dir_all(folder.join("out")).unwrap();
     }
     assert!(claims >= 2, "{claims}");
 }
