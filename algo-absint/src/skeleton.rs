@@ -64,7 +64,7 @@ impl Skeleton {
             let end = |position: Position| NodeId::new(first + 2 * position + 1);
             // The last location is the exit if the function never returns.
             for rpo in (0..).take(2 * body.blocks.len() + 1) {
-                nodes.push(Node { func, rpo, leaving: Vec::new(), entering: Vec::new() });
+                nodes.push(Node::new(func, rpo));
             }
             starts.extend((0..body.blocks.len()).flat_map(|position| [Some(position), None]));
             starts.push(None);

@@ -186,7 +186,7 @@ impl RawGraph {
             for (rpo, class) in order.into_iter().enumerate() {
                 new_of_class[class] = Some(NodeId::new(nodes.len()));
                 let rpo = u32::try_from(rpo).expect("fewer than 2^32 nodes");
-                nodes.push(Node { func, rpo, leaving: Vec::new(), entering: Vec::new() });
+                nodes.push(Node::new(func, rpo));
             }
             body.entry = new_of_class[entry].expect("entries are reachable");
             body.exit = new_of_class[exit].expect("exits are kept");

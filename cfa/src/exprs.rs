@@ -11,7 +11,7 @@ use rustc_hash::FxBuildHasher;
 use crate::eval::{Undefined, binary_value, cmp_value, unary_value};
 use crate::floats;
 use crate::ids::{ExprId, VarId};
-use crate::ir::{BinOp, CmpOp, Expr, ExprKind, FloatFn, FloatOp, FloatTy, IntTy, UnOp};
+use crate::ir::{BinOp, CmpOp, Expr, ExprKind, FloatFn, FloatOp, FloatTy, IntTy, ShortList, UnOp};
 use crate::objects::PointerExpr;
 
 /// The expressions of a program. Operands always have smaller ids than the expressions that use
@@ -34,6 +34,12 @@ impl Exprs {
     /// An empty store.
     pub fn new() -> Self {
         Self::default()
+    }
+
+    /// An empty store with room for so many expressions.
+    pub fn with_capacity(count: usize) -> Self {
+        let table = IndexSet::with_capacity_and_hasher(count, FxBuildHasher);
+        Self { table, facts: Vec::with_capacity(count) }
     }
 
     /// The expression with the given id.
@@ -116,30 +122,31 @@ impl Exprs {
     }
 
     /// The operands of an expression.
+    #[inline]
     pub fn operands(&self, id: ExprId) -> impl Iterator<Item = ExprId> + use<> {
-        let operands = match self.get(id).kind {
-            ExprKind::Const(_) | ExprKind::Var(_) => [None; 3],
-            ExprKind::Pointer(PointerExpr::Address(..)) => [None; 3],
-            ExprKind::Pointer(PointerExpr::Expose(a)) => [Some(a), None, None],
-            ExprKind::Pointer(
-                PointerExpr::Offset { base: a, index: b, .. } | PointerExpr::Distance(a, b),
-            ) => [Some(a), Some(b), None],
-            ExprKind::Unary(_, a)
+        let (operands, count) = match self.get(id).kind {
+            ExprKind::Const(_) | ExprKind::Var(_) => ([id; 3], 0),
+            ExprKind::Pointer(PointerExpr::Address(..)) => ([id; 3], 0),
+            ExprKind::Pointer(PointerExpr::Expose(a))
+            | ExprKind::Unary(_, a)
             | ExprKind::Not(a)
             | ExprKind::Cast(a)
             | ExprKind::FloatFn(_, _, a)
             | ExprKind::FloatFromInt(_, a)
             | ExprKind::FloatToInt(_, a)
-            | ExprKind::FloatToFloat(_, a) => [Some(a), None, None],
-            ExprKind::Binary(_, a, b)
+            | ExprKind::FloatToFloat(_, a) => ([a; 3], 1),
+            ExprKind::Pointer(
+                PointerExpr::Offset { base: a, index: b, .. } | PointerExpr::Distance(a, b),
+            )
+            | ExprKind::Binary(_, a, b)
             | ExprKind::Cmp(_, a, b)
             | ExprKind::And(a, b)
             | ExprKind::Or(a, b)
             | ExprKind::Float(_, _, a, b)
-            | ExprKind::FloatCmp(_, _, a, b) => [Some(a), Some(b), None],
-            ExprKind::Ite(a, b, c) => [Some(a), Some(b), Some(c)],
+            | ExprKind::FloatCmp(_, _, a, b) => ([a, b, b], 2),
+            ExprKind::Ite(a, b, c) => ([a, b, c], 3),
         };
-        operands.into_iter().flatten()
+        (0..count).map(move |position| operands[position])
     }
 
     /// The operator of an expression on other operands of the same types.
@@ -188,7 +195,7 @@ impl Exprs {
     pub fn vars(&self, id: ExprId) -> Vec<VarId> {
         let mut found = Vec::new();
         let mut seen = rustc_hash::FxHashSet::default();
-        let mut todo = vec![id];
+        let mut todo = ShortList::from_slice(&[id]);
         while let Some(next) = todo.pop() {
             // Visiting a shallow expression again is cheaper than remembering it.
             if self.depth(next) > 4 && !seen.insert(next) {

@@ -13,9 +13,14 @@ use std::sync::Arc;
 
 pub use numeric::machine::{BinOp, CmpOp, FloatFn, FloatOp, FloatTy, IntTy, UnOp};
 
+use smallvec::smallvec;
+
 use crate::ids::{EdgeId, ExprId, FuncId, NodeId, ObjectId, RegionId, VarId};
 use crate::objects::{ObjectOp, PointerExpr};
 use crate::roles::{FunctionRole, Role};
+
+/// A list that is usually short, and then needs no allocation.
+pub type ShortList<T> = smallvec::SmallVec<[T; 4]>;
 
 /// The shape of a side-effect-free expression. Logical operators evaluate both operands, which is
 /// the same as C's short circuit because the lowering turns operands with side effects into control
@@ -333,19 +338,19 @@ pub enum Op {
 
 impl Op {
     /// The expressions that the operation evaluates.
-    pub fn operands(&self) -> Vec<ExprId> {
+    pub fn operands(&self) -> ShortList<ExprId> {
         match self {
-            Op::Skip | Op::Havoc { .. } | Op::Unsupported { .. } => Vec::new(),
+            Op::Skip | Op::Havoc { .. } | Op::Unsupported { .. } => ShortList::new(),
             Op::Assume { cond: expr, .. }
             | Op::Assign { value: expr, .. }
             | Op::Load { addr: expr, .. }
             | Op::Alloc { size: expr, .. }
-            | Op::Free { addr: expr } => vec![*expr],
+            | Op::Free { addr: expr } => smallvec![*expr],
             Op::Store { addr: one, value: other, .. } | Op::Zero { addr: one, size: other, .. } => {
-                vec![*one, *other]
+                smallvec![*one, *other]
             }
-            Op::Call { args, .. } => args.clone(),
-            Op::Object(op) => op.clone().operands_mut().into_iter().map(|expr| *expr).collect(),
+            Op::Call { args, .. } => ShortList::from_slice(args),
+            Op::Object(op) => (**op).clone().operands_mut().into_iter().map(|expr| *expr).collect(),
         }
     }
 
@@ -378,16 +383,16 @@ impl Op {
     }
 
     /// The operands to be replaced by others of the same types.
-    pub fn operands_mut(&mut self) -> Vec<&mut ExprId> {
+    pub fn operands_mut(&mut self) -> ShortList<&mut ExprId> {
         match self {
-            Op::Skip | Op::Havoc { .. } | Op::Unsupported { .. } => Vec::new(),
+            Op::Skip | Op::Havoc { .. } | Op::Unsupported { .. } => ShortList::new(),
             Op::Assume { cond: expr, .. }
             | Op::Assign { value: expr, .. }
             | Op::Load { addr: expr, .. }
             | Op::Alloc { size: expr, .. }
-            | Op::Free { addr: expr } => vec![expr],
+            | Op::Free { addr: expr } => smallvec![expr],
             Op::Store { addr: one, value: other, .. } | Op::Zero { addr: one, size: other, .. } => {
-                vec![one, other]
+                smallvec![one, other]
             }
             Op::Call { args, .. } => args.iter_mut().collect(),
             Op::Object(op) => op.operands_mut(),
@@ -437,9 +442,16 @@ pub struct Node {
     /// a back edge leads to a greater number.
     pub rpo: u32,
     /// Leaving edges; of two assume edges the one with `truth: true` comes first.
-    pub leaving: Vec<EdgeId>,
+    pub leaving: ShortList<EdgeId>,
     /// Arriving edges.
-    pub entering: Vec<EdgeId>,
+    pub entering: ShortList<EdgeId>,
+}
+
+impl Node {
+    /// A location without edges.
+    pub fn new(func: FuncId, rpo: u32) -> Self {
+        Self { func, rpo, leaving: ShortList::new(), entering: ShortList::new() }
+    }
 }
 
 /// The scope of a variable or object.

@@ -270,17 +270,9 @@ fn innermost_heads(entering: &Adjacency, postorder: &[usize]) -> Heads {
 
 /// How many loops an edge leaves.
 fn leaves(heads: &Heads, from: usize, to: usize) -> usize {
-    let mut around = Vec::new();
-    let mut at = heads.of_node[to];
-    while at != 0 {
-        around.push(at);
-        at = heads.parent[at - 1];
-    }
-    let mut left = 0;
-    at = heads.of_node[from];
-    while at != 0 && !around.contains(&at) {
-        left += 1;
-        at = heads.parent[at - 1];
-    }
-    left
+    let around = |node: usize| {
+        let outwards = |&head: &usize| heads.parent.get(head.checked_sub(1)?).copied();
+        std::iter::successors(Some(heads.of_node[node]), outwards)
+    };
+    around(from).take_while(|&head| !around(to).any(|other| other == head)).count()
 }

@@ -12,11 +12,13 @@
 use std::sync::Arc;
 
 use rustc_hash::{FxHashMap, FxHashSet};
+use smallvec::smallvec;
 
 use crate::builder::RawGraph;
 use crate::checks::{Fault, Operands};
 use crate::exprs::Exprs;
 use crate::ids::{ExprId, FuncId, NodeId, ObjectId, RegionId, VarId};
+use crate::ir::ShortList;
 use crate::ir::{ExprKind, Function, IntTy, Object, Op, Roots, Scope, Span, Var};
 use crate::machine_model::MachineModel;
 
@@ -175,42 +177,42 @@ pub enum Query {
 
 impl ObjectOp {
     /// The expressions that the operation evaluates.
-    pub fn operands_mut(&mut self) -> Vec<&mut ExprId> {
+    pub fn operands_mut(&mut self) -> ShortList<&mut ExprId> {
         match self {
             Self::Check(check) => check.operands_mut(),
             Self::Copy { to, from: other, size, .. } | Self::Fill { to, value: other, size } => {
-                vec![to, other, size]
+                smallvec![to, other, size]
             }
             Self::Query {
                 pointer,
                 query: Query::Accessible { bytes, .. } | Query::IsDevice { bytes },
                 ..
             } => {
-                vec![pointer, bytes]
+                smallvec![pointer, bytes]
             }
             Self::Query { pointer, .. } | Self::StorageDead(pointer) | Self::Close(pointer) => {
-                vec![pointer]
+                smallvec![pointer]
             }
-            Self::StorageLive(_) => Vec::new(),
-            Self::When(cond, _) => vec![cond],
+            Self::StorageLive(_) => ShortList::new(),
+            Self::When(cond, _) => smallvec![cond],
             Self::UnlessSameObject(pointers, _) => pointers.iter_mut().collect(),
         }
     }
 }
 
 impl Check {
-    fn operands_mut(&mut self) -> Vec<&mut ExprId> {
+    fn operands_mut(&mut self) -> ShortList<&mut ExprId> {
         match self {
             Self::Guard { cond: value, .. }
             | Self::Freeable(value)
             | Self::Stream(value)
             | Self::NoWrap(value)
             | Self::InBounds(value)
-            | Self::Initialised(value) => vec![value],
-            Self::Access { pointer, bytes, .. } => vec![pointer, bytes],
+            | Self::Initialised(value) => smallvec![value],
+            Self::Access { pointer, bytes, .. } => smallvec![pointer, bytes],
             Self::Disjoint { pointers, bytes } => pointers.iter_mut().chain(bytes).collect(),
             Self::SameObject(pointers) => pointers.iter_mut().collect(),
-            Self::NoLeaks(_) => Vec::new(),
+            Self::NoLeaks(_) => ShortList::new(),
         }
     }
 }

@@ -28,7 +28,7 @@ impl Program {
             let nodes = &mut self.nodes;
             let end = *ends.entry(func).or_insert_with(|| {
                 let rpo = u32::try_from(nodes.len()).expect("fewer than 2^32 nodes");
-                nodes.push(Node { func, rpo, leaving: Vec::new(), entering: Vec::new() });
+                nodes.push(Node::new(func, rpo));
                 NodeId::new(nodes.len() - 1)
             });
             let edge = &mut self.edges[id.index()];

@@ -116,7 +116,7 @@ impl Cfg {
 
 /// The expressions that an operation evaluates, or that an alarm about it describes. Their variables
 /// are live before it.
-pub fn operands(op: &Op) -> Vec<ExprId> {
+pub fn operands(op: &Op) -> cfa::ir::ShortList<ExprId> {
     let mut all = op.operands();
     match op.as_object() {
         Some(ObjectOp::When(_, inner) | ObjectOp::UnlessSameObject(_, inner)) => {

@@ -78,7 +78,7 @@ impl Builder {
         let func = FuncId::new(self.funcs.len());
         let first = self.nodes.len();
         let rpo = 0..u32::try_from(nodes).unwrap();
-        self.nodes.extend(rpo.map(|rpo| Node { func, rpo, leaving: vec![], entering: vec![] }));
+        self.nodes.extend(rpo.map(|rpo| Node::new(func, rpo)));
         let body = Some(Body { entry: n(first), exit: n(first + nodes - 1) });
         self.funcs.push(Function {
             linkage: cfa::Linkage::External,

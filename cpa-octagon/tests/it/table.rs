@@ -62,9 +62,7 @@ fn figure(bound: Option<i128>) -> (Arc<Program>, VarId) {
     ];
     let main = program.main;
     let span = program.edges[0].span;
-    program.nodes = (0..14)
-        .map(|rpo| Node { func: main, rpo, leaving: Vec::new(), entering: Vec::new() })
-        .collect();
+    program.nodes = (0..14).map(|rpo| Node::new(main, rpo)).collect();
     program.edges.clear();
     for (src, dst, op) in edges {
         let id = cfa::EdgeId::new(program.edges.len());

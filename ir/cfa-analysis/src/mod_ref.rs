@@ -44,6 +44,11 @@ impl Effects {
     pub fn add_operation(&mut self, exprs: &Exprs, op: &Op) {
         self.reads.extend(op.operands().into_iter().flat_map(|operand| exprs.vars(operand)));
         self.writes.extend(op.written());
+        self.add_except_variables(op);
+    }
+
+    /// Like [`Self::add_operation`], without `reads` and `writes`.
+    pub fn add_except_variables(&mut self, op: &Op) {
         match *op {
             Op::Skip | Op::Assume { .. } | Op::Assign { .. } | Op::Havoc { .. } => {}
             // A pass expands the accesses of these.

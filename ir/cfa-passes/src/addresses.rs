@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
 use cfa::exprs::canonical;
+use cfa::ir::ShortList;
 use cfa::{BinOp, ExprId, ExprKind, Exprs, Module, Object, ObjectOp, Op, PointerExpr, Scope};
 
 /// The distance in bytes from an object within which no constant of the program should lie.
@@ -75,10 +76,12 @@ pub(crate) struct Flat {
 /// Replaces all pointer expressions by integer arithmetic, in a new store.
 pub(crate) fn flatten(module: &mut Module) -> Flat {
     let old = std::mem::take(&mut module.exprs);
+    module.exprs = Exprs::with_capacity(old.len());
     let mut images: Vec<ExprId> = Vec::with_capacity(old.len());
     let mut pointers = Vec::new();
     for id in old.ids() {
-        let operands = Vec::from_iter(old.operands(id).map(|operand| images[operand.index()]));
+        let operands =
+            ShortList::from_iter(old.operands(id).map(|operand| images[operand.index()]));
         let image = integer(&mut module.exprs, &module.objects, old.get(id), &operands);
         images.push(image);
         pointers.resize(module.exprs.len(), None);

@@ -57,6 +57,7 @@ mod overflows;
 mod placement;
 mod regions;
 mod stubs;
+mod survey;
 mod tail_recursion;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -171,13 +172,6 @@ pub struct Flattened {
 #[derive(Debug)]
 pub struct NeedsExternalsInMemory;
 
-/// Why the passes must start again.
-enum Restart {
-    Externals,
-    /// The addresses of these locals may outlive them.
-    Escaping(Vec<ObjectId>),
-}
-
 /// Runs all passes.
 ///
 /// # Errors
@@ -216,22 +210,16 @@ pub fn run(
         preemption.as_ref(),
         options,
     )?);
-    loop {
-        let may_restart = tracks_lifetimes && !annotations.scopes.locals.is_empty();
-        let pristine = may_restart.then(|| module.clone());
-        match flatten(module, &annotations, sites.clone(), options, tracks_lifetimes) {
-            Ok(mut flattened) => {
-                flattened.assumptions.extend(assumptions);
-                return Ok(flattened);
-            }
-            Err(Restart::Externals) => return Err(NeedsExternalsInMemory),
-            Err(Restart::Escaping(objects)) => {
-                module = pristine.expect("only locals escape");
-                let images = lifetimes::allocate_dynamically(&mut module, &objects);
-                annotations.substitute(&images);
-            }
+    if tracks_lifetimes {
+        let escaping = checks::lifetimes::escaping_objects(&module, &annotations, options)?;
+        if !escaping.is_empty() {
+            let images = lifetimes::allocate_dynamically(&mut module, &escaping);
+            annotations.substitute(&images);
         }
     }
+    let mut flattened = flatten(module, &annotations, sites, options, tracks_lifetimes)?;
+    flattened.assumptions.extend(assumptions);
+    Ok(flattened)
 }
 
 /// The passes that use the points-to analysis.
@@ -241,7 +229,7 @@ fn flatten(
     mut sites: Sites,
     options: &Options,
     tracks_lifetimes: bool,
-) -> Result<Flattened, Restart> {
+) -> Result<Flattened, NeedsExternalsInMemory> {
     let is_block_op = |edge: &cfa::Edge| {
         matches!(edge.op.as_object(), Some(ObjectOp::Copy { .. } | ObjectOp::Fill { .. }))
     };
@@ -253,8 +241,8 @@ fn flatten(
     let mut expansions = copies::expand_units(&mut module);
     expansions.extend(annotations.sequencing.expanded.clone());
     let (reachable, has_memory) = (module.reachable_edges(), has_memory(&module));
-    let mut partition =
-        memory::partition(&module, &annotations.environment(options)).ok_or(Restart::Externals)?;
+    let mut partition = memory::partition(&module, &annotations.environment(options))
+        .ok_or(NeedsExternalsInMemory)?;
     if module.machine.big_endian {
         byte_order::reverse(&mut module, first_generated, &partition, &expansions);
     }
@@ -273,10 +261,18 @@ fn flatten(
     }
     placement::over_approximate(&mut module, &mut partition.placement, &reachable);
     let mut dead_stores = regions::assign(&mut module, &partition);
-    regions::guard_unknown_accesses(&mut module, &partition.unknown, &annotations.public);
+    let scratch =
+        regions::guard_unknown_accesses(&mut module, &partition.unknown, &annotations.public);
     let sequencing = &annotations.sequencing;
-    let assumed =
-        orders::resolve(&mut module, sequencing, &mut sites, &partition, &expansions, options);
+    let assumed = orders::resolve(
+        &mut module,
+        sequencing,
+        &mut sites,
+        &partition,
+        &expansions,
+        &scratch,
+        options,
+    );
     let first_generated = module.graph.edges.len();
     copies::expand_prefixes(&mut module, &partition.regions);
     valid.extend(first_generated..module.graph.edges.len());
@@ -298,8 +294,7 @@ fn flatten(
         &mut partition,
         &valid,
         tracks_lifetimes,
-    )
-    .map_err(Restart::Escaping)?;
+    );
     // Only with addresses as numbers is it evident which guards always fail.
     let addresses::Flat { images, pointers } = addresses::flatten(&mut module);
     let mut guards = checks::expansion::expand(&mut module);

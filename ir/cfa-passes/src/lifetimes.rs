@@ -6,6 +6,7 @@
 
 use std::collections::BTreeMap;
 
+use cfa::ir::ShortList;
 use cfa::{
     AllocKind, ExprId, FuncId, Module, NodeId, ObjectId, ObjectOp, Op, RegionId, Scope, Span, VarId,
 };
@@ -98,7 +99,8 @@ pub(crate) fn allocate_dynamically(module: &mut Module, objects: &[ObjectId]) ->
                 exprs.displace(base, offset.into())
             }
             _ => {
-                let operands = Vec::from_iter(exprs.operands(id).map(|at| images[at.index()]));
+                let operands =
+                    ShortList::from_iter(exprs.operands(id).map(|at| images[at.index()]));
                 exprs.with_operands(id, &operands)
             }
         };

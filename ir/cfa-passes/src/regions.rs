@@ -3,16 +3,19 @@
 
 use cfa::objects::CopyShape;
 use cfa::{
-    BinOp, CmpOp, ExprId, HavocOrigin, IntTy, Module, ObjectId, ObjectOp, Op, RegionId, Scope,
-    VarId,
+    BinOp, CmpOp, ExprId, FuncId, HavocOrigin, IntTy, Module, ObjectId, ObjectOp, Op, RegionId,
+    Scope, VarId,
 };
 use cfa_analysis::memory::{Partition, UnknownAccess};
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::builder::Builder;
 
 /// Bound the size of the guard of an access. Omitting objects only rejects more counterexamples.
 const MAX_INTERVALS: usize = 32;
 const MAX_PUBLIC: usize = 4;
+/// Guards with more intervals test a copy of the address, so that they share their expressions.
+const MAX_OWN_INTERVALS: usize = 4;
 /// With more accesses than this, the bounds shrink in proportion, down to two intervals.
 const FULL_GUARDS: usize = 2048;
 
@@ -57,15 +60,18 @@ pub(crate) fn assign(module: &mut Module, partition: &Partition) -> Vec<(usize, 
     dead
 }
 
-/// Guards the accesses through pointers from the environment.
+/// Guards the accesses through pointers from the environment. Returns the variables that several
+/// guards have in common.
 pub(crate) fn guard_unknown_accesses(
     module: &mut Module,
     accesses: &[UnknownAccess],
     public: &[ObjectId],
-) {
+) -> FxHashSet<VarId> {
+    let mut ghosts = FxHashMap::default();
     for access in accesses {
-        guard_unknown_access(module, access, public, accesses.len());
+        guard_unknown_access(module, &mut ghosts, access, public, accesses.len());
     }
+    ghosts.into_values().collect()
 }
 
 /// Inserts an assumption on an unmodelled value before an access, unless the address lies in a known
@@ -73,6 +79,7 @@ pub(crate) fn guard_unknown_accesses(
 /// target, whereas a counterexample cannot guess the address of any other object.
 fn guard_unknown_access(
     module: &mut Module,
+    ghosts: &mut FxHashMap<(FuncId, &'static str), VarId>,
     access: &UnknownAccess,
     public: &[ObjectId],
     accesses: usize,
@@ -86,18 +93,22 @@ fn guard_unknown_access(
         _ => 0,
     };
     let (func, byte) = (module.graph.func(src), IntTy { bits: 8, signed: false });
-    let var = module.ghost("foreign", byte, Scope::Local(func));
+    let mut ghost = |module: &mut Module, name, ty| {
+        *ghosts.entry((func, name)).or_insert_with(|| module.ghost(name, ty, Scope::Local(func)))
+    };
+    let var = ghost(module, "foreign", byte);
     let value = module.read(var);
     let mut known = Vec::from_iter(access.known.iter().copied().take(share(MAX_INTERVALS).max(2)));
     let mut cond = module.exprs.equals(value, 0);
     let objects = public.iter().map(|object| &module.objects[object.index()]);
     let whole = objects.filter(|object| object.size * 8 == bits.into()).take(share(MAX_PUBLIC));
     let starts = Vec::from_iter(whole.map(|object| object.addr));
+    let word = module.exprs.ty(address);
     let mut code = Builder::new(module, src, span);
     // Reports leave out the steps on ghost variables.
     let mut accessed = address;
     if !starts.is_empty() {
-        let var = code.module.ghost("accessed", code.module.exprs.ty(address), Scope::Local(func));
+        let var = code.module.ghost("accessed", word, Scope::Local(func));
         code.emit(Op::Assign { var, value: address });
         accessed = code.module.read(var);
     }
@@ -111,9 +122,15 @@ fn guard_unknown_access(
         let (is_valid, dead_end) = (exprs.or(is_whole, is_apart), code.fresh());
         code.branch(is_valid, dead_end);
     }
+    let mut tested = address;
+    if known.len() > MAX_OWN_INTERVALS {
+        let var = ghost(code.module, "tested", word);
+        code.emit(Op::Assign { var, value: address });
+        tested = code.module.read(var);
+    }
     let src = code.current;
     for (low, high) in known {
-        let is_elsewhere = module.exprs.outside(address, low.into(), high.into());
+        let is_elsewhere = module.exprs.outside(tested, low.into(), high.into());
         let is_known = module.exprs.not(is_elsewhere);
         cond = module.exprs.or(is_known, cond);
     }

@@ -6,7 +6,7 @@
 //! The edges of a round keep their order, so the result is that of evaluating them all.
 
 use cfa::VarId;
-use fixedbitset::FixedBitSet;
+use fixedbitset::{Block, FixedBitSet};
 
 /// The edges that are to be evaluated, by their positions in a list.
 pub(super) struct Worklist {
@@ -50,7 +50,7 @@ impl Worklist {
     /// The next edge of this round. After `None`, the next round begins.
     pub(super) fn next_in_round(&mut self) -> Option<usize> {
         let first = self.current.map_or(0, |edge| edge + 1);
-        self.current = (first..self.pending.len()).find(|&edge| self.pending.contains(edge));
+        self.current = first_member_from(&self.pending, first);
         match self.current {
             Some(edge) => self.pending.remove(edge),
             None => self.is_first_round = false,
@@ -92,6 +92,16 @@ impl Worklist {
     pub(super) fn memory_changed(&mut self, part: usize) {
         self.pending.extend(self.memory_readers[part].drain(..));
     }
+}
+
+/// The least member that is at least `first`. Late rounds are sparse, so it tests whole words.
+fn first_member_from(set: &FixedBitSet, first: usize) -> Option<usize> {
+    const BITS: usize = Block::BITS as usize;
+    let mut mask = Block::MAX << (first % BITS);
+    (first / BITS..set.as_slice().len()).find_map(|at| {
+        let word = set.as_slice()[at] & std::mem::replace(&mut mask, Block::MAX);
+        (word != 0).then(|| at * BITS + word.trailing_zeros() as usize)
+    })
 }
 
 #[cfg(test)]

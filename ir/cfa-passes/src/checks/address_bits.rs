@@ -101,7 +101,7 @@ impl Instrumenter<'_> {
         let (exprs, punned) = (&self.module.exprs, &self.partition.placement.punned);
         let mut todo = op.operands();
         if matches!(op, Op::Assign { .. } | Op::Store { .. } | Op::Call { .. }) {
-            todo.retain(|&operand| !self.is_copy(operand));
+            todo.retain(|operand| !self.is_copy(*operand));
         }
         let parts = cfa::reachable(todo, |id| exprs.operands(id));
         let mut vars =

@@ -49,8 +49,8 @@ impl Instrumenter<'_> {
             _ => None,
         }));
         let with_stack = sites.iter().filter(|site| site.roots == Roots::StaticAndStack);
-        let active =
-            self.callers().reachable(with_stack.map(|site| self.module.func_of(site.edge)));
+        let active = super::lifetimes::callers(self.module, &self.edges)
+            .reachable(with_stack.map(|site| self.module.func_of(site.edge)));
         let roots = self.root_variables(&active);
         for at in self.edges.clone() {
             if matches!(self.op(at), Op::Call { callee, .. } if active.contains(&callee)) {

@@ -1,14 +1,108 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The escape analysis that decides which lifetimes are tracked, and the tables that record their ends.
 
-use cfa::{AllocKind, ExprId, FuncId, ObjectId, ObjectOp, Op, Scope, VarId};
+use cfa::{AllocKind, ExprId, FuncId, Module, ObjectId, ObjectOp, Op, Options, Scope, VarId};
 use cfa_analysis::CallGraph;
 use cfa_analysis::memory::{Provenance, Tag};
+use itertools::Itertools;
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use super::Instrumenter;
 use super::shadow::Field;
-use crate::Local;
+use super::{Instrumenter, needs_instrumentation};
+use crate::survey::Survey;
+use crate::{Annotations, Local, NeedsExternalsInMemory, Scopes, copies};
+
+/// The declared locals whose addresses may outlive them, in ascending order.
+pub(crate) fn escaping_objects(
+    module: &Module,
+    annotations: &Annotations,
+    options: &Options,
+) -> Result<Vec<ObjectId>, NeedsExternalsInMemory> {
+    if annotations.scopes.locals.is_empty() {
+        return Ok(Vec::new());
+    }
+    let Survey { mut module, partition, .. } = Survey::new(module, annotations, options)?;
+    if !needs_instrumentation(&module, &partition, options) {
+        return Ok(Vec::new());
+    }
+    copies::expand_prefixes(&mut module, &partition.regions);
+    let (edges, startup) = (module.reachable_edges(), module.startup_edges().into_iter().collect());
+    let provenance = Provenance::new(&module, partition.regions.len(), &edges, &startup);
+    let escaping = escaping(&mut module, &annotations.scopes, &provenance, &edges, &startup);
+    Ok(escaping.iter().filter_map(|&at| provenance.objects[at].declared).sorted().collect())
+}
+
+/// The abstract objects of the locals whose address reaches a variable or object that may outlive them.
+fn escaping(
+    module: &mut Module,
+    scopes: &Scopes,
+    provenance: &Provenance,
+    edges: &[usize],
+    startup: &FxHashSet<usize>,
+) -> FxHashSet<usize> {
+    let (declared, mut locals) = (&scopes.locals, FxHashMap::default());
+    for (&address, &local) in declared {
+        if let Some((object, _)) = module.exprs.as_address(address) {
+            locals.insert(Provenance::declared(object), local);
+        }
+    }
+    for &at in edges.iter().filter(|at| !startup.contains(at)) {
+        if let Op::Alloc { var, kind, .. } = module.graph.edges[at].op
+            && !matches!(kind, AllocKind::Heap | AllocKind::Static)
+        {
+            let func = module.func_of(at);
+            let alloca = Local { func, declared_at: 0, block: None, in_expression: false };
+            let local = declared.get(&module.read(var)).unwrap_or(&alloca);
+            locals.insert(provenance.sites[&at], *local);
+        }
+    }
+    let callers = callers(module, edges);
+    let mut ancestors = FxHashMap::default();
+    for &Local { func, .. } in locals.values() {
+        let direct = callers.callees(func).iter().copied();
+        ancestors.entry(func).or_insert_with(|| callers.reachable(direct));
+    }
+    let mut escaping: FxHashSet<usize> =
+        locals.keys().copied().filter(|object| locals[object].in_expression).collect();
+    for (index, pointer) in provenance.vars.iter().enumerate() {
+        let (var, data) = (VarId::new(index), &module.vars[index]);
+        // The variables of callers receive addresses only through results, globals and memory.
+        let outlives = |local: &Local| match data.scope {
+            Scope::Global => true,
+            Scope::Local(func) if func != local.func => false,
+            Scope::Local(func) if data.temporary => module.funcs[func.index()].ret == Some(var),
+            Scope::Local(_) => !local.encloses(scopes.declared_at.get(&var).copied()),
+        };
+        escaping
+            .extend(pointer.objects().filter(|object| locals.get(object).is_some_and(outlives)));
+    }
+    for (pointer, members) in provenance.regions.iter().zip(&provenance.members) {
+        let outlives = |local: &Local| {
+            members.ones().filter(|&member| member > Tag::Null as usize).any(|member| {
+                locals.get(&member).is_none_or(|holder| {
+                    ancestors[&local.func].contains(&holder.func)
+                        || holder.func == local.func && !local.encloses(Some(holder.declared_at))
+                })
+            })
+        };
+        escaping
+            .extend(pointer.objects().filter(|object| locals.get(object).is_some_and(outlives)));
+    }
+    // Only exit handlers run after the entry function.
+    let is_last =
+        |func| func == module.main && ancestors[&func].is_empty() && !scopes.has_exit_handlers;
+    escaping.retain(|object| locals[object].block.is_some() || !is_last(locals[object].func));
+    escaping
+}
+
+/// The call graph of some edges, with its own edges reversed.
+pub(super) fn callers(module: &Module, edges: &[usize]) -> CallGraph {
+    let calls = edges.iter().filter_map(|&at| match module.graph.edges[at].op {
+        Op::Call { callee, .. } => Some((callee, module.func_of(at))),
+        _ => None,
+    });
+    CallGraph::from_calls(module.funcs.len(), calls)
+}
 
 impl Instrumenter<'_> {
     /// The pointer whose object an edge frees or closes.
@@ -32,92 +126,23 @@ impl Instrumenter<'_> {
         }
     }
 
-    /// The allocation edges of the locals that may be used after their lifetime.
-    ///
-    /// # Errors
-    ///
-    /// Those of them that are declared objects, if there are any.
-    pub(super) fn find_escaping_locals(&mut self) -> Result<Vec<usize>, Vec<ObjectId>> {
-        let (declared, mut locals) = (&self.annotations.scopes.locals, FxHashMap::default());
-        for (&address, &local) in declared {
-            if let Some((object, _)) = self.module.exprs.as_address(address) {
-                locals.insert(Provenance::declared(object), local);
-            }
+    /// The allocation edges of the locals that may be used after their lifetime. All such locals
+    /// have one, since [`escaping_objects`] has found those that were declared.
+    pub(super) fn find_escaping_locals(&mut self) -> Vec<usize> {
+        let Self { module, annotations, provenance, edges, startup, .. } = self;
+        if !provenance
+            .sites
+            .iter()
+            .any(|(at, &site)| provenance.objects[site].tag == Tag::Stack && !startup.contains(at))
+        {
+            return Vec::new();
         }
-        for &at in self.edges.iter().filter(|at| !self.startup.contains(at)) {
-            if let Op::Alloc { var, kind, .. } = self.module.graph.edges[at].op
-                && !matches!(kind, AllocKind::Heap | AllocKind::Static)
-            {
-                let func = self.module.func_of(at);
-                let alloca = Local { func, declared_at: 0, block: None, in_expression: false };
-                let local = declared.get(&self.module.read(var)).unwrap_or(&alloca);
-                locals.insert(self.provenance.sites[&at], *local);
-            }
-        }
-        let escaping = self.escaping(&locals);
-        let mut objects =
-            Vec::from_iter(escaping.iter().filter_map(|&at| self.provenance.objects[at].declared));
-        if !objects.is_empty() {
-            objects.sort_unstable();
-            return Err(objects);
-        }
-        self.may_die.extend(escaping.iter().copied());
+        let escaping = escaping(module, &annotations.scopes, provenance, edges, startup);
         let escapes =
-            |at: &usize| self.provenance.sites.get(at).is_some_and(|site| escaping.contains(site));
-        Ok(self.edges.iter().copied().filter(escapes).collect())
-    }
-
-    /// The call graph with its edges reversed.
-    pub(super) fn callers(&self) -> CallGraph {
-        let calls = self.edges.iter().filter_map(|&at| match self.module.graph.edges[at].op {
-            Op::Call { callee, .. } => Some((callee, self.module.func_of(at))),
-            _ => None,
-        });
-        CallGraph::from_calls(self.module.funcs.len(), calls)
-    }
-
-    /// The locals whose address reaches a variable or object that may outlive them.
-    fn escaping(&self, locals: &FxHashMap<usize, Local>) -> FxHashSet<usize> {
-        let (module, scopes, callers) = (&*self.module, &self.annotations.scopes, self.callers());
-        let mut ancestors = FxHashMap::default();
-        for &Local { func, .. } in locals.values() {
-            let direct = callers.callees(func).iter().copied();
-            ancestors.entry(func).or_insert_with(|| callers.reachable(direct));
-        }
-        let mut escaping: FxHashSet<usize> =
-            locals.keys().copied().filter(|object| locals[object].in_expression).collect();
-        for (index, pointer) in self.provenance.vars.iter().enumerate() {
-            let (var, data) = (VarId::new(index), &module.vars[index]);
-            // The variables of callers receive addresses only through results, globals and memory.
-            let outlives = |local: &Local| match data.scope {
-                Scope::Global => true,
-                Scope::Local(func) if func != local.func => false,
-                Scope::Local(func) if data.temporary => module.funcs[func.index()].ret == Some(var),
-                Scope::Local(_) => !local.encloses(scopes.declared_at.get(&var).copied()),
-            };
-            escaping.extend(
-                pointer.objects().filter(|object| locals.get(object).is_some_and(outlives)),
-            );
-        }
-        for (pointer, members) in self.provenance.regions.iter().zip(&self.provenance.members) {
-            let outlives = |local: &Local| {
-                members.ones().filter(|&member| member > Tag::Null as usize).any(|member| {
-                    locals.get(&member).is_none_or(|holder| {
-                        ancestors[&local.func].contains(&holder.func)
-                            || holder.func == local.func
-                                && !local.encloses(Some(holder.declared_at))
-                    })
-                })
-            };
-            escaping.extend(
-                pointer.objects().filter(|object| locals.get(object).is_some_and(outlives)),
-            );
-        }
-        // Only exit handlers run after the entry function.
-        let is_last =
-            |func| func == module.main && ancestors[&func].is_empty() && !scopes.has_exit_handlers;
-        escaping.retain(|object| locals[object].block.is_some() || !is_last(locals[object].func));
-        escaping
+            |at: &usize| provenance.sites.get(at).is_some_and(|site| escaping.contains(site));
+        let sites = Vec::from_iter(edges.iter().copied().filter(escapes));
+        self.may_die.extend(sites.iter().map(|at| provenance.sites[at]));
+        sites
     }
 
     /// Whether an edge lies on a cycle of its function that avoids some others.

@@ -10,7 +10,7 @@ mod address_bits;
 mod definedness;
 pub(crate) mod expansion;
 mod leaks;
-mod lifetimes;
+pub(crate) mod lifetimes;
 mod memory;
 mod pointers;
 mod shadow;
@@ -21,8 +21,8 @@ use cfa::builder::Adjacency;
 use cfa::ir::Offsets;
 use cfa::objects::Check;
 use cfa::{
-    ExprId, Fault, Faults, IntTy, Module, NodeId, ObjectId, ObjectOp, Op, Operands, Region,
-    RegionId, Scope, Span, VarId,
+    ExprId, Fault, Faults, IntTy, Module, NodeId, ObjectOp, Op, Operands, Region, RegionId, Scope,
+    Span, VarId,
 };
 use cfa_analysis::memory::{Partition, Pointer, Provenance, Tainted};
 use fixedbitset::FixedBitSet;
@@ -92,12 +92,13 @@ fn needs_shadows(op: &Op) -> bool {
     )
 }
 
+fn needs_instrumentation(module: &Module, partition: &Partition, options: &cfa::Options) -> bool {
+    options.faults.contains(&Fault::UnknownPointer) && !partition.of_edges.is_empty()
+        || partition.placement.needs_shadows()
+        || module.graph.edges.iter().any(|edge| needs_shadows(&edge.op))
+}
+
 /// Adds shadow state and guards to a module with regions. The accesses on `valid` edges get no guards.
-///
-/// # Errors
-///
-/// The declared locals whose addresses may outlive them, if `tracks_lifetimes`. The module is then
-/// left half instrumented.
 pub(crate) fn instrument(
     module: &mut Module,
     annotations: &Annotations,
@@ -105,14 +106,9 @@ pub(crate) fn instrument(
     partition: &mut Partition,
     valid: &FxHashSet<usize>,
     tracks_lifetimes: bool,
-) -> Result<Instrumentation, Vec<ObjectId>> {
-    let faults = &options.faults;
-    let checks_accesses = faults.contains(&Fault::UnknownPointer) && !partition.of_edges.is_empty();
-    if !checks_accesses
-        && !partition.placement.needs_shadows()
-        && !module.graph.edges.iter().any(|edge| needs_shadows(&edge.op))
-    {
-        return Ok(Instrumentation::default());
+) -> Instrumentation {
+    if !needs_instrumentation(module, partition, options) {
+        return Instrumentation::default();
     }
     let (edges, startup) = (module.reachable_edges(), module.startup_edges().into_iter().collect());
     let provenance = Provenance::new(module, partition.regions.len(), &edges, &startup);
@@ -121,7 +117,7 @@ pub(crate) fn instrument(
         leaving: module.graph.leaving(),
         module,
         annotations,
-        faults,
+        faults: &options.faults,
         partition,
         valid,
         edges,
@@ -137,7 +133,7 @@ pub(crate) fn instrument(
         result: Instrumentation::default(),
     };
     pass.find_freed_objects();
-    let escaping = if tracks_lifetimes { pass.find_escaping_locals()? } else { Vec::new() };
+    let escaping = if tracks_lifetimes { pass.find_escaping_locals() } else { Vec::new() };
     // Guards come first: they read the shadow state before an operation updates it.
     pass.havoc_address_bits(options.unwinding.default.is_some());
     pass.guard_accesses();
@@ -145,7 +141,7 @@ pub(crate) fn instrument(
     pass.guard_leaks();
     pass.propagate_shadows();
     pass.end_lifetimes(&escaping);
-    Ok(pass.insert())
+    pass.insert()
 }
 
 impl Instrumenter<'_> {

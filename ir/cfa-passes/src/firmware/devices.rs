@@ -16,9 +16,9 @@ use cfa_analysis::memory::{Carrier, Tainted, taint};
 use rustc_hash::FxHashSet;
 
 use super::masks::{OnWrite, RegisterBit};
-use super::survey::Survey;
 use super::unmodelled;
 use crate::builder::Builder;
+use crate::survey::Survey;
 use crate::{Annotations, NeedsExternalsInMemory};
 
 /// What an access to a device does besides reading an input or dropping a value.

@@ -19,7 +19,6 @@ mod contexts;
 mod devices;
 mod masks;
 mod preemption;
-mod survey;
 mod unmodelled;
 
 use std::collections::BTreeSet;

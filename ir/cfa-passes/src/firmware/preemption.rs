@@ -14,8 +14,8 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::contexts::{Context, Dispatcher};
 use super::masks::Masks;
-use super::survey::Survey;
 use crate::builder::Builder;
+use crate::survey::Survey;
 use crate::{Annotations, NeedsExternalsInMemory};
 
 /// The width of the widest access that takes one instruction.

@@ -17,11 +17,14 @@ use std::ops::Range;
 use std::sync::Arc;
 
 use cfa::{
-    FuncId, Module, NodeId, Object, ObjectId, Op, Options, Region, RegionId, Scope, Span, VarId,
+    ExprKind, FuncId, Module, NodeId, Object, ObjectId, Op, Options, Region, RegionId, Scope, Span,
+    VarId,
 };
 use cfa_analysis::memory::Partition;
 use cfa_analysis::{Effects, ModRef};
+use fixedbitset::FixedBitSet;
 use indexmap::IndexMap;
+use itertools::Itertools;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use self::permutations::Neighbours;
@@ -96,8 +99,10 @@ struct Orders<'m> {
     sites: &'m mut Sites,
     regions: &'m [Region],
     expansions: &'m Expansions,
+    scratch: &'m FxHashSet<VarId>,
     /// The edges that were unreachable when the regions were computed.
     dead: Vec<bool>,
+    shared: Shared,
     mod_ref: ModRef,
     /// The transitive effects that have been asked for, by component of the call graph.
     summaries: FxHashMap<u32, Effects>,
@@ -114,18 +119,21 @@ pub(crate) struct Assumed {
 }
 
 /// Encodes all orders of conflicting operands where possible. Where loop sites are kept, nothing is
-/// copied. The other conflicts are unsupported if the options require all orders.
+/// copied. The other conflicts are unsupported if the options require all orders. The `scratch`
+/// variables carry no value from one operand to another.
 pub(crate) fn resolve(
     module: &mut Module,
     sequencing: &Sequencing,
     sites: &mut Sites,
     partition: &Partition,
     expansions: &Expansions,
+    scratch: &FxHashSet<VarId>,
     options: &Options,
 ) -> Assumed {
     if sequencing.pairs.is_empty() && sequencing.sorts.is_empty() {
         return Assumed::default();
     }
+    let shared = Shared::new(module, sequencing);
     let mut direct = vec![Effects::default(); module.funcs.len()];
     let mut dead = vec![true; module.graph.edges.len()];
     for at in module.reachable_edges() {
@@ -134,7 +142,12 @@ pub(crate) fn resolve(
         if sequencing.errno.is_none_or(|(_, clobber)| clobber != func)
             && !sequencing.dispatchers.contains(&func)
         {
-            direct[func.index()].add(&shared_effects(module, sequencing, at, &partition.fresh));
+            shared.add_effects(
+                &mut direct[func.index()],
+                module,
+                at,
+                partition.fresh.contains(&at),
+            );
         }
     }
     let mut pass = Orders {
@@ -143,7 +156,9 @@ pub(crate) fn resolve(
         sites,
         regions: &partition.regions,
         expansions,
+        scratch,
         dead,
+        shared,
         mod_ref: ModRef::from_direct(direct),
         summaries: FxHashMap::default(),
         neighbours: Neighbours::default(),
@@ -175,23 +190,40 @@ pub fn is_shared(var: &cfa::Var) -> bool {
     var.scope == Scope::Global && !var.temporary
 }
 
-/// The effects of an edge that other functions can see. Those in `fresh` access no shared memory.
-fn shared_effects(
-    module: &Module,
-    sequencing: &Sequencing,
-    edge: usize,
-    fresh: &FxHashSet<usize>,
-) -> Effects {
-    let mut effects = Effects::default();
-    effects.add_operation(&module.exprs, &module.graph.edges[edge].op);
-    let counts =
-        |var: &VarId| is_shared(&module.vars[var.index()]) && !sequencing.ghost_state.contains(var);
-    effects.reads.retain(counts);
-    effects.writes.retain(counts);
-    if fresh.contains(&edge) {
-        return Effects { reads: effects.reads, writes: effects.writes, ..Effects::default() };
+/// What other functions can see.
+struct Shared {
+    vars: FixedBitSet,
+    /// The expressions that read one of the variables.
+    exprs: FixedBitSet,
+}
+
+impl Shared {
+    fn new(Module { vars, exprs, .. }: &Module, sequencing: &Sequencing) -> Self {
+        let mut vars = FixedBitSet::from_iter(vars.iter().positions(is_shared));
+        vars.difference_with(&sequencing.ghost_state.iter().map(|var| var.index()).collect());
+        let mut readers = FixedBitSet::with_capacity(exprs.len());
+        for id in exprs.ids() {
+            let reads = match exprs.get(id).kind {
+                ExprKind::Var(var) => vars.contains(var.index()),
+                _ => exprs.operands(id).any(|operand| readers.contains(operand.index())),
+            };
+            readers.set(id.index(), reads);
+        }
+        Self { vars, exprs: readers }
     }
-    effects
+
+    /// Adds the visible effects of an edge. One that `is_fresh` accesses no shared memory.
+    fn add_effects(&self, effects: &mut Effects, module: &Module, edge: usize, is_fresh: bool) {
+        let op = &module.graph.edges[edge].op;
+        let is_shared = |var: &VarId| self.vars.contains(var.index());
+        for operand in op.operands().into_iter().filter(|id| self.exprs.contains(id.index())) {
+            effects.reads.extend(module.exprs.vars(operand).into_iter().filter(is_shared));
+        }
+        effects.writes.extend(op.written().filter(is_shared));
+        if !is_fresh {
+            effects.add_except_variables(op);
+        }
+    }
 }
 
 impl Orders<'_> {
@@ -237,8 +269,7 @@ impl Orders<'_> {
         let mut footprint = Footprint::default();
         for &at in edges.iter().filter(|&&at| self.dead.get(at) != Some(&true)) {
             // An object allocated by this function may predate the operand.
-            let effects = shared_effects(self.module, self.sequencing, at, &FxHashSet::default());
-            footprint.own.add(&effects);
+            self.shared.add_effects(&mut footprint.own, self.module, at, false);
         }
         for &callee in &footprint.own.callees {
             if footprint.called.callees.contains(&callee) {

@@ -9,6 +9,7 @@
 use std::collections::BTreeSet;
 
 use cfa::builder::RawGraph;
+use cfa::ir::ShortList;
 use cfa::{ExprKind, FuncId, HavocOrigin, IntTy, NodeId, ObjectOp, Op, Scope, Span, VarId};
 use cfa_analysis::Effects;
 use itertools::Itertools;
@@ -41,8 +42,8 @@ struct OperandGraph {
 /// Adjacency lists, which are extended as the graph grows.
 #[derive(Default)]
 pub(super) struct Neighbours {
-    leaving: Vec<Vec<usize>>,
-    entering: Vec<Vec<usize>>,
+    leaving: Vec<ShortList<usize>>,
+    entering: Vec<ShortList<usize>>,
     /// The number of edges that are listed.
     edges: usize,
 }
@@ -50,8 +51,8 @@ pub(super) struct Neighbours {
 impl Neighbours {
     /// Adds the nodes and edges that are new.
     fn update(&mut self, graph: &RawGraph) {
-        self.leaving.resize(graph.len(), Vec::new());
-        self.entering.resize(graph.len(), Vec::new());
+        self.leaving.resize(graph.len(), ShortList::new());
+        self.entering.resize(graph.len(), ShortList::new());
         for (at, edge) in graph.edges.iter().enumerate().skip(self.edges) {
             self.leaving[edge.src.index()].push(at);
             self.entering[edge.dst.index()].push(at);
@@ -285,7 +286,7 @@ impl Orders<'_> {
             reads.extend(
                 op.operands().into_iter().flat_map(|operand| self.module.exprs.vars(operand)),
             );
-            writes.extend(op.written());
+            writes.extend(op.written().filter(|var| !self.scratch.contains(var)));
         }
         (reads, writes)
     }

@@ -7,19 +7,19 @@ use cfa_analysis::memory::{self, Partition};
 use crate::copies::{self, Expansions};
 use crate::{Annotations, NeedsExternalsInMemory, regions, stubs};
 
-pub(super) struct Survey {
+pub(crate) struct Survey {
     /// A copy of the module with regions and with the bodies of stubs, but without dead stores. Its
     /// copies and fills are expanded. It has the edges of the original at the same indices.
-    pub(super) module: Module,
+    pub(crate) module: Module,
     /// The result of [`memory::regions`].
-    pub(super) partition: Partition,
+    pub(crate) partition: Partition,
     /// The reachable edges of the original.
     edges: Vec<usize>,
     expansions: Expansions,
 }
 
 impl Survey {
-    pub(super) fn new(
+    pub(crate) fn new(
         original: &Module,
         annotations: &Annotations,
         options: &Options,
@@ -37,7 +37,7 @@ impl Survey {
 
     /// The edges of `original`, after its startup, whose counterparts here satisfy a predicate. A
     /// copy or fill with such a step is expanded, and those steps stand for it.
-    pub(super) fn select(
+    pub(crate) fn select(
         &self,
         original: &mut Module,
         annotations: &mut Annotations,
