@@ -114,6 +114,8 @@ pub struct Options {
     pub has_inferred_frames: bool,
     /// Whether assumptions and replaced calls get [`Mark`]s.
     pub marks_restrictions: bool,
+    /// The most threads that parse at once; 0 for one on each core.
+    pub cores: u32,
 }
 
 impl Default for Options {
@@ -140,6 +142,7 @@ impl Default for Options {
             has_frames: false,
             has_inferred_frames: false,
             marks_restrictions: false,
+            cores: 0,
         }
     }
 }

@@ -173,7 +173,11 @@ impl Compiler {
         };
         let output = command.output().map_err(failed)?;
         let prefix = format!("{}/", scratch.path().display());
-        let read = |bytes| decode(bytes).replace(&prefix, "");
+        let read = |bytes| match decode(bytes) {
+            // `replace` searches much more slowly.
+            text if text.contains(&prefix) => text.replace(&prefix, ""),
+            text => text,
+        };
         if output.status.success() {
             return Ok(read(if let Mode::Explain = mode {
                 &output.stderr

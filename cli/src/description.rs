@@ -9,7 +9,7 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::path::{Path, PathBuf};
 
 use c_syntax::ast::Range;
-use c_syntax::tokens::{Token, tokenize};
+use c_syntax::tokens::{Token, tokenize_without};
 use cfa::assertions::REPLACEABLE_HANDLERS;
 use cfa::location::LineTable;
 use cfa::{Options, Source};
@@ -40,7 +40,13 @@ fn describe(linkable: &Linkable<'_>, args: &Args, config: &Config) -> Descriptio
     code.calls_handlers = args.input.spec.is_some();
     for (file, (source, changes)) in sources.iter().zip(&decisions.units).enumerate() {
         let removed = Vec::from_iter(changes.removed_bodies());
-        code.add(source, &unreachable.bodies[file], &removed, options);
+        code.add(
+            source,
+            &input.unused[file].declarations,
+            &unreachable.bodies[file],
+            &removed,
+            options,
+        );
         let changes = changes.describe(&source.text).into_iter();
         unreachable.effects.extend(changes.map(|change| format!("in {file}, {change}")));
     }
@@ -104,10 +110,11 @@ struct Code {
 }
 
 impl Code {
-    /// Adds a unit without its `unreachable` bodies, and those that options have `removed`.
+    /// Adds a unit without its `unused` declarations, its `unreachable` bodies, and those that options have `removed`.
     fn add(
         &mut self,
         source: &Source,
+        unused: &[Range],
         unreachable: &[Range],
         removed: &[Range],
         options: &Options,
@@ -119,7 +126,7 @@ impl Code {
         };
         let unit = self.file(&source.name);
         self.text += &format!("\0unit {unit}");
-        let tokens = tokenize(&source.text);
+        let tokens = tokenize_without(&source.text, unused);
         let (mut rest, mut kept) = (&tokens[..], Vec::new());
         for &(start, end) in unreachable.iter().chain(removed).sorted().dedup() {
             let (before, after) =

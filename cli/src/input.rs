@@ -20,10 +20,11 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use c_sema::substitution::{Decisions, Substitutions};
-use c_syntax::ast::{Ast, Range};
+use c_syntax::ast::Ast;
 use c_syntax::check_pragmas::CheckPragmas;
 use c_syntax::error::ParseError;
-use c_syntax::tokens::{Token, tokenize};
+use c_syntax::lazy_parsing::Skipped;
+use c_syntax::tokens::{Token, tokenize_without};
 use cfa::location::LineTable;
 use cfa::{
     Allocation, Category, Fault, NodeId, Options, Program, Property, Source, UndefinedFunctions,
@@ -56,6 +57,8 @@ pub(crate) struct Input {
     pub(crate) remarks: Remarks,
     /// The preprocessed text of each unit.
     pub(crate) sources: Vec<Source>,
+    /// The declarations in each that are not parsed.
+    pub(crate) unused: Vec<Skipped>,
     pub(crate) options: Options,
     /// Whether a compiler has decided the target and the dialect.
     is_measured: bool,
@@ -104,7 +107,7 @@ impl Input {
         let mut texts = texts.collect::<Result<Vec<_>, _>>()?;
         let preprocesses = texts.iter().any(|text| text.is_preprocessed);
         let target = target::decide(&mut units, args, preprocesses, &mut remarks)?;
-        units::preprocess(&units, &mut texts)?;
+        units::preprocess(&units, &mut texts, config.cores)?;
         let dialect =
             target.dialect.unwrap_or_else(|| target::default_dialect(args.std.as_deref()));
         if dialect.standard < 199_901 {
@@ -131,6 +134,7 @@ impl Input {
                 (None, false) => Allocation::MayFail,
             },
             line_markers: false,
+            cores: config.cores,
             firmware: args.firmware.resolve(target.machine)?,
             ..Options::default()
         };
@@ -141,13 +145,6 @@ impl Input {
             options.line_markers |=
                 read.is_preprocessed || (follows_markers && origin(&read.text).is_some());
             sources.push(Source { name: unit.path.display().to_string(), text: read.text });
-        }
-        if is_reducible && purpose == Purpose::Verification {
-            c_syntax::unused_declarations::remove(&mut sources, &named_functions(args, &options));
-        }
-        if sources.iter().any(|source| uses_program_memory(&source.text)) {
-            let text = "objects in program memory are read only by the functions for that";
-            remarks.assumptions.insert(text.into());
         }
         let substitutions = Substitutions {
             removed: args.remove_function_body.clone(),
@@ -197,11 +194,23 @@ impl Input {
         })?);
         property.faults = options.faults.clone();
         let checks_overflow = property.faults.contains(&Fault::SignedOverflow);
-        for source in &sources {
+        let mut unused = vec![Vec::new(); sources.len()];
+        if is_reducible && purpose == Purpose::Verification {
+            unused = c_syntax::unused_declarations::find(
+                &sources,
+                &roots(args, &options),
+                options.cores,
+            );
+        }
+        for (source, unused) in sources.iter().zip(&unused) {
             let located = |error: ParseError| {
                 format!("Parsing failed: {}", error.locate(source, options.line_markers))
             };
-            let tokens = tokenize(&source.text);
+            let tokens = tokenize_without(&source.text, unused);
+            if uses_program_memory(&tokens) {
+                let text = "objects in program memory are read only by the functions for that";
+                remarks.assumptions.insert(text.into());
+            }
             optimize::validate(&tokens, wrapv, checks_overflow).map_err(located)?;
             target_options::check_macros(&source.text, &tokens, options.dialect)
                 .map_err(located)?;
@@ -223,6 +232,10 @@ impl Input {
             substitutions,
             remarks,
             sources,
+            unused: unused
+                .into_iter()
+                .map(|declarations| Skipped { declarations, bodies: Vec::new() })
+                .collect(),
             options,
             is_measured,
             property,
@@ -253,18 +266,19 @@ impl Input {
         called.into_iter().filter(|&name| !has_meaning(name)).map(str::to_owned).collect()
     }
 
-    /// Parses sources, applies the substitutions to their trees, and passes those to `then`.
+    /// Parses sources without what is `unused` in them, applies the substitutions to their trees, and passes those to `then`.
     ///
     /// If only reachable code is `kept`, the bodies that seem unreachable are skipped. That is a
     /// guess, so all of it is repeated with them if `then` fails.
     pub(crate) fn with_trees<T>(
         &self,
         sources: &[Source],
+        unused: &[Skipped],
         options: &Options,
         kept: Kept,
         mut then: impl FnMut(Parsed<'_>) -> Result<T, Failure>,
     ) -> Result<T, Failure> {
-        let mut attempt = |skipped: &[Vec<Range>]| {
+        let mut attempt = |skipped: &[Skipped]| {
             let asts = cfa_c::parse(sources, options, skipped)?;
             let decisions =
                 self.substitutions.decide(sources, &asts, options, c_libc::names::is_function)?;
@@ -277,10 +291,11 @@ impl Input {
             then(Parsed { asts, options, decisions: &decisions })
         };
         if kept == Kept::All || self.substitutions.may_change(sources, options) {
-            return attempt(&[]);
+            return attempt(unused);
         }
         let roots = [c_harness::FUZZ_TARGET, c_harness::FUZZ_INITIALISER];
-        attempt(&cfa_c::unused_bodies(sources, options, &roots)?).or_else(|_| attempt(&[]))
+        attempt(&cfa_c::with_unused_bodies(sources, options, &roots, unused)?)
+            .or_else(|_| attempt(unused))
     }
 
     /// Loads the reachable code of instrumented copies of the sources, with the substitutions.
@@ -289,9 +304,15 @@ impl Input {
         sources: &[Source],
         options: &Options,
     ) -> Result<Arc<Program>, Failure> {
-        self.with_trees(sources, options, Kept::Reachable, |Parsed { asts, options, .. }| {
-            Ok(Arc::new(cfa_c::link(sources, &options, asts, Kept::Reachable)?.lower()?))
-        })
+        self.with_trees(
+            sources,
+            &[],
+            options,
+            Kept::Reachable,
+            |Parsed { asts, options, .. }| {
+                Ok(Arc::new(cfa_c::link(sources, &options, asts, Kept::Reachable)?.lower()?))
+            },
+        )
     }
 
     /// Sources with the substitutions as C text, and the options with the new name of the entry
@@ -304,9 +325,13 @@ impl Input {
         if !self.substitutions.may_change(sources, options) {
             return Ok((sources.to_vec(), options.clone()));
         }
-        self.with_trees(sources, options, Kept::All, |Parsed { options, decisions, .. }| {
-            Ok((decisions.print(sources, &options)?, options))
-        })
+        self.with_trees(
+            sources,
+            &[],
+            options,
+            Kept::All,
+            |Parsed { options, decisions, .. }| Ok((decisions.print(sources, &options)?, options)),
+        )
     }
 
     /// Loads the printed program, whose text can be edited for another tool.
@@ -355,25 +380,25 @@ impl Input {
     }
 }
 
-/// Whether a text has AVR's attribute `progmem`.
-fn uses_program_memory(text: &str) -> bool {
+/// Whether some tokens have AVR's attribute `progmem`.
+fn uses_program_memory(tokens: &[Token<'_>]) -> bool {
     let is_attribute = |pair: &[Token<'_>]| {
         matches!(pair[0].text, "(" | "," | ":") && matches!(pair[1].text, "progmem" | "__progmem__")
     };
-    text.contains("progmem") && tokenize(text).windows(2).any(is_attribute)
+    tokens.windows(2).any(is_attribute)
 }
 
-/// The functions that options name, and those that the models of the C library call.
-fn named_functions<'a>(args: &'a InputArgs, options: &'a Options) -> Vec<&'a str> {
+/// The functions that options name, and what the models of the C library and harnesses refer to.
+fn roots<'a>(args: &'a InputArgs, options: &'a Options) -> Vec<&'a str> {
     let replaced = args.replace_function.iter().flat_map(|(old, new)| [old, new]);
     let contracts = args.enforce_contract.iter().chain(&args.replace_call_with_contract);
-    let mut names = vec![&*options.entry];
+    let mut names = vec![&*options.entry, "size_t"];
     names.extend(args.remove_function_body.iter().chain(replaced).map(|it| &*it.name));
     names.extend(contracts.flat_map(|it| [&*it.function, &*it.contract]));
     names.extend(options.firmware.handlers.iter().map(|handler| &*handler.name));
     let masks = options.firmware.critical_sections.iter().chain(&options.firmware.mask_functions);
     names.extend(masks.flat_map(|it| [&*it.mask, &*it.unmask]));
-    names.extend(c_libc::imports().map(|name| -> &str { name }));
+    names.extend(c_libc::imports().chain(c_libc::imported_types()).map(|name| -> &str { name }));
     names
 }
 

@@ -155,7 +155,7 @@ impl Session {
     ) -> Result<ControlFlow<String, Arc<Program>>, Failure> {
         let Self { args, input, config, .. } = self;
         let mut is_announced = !args.describe;
-        input.with_trees(&input.sources, options, kept, |parsed| {
+        input.with_trees(&input.sources, &input.unused, options, kept, |parsed| {
             let decisions = parsed.decisions;
             let entry = Entry::new(input, parsed, args)?;
             if let Some(path) = &args.write_harness {

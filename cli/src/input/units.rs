@@ -93,8 +93,8 @@ pub(super) struct Text {
 }
 
 /// Replaces the texts that need it by the output of the preprocessor, in parallel.
-pub(super) fn preprocess(units: &[Unit], texts: &mut [Text]) -> Result<(), String> {
-    let outputs = c_syntax::parallel::map(units.len(), |index| {
+pub(super) fn preprocess(units: &[Unit], texts: &mut [Text], cores: u32) -> Result<(), String> {
+    let outputs = c_syntax::parallel::map(cores, units.len(), |index| {
         let Unit { path, compiler } = &units[index];
         texts[index].is_preprocessed.then(|| compiler.preprocess(path))
     });

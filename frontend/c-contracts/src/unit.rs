@@ -77,7 +77,7 @@ impl<'t> Unit<'t> {
         groups: Vec<Group<'t>>,
         line_markers: bool,
     ) -> Result<Self, LoadError> {
-        let ast = c_syntax::parse_with_recovery(plain, Vec::new());
+        let ast = c_syntax::parse_with_recovery(plain, Default::default());
         let ast = ast.map_err(|error| error.locate(source, line_markers))?;
         Ok(Self {
             source,

@@ -21,6 +21,14 @@ pub(crate) const STRUCTURES: [(&str, &[&str]); 5] = [
     ("option", &[".name", ".flag"]),
 ];
 
+/// The names of the integer types.
+pub(crate) const TYPEDEFS: [&str; 2] = ["off_t", "time_t"];
+
+/// The tags and typedef names whose definitions the models take from the program.
+pub fn imported_types() -> impl Iterator<Item = &'static str> {
+    STRUCTURES.into_iter().map(|(tag, _)| tag).chain(TYPEDEFS)
+}
+
 /// The most scalars of a structure.
 const MAX_SCALARS: usize = 64;
 

@@ -69,6 +69,7 @@ use c_expand::Val;
 pub use atomic::atomic;
 pub use caller::{Call, Caller};
 pub use cprover::{compare_structures, cprover};
+pub use declared::imported_types;
 pub use environment::{exposes_environment, uses_environment, variable};
 pub use format::{format_of, literal_format, may_be_written, may_use_percent_n};
 pub use getopt::OPTION_INVARIANT;

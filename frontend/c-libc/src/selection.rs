@@ -456,7 +456,7 @@ fn with_types(mut texts: Vec<String>, model: &SemanticModel<'_>) -> String {
         }
     }
     let mut integers = vec![("wchar_t", IntTy { bits: 32, ..model.machine().wchar })];
-    for typedef in ["off_t", "time_t"] {
+    for typedef in declared::TYPEDEFS {
         if !texts.iter().any(|text| has_words(text, typedef)) {
             continue;
         }

@@ -226,7 +226,7 @@ mod tests {
     use super::*;
 
     fn links(source: &str) -> Vec<Annotation> {
-        crate::prepass::scan(source).unwrap().links.into_iter().map(|(_, link)| link).collect()
+        crate::prepass::scan(source, &[]).unwrap().links.into_iter().map(|(_, link)| link).collect()
     }
 
     #[test]

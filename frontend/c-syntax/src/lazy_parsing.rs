@@ -11,7 +11,16 @@ use rustc_hash::{FxHashMap, FxHashSet};
 use crate::ast::Range;
 use crate::{parallel, prepass};
 
-pub(crate) fn words(text: &[u8]) -> impl DoubleEndedIterator<Item = &[u8]> {
+/// The parts of a unit that are not parsed. All others keep their offsets.
+#[derive(Clone, Default)]
+pub struct Skipped {
+    /// The result of [`crate::unused_declarations::find`].
+    pub declarations: Vec<Range>,
+    /// The function bodies that are read as empty.
+    pub bodies: Vec<Range>,
+}
+
+fn words(text: &[u8]) -> impl DoubleEndedIterator<Item = &[u8]> {
     text.split(|&c| !c.is_ascii_alphanumeric() && c != b'_').filter(|word| !word.is_empty())
 }
 
@@ -40,7 +49,7 @@ fn outer_words(text: &[u8]) -> impl Iterator<Item = &[u8]> {
 }
 
 /// Whether a text starts with a word and another word or `*`, as no declarator does.
-pub(crate) fn starts_with_type(text: &[u8]) -> bool {
+fn starts_with_type(text: &[u8]) -> bool {
     let text = text.trim_ascii_start();
     let length = text.iter().take_while(|&&c| c.is_ascii_alphanumeric() || c == b'_').count();
     let next = text[length..].trim_ascii_start().first();
@@ -56,17 +65,25 @@ fn addressed_words(text: &[u8]) -> impl Iterator<Item = &[u8]> {
     })
 }
 
-/// For each source, the bodies of the functions that no chain of names connects to one of `roots`.
-pub fn unused_bodies(sources: &[Source], roots: &[&str]) -> Vec<Vec<Range>> {
-    let scans = parallel::map(sources.len(), |unit| prepass::scan(&sources[unit].text).ok());
+/// Adds to what is `skipped` of each source the bodies of the functions that no chain of names
+/// connects to one of `roots`. It uses at most so many `cores`.
+pub fn skip_unused_bodies(sources: &[Source], roots: &[&str], cores: u32, skipped: &mut [Skipped]) {
+    let scan = |unit: usize| prepass::scan(&sources[unit].text, &skipped[unit].declarations).ok();
+    let scans = parallel::map(cores, sources.len(), scan);
     let mut definitions: FxHashMap<&[u8], Vec<&[u8]>> = FxHashMap::default();
     let mut functions = vec![Vec::new(); sources.len()];
     let mut open = Vec::from_iter(roots.iter().map(|name| name.as_bytes()));
     let mut globals = FxHashSet::default();
-    for ((scan, functions), source) in scans.iter().zip(&mut functions).zip(sources) {
+    for (unit, (scan, functions)) in scans.iter().zip(&mut functions).enumerate() {
         let Some(prepass::Prepass { base, bodies, .. }) = scan else { continue };
         let mut done = 0;
-        for &(start, end) in bodies.iter().chain([&(base.len() as u32, base.len() as u32)]) {
+        // Each part of the text ends with a body, which is empty before a gap and at the end.
+        let last = (base.len() as u32, base.len() as u32);
+        let gaps = skipped[unit].declarations.iter().chain([&last]);
+        let mut parts = Vec::from_iter(gaps.map(|&(start, end)| (start, start, end)));
+        parts.extend(bodies.iter().map(|&(start, end)| (start, end, end)));
+        parts.sort_unstable();
+        for (start, end, next) in parts {
             let Some(between) = base.get(done..start as usize) else { continue };
             let mut declarations = between.rsplit(|&c| c == b';');
             let head = declarations.next().unwrap_or_default();
@@ -76,12 +93,12 @@ pub fn unused_bodies(sources: &[Source], roots: &[&str]) -> Vec<Vec<Range>> {
                 definitions.entry(declared_name(object)).or_default().push(object);
             }
             let bytes = start as usize..end as usize;
-            if words(source.text[bytes.clone()].as_bytes()).any(is_static_assertion) {
+            if words(sources[unit].text[bytes.clone()].as_bytes()).any(is_static_assertion) {
                 open.push(name);
             }
             definitions.entry(name).or_default().push(&base[bytes.clone()]);
             functions.extend((start < end).then_some((name, &base[bytes], (start, end))));
-            done = end as usize;
+            done = next as usize;
         }
     }
     open.push(b"");
@@ -92,35 +109,41 @@ pub fn unused_bodies(sources: &[Source], roots: &[&str]) -> Vec<Vec<Range>> {
     }
     let is_variable =
         |word: &[u8]| word == b"_Generic" || (used.contains(word) && globals.contains(word));
-    let unused = |functions: Vec<(&[u8], &[u8], Range)>| {
-        let mut bodies = Vec::new();
+    for (functions, skipped) in functions.into_iter().zip(skipped) {
         for (name, text, range) in functions {
             if !used.contains(name) && !addressed_words(text).any(is_variable) {
-                bodies.push(range);
+                skipped.bodies.push(range);
             }
         }
-        bodies
-    };
-    functions.into_iter().map(unused).collect()
+    }
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
+    fn unused_bodies(text: &str) -> Vec<Range> {
+        let mut skipped = [Skipped::default()];
+        skip_unused_bodies(
+            &[Source { name: "a.c".into(), text: text.into() }],
+            &["main"],
+            1,
+            &mut skipped,
+        );
+        skipped[0].bodies.clone()
+    }
+
     #[test]
     fn bodies_that_may_matter_are_kept() {
         let text = "int n, m; void *a(void) { return &m; } void *b(void) { return &(n); }
             void c(void) { _Static_assert(1); } int main(void) { return n; }";
-        let unused = unused_bodies(&[Source { name: "a.c".into(), text: text.into() }], &["main"]);
-        assert_eq!(unused, [[(24, 38)]]);
+        assert_eq!(unused_bodies(text), [(24, 38)]);
     }
 
     #[test]
     fn calls_and_initialisers_are_followed() {
         let text = "int a(void) { return 1; } int b(void) { return 2; } void *table[] = { b };
             int main(void) { return !table[0]; } void *other = a;";
-        let unused = unused_bodies(&[Source { name: "a.c".into(), text: text.into() }], &["main"]);
-        assert_eq!(unused, [[(12, 25)]]);
+        assert_eq!(unused_bodies(text), [(12, 25)]);
     }
 }

@@ -19,7 +19,7 @@
 //! | `repair` | resolution of the typedef-name ambiguity |
 //! | `builder`, [`ast`], `prefix_notation` | AST construction, definition and printing |
 //! | [`strings`], `embed` | escape sequences and encodings; the data of `#embed` |
-//! | [`lazy_parsing`], [`unused_declarations`] | function bodies and prototypes that need not be parsed |
+//! | [`lazy_parsing`], [`unused_declarations`] | function bodies and declarations that need not be parsed |
 //! | [`tokens`], [`edit`], [`mangling`] | tokens; edits of text; external names for static functions |
 //! | [`parallel`] | work on several translation units at once |
 //! | [`sites`] | statements, branches and calls, for instrumentation |
@@ -51,9 +51,10 @@ pub mod unused_declarations;
 
 use cfa::Source;
 
-use ast::{Ast, Range};
+use ast::Ast;
 use error::{LoadError, ParseError};
 use grammar::Grammar;
+use lazy_parsing::Skipped;
 
 pub use embed::expand_embedded_data;
 pub use text::without_comments;
@@ -118,7 +119,7 @@ pub fn notation_around(text: &str, holes: &[std::ops::Range<usize>]) -> Option<V
 ///
 /// The first syntax error.
 pub fn parse(text: &str) -> Result<Ast<'_>, ParseError> {
-    parse_without(text, &[], &Grammar::new())
+    parse_without(text, &Skipped::default(), &Grammar::new())
 }
 
 /// Extends the tree of a unit by the items that have been appended to its `text` from offset `start`
@@ -134,16 +135,19 @@ pub fn parse_appended<'a>(
     typedefs: &[&str],
 ) -> Result<Ast<'a>, ParseError> {
     let appended = " ".repeat(start) + &text[start..];
-    builder::build(ast, &parse::parse_with(&appended, &[], typedefs, &Grammar::new(), 0)?, text)
+    builder::build(
+        ast,
+        &parse::parse(&appended, &Skipped::default(), typedefs, &Grammar::new(), 0)?,
+        text,
+    )
 }
 
-/// Parses a file as if the function bodies `skipped` were empty.
 fn parse_without<'a>(
     text: &'a str,
-    skipped: &[Range],
+    skipped: &Skipped,
     grammar: &Grammar,
 ) -> Result<Ast<'a>, ParseError> {
-    builder::build(Ast::default(), &parse::parse(text, skipped, grammar)?, text)
+    builder::build(Ast::default(), &parse::parse(text, skipped, &[], grammar, 0)?, text)
 }
 
 /// Parses a file, deferring the syntax errors in function bodies. A skipped body counts as one.
@@ -151,11 +155,11 @@ fn parse_without<'a>(
 /// # Errors
 ///
 /// A syntax error outside function bodies, or too many within them.
-pub fn parse_with_recovery(text: &str, mut skipped: Vec<Range>) -> Result<Ast<'_>, ParseError> {
+pub fn parse_with_recovery(text: &str, mut skipped: Skipped) -> Result<Ast<'_>, ParseError> {
     /// Each error costs another parse of the file.
     const MAX_ERRORS: usize = 64;
     let mut errors = Vec::from_iter(
-        skipped.iter().map(|body| ParseError::new(body.0, "a skipped body", "parse it")),
+        skipped.bodies.iter().map(|body| ParseError::new(body.0, "a skipped body", "parse it")),
     );
     let grammar = Grammar::new();
     let most = errors.len() + MAX_ERRORS;
@@ -164,9 +168,11 @@ pub fn parse_with_recovery(text: &str, mut skipped: Vec<Range>) -> Result<Ast<'_
             Ok(ast) => return Ok(Ast { errors, ..ast }),
             Err(error) => error,
         };
-        let bodies = prepass::scan(text)?.bodies;
+        let bodies = prepass::scan(text, &skipped.declarations)?.bodies;
         match bodies.into_iter().find(|body| (body.0..body.1).contains(&error.at)) {
-            Some(body) if errors.len() < most && !skipped.contains(&body) => skipped.push(body),
+            Some(body) if errors.len() < most && !skipped.bodies.contains(&body) => {
+                skipped.bodies.push(body)
+            }
             _ => return Err(error),
         }
         errors.push(error);

@@ -12,16 +12,18 @@ const MAX_THREADS: usize = 8;
 /// The stack of each thread in bytes. It suffices for the deepest nesting that the parser accepts.
 const STACK_SIZE: usize = 16 << 20;
 
-/// The result of `work` for each index below `units`, in that order.
+/// The result of `work` for each index below `units`, in that order. It uses at most so many `cores`;
+/// 0 stands for all.
 ///
 /// The threads have ended when it returns. If there is one unit or one core, or no thread can be
 /// started, the calling thread does the work.
-pub fn map<T: Send>(units: usize, work: impl Fn(usize) -> T + Sync) -> Vec<T> {
-    if units > 1
-        && let Ok(cores) = thread::available_parallelism()
-        && cores.get() > 1
-    {
-        let threads = cores.get().min(units).min(MAX_THREADS);
+pub fn map<T: Send>(cores: u32, units: usize, work: impl Fn(usize) -> T + Sync) -> Vec<T> {
+    let cores = match cores {
+        0 if units > 1 => thread::available_parallelism().map_or(1, usize::from),
+        _ => cores as usize,
+    };
+    let threads = cores.min(units).min(MAX_THREADS);
+    if threads > 1 {
         let builder = ThreadPoolBuilder::new().num_threads(threads).stack_size(STACK_SIZE);
         let run = |pool: &ThreadPool| {
             pool.install(|| (0..units).into_par_iter().with_max_len(1).map(&work).collect())

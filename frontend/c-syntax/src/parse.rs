@@ -7,6 +7,7 @@ use crate::annotations::Annotation;
 use crate::attributes::LayoutAttribute;
 use crate::error::ParseError;
 use crate::grammar::Grammar;
+use crate::lazy_parsing::Skipped;
 use crate::prepass::{self, LocalLabels, UnderlyingType};
 use crate::repair;
 use crate::text::Text;
@@ -31,26 +32,17 @@ pub(crate) struct Parsed<'g> {
     pub(crate) typeofs: Option<Box<Parsed<'g>>>,
 }
 
-/// Parses a source as if the function bodies `skipped` were empty.
-pub(crate) fn parse<'g>(
-    source: &str,
-    skipped: &[(u32, u32)],
-    grammar: &'g Grammar,
-) -> Result<Parsed<'g>, ParseError> {
-    parse_with(source, skipped, &[], grammar, 0)
-}
-
 /// Parses a source with predeclared typedef names. `depth` is the nesting depth of `typeof`.
-pub(crate) fn parse_with<'s, 'g>(
+pub(crate) fn parse<'s, 'g>(
     source: &'s str,
-    skipped: &[(u32, u32)],
+    skipped: &Skipped,
     known: &[&'s str],
     grammar: &'g Grammar,
     depth: u32,
 ) -> Result<Parsed<'g>, ParseError> {
-    let mut prepass = prepass::scan(source)?;
+    let mut prepass = prepass::scan(source, &skipped.declarations)?;
     let mut edits = prepass.edits;
-    for &(start, end) in skipped {
+    for &(start, end) in &skipped.bodies {
         edits.replace(start, end, &format!("{{{}}}", " ".repeat((end - start) as usize - 2)));
         prepass.typeofs.retain(|(at, ..)| !(start as usize..end as usize).contains(at));
     }
@@ -78,7 +70,9 @@ pub(crate) fn parse_with<'s, 'g>(
             // On failure the types stay unknown, which matters only if such a value is used.
             let inner = fragments(source, &typeofs).filter(|_| depth < 8);
             let typeofs = inner
-                .and_then(|inner| parse_with(&inner, &[], &names, grammar, depth + 1).ok())
+                .and_then(|inner| {
+                    parse(&inner, &Skipped::default(), &names, grammar, depth + 1).ok()
+                })
                 .map(Box::new);
             return Ok(Parsed {
                 tree,

@@ -54,7 +54,8 @@ pub(crate) struct Prepass {
     pub(crate) bodies: Vec<(u32, u32)>,
 }
 
-pub(crate) fn scan(source: &str) -> Result<Prepass, ParseError> {
+/// Scans a source as if the ranges `unused`, which are ascending, were blank.
+pub(crate) fn scan(source: &str, unused: &[(u32, u32)]) -> Result<Prepass, ParseError> {
     let mut scanner = Scanner {
         src: source.as_bytes(),
         base: source.as_bytes().to_vec(),
@@ -79,7 +80,7 @@ pub(crate) fn scan(source: &str) -> Result<Prepass, ParseError> {
         before: [Token::Start; 2],
         previous: Token::Start,
     };
-    scanner.run()?;
+    scanner.run(unused)?;
     quantifiers::rewrite(source, &mut scanner.base, &mut scanner.edits);
     switches::put_braces(&scanner.base, &scanner.with_body, &mut scanner.edits);
     let Scanner {
@@ -222,9 +223,15 @@ impl Scanner<'_> {
         Err(ParseError::new(Self::offset(at), construct, advice))
     }
 
-    fn run(&mut self) -> Result<(), ParseError> {
-        let mut line_start = true;
+    fn run(&mut self, unused: &[(u32, u32)]) -> Result<(), ParseError> {
+        let (mut line_start, mut unused) = (true, unused.iter().peekable());
         while self.at < self.src.len() {
+            if let Some(&(_, end)) = unused.next_if(|range| range.0 as usize <= self.at) {
+                let end = self.at.max(end as usize);
+                self.base[self.at..end].fill(b' ');
+                self.at = end;
+                continue;
+            }
             let byte = self.src[self.at];
             match byte {
                 b'\n' => {

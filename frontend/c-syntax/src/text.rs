@@ -42,7 +42,7 @@ impl Edits {
 }
 
 /// A run of at least so many blanks is shortened to one. The lexer is slow, and comments, attributes
-/// and skipped bodies, which are blanked, make up most of a text.
+/// and skipped code, which are blanked, make up most of a text.
 const LONG_BLANK: usize = 12;
 
 /// The edited text.
@@ -80,15 +80,23 @@ impl Text {
     }
 
     /// Appends bytes that stand at an offset of the source.
-    fn append(&mut self, bytes: &[u8], mut source: u32) {
-        for run in bytes.chunk_by(|a, b| a.is_ascii_whitespace() == b.is_ascii_whitespace()) {
-            source += offset(run.len());
-            if run[0].is_ascii_whitespace() && run.len() >= LONG_BLANK {
-                self.bytes.push(if run.contains(&b'\n') { b'\n' } else { b' ' });
+    fn append(&mut self, mut bytes: &[u8], mut source: u32) {
+        while !bytes.is_empty() {
+            let mut rest = bytes;
+            while let Some(after) = rest.strip_prefix(&[b' '; 16]) {
+                rest = after;
+            }
+            let (blanks, rest) = bytes.split_at(bytes.len() - rest.trim_ascii_start().len());
+            source += offset(blanks.len());
+            if blanks.len() >= LONG_BLANK {
+                self.bytes.push(if blanks.contains(&b'\n') { b'\n' } else { b' ' });
                 self.pieces.push((offset(self.bytes.len()), source, u32::MAX));
             } else {
-                self.bytes.extend_from_slice(run);
+                self.bytes.extend_from_slice(blanks);
             }
+            let length = rest.iter().take_while(|byte| !byte.is_ascii_whitespace()).count();
+            self.bytes.extend_from_slice(&rest[..length]);
+            (bytes, source) = (&rest[length..], source + offset(length));
         }
     }
 

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //! A tokenizer for tools that edit C, before or after preprocessing.
 
+use crate::ast::Range;
+
 const PUNCTUATORS: [&str; 22] = [
     "<<=", ">>=", "...", "->", "++", "--", "<<", ">>", "<=", ">=", "==", "!=", "&&", "||", "+=",
     "-=", "*=", "/=", "%=", "&=", "|=", "^=",
@@ -42,15 +44,28 @@ impl<'t> Token<'t> {
     }
 }
 
-fn is_word(c: char) -> bool {
+pub(crate) fn is_word(c: char) -> bool {
     c.is_ascii_alphanumeric() || c == '_' || c == '$' || !c.is_ascii()
 }
 
 /// The tokens of a text, without comments and line markers.
 pub fn tokenize(text: &str) -> Vec<Token<'_>> {
-    let mut tokens = Vec::new();
+    tokenize_without(text, &[])
+}
+
+/// The tokens outside some ranges, which are ascending and consist of whole tokens.
+pub fn tokenize_without<'t>(text: &'t str, skipped: &[Range]) -> Vec<Token<'t>> {
+    let (mut tokens, mut skipped) = (Vec::new(), skipped.iter().peekable());
     let mut start = 0;
-    while let Some(first) = text[start..].chars().next() {
+    while let Some(first) = text.as_bytes().get(start).copied().map(char::from) {
+        if let Some(range) = skipped.next_if(|range| range.0 as usize <= start) {
+            start = range.1 as usize;
+            continue;
+        }
+        if matches!(first, ' ' | '\n') {
+            start += 1;
+            continue;
+        }
         let rest = &text[start..];
         let (length, significant) = match first {
             '/' if rest.starts_with("//") => (unescaped(rest, b'\n'), false),
@@ -59,11 +74,19 @@ pub fn tokenize(text: &str) -> Vec<Token<'_>> {
             }
             '#' => (unescaped(rest, b'\n'), true),
             '"' | '\'' => (rest.len().min(unescaped(rest, first as u8) + 1), true),
-            _ if is_word(first) => (rest.find(|c| !is_word(c)).unwrap_or(rest.len()), true),
+            _ if is_word(first) => {
+                // A number may have digit separators.
+                let goes_on =
+                    |&byte: &u8| is_word(byte.into()) || byte == b'\'' && first.is_ascii_digit();
+                (rest.bytes().take_while(goes_on).count(), true)
+            }
             '(' | ')' | '[' | ']' | '{' | '}' | ',' | ';' => (1, true),
             _ if first.is_whitespace() || first == '\\' => (1, false),
             _ => (
-                PUNCTUATORS.iter().find(|one| rest.starts_with(**one)).map_or(1, |one| one.len()),
+                PUNCTUATORS
+                    .iter()
+                    .find(|one| one.starts_with(first) && rest.starts_with(**one))
+                    .map_or(1, |one| one.len()),
                 true,
             ),
         };

@@ -1,193 +1,306 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Removal of the prototypes and static inline functions that a unit never names.
+//! The prototypes, types and static inline functions that a unit never names.
 //!
-//! They are most of the text of headers, and are recognised without parsing it. The rest of the unit
-//! keeps its meaning, its lines and its columns.
-
-use std::ops::Range;
+//! They are most of the text of headers, and are recognised by their tokens, so that the parser can
+//! skip them. This is mark and sweep: whatever has none of a few simple forms is used, and so is each
+//! item that declares a word of a used one. Words have no scopes or name spaces here.
 
 use cfa::Source;
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxHashMap, FxHashSet};
 
-use crate::lazy_parsing::{starts_with_type, words};
+use crate::ast::Range;
 use crate::mangling::MANGLED;
-use crate::prepass::{self, Prepass};
+use crate::parallel;
+use crate::tokens::{Token, is_word, tokenize};
 
 /// The keywords without a leading underscore that a parenthesis may follow in a declaration.
 const KEYWORDS: &str = "alignas asm bool char const double extern float inline int long restrict \
     short signed static static_assert typeof typeof_unqual unsigned void volatile";
 
-/// Whether a declaration with this word, without its underscores, matters although its name is not used.
-fn has_effect(word: &[u8]) -> bool {
-    matches!(
-        word,
-        b"alias"
-            | b"copy"
-            | b"ifunc"
-            | b"weakref"
-            | b"constructor"
-            | b"destructor"
-            | b"section"
-            | b"used"
-            | b"interrupt"
-            | b"signal"
-            | b"Static_assert"
-            | b"static_assert"
-    )
+/// Whether a declaration with this token matters although its name is not used.
+fn has_effect(token: &str) -> bool {
+    token.starts_with('#')
+        || matches!(
+            token.trim_matches('_'),
+            "alias"
+                | "copy"
+                | "ifunc"
+                | "weakref"
+                | "constructor"
+                | "destructor"
+                | "section"
+                | "used"
+                | "interrupt"
+                | "signal"
+                | "Static_assert"
+                | "static_assert"
+        )
 }
 
-/// A declaration or a function definition at file scope, with the blanks before it.
-struct Item {
-    range: Range<usize>,
-    /// The offset of its body or its semicolon.
-    head_end: usize,
+fn is_name(token: &str) -> bool {
+    token.starts_with(is_word)
 }
 
-fn items(Prepass { base, bodies, .. }: &Prepass) -> Vec<Item> {
-    let (mut items, mut start, mut at, mut depth) = (Vec::new(), 0, 0, 0);
-    let mut bodies = bodies.iter().peekable();
-    while at < base.len() {
-        let head_end = at;
-        if let Some(&(_, end)) = bodies.next_if(|body| body.0 as usize <= at) {
-            at = at.max(end as usize);
-        } else {
-            match base[at] {
-                b'"' | b'\'' => at = prepass::literal_end(base, at).map_or(at, |end| end - 1),
-                b'{' | b'(' => depth += 1,
-                b'}' | b')' => depth -= 1,
+/// The words of a token. Strings and directives may name functions too.
+fn words(token: &str) -> impl Iterator<Item = &str> {
+    token.split(|c| !is_word(c)).filter(|word| !word.is_empty())
+}
+
+/// A declaration, a function definition or a directive at file scope.
+struct Item<'a, 't> {
+    tokens: &'a [Token<'t>],
+    /// The tokens before its body or its semicolon, without attributes and assembler labels.
+    head: Vec<&'t str>,
+    has_body: bool,
+}
+
+impl<'a, 't> Item<'a, 't> {
+    /// The item with which some tokens start; `None` if it does not end.
+    fn first(tokens: &'a [Token<'t>]) -> Option<Self> {
+        let (mut head, mut at) = (Vec::new(), 0);
+        let has_body = loop {
+            let text = |ahead| tokens.get(at + ahead).map(|token: &Token<'t>| token.text);
+            match (text(0)?, text(1)) {
+                (";", _) => break false,
+                (directive, _) if at == 0 && directive.starts_with('#') => break false,
+                ("{", _) if head.last().is_none_or(|&last| last == ")") => {
+                    at += group_length(tokens[at..].iter().map(|token| token.text))? - 1;
+                    break true;
+                }
+                ("__attribute__" | "__attribute" | "__asm__" | "__asm", Some("("))
+                | ("[", Some("[")) => {
+                    at += group_length(tokens[at..].iter().map(|token| token.text))?;
+                }
+                ("{" | "(", _) => {
+                    let group = tokens[at..].iter().map(|token| token.text);
+                    let length = group_length(group.clone())?;
+                    head.extend(group.take(length));
+                    at += length;
+                }
+                (other, _) => {
+                    head.push(other);
+                    at += 1;
+                }
+            }
+        };
+        Some(Self { tokens: &tokens[..=at], head, has_body })
+    }
+
+    /// The names that it declares, except for the tags that it only mentions. `None` if it must be kept.
+    fn names(&self) -> Option<Vec<&'t str>> {
+        let head = &self.head[..];
+        if self.has_body
+            && !["static", "inline"]
+                .iter()
+                .all(|word| head.iter().any(|token| token.trim_matches('_') == *word))
+        {
+            return None;
+        }
+        if self.tokens.iter().any(|token| has_effect(token.text)) {
+            return None;
+        }
+        if !head.contains(&"typedef")
+            && !head.contains(&"{")
+            && !matches!(head, ["struct" | "union", _])
+        {
+            return Some(vec![function_name(head, false)?]);
+        }
+        // A type may be a static assertion, as in `typedef char ok[sizeof(T) == 4 ? 1 : -1]`.
+        let may_be_invalid = |token: &Token<'_>| {
+            matches!(token.text, "-" | "~" | "/" | "%" | "sizeof" | "__attribute__" | "__attribute")
+        };
+        if self.has_body || self.tokens.iter().any(may_be_invalid) {
+            return None;
+        }
+        let outer = match split_at_group(head, "{") {
+            Some((before, _, after)) if before.iter().all(|token| is_name(token)) => {
+                [before, after].concat()
+            }
+            Some(_) => return None,
+            None => head.to_vec(),
+        };
+        let mut names = Vec::new();
+        if outer.contains(&"typedef") {
+            names.push(typedef_name(&outer)?);
+        } else if !matches!(head, ["struct" | "union" | "enum", .., "}"] | ["struct" | "union", _])
+            || outer.len() > 2
+        {
+            return None;
+        }
+        for (at, pair) in head.windows(2).enumerate() {
+            match (pair[0], head.get(at + 2).copied()) {
+                ("struct" | "union" | "enum", Some("{" | ":") | None) => names.push(pair[1]),
+                // An enumerator, or a member that looks like one.
+                ("{" | ",", Some("," | "=" | "}" | "[")) => names.push(pair[1]),
                 _ => {}
             }
-            at += 1;
-            if depth != 0 || base[head_end] != b';' {
-                continue;
+        }
+        Some(names)
+    }
+
+    /// Adds the tags that are not `known` to the `names`, since the first mention of one declares it.
+    fn add_new_tags(&self, known: &mut FxHashSet<&'t str>, names: &mut Vec<&'t str>) {
+        let mut depth = 0;
+        for pair in self.head.windows(2) {
+            depth += i32::from(pair[0] == "(") - i32::from(pair[0] == ")");
+            if matches!(pair[0], "struct" | "union" | "enum") && !known.contains(pair[1]) {
+                names.push(pair[1]);
+                // In a list of parameters, a tag has the scope of the prototype.
+                if depth == 0 {
+                    known.insert(pair[1]);
+                }
             }
         }
-        items.push(Item { range: start..at, head_end });
-        start = at;
     }
-    items
 }
 
-/// The name in a text of the form `SPECIFIERS NAME(PARAMETERS)` or `SPECIFIERS (NAME)(PARAMETERS)`
-/// that declares no type or tag.
-fn function_name(head: &[u8]) -> Option<&[u8]> {
-    let (before, group, rest) = split_at_group(head)?;
-    let mut specifiers = words(before);
-    let (name, parameters, may_be_misread) = if rest.is_empty() {
-        let name = specifiers.next_back().filter(|name| before.ends_with(name))?;
-        // `const __float128 (x)` declares a variable.
-        let is_keyword = KEYWORDS.split(' ').any(|keyword| keyword.as_bytes() == name);
-        (name, group, name.starts_with(b"_") || is_keyword)
-    } else {
-        let ([], parameters, []) = split_at_group(rest)? else { return None };
-        let name = words(group).next().filter(|&name| name == group.trim_ascii())?;
-        // So does `_Atomic (T)(x)`.
-        (name, parameters, true)
-    };
-    let is_plain = specifiers.next().is_some()
-        && !words(before).any(|word| matches!(word, b"typedef" | b"struct" | b"union" | b"enum"))
-        && !before.iter().any(|c| b"{,=[$\\".contains(c) || !c.is_ascii())
-        && !parameters.iter().any(|c| b"{[".contains(c));
-    (is_plain && (!may_be_misread || starts_with_type(parameters))).then_some(name)
-}
-
-/// The text before, within and after the first pair of parentheses.
-fn split_at_group(text: &[u8]) -> Option<(&[u8], &[u8], &[u8])> {
-    let open = text.iter().position(|&c| c == b'(')?;
+/// The number of tokens through the one that closes the first bracket.
+fn group_length<'t>(mut tokens: impl Iterator<Item = &'t str>) -> Option<usize> {
     let mut depth = 0;
-    let length = text[open..].iter().position(|&c| {
-        depth += i32::from(c == b'(') - i32::from(c == b')');
-        depth == 0
-    })?;
-    let close = open + length;
-    Some((text[..open].trim_ascii(), &text[open + 1..close], text[close + 1..].trim_ascii()))
+    let last = tokens.position(|token| {
+        let closes = matches!(token, ")" | "]" | "}");
+        depth += i32::from(matches!(token, "(" | "[" | "{")) - i32::from(closes);
+        closes && depth == 0
+    });
+    Some(last? + 1)
 }
 
-/// The parts of a text that are not needed, from the last to the first.
-fn unused(text: &str, is_kept: impl Fn(&[u8]) -> bool) -> Vec<Range<usize>> {
-    let Ok(scan) = prepass::scan(text) else { return Vec::new() };
-    let mut counts: FxHashMap<&[u8], u32> = FxHashMap::default();
-    words(text.as_bytes()).for_each(|word| *counts.entry(word).or_default() += 1);
-    let mut ranges = Vec::new();
-    for Item { range, head_end } in items(&scan).into_iter().rev() {
-        let (head, whole) = (&scan.base[range.start..head_end], &text.as_bytes()[range.clone()]);
-        let Some(name) = function_name(head) else { continue };
-        if counts.get(name) != Some(&1) || is_kept(name) {
-            continue;
+type Tokens<'a, 't> = &'a [&'t str];
+
+/// The tokens before, within and after the first group that starts with `bracket`.
+fn split_at_group<'a, 't>(
+    tokens: Tokens<'a, 't>,
+    bracket: &str,
+) -> Option<(Tokens<'a, 't>, Tokens<'a, 't>, Tokens<'a, 't>)> {
+    let open = tokens.iter().position(|&token| token == bracket)?;
+    let end = open + group_length(tokens[open..].iter().copied())?;
+    Some((&tokens[..open], &tokens[open + 1..end - 1], &tokens[end..]))
+}
+
+/// Whether some tokens are words, of which there is at least one, and stars.
+fn are_specifiers(tokens: &[&str]) -> bool {
+    tokens.first().is_some_and(|first| is_name(first))
+        && tokens.iter().all(|&token| is_name(token) || token == "*")
+}
+
+/// The name in `SPECIFIERS NAME(PARAMETERS)` or `SPECIFIERS (NAME)(PARAMETERS)`, or in
+/// `SPECIFIERS (*NAME)(PARAMETERS)` if it `is_type`.
+fn function_name<'t>(head: &[&'t str], is_type: bool) -> Option<&'t str> {
+    let (specifiers, name, parameters, may_be_misread) = match split_at_group(head, "(")? {
+        ([specifiers @ .., name], parameters, []) => {
+            // `const __float128 (x)` declares a variable.
+            let may_be_keyword =
+                name.starts_with('_') || KEYWORDS.split(' ').any(|word| word == *name);
+            (specifiers, name, parameters, may_be_keyword)
         }
-        let code = || whole.split(|&c| c == b'\n').filter(|line| !line.starts_with(b"#"));
-        let has = |wanted: &[u8]| code().flat_map(words).any(|word| bare(word) == wanted);
-        let is_definition = scan.base[head_end] == b'{';
-        let matters = code().flat_map(words).any(|word| has_effect(bare(word)));
-        if matters || is_definition && !(has(b"static") && has(b"inline")) {
-            continue;
+        (specifiers, group @ ([name] | ["*", name]), rest) if group.len() == 1 || is_type => {
+            let ([], parameters, []) = split_at_group(rest, "(")? else { return None };
+            // So does `_Atomic (T)(x)`.
+            (specifiers, name, parameters, group.len() == 1)
         }
-        code().flat_map(words).for_each(|word| _ = counts.entry(word).and_modify(|it| *it -= 1));
-        ranges.push(range);
+        _ => return None,
+    };
+    let starts_with_type =
+        parameters == ["void"] || parameters.get(..2).is_some_and(are_specifiers);
+    let is_plain = is_name(name)
+        && are_specifiers(specifiers)
+        && !parameters.iter().any(|&token| token == "{" || token == "[");
+    (is_plain && (!may_be_misread || starts_with_type)).then_some(name)
+}
+
+/// The name in a typedef without braces that has one simple declarator.
+fn typedef_name<'t>(tokens: &[&'t str]) -> Option<&'t str> {
+    match *tokens {
+        [ref specifiers @ .., name, "[", _, "]"] | [ref specifiers @ .., name]
+            if is_name(name) && are_specifiers(specifiers) =>
+        {
+            Some(name)
+        }
+        _ => function_name(tokens, true),
+    }
+}
+
+fn unused_in(text: &str, roots: &FxHashSet<&str>) -> Vec<Range> {
+    let tokens = tokenize(text);
+    let (mut rest, mut items, mut tags) = (&tokens[..], Vec::new(), FxHashSet::default());
+    let (mut declaring, mut open) = (FxHashMap::<&str, Vec<usize>>::default(), Vec::new());
+    while !rest.is_empty() {
+        let Some(item) = Item::first(rest) else { return Vec::new() };
+        rest = &rest[item.tokens.len()..];
+        // A substitution may rename a root, and must then find all its calls.
+        let calls_root =
+            || item.has_body && item.tokens.iter().any(|token| roots.contains(token.text));
+        match item.names() {
+            Some(mut names) if !names.iter().any(|name| roots.contains(name)) && !calls_root() => {
+                item.add_new_tags(&mut tags, &mut names);
+                for name in names.into_iter().filter(|name| is_name(name)) {
+                    declaring.entry(name).or_default().push(items.len());
+                }
+            }
+            _ => open.push(items.len()),
+        }
+        items.push(item.tokens);
+    }
+    let mut is_used = vec![false; items.len()];
+    while let Some(index) = open.pop() {
+        if !std::mem::replace(&mut is_used[index], true) {
+            for word in items[index].iter().flat_map(|token| words(token.text)) {
+                open.extend(declaring.remove(word).into_iter().flatten());
+            }
+        }
+    }
+    let (mut ranges, mut start) = (Vec::new(), None);
+    for index in (0..items.len()).filter(|&index| !is_used[index]) {
+        let item = items[index];
+        start = start.or(Some(item[0].start as u32));
+        if is_used.get(index + 1) != Some(&false) {
+            ranges.extend(start.take().map(|start| (start, item[item.len() - 1].start as u32 + 1)));
+        }
     }
     ranges
 }
 
-/// A word without the underscores around it.
-fn bare(word: &[u8]) -> &[u8] {
-    let start = word.iter().take_while(|&&c| c == b'_').count();
-    let end = word.iter().rposition(|&c| c != b'_').map_or(start, |at| at + 1);
-    &word[start..end]
-}
-
-/// Removes what is unused from the output of a preprocessor, which has no comments.
+/// The unused parts of each source in ascending order, found on at most so many `cores`.
 ///
-/// A function is kept if one of the `roots`, or a mangled name in any source, ends with its name.
-pub fn remove(sources: &mut [Source], roots: &[&str]) {
-    let mut kept = Vec::from_iter(roots.iter().map(|name| name.as_bytes().to_vec()));
-    for source in sources.iter() {
-        let starts = source.text.match_indices(MANGLED).map(|(at, _)| at);
-        kept.extend(
-            starts.filter_map(|at| Some(words(&source.text.as_bytes()[at..]).next()?.into())),
-        );
-    }
-    let is_kept = |name: &[u8]| kept.iter().any(|root| root.ends_with(name));
-    let unused = crate::parallel::map(sources.len(), |unit| unused(&sources[unit].text, is_kept));
-    for (source, ranges) in sources.iter_mut().zip(unused) {
-        let (old, mut new, mut done) = (&source.text, String::new(), 0);
-        for range in ranges.into_iter().rev() {
-            new.push_str(&old[done..range.start]);
-            for line in old[range.clone()].split_inclusive('\n') {
-                if line.starts_with('#') {
-                    new.push_str(line);
-                } else if line.ends_with('\n') {
-                    new.push('\n');
-                } else if !old[range.end..].starts_with('\n') {
-                    new.extend(std::iter::repeat_n(' ', line.len()));
-                }
-            }
-            done = range.end;
+/// What declares one of the `roots` is used. So is a function whose name ends a mangled name in
+/// the roots or in any source.
+pub fn find(sources: &[Source], roots: &[&str], cores: u32) -> Vec<Vec<Range>> {
+    let mut kept = FxHashSet::from_iter(roots.iter().copied());
+    let texts = sources.iter().map(|source| &*source.text).chain(roots.iter().copied());
+    for text in texts.filter(|text| text.contains(MANGLED)) {
+        for name in words(text).filter_map(|word| word.strip_prefix(MANGLED)) {
+            kept.extend(name.match_indices('_').map(|(at, _)| &name[at + 1..]));
         }
-        source.text = new + &old[done..];
     }
+    parallel::map(cores, sources.len(), |unit| unused_in(&sources[unit].text, &kept))
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
 
-    fn rest(text: &str) -> String {
-        let mut sources = [Source { name: "a.c".into(), text: text.into() }];
-        remove(&mut sources, &["root"]);
-        sources[0].text.clone()
+    fn unused(text: &str) -> Vec<&str> {
+        let ranges = find(&[Source { name: "a.c".into(), text: text.into() }], &["root"], 1);
+        ranges[0].iter().map(|&(start, end)| &text[start as usize..end as usize]).collect()
     }
 
     #[test]
-    fn what_only_unused_functions_name_is_removed() {
-        let text = "int a(int);\n__attribute__((pure))\n# 7 \"x.h\"\nint b(void); int c(void);\n\
-                    static inline int d(void) { return a(1); }\nint e(void) { return c(); }";
-        let expected = "\n\n# 7 \"x.h\"\n             int c(void);\n\nint e(void) { return c(); }";
-        assert_eq!(rest(text), expected);
+    fn what_only_unused_functions_name_is_unused() {
+        let first = "int a(int);\n__attribute__((pure))\n# 7 \"x.h\"\nint b(void);";
+        let second = "static inline int d(void) { return a(1); }";
+        let text = format!("{first} int c(void);\n{second}\nint e(void) {{ return c(); }}");
+        assert_eq!(unused(&text), [first, second]);
     }
 
     #[test]
-    fn reserved_and_parenthesised_names_are_removed() {
-        assert_eq!(rest("double __sin(double x);\nvoid (a)(T *p);\n"), "\n\n");
+    fn simple_declarations_are_unused() {
+        for text in [
+            "double __sin(double x);\nvoid (a)(T *p);",
+            "typedef int t(void); typedef void (*u)(int); typedef char v[2];",
+            "struct s; struct s *a(void); typedef struct s { int x; } t; enum { A, B = 2 };",
+        ] {
+            assert_eq!(unused(text), [text]);
+        }
     }
 
     #[test]
@@ -199,21 +312,31 @@ mod tests {
             "const _Atomic (int)(x);",
             "int (*p)(int x);",
             "int (a)(int x), y;",
-            "typedef int t(void);",
-            "struct s *a(void);",
+            "typedef int t(void); t *p;",
+            "typedef int t, u; t x;",
+            "typedef char ok[1 ? -1 : 1];",
+            "struct s *a(void); void b(struct s *p) {}",
+            "struct s *p; struct s { int x; };",
+            "struct s { int x; } y;",
+            "struct { int x; } y = { 1 };",
+            "struct s { struct t { int x; } y; }; struct t z;",
+            "struct s { enum { A, B } y; }; int x = B;",
             "int a(void), x;",
             "int x, a(void);",
             "int (*p)(void);",
             "int a(char p[-1]);",
             "_Static_assert(0, \"\");",
             "int a(void) __attribute__((alias(\"b\")));",
+            "int a(void);\n#pragma weak b = a\n",
             "__attribute__((__constructor__)) static inline void a(void) {}",
             "static inline void a(void) { _Static_assert(0, \"\"); }",
+            "static inline void a(void) { root(); }",
             "static inline void a(void) {} int x = sizeof __CPROVER_file_local_a_h_a;",
             "int a(x) int x; { return x; }",
+            "int x = 1'0; void a(void) { int b(void); }",
             "char *p = \"; int a(void);\";",
         ] {
-            assert_eq!(rest(text), text);
+            assert_eq!(unused(text), [""; 0], "{text}");
         }
     }
 }

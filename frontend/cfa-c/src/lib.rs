@@ -18,7 +18,8 @@
 mod lower;
 
 use c_sema::{SemanticModel, layout, literals, qualifiers, reachability, symbols, types};
-use c_syntax::{annotations, ast, error, lazy_parsing};
+use c_syntax::lazy_parsing::{self, Skipped};
+use c_syntax::{annotations, ast, error};
 use cfa::{Options, Program, Source, verify};
 
 pub use c_libc::modelled_functions;
@@ -60,26 +61,30 @@ pub fn load_reachable(sources: &[Source], options: &Options) -> Result<Program, 
     let load = |skipped| {
         link(sources, options, parse(sources, options, skipped)?, Kept::Reachable)?.lower()
     };
-    load(&unused_bodies(sources, options, &[])?).or_else(|_| load(&[]))
+    load(&with_unused_bodies(sources, options, &[], &[])?).or_else(|_| load(&[]))
 }
 
-/// A guess at the function bodies of each source that neither the entry function nor one of `roots`
-/// reaches. If [`link`] fails without them, they must be parsed after all.
+/// What is `skipped` of each source, and a guess at the function bodies that neither the entry function
+/// nor one of `roots` reaches. If [`link`] fails without them, they must be parsed after all.
 ///
 /// # Errors
 ///
 /// A file has 2 GiB or more.
-pub fn unused_bodies(
+pub fn with_unused_bodies(
     sources: &[Source],
     options: &Options,
     roots: &[&str],
-) -> Result<Vec<Vec<ast::Range>>, LoadError> {
+    skipped: &[Skipped],
+) -> Result<Vec<Skipped>, LoadError> {
     check_lengths(sources)?;
     let mut all: Vec<&str> = c_libc::imports().collect();
     all.push(&options.entry);
     all.extend(roots);
     all.extend(options.firmware.handlers.iter().map(|handler| &*handler.name));
-    Ok(lazy_parsing::unused_bodies(sources, &all))
+    let mut skipped = skipped.to_vec();
+    skipped.resize(sources.len(), Skipped::default());
+    lazy_parsing::skip_unused_bodies(sources, &all, options.cores, &mut skipped);
+    Ok(skipped)
 }
 
 fn check_lengths(sources: &[Source]) -> Result<(), LoadError> {
@@ -87,7 +92,7 @@ fn check_lengths(sources: &[Source]) -> Result<(), LoadError> {
     long.map_or(Ok(()), |source| Err(LoadError::TooLong(source.name.clone())))
 }
 
-/// The syntax trees of the sources, without the `skipped` bodies of each.
+/// The syntax trees of the sources, without what is `skipped` of each.
 ///
 /// # Errors
 ///
@@ -95,7 +100,7 @@ fn check_lengths(sources: &[Source]) -> Result<(), LoadError> {
 pub fn parse<'a>(
     sources: &'a [Source],
     options: &'a Options,
-    skipped: &[Vec<ast::Range>],
+    skipped: &[Skipped],
 ) -> Result<Vec<ast::Ast<'a>>, LoadError> {
     check_lengths(sources)?;
     let parse_unit = |file: usize| {
@@ -115,7 +120,7 @@ pub fn parse<'a>(
         }
         Ok(ast)
     };
-    c_syntax::parallel::map(sources.len(), parse_unit).into_iter().collect()
+    c_syntax::parallel::map(options.cores, sources.len(), parse_unit).into_iter().collect()
 }
 
 /// The definitions that are linked.
@@ -189,7 +194,7 @@ impl Linked<'_> {
             model.add(&ast, &library.text);
             asts.push(ast);
         }
-        let program = lower::lower(&all, &asts, &symbols, &model, sources.len(), options)?;
+        let program = lower::lower(&all, &asts, &symbols, &model, sources.len(), options, false)?;
         if cfg!(debug_assertions)
             && let Err(problem) = verify::verify(&program)
         {

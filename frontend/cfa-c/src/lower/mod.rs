@@ -239,7 +239,8 @@ struct Lower<'a> {
 }
 
 /// Lowers all translation units. Those from index `library` on contain library models, over which
-/// the program's declarations take precedence.
+/// the program's declarations take precedence. Only the passes find out whether the program needs its
+/// `externals_in_memory`; it is then lowered again.
 pub(crate) fn lower<'a>(
     sources: &'a [Source],
     asts: &'a [Ast<'a>],
@@ -247,32 +248,13 @@ pub(crate) fn lower<'a>(
     model: &'a SemanticModel<'a>,
     library: usize,
     options: &'a Options,
+    externals_in_memory: bool,
 ) -> Result<Program, LoadError> {
     for (file, ast) in asts.iter().enumerate() {
         if let Some(error) = model.unit(file, ast).error() {
             return Err(error.clone().locate(&sources[file], options.line_markers));
         }
     }
-    // Only the passes find out whether that is needed.
-    let mut externals_in_memory = false;
-    loop {
-        let pass = lowering(sources, asts, symbols, model, library, options);
-        match (Lower { externals_in_memory, ..pass }).program()? {
-            Ok(program) => return Ok(program),
-            Err(NeedsExternalsInMemory) => externals_in_memory = true,
-        }
-    }
-}
-
-/// The initial state of a lowering.
-fn lowering<'a>(
-    sources: &'a [Source],
-    asts: &'a [Ast<'a>],
-    symbols: &'a Symbols<'a>,
-    model: &'a SemanticModel<'a>,
-    library: usize,
-    options: &'a Options,
-) -> Lower<'a> {
     let mut graph = RawGraph::default();
     // An unreachable node for file-scope expressions: array sizes and initialisers.
     let nowhere = graph.node(FuncId::new(0), false);
@@ -284,7 +266,7 @@ fn lowering<'a>(
         c_libc::places_read
     };
     let units = asts.iter().enumerate().map(|(file, ast)| model.unit(file, ast));
-    Lower {
+    let lowering = Lower {
         machine: options.machine,
         sources,
         asts,
@@ -331,7 +313,7 @@ fn lowering<'a>(
         evaluation_order: None,
         annotations: Annotations::default(),
         groups: 0,
-        externals_in_memory: false,
+        externals_in_memory,
         inlined: c_expand::InlinedEffects::default(),
         library,
         checks: checks::Checks::new(&options.faults, asts),
@@ -344,6 +326,10 @@ fn lowering<'a>(
         undefined: BTreeSet::new(),
         declarations: Vec::new(),
         loop_statements: Vec::new(),
+    };
+    match lowering.program()? {
+        Ok(program) => Ok(program),
+        Err(NeedsExternalsInMemory) => lower(sources, asts, symbols, model, library, options, true),
     }
 }
 
