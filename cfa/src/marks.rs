@@ -25,6 +25,10 @@ pub enum Mark {
     Satisfied,
     /// A proof obligation of the summary of a loop fails.
     Obligation,
+    /// The one iteration that stands for a loop with a contract begins.
+    IterationStart,
+    /// It ends, where the loop would repeat.
+    IterationEnd,
 }
 
 impl Mark {
@@ -39,6 +43,17 @@ impl Mark {
     }
 }
 
+impl Program {
+    /// The back edges that the loops with contracts have lost, each as its source and its destination.
+    /// What an iteration does beyond its contract has effects along them.
+    pub fn cut_edges(&self) -> impl Iterator<Item = (NodeId, NodeId)> {
+        Mark::IterationEnd.sites(self).flat_map(move |(end, span)| {
+            let starts = Mark::IterationStart.sites(self).filter(move |&(_, own)| own == span);
+            starts.map(move |(start, _)| (end, start))
+        })
+    }
+}
+
 impl fmt::Display for Mark {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -49,6 +64,8 @@ impl fmt::Display for Mark {
             Self::Cover => f.write_str("cover"),
             Self::Satisfied => f.write_str("satisfied"),
             Self::Obligation => f.write_str("proof obligation"),
+            Self::IterationStart => f.write_str("start of an iteration"),
+            Self::IterationEnd => f.write_str("end of an iteration"),
         }
     }
 }

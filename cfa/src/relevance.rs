@@ -27,6 +27,9 @@ impl Program {
         let may_fault = self.checks_run_time_errors();
         let mut before: Vec<Vec<NodeId>> = vec![Vec::new(); self.nodes.len()];
         let mut found = targets.clone();
+        for (end, start) in self.cut_edges() {
+            before[start.index()].push(end);
+        }
         for edge in &self.edges {
             before[edge.dst.index()].push(edge.src);
             match &edge.op {

@@ -75,7 +75,12 @@ fn warning(program: &Program, sources: &SourceMap<'_>, condition: &Condition) ->
         Mark::Alternative => format!(
             "{place}: `{text}` never holds where the assumption needs it, so those cases are not checked"
         ),
-        Mark::Assumption | Mark::Cover | Mark::Satisfied | Mark::Obligation => {
+        Mark::Assumption
+        | Mark::Cover
+        | Mark::Satisfied
+        | Mark::Obligation
+        | Mark::IterationStart
+        | Mark::IterationEnd => {
             format!("{place}: `{text}` never holds, so nothing after it is checked")
         }
     }

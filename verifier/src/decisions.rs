@@ -5,12 +5,13 @@
 //! Until such a bound is proved sufficient, the proof of a check that may follow it is reported as
 //! [`Reason::Bounded`]. Likewise, no engine sees the effects of a thread or handler that an
 //! unsupported construct starts. Until that is proved unreachable, no check is proved that may follow
-//! it, or that lies in a function which such code may call.
+//! it, or that lies in a function which such code may call. Nor does an engine see what an
+//! unsupported construct in a loop with a contract does to later iterations and after the loop.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use cfa::{Fault, NodeId, Op, Program, Property};
+use cfa::{Fault, Mark, NodeId, Op, Program, Property};
 use cfa_analysis::CallGraph;
 use cpa_core::{Check, CheckId, CheckKind, Outcome, Reason, Verdict};
 use itertools::Itertools;
@@ -27,7 +28,8 @@ pub(crate) struct Decisions<'a> {
     settled: BTreeSet<CheckId>,
     /// The targets that were proved unreachable.
     pub(crate) proved_targets: BTreeSet<NodeId>,
-    /// The interfering constructs and then the unwinding bounds that are not proved unreachable.
+    /// The interfering constructs, then the unwinding bounds, and then the other unsupported
+    /// constructs in or after loops with contracts, that are not proved unreachable.
     obstacles: Vec<Check>,
     /// The locations that depend on one of them, each with its index.
     dependent: BTreeMap<NodeId, usize>,
@@ -45,7 +47,8 @@ impl<'a> Decisions<'a> {
         checks: &'a [Check],
         observer: &'a dyn Observer,
     ) -> Self {
-        let obstacles = obstacles(program);
+        let mut obstacles = obstacles(program);
+        obstacles.extend(after_cut_loops(program, checks));
         let skipped = |check: &Check| (check.id, Outcome::unknown(Reason::Skipped));
         Self {
             program,
@@ -159,6 +162,22 @@ fn obstacles(program: &Program) -> Vec<Check> {
     found
 }
 
+/// Whether a check is that of an unsupported construct whose effects all take place at once.
+fn is_momentary(check: &Check) -> bool {
+    matches!(&check.kind, CheckKind::Unsupported(construct) if !construct.may_interfere())
+}
+
+/// Such checks among `checks` that may follow the start of a loop with a contract.
+fn after_cut_loops(program: &Program, checks: &[Check]) -> Vec<Check> {
+    let starts = Vec::from_iter(Mark::IterationStart.sites(program));
+    if starts.is_empty() {
+        return Vec::new();
+    }
+    let after = Paths::new(program, |_| true).following(starts);
+    let follows = |check: &Check| check.tests.iter().any(|&test| after.of(test).is_some());
+    checks.iter().filter(|check| is_momentary(check) && follows(check)).cloned().collect()
+}
+
 /// The locations of the functions that may be called through a pointer, and of their callees.
 fn callable_from_outside(program: &Program) -> impl Iterator<Item = NodeId> {
     let functions = program.objects.iter().filter(|object| object.size == 0);
@@ -169,14 +188,21 @@ fn callable_from_outside(program: &Program) -> impl Iterator<Item = NodeId> {
 }
 
 /// The locations that depend on one of the `obstacles`, each with the index of the first: those with
-/// an interprocedural path from its test, and those that a thread or handler may execute.
+/// an interprocedural path from its test, and those that a thread or handler may execute. From a
+/// momentary construct, only the paths through a cut edge count: engines cover the others.
 fn dependent(program: &Program, obstacles: &[Check]) -> BTreeMap<NodeId, usize> {
     let Some(first) = obstacles.first() else { return BTreeMap::new() };
     let starts = obstacles
         .iter()
         .enumerate()
         .flat_map(|(index, obstacle)| obstacle.tests.iter().map(move |&test| (test, index)));
-    let after = Paths::new(program, |_| true).following(starts);
+    let (momentary, lasting): (Vec<_>, Vec<_>) =
+        starts.partition(|&(_, index)| is_momentary(&obstacles[index]));
+    let paths = Paths::new(program, |_| true);
+    let after_momentary = paths.following(momentary);
+    let heads =
+        program.cut_edges().filter_map(|(end, head)| Some((head, after_momentary.of(end)?)));
+    let after = paths.following(lasting.into_iter().chain(heads));
     // An unsupported construct beyond a bound may lead anywhere.
     let unsupported = program.edges.iter().filter(|edge| matches!(edge.op, Op::Unsupported { .. }));
     let anywhere = unsupported
@@ -185,7 +211,7 @@ fn dependent(program: &Program, obstacles: &[Check]) -> BTreeMap<NodeId, usize> 
         .min();
     let mut found: BTreeMap<NodeId, usize> =
         program.node_ids().filter_map(|node| Some((node, after.of(node).or(anywhere)?))).collect();
-    if !is_bound(first) {
+    if !is_bound(first) && !is_momentary(first) {
         found.extend(callable_from_outside(program).map(|node| (node, 0)));
     }
     found

@@ -11,6 +11,8 @@ pub(crate) struct Paths<'p> {
     program: &'p Program,
     /// The locations to which the exit of each function returns.
     returns: HashMap<NodeId, Vec<NodeId>>,
+    /// The [`Program::cut_edges`] by their sources.
+    cut_edges: HashMap<NodeId, Vec<NodeId>>,
 }
 
 /// For each location, the label of the first start from which a path leads there.
@@ -32,7 +34,11 @@ impl<'p> Paths<'p> {
             }
             _ => None,
         });
-        Self { program, returns: returns.into_group_map() }
+        Self {
+            program,
+            returns: returns.into_group_map(),
+            cut_edges: program.cut_edges().into_group_map(),
+        }
     }
 
     /// Follows the paths from all `starts`, in time that is linear in the size of the program.
@@ -64,6 +70,8 @@ impl<'p> Paths<'p> {
                 if may_return && let Some(sites) = self.returns.get(&node) {
                     open.extend(sites.iter().map(|&site| (site, true)));
                 }
+                let heads = self.cut_edges.get(&node).into_iter().flatten();
+                open.extend(heads.map(|&head| (head, may_return)));
                 for edge in program.node(node).leaving.iter().map(|&edge| program.edge(edge)) {
                     open.push((edge.dst, may_return));
                     if let Op::Call { callee, .. } = edge.op {

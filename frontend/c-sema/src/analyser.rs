@@ -2,13 +2,15 @@
 //! Builds the model of a unit: walks its items and statements, and keeps the scopes (C17 6.2.1).
 //!
 //! Function bodies come after all declarations at file scope. So a call finds a function that is
-//! declared only later, as compilers accept for an implicit declaration.
+//! declared only later, as compilers accept for an implicit declaration. It sees no tag that is
+//! declared only later.
 
 use c_syntax::ast::{
     Ast, Decl, Declarator, ExprRef, Item, Param, Range, Stmt, StmtRef, Storage, TypeSpec,
 };
 use c_syntax::error::ParseError;
 use cfa::{MachineModel, Options};
+use itertools::Itertools;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::compatibility::composite;
@@ -41,6 +43,10 @@ pub(crate) struct Analyser<'t, 'a> {
     prototypes: Vec<(u32, Scope<'a>)>,
     /// The position of the current item in the unit.
     item: u32,
+    /// The position of the item that first declares each tag at file scope.
+    tag_declarations: FxHashMap<&'a str, u32>,
+    /// The written types of the arrays that only later declarations complete.
+    incomplete: FxHashMap<DeclarationId, Type>,
     /// The name of the function whose body is being analysed.
     pub(crate) function: &'a str,
     /// The operands that have been found in types, and not yet been assigned to their site.
@@ -104,6 +110,8 @@ impl<'t, 'a> Analyser<'t, 'a> {
             scopes: vec![Scope { range: FILE_SCOPE, ..Scope::default() }],
             prototypes: Vec::new(),
             item: 0,
+            tag_declarations: FxHashMap::default(),
+            incomplete: FxHashMap::default(),
             function: "",
             operands: Vec::new(),
             is_unevaluated: false,
@@ -149,7 +157,25 @@ impl<'t, 'a> Analyser<'t, 'a> {
 
     /// What a tag denotes.
     pub(crate) fn find_tag(&self, name: &str) -> Option<Tag> {
-        self.scopes.iter().rev().find_map(|scope| scope.tags.get(name)).cloned()
+        let is_later = self.tag_declarations.get(name).is_some_and(|&item| item > self.item);
+        let visible = if is_later { &self.scopes[1..] } else { &self.scopes[..] };
+        visible.iter().rev().find_map(|scope| scope.tags.get(name)).cloned()
+    }
+
+    /// Enters a tag into the innermost scope, and returns what it denoted there.
+    pub(crate) fn declare_tag(&mut self, name: Option<&'a str>, tag: Tag) -> Option<Tag> {
+        if self.scopes.len() == 1 {
+            self.tag_declarations.entry(name?).or_insert(self.item);
+        }
+        self.innermost().tags.insert(name?, tag)
+    }
+
+    /// The type of an object according to its declarations up to the current item.
+    pub(crate) fn type_so_far(&self, last: DeclarationId) -> Type {
+        let model = self.model();
+        let visible = model.history(last).find(|&id| model.declaration(id).item <= self.item);
+        let id = visible.unwrap_or(last);
+        self.incomplete.get(&id).unwrap_or(&model.declaration(id).ty).clone()
     }
 
     /// Records that the current item defines a tag, if it does so at file scope.
@@ -241,13 +267,15 @@ impl<'t, 'a> Analyser<'t, 'a> {
                 continue;
             };
             let all = std::iter::successors(Some(last), |id| declarations[id.index()].previous);
-            let all = Vec::from_iter(all.map(DeclarationId::index));
-            let is_tentative = all.iter().all(|&at| declarations[at].initialiser.is_none())
-                && all.iter().any(|&at| declarations[at].storage != Storage::Extern);
-            for at in all {
-                if let Declaration { ty: Type::Array(_, own @ None), initialiser: None, .. } =
-                    &mut declarations[at]
+            let all = Vec::from_iter(all);
+            let is_tentative = all.iter().all(|id| declarations[id.index()].initialiser.is_none())
+                && all.iter().any(|id| declarations[id.index()].storage != Storage::Extern);
+            for id in all {
+                if let Declaration {
+                    ty: Type::Array(element, own @ None), initialiser: None, ..
+                } = &mut declarations[id.index()]
                 {
+                    self.incomplete.insert(id, Type::Array(element.clone(), None));
                     *own = length.or(is_tentative.then_some(1));
                 }
             }
@@ -278,7 +306,10 @@ impl<'t, 'a> Analyser<'t, 'a> {
     ) {
         let Some((name, (at, _))) = declarator.name() else { return };
         let first = self.operands.len();
-        let ty = self.declarator_type(base, declarator);
+        let mut ty = self.declarator_type(base, declarator);
+        if initialiser.is_some() || matches!(storage, Storage::Static | Storage::Extern) {
+            ty = self.folded(ty);
+        }
         let kind = match (storage, &ty) {
             (Storage::Typedef, _) => DeclarationKind::Typedef,
             (_, Type::Function(_)) => DeclarationKind::Function,
@@ -397,7 +428,10 @@ impl<'t, 'a> Analyser<'t, 'a> {
         variadic: bool,
     ) -> FunctionType {
         self.scopes.push(Scope::default());
-        let mut types = Vec::from_iter(params.iter().map(|param| self.parameter(param)));
+        let mut types = vec![Type::Void; params.len()];
+        for (at, param) in params.iter().enumerate().sorted_by_key(|(_, param)| param.order()) {
+            types[at] = self.parameter(param);
+        }
         let scope = self.scopes.pop().expect("pushed above");
         self.prototypes.extend(params.first().map(|first| (first.at, scope)));
         let unspecified = params.is_empty() && !variadic && !self.options.dialect.is_c23();

@@ -2,12 +2,12 @@
 //! The result types of the builtins of gcc and clang, which no header declares, and the values of
 //! those that constant expressions may call.
 
-use c_syntax::ast::{Expr, ExprRef};
+use c_syntax::ast::{Binary, Expr, ExprRef};
 use cfa::{FloatTy, MachineModel};
 use itertools::Itertools;
 
 use crate::compatibility::are_compatible;
-use crate::constants::Constant;
+use crate::constants::{Base, Constant};
 use crate::layout::non_atomic;
 use crate::literals::string_of;
 use crate::model::UnitModel;
@@ -130,9 +130,12 @@ impl UnitModel<'_> {
         let Expr::Ident(name) = *self.ast.expr(callee) else { return None };
         let (name, machine) = (name.strip_prefix("__builtin_")?, self.machine());
         let value = match (name, args) {
-            ("constant_p", &[operand]) => {
-                matches!(self.evaluate(operand), Some(Constant::Int(_) | Constant::Float(_))).into()
-            }
+            ("constant_p", &[operand]) => match self.evaluate(operand) {
+                Some(Constant::Int(_) | Constant::Float(_)) => 1,
+                Some(Constant::Address(Base::StringLiteral(_), 0)) => 1,
+                None if self.may_be_simplified(operand) => return None,
+                Some(Constant::Address(..)) | None => 0,
+            },
             // The parser wraps the types in `sizeof`.
             ("types_compatible_p", &[left, right]) => {
                 let [left, right] = [self.written_type(left)?, self.written_type(right)?];
@@ -160,6 +163,38 @@ impl UnitModel<'_> {
             _ => return None,
         };
         Some(Constant::Int(value))
+    }
+
+    /// Whether an expression has a part that only some compilers simplify to a constant, such as
+    /// `v * 0`, `v - v` or `(1, 2)`.
+    fn may_be_simplified(self, at: ExprRef) -> bool {
+        let text = |at: ExprRef| {
+            let (start, end) = self.ast.expr_range(at);
+            self.text().get(start as usize..end as usize)
+        };
+        let mut open = vec![at];
+        while let Some(at) = open.pop() {
+            match *self.ast.expr(at) {
+                Expr::Cast(_, operand) | Expr::Unary(_, operand) => open.push(operand),
+                Expr::Comma(ref parts) if parts.iter().all(|&part| self.truth(part).is_some()) => {
+                    return true;
+                }
+                Expr::Binary(op, left, right) if self.evaluate(at).is_none() => {
+                    let has =
+                        |truth| [left, right].map(|one| self.truth(one)).contains(&Some(truth));
+                    match op {
+                        Binary::Mul | Binary::BitAnd | Binary::And if has(false) => return true,
+                        Binary::Or if has(true) => return true,
+                        Binary::Add | Binary::Mul => {}
+                        _ if text(left) == text(right) => return true,
+                        _ => {}
+                    }
+                    open.extend([left, right]);
+                }
+                _ => {}
+            }
+        }
+        false
     }
 
     /// The value of an argument for an unsigned parameter of up to 64 bits.

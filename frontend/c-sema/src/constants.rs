@@ -5,7 +5,7 @@
 //! addresses within one object, as in the classic `offsetof`. Signed arithmetic wraps around.
 
 use c_syntax::annotations::Annotation;
-use c_syntax::ast::{Binary, Designator, Expr, ExprRef, Query, Unary};
+use c_syntax::ast::{Binary, Designator, Expr, ExprRef, Qualifiers, Query, Unary};
 use cfa::{FloatTy, IntTy};
 
 use crate::analyser::Analyser;
@@ -14,6 +14,7 @@ use crate::initialisers::{Step, walk};
 use crate::layout::{alignment, find_member, size_align};
 use crate::literals::{self, Number};
 use crate::model::{Declaration, DeclarationId, DeclarationKind, UnitModel};
+use crate::qualifiers::Rank;
 use crate::types::{Type, common_arithmetic};
 
 /// The scalars of a `constexpr` object that have explicit initialisers, other than bit-fields and
@@ -131,9 +132,63 @@ impl<'a> UnitModel<'a> {
         self.evaluate(at)?.truth()
     }
 
-    /// Whether a pointer is a null pointer constant.
-    pub(crate) fn is_null_pointer(self, at: ExprRef) -> bool {
-        self.evaluate(at) == Some(Constant::Int(0))
+    /// Whether a `void *` is a null pointer constant (C17 6.3.2.3p3) or a `nullptr_t`; `None` if that
+    /// depends on a constant whose value is not known.
+    pub fn is_null_pointer(self, at: ExprRef) -> Option<bool> {
+        let target = self.qualification(at).target();
+        match *self.ast.expr(self.chosen(at)) {
+            Expr::Cast(_, operand)
+                if target.top() == Qualifiers::default()
+                    && self.is_integer_constant(operand, true) =>
+            {
+                Some(!self.truth(operand)?)
+            }
+            Expr::Ident("NULL") => Some(self.resolve(self.chosen(at)).is_none()),
+            _ => Some(target.rank() == Some(Rank::NullPointer)),
+        }
+    }
+
+    /// Whether an expression has the form of an integer constant expression (C17 6.6p6). More can be
+    /// folded, such as `0 && v`. A comma is allowed unless the expression certainly `is_evaluated`.
+    pub(crate) fn is_integer_constant(self, mut at: ExprRef, is_evaluated: bool) -> bool {
+        // A chain of operators may be too long for recursion.
+        while let Expr::Binary(op, left, right) = *self.ast.expr(at) {
+            let is_lazy = matches!(op, Binary::And | Binary::Or);
+            if !self.is_integer_constant(right, is_evaluated && !is_lazy) {
+                return false;
+            }
+            at = left;
+        }
+        if self.chosen(at) != at {
+            return self.is_integer_constant(self.chosen(at), is_evaluated);
+        }
+        let is_constant = |operand: ExprRef| self.is_integer_constant(operand, is_evaluated);
+        let is_call_of = |at: ExprRef, prefix: &str| {
+            let Expr::Call(callee, _) = *self.ast.expr(at) else { return false };
+            matches!(self.ast.expr(callee), Expr::Ident(name) if name.starts_with(prefix))
+        };
+        let ty = self.type_of(at);
+        match *self.ast.expr(at) {
+            _ if ty.is_float() || ty.is_pointer_like() => false,
+            Expr::Cast(_, operand) if matches!(self.ast.expr(operand), Expr::Number(_)) => true,
+            Expr::Cast(_, operand) | Expr::Unary(_, operand) => is_constant(operand),
+            // Compilers ignore the other arm then.
+            Expr::Cond(test, Some(yes), no) if is_call_of(test, "__builtin_constant_p") => {
+                self.truth(test).is_none_or(|holds| is_constant(if holds { yes } else { no }))
+            }
+            Expr::Cond(test, yes, no) => {
+                let mut arms = yes.into_iter().chain([no]);
+                is_constant(test) && arms.all(|arm| self.is_integer_constant(arm, false))
+            }
+            Expr::Comma(ref parts) => !is_evaluated && parts.iter().copied().all(is_constant),
+            Expr::SizeofValue(operand) if matches!(self.type_of(operand), Type::Unknown(_)) => true,
+            Expr::Call(_, ref args) if is_call_of(at, "__builtin_") => {
+                is_call_of(at, "__builtin_constant_p")
+                    || self.evaluate(at).is_some()
+                    || args.iter().copied().all(is_constant)
+            }
+            _ => self.evaluate(at).is_some(),
+        }
     }
 
     fn named_scalar(self, at: ExprRef) -> Option<Constant> {
@@ -206,13 +261,6 @@ impl<'a> UnitModel<'a> {
                 let arm = if self.truth(condition)? { yes.unwrap_or(condition) } else { no };
                 return self.converted(arm, &self.type_of(at));
             }
-            Expr::Comma(ref parts) => {
-                return parts
-                    .iter()
-                    .map(|&part| self.evaluate(part))
-                    .collect::<Option<Vec<_>>>()?
-                    .pop();
-            }
             Expr::Cast(_, operand) => return self.converted(operand, &self.type_of(at)),
             Expr::Call(callee, ref args) => return self.builtin_value(at, callee, args),
             Expr::SizeofValue(operand) => self.size(&self.sized_type(operand))?,
@@ -227,7 +275,7 @@ impl<'a> UnitModel<'a> {
 
     /// The type of an operand of `sizeof`.
     pub fn sized_type(self, operand: ExprRef) -> Type {
-        match self.type_of(operand) {
+        match self.observed_type(operand) {
             // On x86-64, a parameter of this type is a pointer.
             ty @ Type::VaList if matches!(self.ast.expr(operand), Expr::Ident(_)) => {
                 Type::Unknown(ty.describe())
@@ -248,11 +296,18 @@ impl<'a> UnitModel<'a> {
             return Some(if is_gnu { found.preferred } else { found.required });
         };
         let operand = self.chosen(operand);
-        let (ty, is_atomic) = (self.type_of(operand), self.qualification(operand).top().atomic);
+        let (ty, is_atomic) =
+            (self.observed_type(operand), self.qualification(operand).top().atomic);
         let natural = alignment(&ty, is_atomic, self.records, machine)?.preferred;
         let Some(id) = self.resolve(operand) else {
             return (!self.is_lvalue(operand)).then_some(natural);
         };
+        // A compiler has not yet seen what a later declaration requests.
+        let mut offsets = self.history(id).map(|id| self.declaration(id).at);
+        let here = self.ast.expr_range(at).0;
+        if offsets.any(|offset| offset > here && self.ast.alignments.contains_key(&offset)) {
+            return None;
+        }
         match self.tables.alignments.get(&id) {
             Some(requested) => requested.filter(|&bytes| bytes >= natural),
             None => (!matches!(ty, Type::Function(_))).then_some(natural),

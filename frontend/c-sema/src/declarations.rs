@@ -67,7 +67,7 @@ impl<'a> Analyser<'_, 'a> {
             TypeSpec::Unknown(what) => Type::Unknown(what),
             TypeSpec::TypeofValue(value) => {
                 self.unevaluated(*value);
-                let ty = self.model().type_of(*value);
+                let ty = self.model().observed_type(*value);
                 if ty.is_variably_modified() {
                     self.operands.push(RuntimeOperand::Typeof(*value));
                 }
@@ -171,12 +171,15 @@ impl<'a> Analyser<'_, 'a> {
     /// The type of an expression, which is analysed first.
     fn type_of(&mut self, at: ExprRef) -> Type {
         self.expression(at);
-        self.model().type_of(at)
+        self.model().observed_type(at)
     }
 
-    /// An array type. A length that is no known constant is evaluated at run time.
+    /// An array type. A length that is no known constant is evaluated at run time. In a function,
+    /// so is one that can be folded, but is no integer constant expression.
     fn array_type(&mut self, element: Type, length: ExprRef) -> Type {
-        let Some(value) = self.constant_value(length) else {
+        let value = self.constant_value(length);
+        let is_fixed = self.function.is_empty() || self.model().is_integer_constant(length, true);
+        let (Some(value), true) = (value, is_fixed) else {
             self.operands.push(RuntimeOperand::Length { length, element: element.clone() });
             return Type::Vla(element.into(), length);
         };
@@ -185,6 +188,22 @@ impl<'a> Analyser<'_, 'a> {
             self.reject(at, "an array of negative length", CHECK_THE_MODEL);
         }
         Type::Array(element.into(), u64::try_from(value).ok())
+    }
+
+    /// A type with the lengths that can be folded as constants, for a place where no array of
+    /// variable length is allowed.
+    pub(crate) fn folded(&self, ty: Type) -> Type {
+        let (element, length) = match &ty {
+            Type::Array(element, length) => (element, *length),
+            Type::Vla(element, length)
+                if let Some(Ok(length)) =
+                    self.model().constant_value(*length).map(u64::try_from) =>
+            {
+                (element, Some(length))
+            }
+            _ => return ty,
+        };
+        Type::Array(self.folded((**element).clone()).into(), length)
     }
 
     /// Evaluates the static assertion at an offset, and rejects it if it is false.

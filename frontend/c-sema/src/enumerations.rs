@@ -52,9 +52,7 @@ pub(crate) fn define<'a>(
     if (LayoutAttribute { packed: false, ..attribute }) != LayoutAttribute::default() {
         ty = Type::Unknown("value of an enumeration with an attribute");
     }
-    if let Some(tag) = tag
-        && let Some(Tag::ForwardEnum(first)) =
-            cx.innermost().tags.insert(tag, Tag::Enum(ty.clone()))
+    if let Some(Tag::ForwardEnum(first)) = cx.declare_tag(tag, Tag::Enum(ty.clone()))
         && ty != int(machine.int_bits, false)
     {
         cx.forward_enums.insert(first, ty.clone());
@@ -77,7 +75,7 @@ pub(crate) fn define_fixed<'a>(
         (Type::Bool, Compiler::Clang) => Type::Unknown("enumeration over bool, with clang"),
         _ => ty.clone(),
     };
-    cx.innermost().tags.extend(tag.map(|tag| (tag, Tag::Enum(own.clone()))));
+    cx.declare_tag(tag, Tag::Enum(own.clone()));
     let mut next = Some(0);
     for (name, explicit) in items {
         let value = explicit.map_or(next, |explicit| cx.constant_value(explicit));
@@ -99,7 +97,7 @@ pub(crate) fn refer<'a>(cx: &mut Analyser<'_, 'a>, tag: Option<&'a str>, at: u32
         Some(Tag::Enum(ty)) => return ty,
         Some(Tag::ForwardEnum(first)) => first,
         Some(Tag::Record(_)) | None => {
-            cx.innermost().tags.insert(tag, Tag::ForwardEnum(at));
+            cx.declare_tag(Some(tag), Tag::ForwardEnum(at));
             at
         }
     };

@@ -122,7 +122,7 @@ impl<'a> Analyser<'_, 'a> {
             Expr::Compound(ref name, init) => {
                 let ty = self.type_name_in(at, name);
                 self.expression(init);
-                completed_by(self.model(), ty, Some(init))
+                completed_by(self.model(), self.folded(ty), Some(init))
             }
             Expr::SizeofValue(operand) | Expr::AlignofValue(operand) => {
                 self.unevaluated(operand);
@@ -144,7 +144,8 @@ impl<'a> Analyser<'_, 'a> {
             Expr::LabelAddress(_) => Type::Pointer(Type::Void.into()),
             Expr::Block(ref list) => self.in_scope(ast.expr_range(at), |this| {
                 this.statements(list);
-                list.last().map_or(Type::Void, |&last| this.model().statement_type(last))
+                let model = this.model();
+                model.result_of(list).map_or(Type::Void, |result| model.value_type(result))
             }),
             Expr::Assembly(ref assembly) => {
                 let operands = assembly.outputs.iter().chain(&assembly.inputs);
@@ -228,10 +229,10 @@ impl<'a> Analyser<'_, 'a> {
                 self.rely_on_dialect(INT_ENUMERATORS, at);
             }
             let declaration = &self.tables.declarations[id.index()];
-            if declaration.kind == DeclarationKind::Typedef {
-                UNKNOWN
-            } else {
-                declaration.ty.clone()
+            match declaration.kind {
+                DeclarationKind::Typedef => UNKNOWN,
+                DeclarationKind::Object if self.is_unevaluated => self.type_so_far(id),
+                _ => declaration.ty.clone(),
             }
         } else if is_function_name(name) {
             let length = self.function.len() as u64 + 1;
@@ -326,8 +327,8 @@ impl<'a> Analyser<'_, 'a> {
 }
 
 impl UnitModel<'_> {
-    /// The type of an expression as `sizeof` and `typeof` see it: an array is not converted to a
-    /// pointer, and a bit-field has its declared type.
+    /// The type of an expression: an array is not converted to a pointer, and a bit-field has its
+    /// declared type.
     pub fn type_of(self, at: ExprRef) -> Type {
         if let Some(typed) = self.typed(at) {
             return typed.ty.clone();
@@ -438,12 +439,32 @@ impl UnitModel<'_> {
         }
     }
 
-    /// The type of a statement expression that ends with a statement.
-    fn statement_type(self, last: StmtRef) -> Type {
-        match *self.ast.stmt(last) {
-            Stmt::Expr(value) => self.value_type(value),
-            Stmt::Labeled(_, inner) => self.statement_type(inner),
-            _ => Type::Void,
+    /// The expression that gives a statement expression its value.
+    fn result_of(self, statements: &[StmtRef]) -> Option<ExprRef> {
+        match *self.ast.stmt(*statements.last()?) {
+            Stmt::Expr(value) => Some(value),
+            Stmt::Labeled(_, inner) => self.result_of(&[inner]),
+            _ => None,
+        }
+    }
+
+    /// Whether an expression has the type of a bit-field, as `s.b` and `s.b++` do.
+    pub(crate) fn has_bit_field_type(self, at: ExprRef) -> bool {
+        let source = match *self.ast.expr(self.chosen(at)) {
+            Expr::Assign(_, target, _) | Expr::Update { target, .. } => Some(target),
+            Expr::Comma(ref parts) => parts.last().copied(),
+            Expr::Block(ref list) => self.result_of(list),
+            _ => return self.bit_width(at).is_some(),
+        };
+        source.is_some_and(|source| self.has_bit_field_type(source))
+    }
+
+    /// The type of an expression as `sizeof`, `typeof` and `auto` see it.
+    pub(crate) fn observed_type(self, at: ExprRef) -> Type {
+        if self.bit_width(at).is_none() && self.has_bit_field_type(at) {
+            Type::Unknown("value whose type is that of a bit-field")
+        } else {
+            self.type_of(at)
         }
     }
 
@@ -489,8 +510,12 @@ impl UnitModel<'_> {
         }
         let arms = [yes.unwrap_or(condition), no];
         let types = arms.map(|arm| self.value_type(arm));
-        common_of_arms(types, |at| self.is_null_pointer(arms[at]), self.machine())
-            .unwrap_or(UNKNOWN)
+        // The type must not depend on an arm of which it is not known whether it is null.
+        let [one, other] = [false, true].map(|guess| {
+            let is_null = |at: usize| self.is_null_pointer(arms[at]).unwrap_or(guess);
+            common_of_arms(types.clone(), is_null, self.machine()).unwrap_or(UNKNOWN)
+        });
+        if one == other { one } else { UNKNOWN }
     }
 }
 

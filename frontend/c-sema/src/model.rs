@@ -352,8 +352,13 @@ impl<'a> UnitModel<'a> {
     /// For each parameter of a function, whether this or an earlier declaration lets it point to
     /// `const`; empty if none does.
     pub fn read_only_parameters(self, id: DeclarationId) -> &'a [bool] {
-        let mut all = std::iter::successors(Some(id), |&id| self.declaration(id).previous);
+        let mut all = self.history(id);
         all.find_map(|id| self.tables.read_only_parameters.get(&id)).map_or(&[], Vec::as_slice)
+    }
+
+    /// A declaration and those that it repeats, from the last to the first.
+    pub(crate) fn history(self, id: DeclarationId) -> impl Iterator<Item = DeclarationId> {
+        std::iter::successors(Some(id), move |&id| self.declaration(id).previous)
     }
 
     /// What must be evaluated when execution reaches a construct with types, in order.

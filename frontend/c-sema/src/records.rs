@@ -14,7 +14,7 @@ use crate::types::Type;
 pub(crate) fn declare<'a>(cx: &mut Analyser<'_, 'a>, union: bool, tag: Option<&'a str>) -> usize {
     let index = cx.records.len();
     cx.records.push(Record { union, members: None, layout: None });
-    cx.innermost().tags.extend(tag.map(|tag| (tag, Tag::Record(index))));
+    cx.declare_tag(tag, Tag::Record(index));
     index
 }
 
@@ -73,7 +73,7 @@ pub(crate) fn resolve<'a>(cx: &mut Analyser<'_, 'a>, spec: &TypeSpec<'a>) -> Typ
         let layout = if known { layout } else { None };
         cx.records[index] = Record { union, members: Some(members), layout };
         if let Some(earlier) = earlier.filter(|&earlier| is_repeated(cx.records, earlier, index)) {
-            cx.innermost().tags.extend(tag.map(|tag| (tag, Tag::Record(earlier))));
+            cx.declare_tag(tag, Tag::Record(earlier));
             return Type::Record(earlier);
         }
     }
@@ -135,7 +135,8 @@ fn add_members<'a>(
         return known;
     }
     for (at, (declarator, width)) in field.declarators.iter().enumerate() {
-        let mut ty = cx.declarator_type(base.clone(), declarator);
+        let ty = cx.declarator_type(base.clone(), declarator);
+        let mut ty = cx.folded(ty);
         if let Type::Int(IntTy { signed, .. }) = &mut ty
             && width.is_some()
             && cx.machine().unsigned_bit_fields

@@ -43,7 +43,7 @@ fn selected(
 ) -> Option<ExprRef> {
     let control = cx.chosen(control);
     let ty = non_atomic(&cx.type_of(control), cx.records()).decayed();
-    if is_bit_field(cx, control) {
+    if cx.has_bit_field_type(control) {
         return None;
     }
     let own = match ty {
@@ -69,18 +69,10 @@ fn selected(
     Some(value)
 }
 
-/// Whether an expression has the type of a bit-field.
-fn is_bit_field(cx: UnitModel<'_>, at: ExprRef) -> bool {
-    match *cx.ast().expr(at) {
-        Expr::Assign(_, target, _) | Expr::Update { target, .. } => is_bit_field(cx, target),
-        _ => cx.bit_width(at).is_some(),
-    }
-}
-
 /// The rank of an arithmetic expression.
 fn rank_of(cx: UnitModel<'_>, at: ExprRef, depth: u32) -> Option<Rank> {
     use Binary::{Add, BitAnd, BitOr, BitXor, Div, Mul, Rem, Shl, Shr, Sub};
-    if depth > MAX_DEPTH || is_bit_field(cx, at) {
+    if depth > MAX_DEPTH || cx.has_bit_field_type(at) {
         return None;
     }
     let expr = cx.ast().expr(at);

@@ -292,6 +292,15 @@ pub struct Param<'a> {
     pub declarator: Declarator<'a>,
 }
 
+impl Param<'_> {
+    /// Sorts parameters in the order in which they come into scope. In `f(a, b, n) int n, a[][n];`
+    /// that is `n`, `a`, and last `b`, which has no declaration.
+    pub fn order(&self) -> (bool, u32) {
+        let name = self.declarator.name().map(|(_, (start, _))| start);
+        (name == Some(self.at), name.unwrap_or(self.at))
+    }
+}
+
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Storage {
     None,

@@ -8,9 +8,9 @@
 use cfa::objects::Query;
 use cfa::{AllocKind, BinOp, CmpOp, ExprId, Module, Op, RegionId, Scope, VarId};
 
-use crate::Annotations;
 use crate::builder::Builder;
 use crate::iteration::Plans;
+use crate::{Annotations, Sites};
 
 /// The frame conditions of a module, and the writes that are compared with them.
 pub struct Frames {
@@ -87,14 +87,15 @@ pub(crate) struct Slots {
 }
 
 /// Replaces the loops with contracts by single iterations, and adds the code for all frames.
-pub(crate) fn instrument(module: &mut Module, annotations: &mut Annotations) {
+pub(crate) fn instrument(module: &mut Module, annotations: &mut Annotations, sites: &mut Sites) {
     let Some(mut frames) = annotations.frames.take() else { return };
+    annotations.frame_state = Some(frames.state);
     let contracts = &annotations.loop_contracts;
     let plans = Plans::new(module, contracts, &annotations.long_jumps);
     let counts = frames.frames.iter().map(|frame| frame.permits.len());
     let slots =
         Slots::new(module, frames.state, counts.fold(plans.most_targets(contracts), usize::max));
-    plans.apply(module, contracts, &slots, &mut frames);
+    plans.apply(module, contracts, &slots, &mut frames, sites);
     // Where one edge ends several frames, the code that is inserted last runs first.
     for frame in &frames.frames {
         let mut restoring = Vec::new();

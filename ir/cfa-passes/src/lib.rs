@@ -102,6 +102,8 @@ pub struct Annotations {
     pub callbacks: Callbacks,
     /// The frame conditions of contracts, if there are any.
     pub frames: Option<Frames>,
+    /// Their variables, once the frames have become code.
+    frame_state: Option<FrameState>,
     /// The loops with contracts.
     pub loop_contracts: iteration::LoopContracts,
     /// The failures of assertions that end an execution.
@@ -183,7 +185,7 @@ pub fn run(
     mut sites: Sites,
     options: &Options,
 ) -> Result<Flattened, NeedsExternalsInMemory> {
-    frames::instrument(&mut module, &mut annotations);
+    frames::instrument(&mut module, &mut annotations, &mut sites);
     let strings = annotations.argument_strings.map(|at| arguments::create_strings(&mut module, at));
     let mut assumptions = Vec::from_iter(strings);
     assertions::keep_continuations(&mut module, &annotations.failures, &sites);
@@ -246,7 +248,7 @@ fn flatten(
     if module.machine.big_endian {
         byte_order::reverse(&mut module, first_generated, &partition, &expansions);
     }
-    stubs::define(&mut module, &annotations.stubs, &partition);
+    stubs::define(&mut module, &annotations.stubs, annotations.frame_state, &partition);
     let mut valid = FxHashSet::from_iter(first_generated..module.graph.edges.len());
     let mut replay_graph = module.graph.clone();
     for (at, edge) in &block_ops {

@@ -11,6 +11,7 @@ use cfa_analysis::memory::{Partition, Targets};
 
 use crate::builder::Builder;
 use crate::copies::for_each_cell;
+use crate::frames::FrameState;
 
 /// A function whose body performs the side effects of code that is not analysed.
 #[derive(Clone)]
@@ -42,12 +43,17 @@ pub struct StubArgument {
 }
 
 /// Generates the bodies of the stubs, and removes those without an effect.
-pub(crate) fn define(module: &mut Module, stubs: &[Stub], partition: &Partition) {
+pub(crate) fn define(
+    module: &mut Module,
+    stubs: &[Stub],
+    frame: Option<FrameState>,
+    partition: &Partition,
+) {
     for stub in stubs {
         let function = &module.funcs[stub.func.index()];
         let (body, span) = (function.body.expect("a stub has a body"), function.span);
         let mut code = Builder::new(module, body.entry, span);
-        build_body(&mut code, stub, partition);
+        build_body(&mut code, stub, frame, partition);
         if code.current == body.entry {
             module.funcs[stub.func.index()].body = None;
         } else {
@@ -62,7 +68,12 @@ pub(crate) fn define(module: &mut Module, stubs: &[Stub], partition: &Partition)
     }
 }
 
-fn build_body(code: &mut Builder<'_>, stub: &Stub, partition: &Partition) {
+fn build_body(
+    code: &mut Builder<'_>,
+    stub: &Stub,
+    frame: Option<FrameState>,
+    partition: &Partition,
+) {
     let (regions, mut classes, mut is_foreign) = (&partition.regions[..], Vec::new(), false);
     for argument in &stub.arguments {
         let reach = &partition.reach[&argument.pointer];
@@ -82,6 +93,14 @@ fn build_body(code: &mut Builder<'_>, stub: &Stub, partition: &Partition) {
         overwrite_region(code, stub, RegionId::SHARED, regions);
     }
     classes.retain(|(argument, to)| !to.regions.is_empty() && (argument.writable || !to.direct));
+    // An inferred frame has only the objects that the arguments point into.
+    if let Some(frame) = frame
+        && (is_foreign || classes.iter().any(|(_, targets)| !targets.direct))
+    {
+        let is_inferred = code.module.read(frame.is_inferred);
+        let what = "code without a body that may write outside the inferred frame of a loop";
+        code.unsupported_if(is_inferred, what);
+    }
     // Inputs come last, so that they replace unmodelled values.
     classes.sort_by_key(|(_, targets)| targets.direct);
     for (argument, targets) in classes {

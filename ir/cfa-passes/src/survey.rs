@@ -28,7 +28,7 @@ impl Survey {
         let expansions = copies::expand_units(&mut module);
         let partition = memory::regions(&module, &annotations.environment(options))
             .ok_or(NeedsExternalsInMemory)?;
-        stubs::define(&mut module, &annotations.stubs, &partition);
+        stubs::define(&mut module, &annotations.stubs, annotations.frame_state, &partition);
         regions::assign(&mut module, &partition);
         let (mut edges, startup) = (original.reachable_edges(), original.startup_edges());
         edges.retain(|at| startup.binary_search(at).is_err());

@@ -228,8 +228,8 @@ impl<'a> Unit<'a> {
 
     /// Whether a function is declared `static` anywhere at file scope.
     fn is_static(&self, name: &str) -> bool {
-        let earlier = |&id: &_| self.model.declaration(id).previous;
-        let mut all = std::iter::successors(self.model.at_file_scope(name), earlier);
+        let mut all =
+            self.model.at_file_scope(name).into_iter().flat_map(|id| self.model.history(id));
         all.any(|id| self.model.declaration(id).storage == Storage::Static)
     }
 
@@ -520,7 +520,7 @@ impl<'a> Editor<'a> {
             let is_outside = |place: &Occurrence| {
                 !bodies.iter().flatten().any(|body| (body.0..body.1).contains(&place.range.0))
             };
-            let uses = Vec::from_iter(user.found.uses.iter().copied().filter(is_outside));
+            let mut uses = Vec::from_iter(user.found.uses.iter().copied().filter(is_outside));
             let Some(first) = uses.iter().map(|place| place.range.0).min() else { continue };
             let visible = unit.find(&name);
             if target.is_none() && visible.is_static() {
@@ -529,10 +529,16 @@ impl<'a> Editor<'a> {
                     "{at}: a static '{name}' hides the replacement; rename one"
                 ));
             }
-            if visible.sites().all(|site| site.name.0 > first)
-                && let Some(site) = user.found.sites().next()
-            {
-                unit.changes.declared.push((site, Renaming { old: spelling, new: name.clone() }));
+            if visible.sites().all(|site| site.name.0 > first) {
+                let (site, new) = (user.found.sites().next(), name.clone());
+                unit.changes
+                    .declared
+                    .extend(site.map(|site| (site, Renaming { old: spelling, new })));
+                // Earlier uses have their declarations in blocks.
+                let is_earlier =
+                    |place: &Occurrence| site.is_none_or(|site| place.range < site.name);
+                let declarators = user.found.declarators.iter().copied();
+                uses.extend(declarators.filter(is_earlier).filter(is_outside));
             }
             unit.rename(uses.into_iter(), &user.name, &name)?;
         }

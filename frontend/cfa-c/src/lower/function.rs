@@ -10,6 +10,7 @@ use crate::types::{FunctionType, Type};
 use c_sema::model::{DeclarationId, TypeSite};
 use cfa::ids::FuncId;
 use cfa::ir::{Body, HavocOrigin, Op, Scope as VarScope, Span};
+use itertools::Itertools;
 
 use super::context::Cx;
 use super::lvalue::{PARTS, Place, Slot};
@@ -119,9 +120,8 @@ impl<'a> Lower<'a> {
         self.cx.start = pending.range.0;
         self.cx.arguments = signature.arguments.filter(|_| !is_main);
         self.cx.ret_address = signature.ret_address.filter(|_| !is_main);
-        for (param, (ty, slots)) in
-            pending.params.iter().zip(signature.params.iter().zip(&signature.vars))
-        {
+        let params = pending.params.iter().zip(signature.params.iter().zip(&signature.vars));
+        for (param, (ty, slots)) in params.sorted_by_key(|(param, _)| param.order()) {
             if let (Some(id), Some((_, range))) =
                 (self.unit().declared_by(&param.declarator), param.declarator.name())
             {

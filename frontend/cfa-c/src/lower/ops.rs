@@ -168,7 +168,7 @@ impl<'a> Lower<'a> {
             && !self.is_checked(cfa::Fault::LossyConversion)
             && no_start == no_end
             && matches!((&yes_value, &no_value), (Val::Int(..), Val::Int(..)));
-        let result = self.common_type(&yes_value, &no_value);
+        let result = self.common_type([yes, no], &yes_value, &no_value);
         if pure && let Some(ty) = result {
             let value = self.value(cond);
             let cond = self.condition(value, range);
@@ -244,7 +244,7 @@ impl<'a> Lower<'a> {
         if kept.is_multiword() || value.is_multiword() {
             return self.join_multiword([(yes, kept), (self.cur, value)], range);
         }
-        let ty = self.common_type(&kept, &value).unwrap_or(Type::int(self.machine));
+        let ty = self.common_type([cond, no], &kept, &value).unwrap_or(Type::int(self.machine));
         let b = self.convert_int(value, &ty, range);
         let no_end = std::mem::replace(&mut self.cur, yes);
         let a = self.convert_int(kept, &ty, range);
@@ -253,8 +253,8 @@ impl<'a> Lower<'a> {
     }
 
     /// The result type of a conditional expression, if it is a scalar type.
-    fn common_type(&self, yes: &Val, no: &Val) -> Option<Type> {
-        let is_null = |at: usize| matches!([yes, no][at], Val::Int(expr, _) if self.exprs.as_const(*expr) == Some(0));
+    fn common_type(&self, arms: [ExprRef; 2], yes: &Val, no: &Val) -> Option<Type> {
+        let is_null = |at: usize| self.unit().is_null_pointer(arms[at]) == Some(true);
         let ty = common_of_arms([yes, no].map(|arm| arm.ty().decayed()), is_null, self.machine)?;
         ty.storage(self.machine).and(Some(ty))
     }

@@ -12,7 +12,7 @@
 //! BEGIN                             makes them the current frame, until the loop is left
 //! while (C) B                       its back edges are redirected to STEP
 //!
-//! STEP: assert(I); STOP             checks that pointers have stayed in their objects
+//! STEP: assert(I); STOP             checks that the havoc covers the pointers and Booleans
 //! ```
 //!
 //! The loop is the natural loop of its head, so what precedes a `break` or `return` is no part of it.
@@ -23,13 +23,14 @@ mod writes;
 use std::ops::Range;
 
 use cfa::builder::Adjacency;
-use cfa::{FuncId, Module, NodeId, Op, Role, Scope, VarId};
+use cfa::{FuncId, Mark, Module, NodeId, Op, Role, Scope, VarId};
 use indexmap::IndexSet;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 pub use self::targets::{Contents, Target};
 pub use self::writes::{Access, Hints, Restricted, Write, Writes, Written};
 use self::writes::{Base, Width};
+use crate::Sites;
 use crate::builder::Builder;
 use crate::frames::{Frame, FrameKind, Frames, Permit, Slots};
 use crate::long_jumps::LongJumps;
@@ -146,11 +147,13 @@ impl Plans {
         contracts: &LoopContracts,
         slots: &Slots,
         frames: &mut Frames,
+        sites: &mut Sites,
     ) {
         for (plan, contract) in self.0.into_iter().zip(&contracts.loops) {
             match plan.obstacle {
                 Some(obstacle) => refuse(module, contract, obstacle),
                 None => {
+                    mark(module, contract, sites);
                     frames.frames.push(cut(module, contract, plan, &contracts.variables, slots))
                 }
             }
@@ -277,6 +280,17 @@ fn refuse(module: &mut Module, contract: &LoopContract, obstacle: &str) {
     });
 }
 
+/// Marks both ends of the back edge that a loop loses.
+fn mark(module: &mut Module, contract: &LoopContract, sites: &mut Sites) {
+    let span = module.graph.edges[contract.begin].span;
+    for (mark, at) in [(Mark::IterationStart, contract.begin), (Mark::IterationEnd, contract.stop)]
+    {
+        let node = module.graph.node(module.func_of(at), true);
+        Builder::after(module, at, |code| code.flow_to(node));
+        sites.marks.push((mark, node, span));
+    }
+}
+
 /// Turns a loop into one iteration, and returns its frame.
 fn cut(
     module: &mut Module,
@@ -318,7 +332,11 @@ fn cut(
             code.when(target.start, |code| code.havoc_target(target));
         }
     });
+    let mut booleans = Vec::new();
+    Builder::after(module, contract.begin, |code| booleans = code.booleans_of(&targets));
     Builder::after(module, contract.stop, |code| {
+        let now = code.booleans_of(&targets);
+        code.refuse_invalid_booleans(&booleans, &now);
         let now = code.objects_of(&pointers, &targets);
         code.refuse_moves(&objects, &now);
     });

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The code that computes the targets of a loop, gives them any values, and compares their pointers.
+//! The code that computes the targets of a loop, gives them any values, and compares their pointers
+//! and Booleans.
 
 use cfa::objects::{CopyShape, Query};
 use cfa::{AllocKind, CmpOp, ExprId, HavocOrigin, IntTy, ObjectOp, Op, RegionId, Role, VarId};
@@ -117,7 +118,10 @@ impl Builder<'_> {
         match restriction {
             None => self.emit(Op::Havoc { var, origin: input() }),
             Some(Restricted::Boolean) => {
-                let value = self.any_boolean(self.module.exprs.ty(old));
+                let ty = self.module.exprs.ty(old);
+                let bits = self.havoc(input(), ty);
+                let truth = self.module.exprs.truth(bits);
+                let value = self.module.exprs.cast(truth, ty);
                 self.emit(Op::Assign { var, value });
             }
             Some(Restricted::Pointer) => self.move_pointer(old, |value| Op::Assign { var, value }),
@@ -132,8 +136,11 @@ impl Builder<'_> {
                 let value = self.havoc(input(), ty);
                 self.emit(Op::Store { addr, value, region });
             }
+            // It may also keep a byte that is neither 0 nor 1.
             Contents::Scalar(ty, Some(Restricted::Boolean)) => {
-                let value = self.any_boolean(ty);
+                let (old, new) = (self.load(addr, ty, region), self.havoc(input(), ty));
+                let is_invalid = self.exceeds_one(new);
+                let value = self.module.exprs.ite(is_invalid, old, new);
                 self.emit(Op::Store { addr, value, region });
             }
             Contents::Scalar(_, Some(Restricted::Pointer)) => {
@@ -161,10 +168,33 @@ impl Builder<'_> {
         }
     }
 
-    fn any_boolean(&mut self, ty: IntTy) -> ExprId {
-        let bits = self.havoc(input(), ty);
-        let truth = self.module.exprs.truth(bits);
-        self.module.exprs.cast(truth, ty)
+    fn exceeds_one(&mut self, byte: ExprId) -> ExprId {
+        let one = self.module.exprs.constant(self.module.exprs.ty(byte), 1);
+        self.module.exprs.cmp(CmpOp::Lt, one, byte)
+    }
+
+    /// The bytes that the Booleans among some targets hold now; 0 for an empty target.
+    pub(super) fn booleans_of(&mut self, targets: &[Target]) -> Vec<ExprId> {
+        let mut bytes = Vec::new();
+        for &Target { start: addr, ref contents, .. } in targets {
+            if let Contents::Scalar(ty, Some(Restricted::Boolean)) = *contents {
+                let (var, value) = (self.temporary(ty), self.module.exprs.constant(ty, 0));
+                self.emit(Op::Assign { var, value });
+                self.when(addr, |code| code.emit(Op::Load { var, addr, region: RegionId::SHARED }));
+                bytes.push(self.module.read(var));
+            }
+        }
+        bytes
+    }
+
+    /// Refuses the executions in which a Boolean has changed to a byte other than 0 and 1.
+    pub(super) fn refuse_invalid_booleans(&mut self, before: &[ExprId], now: &[ExprId]) {
+        for (&before, &now) in before.iter().zip(now) {
+            let (differs, is_invalid) =
+                (self.module.exprs.cmp(CmpOp::Ne, before, now), self.exceeds_one(now));
+            let cond = self.module.exprs.and(is_invalid, differs);
+            self.unsupported_if(cond, "_Bool that a loop with a contract sets to neither 0 nor 1");
+        }
     }
 
     /// Writes a pointer with any offset in the object of `old`. One without an object becomes unknown.

@@ -1,0 +1,1 @@
+long new(long x) { return x; }
