@@ -15,6 +15,7 @@ mod tokens;
 use std::collections::BTreeSet;
 use std::ops::Range;
 
+use c_syntax::edit::{Edit, Wrapper, applied, wrapping};
 use cfa::{Program, Property, Span};
 use thiserror::Error;
 
@@ -25,7 +26,7 @@ pub use memory::Builtins;
 use obligations::Violation;
 pub(crate) use obligations::check_function;
 pub(crate) use preconditions::check_preconditions;
-pub(crate) use template::{Piece, Printer, Template, Wrapper};
+pub(crate) use template::{Piece, Printer, Template};
 use tokens::Clauses;
 pub(crate) use tokens::File;
 pub use tokens::same_tokens;
@@ -101,18 +102,9 @@ impl<'a> Emitter<'a> {
                 return Err(EmitError::UncheckedStore);
             }
         }
-        let locate = |(span, _): &(Span, _)| {
-            clauses_at(&self.file, *span).expect("checked as a precondition")
-        };
-        let clauses: Vec<Clauses> = self.plan.iter().map(locate).collect();
-        let splicer = self.splice(self.file.text, &clauses, false);
-        let loops: Vec<Range<usize>> = self.plan.iter().map(|(span, _)| bytes(*span)).collect();
-        let tree = c_syntax::notation_around(&splicer.out, &splicer.replacements)
-            .ok_or(EmitError::NotAStatement)?;
-        if Some(tree) != c_syntax::notation_around(self.file.text, &loops) {
-            return Err(EmitError::ContextChanged);
-        }
-        Ok(self.prelude() + &splicer.out)
+        let layout = self.reference();
+        layout.validate()?;
+        Ok(self.printed(&layout))
     }
 
     /// The same edit of `original`, the file before preprocessing: first plain, then with `#line`
@@ -121,15 +113,17 @@ impl<'a> Emitter<'a> {
     /// with their macros expanded. There are none if a loop is in a header.
     pub fn candidates(&self, original: &str) -> Vec<String> {
         let file = File::new(original);
-        let has_wrappers = self.wrappers().next().is_some();
-        let clauses: Option<Vec<Clauses>> =
-            self.plan.iter().map(|(span, _)| self.locate(&file, *span)).collect();
-        let Some(clauses) = clauses.filter(|_| !has_wrappers) else {
-            return [false, true].into_iter().filter_map(|pin| self.expanded(&file, pin)).collect();
-        };
-        [false, true]
-            .map(|pin_lines| self.prelude() + &self.splice(original, &clauses, pin_lines).out)
-            .into()
+        let locate = |&(span, template)| Some((self.locate(&file, span)?, template));
+        match self.plan.iter().map(locate).collect() {
+            Some(loops) if self.wrappers().next().is_none() => {
+                let plain = Layout { text: original, loops, pinned: None };
+                vec![
+                    self.printed(&plain),
+                    self.printed(&Layout { pinned: Some(self.name), ..plain }),
+                ]
+            }
+            _ => [false, true].into_iter().filter_map(|pin| self.expanded(&file, pin)).collect(),
+        }
     }
 
     /// Whether the emitted code calls `__VERIFIER_nondet_memory`.
@@ -142,10 +136,21 @@ impl<'a> Emitter<'a> {
         self.plan.iter().flat_map(|(_, template)| &template.wrappers)
     }
 
+    /// The loops in the text that the program was loaded from.
+    fn reference(&self) -> Layout<'_> {
+        let locate = |&(span, template)| {
+            (clauses_at(&self.file, span).expect("checked as a precondition"), template)
+        };
+        Layout { text: self.file.text, loops: self.plan.iter().map(locate).collect(), pinned: None }
+    }
+
+    fn printed(&self, layout: &Layout<'_>) -> String {
+        self.prelude() + &layout.edited(&(0..layout.text.len()), &[])
+    }
+
     /// The file with the reference form in place of the lines that contain replaced loops.
     fn expanded(&self, original: &File<'_>, pin_lines: bool) -> Option<String> {
-        let clauses = self.plan.iter().map(|(span, _)| clauses_at(&self.file, *span));
-        let clauses: Vec<Clauses> = clauses.collect::<Option<_>>()?;
+        let layout = self.reference();
         let (tokens, file) = (&self.file.tokens, self.plan.first()?.0.file);
         let line_of = |index: usize| {
             let start = u32::try_from(tokens.get(index)?.start).ok()?;
@@ -154,7 +159,7 @@ impl<'a> Emitter<'a> {
         };
         // The tokens of whole lines, as ranges of indices.
         let mut regions: Vec<Range<usize>> = Vec::new();
-        for Clauses { whole, .. } in &clauses {
+        for (Clauses { whole, .. }, _) in &layout.loops {
             let (mut start, mut end) =
                 (self.file.index_at(whole.start), self.file.index_at(whole.end));
             let (first, last) = (line_of(start)?, line_of(end - 1)?);
@@ -184,9 +189,8 @@ impl<'a> Emitter<'a> {
             text += original.text.get(done..replaced.first()?.start)?;
             done = replaced.last().map(|token| token.start + token.text.len())?;
             let end = tokens[region.end - 1].start + tokens[region.end - 1].text.len();
-            let mut splicer = self.splicer(self.file.text, &clauses, false);
-            splicer.copy(tokens[region.start].start..end);
-            text.extend(splicer.out.split_inclusive('\n').filter(|line| !line.starts_with("# ")));
+            let edited = layout.edited(&(tokens[region.start].start..end), &[]);
+            text.extend(edited.split_inclusive('\n').filter(|line| !line.starts_with("# ")));
             text += &pin(last);
         }
         Some(text + &original.text[done..])
@@ -237,109 +241,96 @@ impl<'a> Emitter<'a> {
         }
         prelude
     }
-
-    fn splice<'s>(&'s self, text: &'s str, clauses: &'s [Clauses], pin_lines: bool) -> Splicer<'s> {
-        let mut splicer = self.splicer(text, clauses, pin_lines);
-        splicer.copy(0..text.len());
-        splicer
-    }
-
-    fn splicer<'s>(
-        &'s self,
-        text: &'s str,
-        clauses: &'s [Clauses],
-        pin_lines: bool,
-    ) -> Splicer<'s> {
-        Splicer {
-            wrappers: Vec::new(),
-            emitter: self,
-            text,
-            clauses,
-            pin_lines,
-            out: String::new(),
-            replacements: Vec::new(),
-        }
-    }
 }
 
-struct Splicer<'s> {
-    emitter: &'s Emitter<'s>,
-    text: &'s str,
-    /// Where the planned loops are in `text`.
-    clauses: &'s [Clauses],
-    pin_lines: bool,
-    /// Those of the loops that are being printed, outermost first.
-    wrappers: Vec<&'s Wrapper>,
-    out: String,
-    /// Where the summaries are in `out`, including nested ones.
-    replacements: Vec<Range<usize>>,
+/// A text in which the planned loops have been found.
+struct Layout<'l> {
+    text: &'l str,
+    /// The loops in textual order, with their summaries.
+    loops: Vec<(Clauses, &'l Template)>,
+    /// The name of the file, if `#line` directives are to keep its lines.
+    pinned: Option<&'l str>,
 }
 
-impl<'s> Splicer<'s> {
-    /// Copies a part of the text, replacing the planned loops in it.
-    fn copy(&mut self, range: Range<usize>) {
-        let mut done = range.start;
-        for (clauses, (_, template)) in self.clauses.iter().zip(&self.emitter.plan) {
-            if done <= clauses.whole.start && clauses.whole.end <= range.end {
-                self.verbatim(done..clauses.whole.start);
-                self.replace(clauses, template);
+impl Layout<'_> {
+    /// A part of the text with its loops replaced, and with those of the wrappers that lie in it.
+    fn edited(&self, range: &Range<usize>, wrappers: &[&Wrapper]) -> String {
+        let mut outside = wrappers.to_vec();
+        outside.retain(|wrapper| encloses(range, &wrapper.range));
+        let (mut replacements, mut done) = (Vec::new(), range.start);
+        for (clauses, template) in &self.loops {
+            if encloses(&(done..range.end), &clauses.whole) {
+                let text = self.summary(clauses, template, wrappers) + &self.pin(clauses.whole.end);
+                let (at, replaced) = (clauses.whole.start, clauses.whole.len());
+                replacements.push(Edit { at, replaced, text });
+                outside.retain(|wrapper| !encloses(&clauses.whole, &wrapper.range));
                 done = clauses.whole.end;
             }
         }
-        self.verbatim(done..range.end);
+        let mut edits = wrapping(outside);
+        edits.extend(replacements);
+        edits.iter_mut().for_each(|edit| edit.at -= range.start);
+        let edited = self.pin(range.start) + &applied(&self.text[range.clone()], edits);
+        // A directive must begin its line.
+        if range.start > 0 && edited.starts_with('#') { format!("\n{edited}") } else { edited }
     }
 
-    fn verbatim(&mut self, range: Range<usize>) {
-        let text = &self.text[range.clone()];
-        let pinned = self.pin_lines && !text.is_empty();
-        if (pinned || text.starts_with('#')) && !self.out.is_empty() {
-            self.out.push('\n');
-        }
-        if pinned {
-            let line = self.text[..range.start].matches('\n').count() + 1;
-            self.out.push_str(&format!("#line {line} {:?}\n", self.emitter.name));
-        }
-        // At one offset, wrappers end before others begin, and the longer ones are outside.
-        let mut insertions = Vec::new();
-        for (index, wrapper) in (0_isize..).zip(&self.wrappers) {
-            let (Range { start, end }, length) =
-                (&wrapper.range, wrapper.range.len().cast_signed());
-            if range.contains(start) {
-                insertions.push(((*start, true, -length, index), &wrapper.before));
-            }
-            if range.contains(&(end - 1)) {
-                insertions.push(((*end, false, length, -index), &wrapper.after));
-            }
-        }
-        insertions.sort_unstable();
-        let mut done = range.start;
-        for ((offset, ..), insertion) in insertions {
-            self.out.push_str(&self.text[done..offset]);
-            self.out.push_str(insertion);
-            done = offset;
-        }
-        self.out.push_str(&self.text[done..range.end]);
+    /// The directive that gives the text at an offset its original line.
+    fn pin(&self, offset: usize) -> String {
+        let Some(name) = self.pinned else { return String::new() };
+        format!("\n#line {} {name:?}\n", self.text[..offset].matches('\n').count() + 1)
     }
 
-    fn replace(&mut self, clauses: &Clauses, template: &'s Template) {
-        let outer_wrappers = self.wrappers.len();
+    /// The code in place of a loop, which is within loops that have the `outer` wrappers.
+    fn summary(&self, clauses: &Clauses, template: &Template, outer: &[&Wrapper]) -> String {
         let line = self.text[..clauses.whole.start].rsplit('\n').next().unwrap_or("");
         let newline = format!("\n{}", &line[..line.len() - line.trim_start().len()]);
-        let start = self.out.len();
-        for piece in &template.pieces {
-            match piece {
-                Piece::Text(text) => self.out.push_str(&text.replace('\n', &newline)),
-                Piece::Init => self.verbatim(clauses.init.clone()),
-                Piece::Cond if clauses.cond.is_empty() => self.out.push('1'),
-                Piece::Cond => self.verbatim(clauses.cond.clone()),
-                Piece::Step => self.verbatim(clauses.step.clone()),
-                Piece::Body => self.copy(clauses.body.clone()),
-                Piece::Checked => self.wrappers.extend(&template.wrappers),
+        let all = Vec::from_iter(outer.iter().copied().chain(&template.wrappers));
+        let print = |piece: &Piece| match piece {
+            Piece::Text(text) => text.replace('\n', &newline),
+            Piece::Init => self.edited(&clauses.init, outer),
+            Piece::Cond if clauses.cond.is_empty() => "1".to_owned(),
+            Piece::Cond => self.edited(&clauses.cond, &all),
+            Piece::Step => self.edited(&clauses.step, &all),
+            Piece::Body => self.edited(&clauses.body, &all),
+        };
+        template.pieces.iter().map(print).collect()
+    }
+
+    /// Checks that each replacement is one statement, and leaves the syntax tree around it as it is.
+    /// The loops at one depth of nesting are checked together.
+    fn validate(&self) -> Result<(), EmitError> {
+        let mut rest = Vec::from_iter(&self.loops);
+        while !rest.is_empty() {
+            let (mut edits, mut before, mut after) = (Vec::new(), Vec::new(), Vec::new());
+            // The ends of the last loop and of its replacement.
+            let (mut done, mut end) = (0, 0);
+            for entry @ (clauses, template) in std::mem::take(&mut rest) {
+                let whole = &clauses.whole;
+                if whole.start < done {
+                    rest.push(entry);
+                    continue;
+                }
+                let (start, text) =
+                    (end + whole.start - done, self.summary(clauses, template, &[]));
+                (done, end) = (whole.end, start + text.len());
+                before.push(clauses.keyword..whole.end);
+                after.push(start..end);
+                edits.push(Edit { at: whole.start, replaced: whole.len(), text });
+            }
+            let tree = c_syntax::notation_around(&applied(self.text, edits), &after);
+            if Some(tree.ok_or(EmitError::NotAStatement)?)
+                != c_syntax::notation_around(self.text, &before)
+            {
+                return Err(EmitError::ContextChanged);
             }
         }
-        self.wrappers.truncate(outer_wrappers);
-        self.replacements.push(start..self.out.len());
+        Ok(())
     }
+}
+
+fn encloses(outer: &Range<usize>, inner: &Range<usize>) -> bool {
+    outer.start <= inner.start && inner.end <= outer.end
 }
 
 fn bytes(span: Span) -> Range<usize> {

@@ -2,8 +2,8 @@
 //! Prints a summary as a C compound statement with holes for the clauses of the loop.
 
 use std::collections::BTreeSet;
-use std::ops::Range;
 
+use c_syntax::edit::Wrapper;
 use cfa::{ExprId, Exprs, IntTy, ScalarType, SiteKind};
 
 use super::clauses_at;
@@ -23,8 +23,6 @@ pub(crate) enum Piece {
     Cond,
     Step,
     Body,
-    /// From here on, the clauses have the wrappers of the template.
-    Checked,
 }
 
 /// The C code of a summary.
@@ -35,7 +33,7 @@ pub(crate) struct Template {
     pub(super) prototypes: BTreeSet<String>,
     /// Whether it calls the loop's [`check_function`].
     pub(super) has_obligations: bool,
-    /// The checks of the stores in the loop.
+    /// The checks of the stores in the loop, at their bytes in the preprocessed file.
     pub(super) wrappers: Vec<Wrapper>,
 }
 
@@ -46,15 +44,6 @@ impl Template {
         summary.stmts.iter().try_for_each(|stmt| printer.stmt(summary, stmt))?;
         Ok(printer.close())
     }
-}
-
-/// Text around an expression of the loop.
-#[derive(Clone, Debug)]
-pub(crate) struct Wrapper {
-    /// The bytes of the expression in the preprocessed file.
-    pub(crate) range: Range<usize>,
-    pub(crate) before: String,
-    pub(crate) after: String,
 }
 
 /// A template under construction.

@@ -14,6 +14,8 @@ use c_syntax::tokens::{Token, tokenize};
 pub(super) struct Clauses {
     /// The statement with the optimisation hints that precede it.
     pub(super) whole: Range<usize>,
+    /// The offset of its keyword.
+    pub(super) keyword: usize,
     pub(super) init: Range<usize>,
     pub(super) cond: Range<usize>,
     pub(super) step: Range<usize>,
@@ -112,6 +114,7 @@ impl<'t> File<'t> {
         let whole = bytes(keyword - hints..end)?;
         Some(Clauses {
             whole,
+            keyword: self.tokens[keyword].start,
             init: bytes(init)?,
             cond: bytes(cond)?,
             step: bytes(step)?,

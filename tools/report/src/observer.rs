@@ -10,7 +10,7 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use c_syntax::edit::Edit;
+use c_syntax::edit::{Edit, Wrapper, wrapping};
 use c_syntax::sites::{Site, SiteKind, sites};
 use cfa::{Program, Source, Span};
 use cpa_core::{Check, CheckKind, Counterexample};
@@ -64,14 +64,6 @@ enum Hook {
     Target,
 }
 
-/// Text to insert before and after a range.
-struct Wrapper {
-    range: Range<usize>,
-    hook: Hook,
-    open: String,
-    close: String,
-}
-
 /// A site with the index of its source.
 type SourceSite<'s> = (u32, &'s Site);
 
@@ -121,7 +113,7 @@ impl Product {
         for (_, span) in targets.iter().filter(|it| matches!(it.0, CheckKind::Call(_))) {
             let open = format!("({{ {}; ", assume(&format!("{SEGMENT}() == {segment}")));
             let (range, close) = (span.start as usize..span.end as usize, "; })".into());
-            wrappers[span.file as usize].push(Wrapper { range, hook: Hook::Target, open, close });
+            wrappers[span.file as usize].push((Hook::Target, Wrapper { range, open, close }));
         }
         let edits = Vec::from_iter(wrappers.into_iter().map(nested));
         let insertions = edits.iter().map(|edits| insertions(edits)).collect();
@@ -244,12 +236,9 @@ impl<'p> Sites<'p> {
     }
 
     /// The insertions that run `code` at a site.
-    fn wrappers(&self, file: u32, site: &Site, hook: Hook, code: &str) -> Vec<Wrapper> {
-        let wrap = |range: &Range<usize>, hook, open: &str, close: &str| Wrapper {
-            range: range.clone(),
-            hook,
-            open: open.into(),
-            close: close.into(),
+    fn wrappers(&self, file: u32, site: &Site, hook: Hook, code: &str) -> Vec<(Hook, Wrapper)> {
+        let wrap = |range: &Range<usize>, hook, open: &str, close: &str| {
+            (hook, Wrapper { range: range.clone(), open: open.into(), close: close.into() })
         };
         let value = |range, hook, prefix: &str, code: &str| {
             let open = format!("({{ __auto_type {VALUE} = {prefix}(");
@@ -368,13 +357,9 @@ fn dispatch(runs: &[(Range<usize>, String)]) -> String {
 }
 
 /// The edits of properly nested wrappers, in the order of the text.
-fn nested(mut wrappers: Vec<Wrapper>) -> Vec<Edit> {
-    wrappers.sort_by_key(|it| (it.range.start, std::cmp::Reverse(it.range.end), it.hook));
-    let insert = |at, text: &String| Edit { at, replaced: 0, text: text.clone() };
-    let closing = wrappers.iter().rev().filter(|it| !it.close.is_empty());
-    let closing = closing.map(|it| insert(it.range.end, &it.close));
-    let opening = wrappers.iter().map(|it| insert(it.range.start, &it.open));
-    closing.chain(opening).sorted_by_key(|edit| edit.at).collect()
+fn nested(mut wrappers: Vec<(Hook, Wrapper)>) -> Vec<Edit> {
+    wrappers.sort_by_key(|(hook, _)| *hook);
+    wrapping(wrappers.iter().map(|(_, wrapper)| wrapper))
 }
 
 fn insertions(edits: &[Edit]) -> Vec<(usize, Range<usize>)> {

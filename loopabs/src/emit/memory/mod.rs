@@ -15,6 +15,7 @@ use std::collections::BTreeMap;
 
 use c_sema::SemanticModel;
 use c_syntax::ast::{Expr, ExprRef, Stmt};
+use c_syntax::edit::Wrapper;
 use cfa::{Fault, IntTy, LoopSite, ScalarType};
 use cfa_passes::iteration::Hints;
 
@@ -25,7 +26,7 @@ use self::induction::Induction;
 use self::unit::Unit;
 use crate::context::Site;
 use crate::effects::Facts;
-use crate::emit::{self, Piece, Printer, Template, Wrapper, check_function};
+use crate::emit::{self, Piece, Printer, Template, check_function};
 
 /// The built-in functions that emitted code may use.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -271,7 +272,11 @@ impl Code<'_, '_> {
         cases.extend(cases.is_empty().then(|| "0".to_owned()));
         let after = format!("); {}({}); {at}; {close}", self.check, cases.join(" || "));
         let (start, end) = unit.ast.expr_range(expr);
-        self.printer.wrap(Wrapper { range: start as usize..end as usize, before, after });
+        self.printer.wrap(Wrapper {
+            range: start as usize..end as usize,
+            open: before,
+            close: after,
+        });
         Ok(())
     }
 
@@ -360,7 +365,7 @@ impl Code<'_, '_> {
         for line in choice.into_iter().chain(self.havoc).chain(assumptions) {
             out.line(&format!("    {line}"));
         }
-        out.line("  }").hole(Piece::Checked).line("  do ").hole(Piece::Body).text(" while ((");
+        out.line("  }").line("  do ").hole(Piece::Body).text(" while ((");
         out.step().text(&format!("{prefix}repeats = 1, 0));"));
         out.line(&format!("  if ({prefix}repeats && (")).hole(Piece::Cond).text(")) {");
         out.line("    /* The next iteration has the invariant. */");
