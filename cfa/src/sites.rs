@@ -8,7 +8,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
-use crate::ids::{EdgeId, FuncId, NodeId, VarId};
+use crate::ids::{EdgeId, ExprId, FuncId, NodeId, VarId};
 use crate::ir::{IntTy, Op, Span};
 
 /// Which statement a loop is.
@@ -41,6 +41,8 @@ pub struct LoopSites {
     pub weak: BTreeSet<String>,
     /// The global temporaries that pass returned structures.
     pub return_slots: BTreeSet<VarId>,
+    /// The address in the module, and the size in bytes, of each array that is converted to a pointer.
+    pub arrays: Vec<(ExprId, u64)>,
 }
 
 /// A loop statement.
@@ -110,7 +112,9 @@ pub enum VisibleStorage {
     Vars(Vec<(u64, VarId)>),
     /// By the object at a fixed address.
     Object(crate::ObjectId),
-    /// By a dynamically allocated object, or not at all.
+    /// By a dynamically allocated object, at this address in the module.
+    Allocated(ExprId),
+    /// Not at all.
     Elsewhere,
 }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Construction of summaries, with operator syntax for their expressions.
 
-use std::cell::RefCell;
+use std::cell::{Ref, RefCell};
 use std::collections::BTreeMap;
 use std::ops;
 
@@ -38,6 +38,10 @@ impl<'s> Builder<'s> {
 
     fn term(&self, build: impl FnOnce(&mut Exprs) -> ExprId) -> Term<'_> {
         Term { id: build(&mut self.exprs.borrow_mut()), exprs: &self.exprs }
+    }
+
+    pub(crate) fn exprs(&self) -> Ref<'_, Exprs> {
+        self.exprs.borrow()
     }
 
     pub(crate) fn constant(&self, ty: IntTy, value: i128) -> Term<'_> {
@@ -164,11 +168,16 @@ impl Term<'_> {
 
     /// Replaces the variables for which there is a value.
     pub(crate) fn substitute(self, value: &impl Fn(VarId) -> Option<Self>) -> Self {
-        if let ExprKind::Var(var) = self.kind() {
-            return value(var).unwrap_or(self);
+        self.replace(&|part| if let ExprKind::Var(var) = part.kind() { value(var) } else { None })
+    }
+
+    /// Replaces the outermost parts for which there is an image.
+    pub(crate) fn replace(self, image: &impl Fn(Self) -> Option<Self>) -> Self {
+        if let Some(image) = image(self) {
+            return image;
         }
         let operands = Vec::from_iter(self.exprs.borrow().operands(self.id));
-        let operands = Vec::from_iter(operands.iter().map(|id| self.at(*id).substitute(value).id));
+        let operands = Vec::from_iter(operands.iter().map(|id| self.at(*id).replace(image).id));
         self.derive(|exprs| exprs.with_operands(self.id, &operands))
     }
 

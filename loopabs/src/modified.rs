@@ -43,11 +43,7 @@ impl Site<'_> {
         }
         let mut modified = Vec::new();
         for &var in self.effects.vars.iter().filter(|var| self.outlives_iteration(**var)) {
-            let cfa::Var { name, ty, .. } = self.program.var(var);
-            let (owner, offset) = self.owner_of_var(var).ok_or_else(|| out_of_scope(name))?;
-            let is_bool = self.lvalue(var).is_some_and(|part| part.ty == ScalarType::Bool);
-            let storage = if is_bool { Storage::Bool(var) } else { Storage::Var(var) };
-            modified.push(Modified { storage, parts: overlapping(owner, &[(offset, ty.bits)])? });
+            modified.push(self.modified_variable(var)?);
         }
         let mut writes = Vec::new();
         for &edge in &self.effects.stores {
@@ -61,6 +57,15 @@ impl Site<'_> {
             modified.push(self.modified_object(group[0].0, group.iter().map(|write| write.1))?);
         }
         Ok(modified)
+    }
+
+    /// The lvalues that overlap a variable, or why it cannot be havocked.
+    pub(crate) fn modified_variable(&self, var: VarId) -> Result<Modified, String> {
+        let cfa::Var { name, ty, .. } = self.program.var(var);
+        let (owner, offset) = self.owner_of_var(var).ok_or_else(|| out_of_scope(name))?;
+        let is_bool = self.lvalue(var).is_some_and(|part| part.ty == ScalarType::Bool);
+        let storage = if is_bool { Storage::Bool(var) } else { Storage::Var(var) };
+        Ok(Modified { storage, parts: overlapping(owner, &[(offset, ty.bits)])? })
     }
 
     /// Whether a value that an iteration assigns to the variable can be read after the iteration.
@@ -165,7 +170,7 @@ impl Site<'_> {
     }
 }
 
-fn out_of_scope(qualified_name: &str) -> String {
+pub(crate) fn out_of_scope(qualified_name: &str) -> String {
     let name = qualified_name.rsplit("::").next().unwrap_or(qualified_name);
     format!("the loop may modify '{name}', which is not in scope")
 }

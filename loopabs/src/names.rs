@@ -35,7 +35,9 @@ impl<'p> Site<'p> {
             VisibleStorage::Vars(slots) => {
                 slots.iter().find(|slot| slot.1 == var).map(|slot| (visible, slot.0))
             }
-            VisibleStorage::Object(_) | VisibleStorage::Elsewhere => None,
+            VisibleStorage::Object(_)
+            | VisibleStorage::Allocated(_)
+            | VisibleStorage::Elsewhere => None,
         })
     }
 
@@ -43,6 +45,15 @@ impl<'p> Site<'p> {
     pub(crate) fn owner_of_object(&self, object: cfa::ObjectId) -> Option<&'p Visible> {
         self.find_in_scope(|visible| {
             (visible.storage == VisibleStorage::Object(object)).then_some(visible)
+        })
+    }
+
+    /// The dynamically allocated C variable whose address a CFA variable holds.
+    pub(crate) fn owner_at(&self, var: VarId) -> Option<&'p Visible> {
+        let exprs = &self.program.derivation.module.exprs;
+        self.find_in_scope(|visible| match visible.storage {
+            VisibleStorage::Allocated(at) if exprs.converted_var(at) == Some(var) => Some(visible),
+            _ => None,
         })
     }
 

@@ -266,9 +266,28 @@ fn only_slices_of_constant_size_are_havocked_for_cbmc() {
           if (i != 1000) reach_error(); }";
     let [emitted, printed] = with_memory_abstraction(source);
     let slices = emitted.lines().filter(|it| it.contains("havoc_slice(") && !it.contains("extern"));
-    let is_guarded = |line: &str| line.contains("__builtin_constant_p(sizeof(a)) ?");
-    assert_eq!(Vec::from_iter(slices.map(is_guarded)), [true], "{emitted}");
+    assert_eq!(Vec::from_iter(slices.map(|line| line.ends_with(", 4000);"))), [true], "{emitted}");
     assert!(printed.contains("result: TRUE"), "{printed}");
+}
+
+#[test]
+fn memory_abstraction_emits_the_guesses_about_members_and_pointers() {
+    for (statement, safe, bug) in [
+        ("for (int i = 0; i < s->n; i++) s->data[i] = 1;", "s->n != 9", "s->data[5]"),
+        ("while (s->used < s->n) s->used++;", "s->used != 9", "s->used == 9"),
+        ("for (p = a + 9; p > a; p--) *p = 1;", "p != a", "a[5]"),
+        ("char **q = &p; while (p < a + 9) *p++ = 1;", "*q != a + 9", "a[5]"),
+        ("do p++; while (p < a + 9);", "p != a + 9", "p == a + 9"),
+    ] {
+        for (error, expected) in [(safe, "result: TRUE"), (bug, "result: FALSE")] {
+            let [emitted, printed] = with_memory_abstraction(&format!(
+                "void reach_error(void); struct S {{ int n, used; char data[16]; }} g = {{9}};
+                 char a[16]; void run(struct S *s, char *p) {{ {statement} if ({error}) reach_error(); }}
+                 int main(void) {{ run(&g, a); }}"
+            ));
+            assert!(printed.contains(": m at") && printed.contains(expected), "{emitted}{printed}");
+        }
+    }
 }
 
 /// CBMC 6.6.0 skips calls of that function (findings/cbmc-skips-nondet-memory.sh).

@@ -4,10 +4,25 @@
 //! Summaries compute modulo 2^bits, where `x - n` is `x + n * 4294967295U`. That is hard to read,
 //! and a verifier that bit-blasts it builds an adder for each set bit of the constant.
 
-use cfa::{BinOp, ExprId, ExprKind, Exprs, UnOp};
+use std::collections::BTreeMap;
+
+use cfa::names::Name;
+use cfa::{BinOp, ExprId, ExprKind, Exprs, Program, UnOp, VarId};
+
+/// Like [`cfa::cexpr::expression`], with subtractions.
+pub(super) fn c_expression(
+    program: &Program,
+    from: &Exprs,
+    id: ExprId,
+    names: &BTreeMap<VarId, Name>,
+) -> Option<String> {
+    let mut exprs = Exprs::new();
+    let id = with_subtractions(from, id, &mut exprs);
+    cfa::cexpr::expression(program, &exprs, id, names)
+}
 
 /// Copies an expression to another store, with the same value but without such constants.
-pub(super) fn with_subtractions(from: &Exprs, id: ExprId, to: &mut Exprs) -> ExprId {
+fn with_subtractions(from: &Exprs, id: ExprId, to: &mut Exprs) -> ExprId {
     let operands: Vec<_> = from.operands(id).map(|id| with_subtractions(from, id, to)).collect();
     let expr = from.get(id).clone();
     if let ExprKind::Binary(op @ (BinOp::Add | BinOp::Mul), ..) = expr.kind

@@ -4,12 +4,13 @@
 use std::collections::BTreeSet;
 
 use c_syntax::edit::Wrapper;
-use cfa::{ExprId, Exprs, IntTy, ScalarType, SiteKind};
+use cfa::{ExprId, IntTy, Part, ScalarType, SiteKind};
 
 use super::clauses_at;
 use super::obligations::check_function;
-use super::subtraction::with_subtractions;
+use super::subtraction::c_expression;
 use crate::context::Site;
+use crate::modified::Modified;
 use crate::summary::{Guard, Stmt, Summary};
 
 const TOO_LARGE: &str = "an expression of the summary is too large";
@@ -117,9 +118,8 @@ impl<'a> Printer<'a> {
         let names = &summary.names;
         match stmt {
             Stmt::Havoc(target) => {
-                for part in &target.parts {
-                    let value = self.nondet(part.ty)?;
-                    self.line(&format!("{} = {value};", part.text));
+                for assignment in self.havoc(target)? {
+                    self.line(&assignment);
                 }
             }
             Stmt::Let(var, ty, value) => {
@@ -205,10 +205,14 @@ impl<'a> Printer<'a> {
     }
 
     fn expr(&self, summary: &Summary, id: ExprId) -> Result<String, String> {
-        let mut exprs = Exprs::new();
-        let id = with_subtractions(&summary.exprs, id, &mut exprs);
-        let text = cfa::cexpr::expression(self.site.program, &exprs, id, &summary.names);
+        let text = c_expression(self.site.program, &summary.exprs, id, &summary.names);
         text.ok_or_else(|| TOO_LARGE.to_owned())
+    }
+
+    /// The assignments that give some storage any value.
+    pub(crate) fn havoc(&mut self, target: &Modified) -> Result<Vec<String>, String> {
+        let assign = |part: &Part| Ok(format!("{} = {};", part.text, self.nondet(part.ty)?));
+        target.parts.iter().map(assign).collect()
     }
 
     /// An expression that may have any value of a type.

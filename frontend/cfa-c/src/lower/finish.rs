@@ -26,6 +26,7 @@ impl Lower<'_> {
         self.assume_environment();
         self.sites.seal(self.graph.len());
         let annotations = self.complete_annotations(main);
+        self.sites.result.arrays.clone_from(&annotations.loop_contracts.hints.arrays);
         let module = Module {
             machine: self.machine,
             exprs: self.exprs,

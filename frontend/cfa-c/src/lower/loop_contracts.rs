@@ -175,7 +175,7 @@ impl Lower<'_> {
 
     /// Records an array that is converted to a pointer. One with a single element may be flexible.
     pub(super) fn note_array(&mut self, address: ExprId, ty: &Type) {
-        if self.options.has_contracts
+        if (self.options.has_contracts || self.sites.wanted())
             && matches!(ty, Type::Array(_, Some(2..)))
             && let Some((size, _)) = size_align(ty, self.records, self.machine)
         {

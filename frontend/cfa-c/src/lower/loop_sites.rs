@@ -111,7 +111,7 @@ impl<'a> Lower<'a> {
             ),
             Binding::Place(Place::Memory(addr), ty) => {
                 let object = self.exprs.as_address(*addr).map(|(object, _)| object);
-                (object.map_or(VisibleStorage::Elsewhere, VisibleStorage::Object), ty)
+                (object.map_or(VisibleStorage::Allocated(*addr), VisibleStorage::Object), ty)
             }
             Binding::Place(..) => (VisibleStorage::Elsewhere, &Type::Void),
             Binding::Opaque(ty) => (VisibleStorage::Elsewhere, ty),

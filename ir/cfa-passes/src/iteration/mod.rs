@@ -28,8 +28,8 @@ use indexmap::IndexSet;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 pub use self::targets::{Contents, Target};
-pub use self::writes::{Access, Hints, Restricted, Write, Writes, Written};
-use self::writes::{Base, Width};
+use self::writes::Width;
+pub use self::writes::{Access, Base, Hints, Pointer, Restricted, Write, Writes, Written};
 use crate::Sites;
 use crate::builder::Builder;
 use crate::frames::{Frame, FrameKind, Frames, Permit, Slots};

@@ -45,8 +45,10 @@ pub struct Hints {
 
 /// A pointer that can be computed before the loop.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
-pub(super) enum Base {
+pub enum Base {
+    /// The start of a declared object.
     Object(ObjectId),
+    /// The value of an expression.
     Value(ExprId),
     /// The pointer that is stored at a distance in bytes from another one.
     Loaded(Box<Base>, i64),
@@ -54,12 +56,13 @@ pub(super) enum Base {
 
 /// A pointer into the object of a [`Base`]. Distances are in bytes from that.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
-pub(super) struct Pointer {
-    pub(super) base: Base,
+pub struct Pointer {
+    /// The pointer that it is derived from.
+    pub base: Base,
     /// `None` if it varies.
-    pub(super) offset: Option<i64>,
+    pub offset: Option<i64>,
     /// The array in which it stays.
-    pub(super) array: Option<Range<i64>>,
+    pub array: Option<Range<i64>>,
 }
 
 /// How much is written at a pointer.
@@ -75,7 +78,8 @@ pub(super) enum Width {
 /// A guess at the bytes that a write changes. Its width is [`Width::Any`] if its offset varies.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct Access {
-    pub(super) pointer: Pointer,
+    /// Where it begins.
+    pub pointer: Pointer,
     pub(super) width: Width,
 }
 
@@ -108,6 +112,8 @@ pub struct Writes<'m> {
     bodies: Vec<Vec<usize>>,
     arrays: FxHashMap<Base, Vec<Range<i64>>>,
     summaries: FxHashMap<FuncId, Rc<[Option<Access>]>>,
+    /// Whether the guesses for loops have only variables and constants, as those for functions do.
+    has_simple_bases: bool,
 }
 
 /// The edges of a loop or of a function.
@@ -176,7 +182,21 @@ impl<'m> Writes<'m> {
             arrays.entry(base).or_default().push(start..start.saturating_add_unsigned(size));
         }
         let mod_ref = ModRef::from_operations(module.funcs.len(), &module.exprs, operations);
-        Self { module, hints, mod_ref, bodies, arrays, summaries: FxHashMap::default() }
+        Self {
+            module,
+            hints,
+            mod_ref,
+            bodies,
+            arrays,
+            summaries: FxHashMap::default(),
+            has_simple_bases: false,
+        }
+    }
+
+    /// Restricts the expressions in guesses to variables and constants. The guess for `a[k] = 0` is
+    /// then all of `a`, even if the loop does not change `k`.
+    pub fn with_simple_bases(self) -> Self {
+        Self { has_simple_bases: true, ..self }
     }
 
     /// The functions that some edges may call, directly or not.
@@ -216,6 +236,17 @@ impl<'m> Writes<'m> {
         writes
     }
 
+    /// A guess at the objects of the pointer that an `edge` of that loop assigns or stores.
+    pub fn objects(&self, edges: &[usize], own: Range<usize>, edge: usize) -> Option<Vec<Base>> {
+        let code = self.code(edges, Owner::Loop(own));
+        let pointers = match self.module.graph.edges[edge].op {
+            Op::Assign { value, .. } | Op::Store { value, .. } => self.pointers_of(&code, value),
+            Op::Load { addr, .. } => loaded(self.pointers_of(&code, addr)),
+            _ => return None,
+        };
+        pointers.into_iter().map(|pointer| Some(pointer?.base)).collect()
+    }
+
     fn code(&self, edges: &[usize], owner: Owner) -> Code<'m> {
         let module = self.module;
         let mut code =
@@ -250,7 +281,7 @@ impl<'m> Writes<'m> {
         let exprs = &self.module.exprs;
         let keeps_value = |var| self.is_older(code, var) && !code.definitions.contains_key(&var);
         let is_simple = matches!(exprs.get(expr).kind, ExprKind::Var(_) | ExprKind::Const(_));
-        (is_simple || matches!(code.owner, Owner::Loop(_)))
+        (is_simple || matches!(code.owner, Owner::Loop(_)) && !self.has_simple_bases)
             && exprs.is_total(expr)
             && exprs.vars(expr).into_iter().all(keeps_value)
     }

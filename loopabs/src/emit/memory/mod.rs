@@ -2,31 +2,29 @@
 //! Memory abstraction as C code, for loops that move pointers or write to memory.
 //!
 //! The loop becomes one arbitrary iteration. Before it, pointers get any offset in their objects,
-//! and the frame, a list of ranges of memory, gets any contents. Invariant and frame are guessed
-//! from the syntax and asserted in the emitted code: a wrong guess costs a proof, not soundness.
+//! and the frame, a list of ranges of memory, gets any contents. This module only prints: the frame
+//! is guessed as for a loop with a contract, and the invariant by `strategy::memory`. The emitted code
+//! asserts both, so a wrong guess costs a proof, not soundness.
 
-mod body;
-mod coverage;
-mod frames;
-mod induction;
-mod unit;
+mod terms;
+mod writes;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
-use c_sema::SemanticModel;
-use c_syntax::ast::{Expr, ExprRef, Stmt};
+use c_sema::{SemanticModel, UnitModel};
 use c_syntax::edit::Wrapper;
-use cfa::{Fault, IntTy, LoopSite, ScalarType};
-use cfa_passes::iteration::Hints;
+use cfa::{Fault, IntTy, LoopSite, ScalarType, SiteKind, Span, VarId};
+use cfa_passes::iteration::{Base, Hints, Pointer};
 
-use self::body::{Body, Store};
-use self::coverage::Coverage;
-use self::frames::{Anchor, Anchors};
-use self::induction::Induction;
-use self::unit::Unit;
+use self::terms::{displaced, unless_null};
+use self::writes::{Frame, Frames, PointerVariable, Store, spelling, unknown_object};
+use crate::builder::{Builder, COUNT, Term};
 use crate::context::Site;
 use crate::effects::Facts;
 use crate::emit::{self, Piece, Printer, Template, check_function};
+use crate::strategy::memory::Claim;
+use crate::strategy::memory::invariant::{Count, Invariant};
+use crate::strategy::memory::iteration::Iteration;
 
 /// The built-in functions that emitted code may use.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -38,7 +36,6 @@ pub enum Builtins {
 }
 
 const SIZE: &str = "__typeof__(sizeof 0)";
-const COUNT: ScalarType = ScalarType::Int(IntTy { bits: 64, signed: false });
 const OFFSET: ScalarType = ScalarType::Int(IntTy { bits: 64, signed: true });
 
 /// The code for each loop of the program, or why there is none.
@@ -51,98 +48,112 @@ pub(crate) fn templates(facts: &Facts<'_>, builtins: Builtins) -> Vec<Result<Tem
     for (ast, source) in trees.iter().zip(sources) {
         model.add(ast.as_ref().unwrap_or(&unparsed), &source.text);
     }
-    let units = trees
-        .iter()
-        .enumerate()
-        .map(|(file, ast)| Some(Unit::new(model.unit(file, ast.as_ref()?))));
-    let units = Vec::from_iter(units);
     let invariants = cpa_core::Invariants::new();
-    let hints = Hints::default();
-    let module = coverage::with_all_stores(program);
-    let mut coverage = module.as_ref().map(|module| Coverage::new(program, module, &hints));
+    let hints = Hints { arrays: program.loop_sites.arrays.clone(), ..Hints::default() };
+    let module = writes::with_all_stores(program);
+    let mut frames = module.as_ref().map(|module| Frames::new(program, module, &hints));
+    let is_pointer = program.derivation.module.pointer_variables();
     let template = |statement: &LoopSite| {
-        let coverage = coverage.as_mut().ok_or("the program has been transformed")?;
+        let frames = frames.as_mut().ok_or("the program has been transformed")?;
         let site = Site::of_statement(facts, statement, &invariants)?;
         emit::check_preconditions(&site)?;
-        let unit = units[statement.span.file as usize].as_ref();
-        apply(&site, unit.ok_or("a function of the file cannot be parsed")?, coverage, builtins)
+        let file = statement.span.file as usize;
+        let ast = trees[file].as_ref().ok_or("a function of the file cannot be parsed")?;
+        if program.options.faults.contains(&Fault::UninitializedRead) {
+            return Err("initialisation is checked".to_owned());
+        }
+        if !ast.cleanups.is_empty() {
+            return Err("the file has cleanup functions".to_owned());
+        }
+        let unit = model.unit(file, ast);
+        print(&site, unit, &frames.of(&site, unit)?, &is_pointer, builtins)
     };
     program.loop_sites.sites.iter().map(template).collect()
 }
 
-fn apply<'a>(
-    site: &'a Site<'a>,
-    unit: &'a Unit<'a>,
-    coverage: &mut Coverage<'_>,
+fn print(
+    site: &Site<'_>,
+    unit: UnitModel<'_>,
+    frame: &Frame<'_>,
+    is_pointer: &[bool],
     builtins: Builtins,
 ) -> Result<Template, String> {
-    let (program, span, ast) = (site.program, site.statement.span, unit.ast);
-    if program.options.faults.contains(&Fault::UninitializedRead) {
-        return Err("initialisation is checked".to_owned());
-    }
-    if !ast.cleanups.is_empty() {
-        return Err("the file has cleanup functions".to_owned());
-    }
-    let found = ast.stmts.iter().filter(|(_, range)| *range == (span.start, span.end));
-    let parts = found.map(|(stmt, _)| stmt).find_map(|stmt| match *stmt {
-        Stmt::While(cond, body) | Stmt::DoWhile(body, cond) => Some((None, Some(cond), body)),
-        Stmt::For { init, cond, body, .. } => Some((init, cond, body)),
-        _ => None,
-    });
-    let (init, cond, statement) = parts.ok_or("the text of the loop cannot be delimited")?;
-    let start = init.map_or(span.start + 1, |init| ast.stmt_range(init).1);
-    let body = Body::new(unit, (start, span.end), |name| coverage.defined.contains(name))?;
-    coverage.check(site, &body.listed)?;
     // Nested loops need different names, since an inner store is checked against all frames.
-    let parents = |it: &usize| program.loop_sites.sites[*it].parent;
-    let depth = std::iter::successors(site.statement.parent, parents).count();
-    let mut prefixes = (0..).map(|number| format!("la{number}_"));
-    let prefix = prefixes.by_ref().filter(|it| !unit.text.contains(it)).nth(depth);
+    let parent = |inner: &usize| site.program.loop_sites.sites[*inner].parent;
+    let depth = std::iter::successors(site.statement.parent, parent).count();
+    let prefixes = (0..).map(|number| format!("la{number}_"));
+    let prefix = prefixes.filter(|prefix| !unit.text().contains(prefix)).nth(depth);
     let prefix = prefix.expect("finitely many names are taken");
-    let induction = Induction::new(&body, cond, ast.stmt_range(statement), &prefix);
+    let (builder, refuted) = (Builder::new(site), BTreeSet::new());
+    let iteration = Iteration::of(&builder);
+    let invariant = Invariant::new(&builder, &iteration, &refuted);
+    let counter = builder.auxiliary("count");
     let mut code = Code {
+        site,
+        builder: &builder,
+        iteration: &iteration,
+        invariant: &invariant,
+        count: Count { before: builder.read(counter, COUNT), is_next: false },
+        is_pointer,
         printer: Printer::open(site),
-        check: check_function(program, span),
-        body: &body,
-        induction,
+        check: check_function(site.program, site.statement.span),
         prefix: &prefix,
         builtins,
+        auxiliaries: BTreeMap::from([(counter, format!("{prefix}count"))]),
         entry: Vec::new(),
-        havoc: Vec::new(),
-        assumed: Vec::new(),
+        later: Vec::new(),
         asserted: Vec::new(),
-        frames: BTreeMap::new(),
+        ranges: BTreeMap::new(),
     };
-    body.stores.iter().try_for_each(|store| code.store(*store))?;
-    for (name, assignments) in &body.variables {
-        let leaks = program.options.faults.contains(&Fault::MemoryLeak);
-        code.variable(name, assignments, leaks)?;
-    }
-    code.finish(site.statement.kind == cfa::SiteKind::DoWhile)
+    let mut conjuncts = invariant.conjuncts(code.count);
+    // The havoc establishes the steps of variables. Those of pointers need no offsets.
+    conjuncts.retain(|&(claim, _)| match claim {
+        Claim::Step(var) => {
+            code.cell(var).is_some() && code.pointer(var).is_none() && invariant.steps[&var] != 0
+        }
+        _ => invariant.is_reliable(claim),
+    });
+    let (bounds, others): (Vec<_>, Vec<_>) =
+        conjuncts.into_iter().partition(|(claim, _)| matches!(claim, Claim::Bound(_)));
+    bounds.into_iter().for_each(|(_, holds)| code.assume(holds));
+    frame.stores.iter().try_for_each(|(span, store)| code.store(unit, *span, store))?;
+    frame.variables.iter().try_for_each(|var| code.havoc_variable(*var))?;
+    frame.pointers.iter().try_for_each(|(name, pointer)| code.havoc_pointer(name, pointer))?;
+    others.into_iter().for_each(|(_, holds)| code.assume(holds));
+    code.finish()
 }
 
+/// The start and the size of a range of memory, as C.
+type Range = (String, String);
+
 /// The parts of the emitted code.
-struct Code<'c, 'a> {
+struct Code<'a> {
+    site: &'a Site<'a>,
+    builder: &'a Builder<'a>,
+    iteration: &'a Iteration<'a>,
+    invariant: &'a Invariant<'a>,
+    /// The number of complete iterations.
+    count: Count<'a>,
+    /// Whether each variable of the module is a pointer.
+    is_pointer: &'a [bool],
     printer: Printer<'a>,
     /// The function that checks obligations.
     check: String,
-    body: &'c Body<'a>,
-    induction: Induction<'c, 'a>,
-    prefix: &'c str,
+    prefix: &'a str,
     builtins: Builtins,
-    /// Declarations that save values at the beginning of the first iteration.
+    /// The names of the auxiliary variables of terms that have been declared.
+    auxiliaries: BTreeMap<VarId, String>,
+    /// Declarations that save values when the loop is entered.
     entry: Vec<String>,
-    /// Statements that lead to the beginning of any later iteration.
-    havoc: Vec<String>,
-    /// The conjuncts of the invariant that `havoc` does not establish.
-    assumed: Vec<String>,
-    /// The other conjuncts, for the next iteration.
+    /// Statements that lead from there to the head after any number of iterations.
+    later: Vec<String>,
+    /// All that those statements assume.
     asserted: Vec<String>,
-    /// The names of the start and the size of each anchor.
-    frames: BTreeMap<Anchor, (String, String)>,
+    /// The ranges that they havoc, by their pointers and their sizes if those are constant.
+    ranges: BTreeMap<(String, Option<u64>), Range>,
 }
 
-impl Code<'_, '_> {
+impl<'a> Code<'a> {
     /// Declares a variable at the entry; returns its name.
     fn save(&mut self, ty: &str, role: &str, value: &str) -> String {
         let name = format!("{}{role}{}", self.prefix, self.entry.len());
@@ -167,212 +178,230 @@ impl Code<'_, '_> {
         format!("__VERIFIER_nondet_memory({start}, {size})")
     }
 
-    /// Gives any contents to `size` bytes at `start` if that is a constant, and else to the whole
-    /// object. With any other size, `havoc_slice` of CBMC 6.6 misses the last array element.
-    fn cprover_havoc(&mut self, start: &str, size: Option<&str>) -> String {
-        let object = self.builtin("havoc_object", start);
-        let Some(size) = size else { return object };
-        let slice = self.builtin("havoc_slice", &format!("{start}, {size}"));
-        format!("__builtin_constant_p({size}) ? {slice} : {object}")
+    /// Adds a conjunct to the invariant, if C can express it.
+    fn assume(&mut self, holds: Term<'a>) {
+        if let Some(text) = self.integer(holds) {
+            self.later.push(format!("if (!({text})) abort();"));
+            self.asserted.push(text);
+        }
     }
 
-    /// Adds an anchor to the frame; returns its start and size. An invalid one is empty.
-    fn frame(&mut self, anchor: Anchor) -> Result<(String, String), String> {
-        if let Some(known) = self.frames.get(&anchor) {
+    /// Adds the range of a guess to the frame: `width` bytes, or else its array or its object. An
+    /// invalid one is empty.
+    fn range(&mut self, guess: &Pointer, width: Option<u64>, text: &str) -> Result<Range, String> {
+        let (offset, size) = match (guess.offset.zip(width), &guess.array, &guess.base) {
+            (Some((offset, width)), ..) => (offset, Some(width)),
+            (None, Some(array), _) => (array.start, Some(array.end.abs_diff(array.start))),
+            (None, None, Base::Object(id)) => (0, Some(self.site.program.objects[id.index()].size)),
+            (None, None, Base::Value(_) | Base::Loaded(..)) => (0, None),
+        };
+        let base = self.base(&guess.base);
+        let base = base.ok_or_else(|| format!("the object of '{text}' has no name at the loop"))?;
+        let pointer = unless_null(&base, &displaced(&base, offset));
+        if let Some(known) = self.ranges.get(&(pointer.clone(), size)) {
             return Ok(known.clone());
         }
-        let at = self.save("char *", "at", &format!("(char *)({})", anchor.pointer));
-        let (start, size) = match (self.builtins, &anchor.size) {
-            (Builtins::Competition, Some(size)) => (at.clone(), size.clone()),
+        let at = self.save("char *", "at", &pointer);
+        let (start, bytes, havoc) = match (self.builtins, size) {
+            (Builtins::Competition, Some(size)) => {
+                (at.clone(), size.to_string(), self.nondet_memory(&at, &size.to_string()))
+            }
             (Builtins::Competition, None) => {
-                return Err(format!(
-                    "the range that is written at '{}' is unknown",
-                    anchor.pointer
-                ));
+                return Err(format!("the range that is written at '{text}' is unknown"));
             }
             (Builtins::Cbmc, size) => {
                 let [offset, whole] =
-                    ["POINTER_OFFSET", "OBJECT_SIZE"].map(|it| self.builtin(it, &at));
-                match size {
-                    Some(size) => {
-                        (at.clone(), format!("{offset} + {size} <= {whole} ? {size} : 0"))
-                    }
-                    None => (
-                        self.save("char *", "start", &format!("{at} ? {at} - {offset} : 0")),
-                        whole,
-                    ),
+                    ["POINTER_OFFSET", "OBJECT_SIZE"].map(|name| self.builtin(name, &at));
+                // Unless its size is a constant, `havoc_slice` of CBMC 6.6 misses the last element.
+                if let Some(size) = size {
+                    let havoc = self.builtin("havoc_slice", &format!("{at}, {size}"));
+                    (at.clone(), format!("{offset} + {size} <= {whole} ? {size} : 0"), havoc)
+                } else {
+                    let start =
+                        self.save("char *", "start", &format!("{at} ? {at} - {offset} : 0"));
+                    let havoc = self.builtin("havoc_object", &start);
+                    (start, whole, havoc)
                 }
             }
         };
-        let size = self.save(SIZE, "size", &format!("{at} ? ({size}) : 0"));
+        let bytes = self.save(SIZE, "size", &format!("{at} ? ({bytes}) : 0"));
         // The choice keeps the executions in which the memory is invalid and is never written.
         let choice = self.printer.nondet(ScalarType::Bool)?;
-        let havoc = match self.builtins {
-            Builtins::Cbmc => self.cprover_havoc(&start, anchor.size.as_deref()),
-            Builtins::Competition => self.nondet_memory(&start, &size),
+        self.later.push(format!("if ({bytes} && {choice}) {havoc};"));
+        self.ranges.insert((pointer, size), (start.clone(), bytes.clone()));
+        Ok((start, bytes))
+    }
+
+    /// The address of the store or the copy at a span, if each complete iteration makes it once.
+    fn destination(&self, span: Span) -> Option<Term<'a>> {
+        let mut all = self.iteration.destinations.iter();
+        let &(edge, address) = all.find(|(edge, _)| self.site.program.edge(*edge).span == span)?;
+        self.iteration.is_certain(edge).then_some(address)
+    }
+
+    /// Adds a range to the frame that grows with the iterations, if a store has a constant stride.
+    fn sweep(&mut self, span: Span, width: u64) -> Option<Range> {
+        let address = self.destination(span)?;
+        let stride = self.invariant.slope(address).filter(|stride| *stride != 0)?;
+        let first = self.place(address)?;
+        let first = self.save("char *", "start", &first);
+        let hull = |last: String| {
+            let distance = format!("{last} * {}", stride.abs());
+            let start = if stride < 0 {
+                format!("{first} - (long long)({distance})")
+            } else {
+                first.clone()
+            };
+            (start, format!("({distance} + {width})"))
         };
-        self.havoc.push(format!("if ({size} && {choice}) {havoc};"));
-        self.frames.insert(anchor, (start.clone(), size.clone()));
-        Ok((start, size))
+        let (start, size) = hull(format!("({}count - 1)", self.prefix));
+        let havoc = self.nondet_memory(&start, &size);
+        self.later.push(format!("{havoc};"));
+        Some(hull(format!("{}count", self.prefix)))
     }
 
     /// Adds the target of a store to the frame, and makes the store check that it is in there.
-    fn store(&mut self, store: Store) -> Result<(), String> {
-        let (unit, prefix) = (self.body.unit, self.prefix);
+    fn store(&mut self, unit: UnitModel<'_>, span: Span, store: &Store) -> Result<(), String> {
+        let text = spelling(unit, store.target);
         // Only SV-COMP can havoc a range that grows with the iterations.
-        let sweep = self.induction.sweep(store).filter(|_| self.builtins == Builtins::Competition);
-        let ranges = if let Some(sweep) = sweep {
-            let start = self.save("char *", "start", &format!("(char *)({})", sweep.first));
-            let (earlier, size) = sweep.hull(&start, &format!("({prefix}count - 1)"));
-            let havoc = self.nondet_memory(&earlier, &size);
-            self.havoc.push(format!("{havoc};"));
-            vec![sweep.hull(&start, &format!("{prefix}count"))]
+        let ranges = if self.builtins == Builtins::Competition
+            && let Some(sweep) = store.width.and_then(|width| self.sweep(span, width))
+        {
+            BTreeSet::from([sweep])
         } else {
-            let mut anchors = Anchors::new(self.body);
-            match store {
-                Store::Lvalue(lvalue) => anchors.of_lvalue(lvalue)?,
-                Store::Bytes { pointer, .. } => anchors.of_pointer(pointer)?,
-            }
-            anchors.found.into_iter().map(|it| self.frame(it)).collect::<Result<_, _>>()?
+            let ranges = store.starts.iter().map(|start| self.range(start, store.width, &text));
+            ranges.collect::<Result<_, _>>()?
         };
-        let at = format!("{prefix}target");
-        let (expr, width, before, close) = match store {
-            Store::Lvalue(lvalue) => {
-                let before = format!("(*({{ __typeof__({}) *{at} = &(", unit.spelling(lvalue));
-                (lvalue, format!("sizeof *{at}"), before, "}))")
+        let at = format!("{}target", self.prefix);
+        let (width, open, end) = match store.size {
+            None => {
+                (format!("sizeof *{at}"), format!("(*({{ __typeof__({text}) *{at} = &("), "}))")
             }
-            // The size is evaluated twice, so the call must not change it.
-            Store::Bytes { pointer, size }
-                if self.body.is_pure(size) && self.body.is_pure(pointer) =>
-            {
-                let width = format!("({SIZE})({})", unit.spelling(size));
-                (pointer, width, format!("({{ void *{at} = ("), "})")
-            }
-            Store::Bytes { .. } => {
-                return Err("the arguments of a copy have side effects".to_owned());
+            Some(size) => {
+                (format!("({SIZE})({})", spelling(unit, size)), format!("({{ void *{at} = ("), "})")
             }
         };
         let mut cases = Vec::new();
         for (start, size) in ranges {
             let (same, offset) = match self.builtins {
-                Builtins::Cbmc => (
-                    self.builtin("same_object", &format!("{at}, {start}")) + " && ",
-                    format!(
-                        "{} - {}",
-                        self.builtin("POINTER_OFFSET", &at),
-                        self.builtin("POINTER_OFFSET", &start)
-                    ),
-                ),
+                Builtins::Cbmc => {
+                    let [own, first] = [&at, &start].map(|of| self.builtin("POINTER_OFFSET", of));
+                    let same = self.builtin("same_object", &format!("{at}, {start}"));
+                    (same + " && ", format!("{own} - {first}"))
+                }
                 Builtins::Competition => {
                     (String::new(), format!("({SIZE}){at} - ({SIZE})({start})"))
                 }
             };
             cases.push(format!("({same}{width} <= {size} && {offset} <= {size} - {width})"));
         }
-        cases.extend(cases.is_empty().then(|| "0".to_owned()));
-        let after = format!("); {}({}); {at}; {close}", self.check, cases.join(" || "));
-        let (start, end) = unit.ast.expr_range(expr);
-        self.printer.wrap(Wrapper {
-            range: start as usize..end as usize,
-            open: before,
-            close: after,
-        });
+        let close = format!("); {}({}); {at}; {end}", self.check, cases.join(" || "));
+        let (start, end) = unit.ast().expr_range(store.target);
+        self.printer.wrap(Wrapper { range: start as usize..end as usize, open, close });
         Ok(())
     }
 
-    /// Gives a variable any value that the invariant permits.
-    fn variable(&mut self, name: &str, assignments: &[ExprRef], leaks: bool) -> Result<(), String> {
-        let (body, prefix) = (self.body, self.prefix);
-        let is_pointer = body.unit.is_pointer(assignments[0]);
-        let (ty, first) = (format!("__typeof__({name})"), format!("{prefix}first_{name}"));
-        let declaration = format!("{ty} {first} = {name};");
-        if let Some(step) = self.induction.step(name) {
-            // A product with a negative constant is hard for a verifier that bit-blasts it.
-            let (sign, step) = (if step < 0 { '-' } else { '+' }, step.abs());
-            let after = |count: &str| match is_pointer {
-                true => format!("{first} {sign} (long long)({count} * {step})"),
-                false => format!("({ty})({first} {sign} {count} * {step})"),
-            };
-            self.entry.push(declaration);
-            self.havoc.push(format!("{name} = {};", after(&format!("{prefix}count"))));
-            self.asserted.push(format!("{name} == {}", after(&format!("({prefix}count + 1)"))));
-            return Ok(());
+    /// Makes an lvalue have a value at the head.
+    fn define(&mut self, lvalue: &str, value: &str) {
+        self.later.push(format!("{lvalue} = {value};"));
+        self.asserted.push(format!("{lvalue} == ({value})"));
+    }
+
+    fn havoc_variable(&mut self, var: VarId) -> Result<(), String> {
+        if let Ok(name) = self.site.integer(var)
+            && self.invariant.steps.contains_key(&var)
+            && let Some(value) = self.integer(self.invariant.induction(var, self.count))
+        {
+            self.define(name, &value);
+        } else {
+            self.later.extend(self.printer.havoc(&self.site.modified_variable(var)?)?);
         }
-        let order = self.induction.monotone(name);
-        self.assumed.extend(order.map(|order| format!("{name} {order} {first}")));
-        if is_pointer || order.is_some() {
-            self.entry.push(declaration);
-        }
-        if !is_pointer {
-            self.havoc.push(format!("{name} = ({ty}){};", self.printer.nondet(COUNT)?));
-            return Ok(());
-        }
-        let offset = self.printer.nondet(OFFSET)?;
-        let is_set = |it: &ExprRef| matches!(body.unit.ast.expr(*it), Expr::Assign(None, ..));
-        if !assignments.iter().any(is_set) {
-            self.havoc.push(format!("{name} = {first} + {offset};"));
+        Ok(())
+    }
+
+    /// Gives a pointer any offset in one of its objects, or the offset that its step implies.
+    fn havoc_pointer(&mut self, name: &str, pointer: &PointerVariable) -> Result<(), String> {
+        let ty = format!("__typeof__({name})");
+        let first = self.save(&ty, "first", name);
+        let Some(objects) = &pointer.objects else {
+            let var = pointer.var.or_else(|| {
+                let address = self.destination(pointer.span)?;
+                Some(self.iteration.cells.iter().find(|cell| cell.addr.id == address.id)?.var)
+            });
+            if let Some(step) = var.and_then(|var| self.invariant.steps.get(&var)) {
+                // A product with a negative constant is hard for a verifier that bit-blasts it.
+                let sign = if *step < 0 { '-' } else { '+' };
+                let distance = format!("{}count * ({} / sizeof *{name})", self.prefix, step.abs());
+                self.define(name, &format!("{first} {sign} (long long)({distance})"));
+                return Ok(());
+            }
+            self.later.push(format!("{name} = {first} + {};", self.printer.nondet(OFFSET)?));
             if self.builtins == Builtins::Cbmc {
                 let same = self.builtin("same_object", &format!("{name}, {first}"));
                 self.asserted.push(same);
             }
             self.asserted.push(format!("{name} == {first} + ({name} - {first})"));
             return Ok(());
-        }
+        };
+        let leaks = self.site.program.options.faults.contains(&Fault::MemoryLeak);
         if self.builtins == Builtins::Competition || leaks {
             return Err(format!("the pointer '{name}' may leave its object"));
         }
-        let mut anchors = Anchors::new(body);
-        let (&name, _) = body.variables.get_key_value(name).expect("it is assigned");
-        anchors.of_variable(name, true)?;
-        let (mut value, mut cases) = (format!("(char *){first}"), Vec::new());
-        cases.push(self.builtin("same_object", &format!("{name}, {first}")));
-        for anchor in anchors.found.into_iter().filter(|anchor| anchor.pointer != name) {
-            let at = self.save("char *", "at", &format!("(char *)({})", anchor.pointer));
+        let bases: Option<BTreeSet<_>> = objects.iter().map(|base| self.base(base)).collect();
+        let mut value = displaced(&first, 0);
+        let mut cases = vec![self.builtin("same_object", &format!("{name}, {first}"))];
+        for base in bases.ok_or_else(|| unknown_object(name))?.iter().filter(|base| *base != name) {
+            let at = self.save("char *", "at", &displaced(base, 0));
             value = format!("{} ? {at} : {value}", self.printer.nondet(ScalarType::Bool)?);
             cases.push(self.builtin("same_object", &format!("{name}, {at}")));
         }
-        self.havoc.push(format!("{name} = ({ty})(({value}) + {offset});"));
+        self.later.push(format!("{name} = ({ty})(({value}) + {});", self.printer.nondet(OFFSET)?));
         self.asserted.push(cases.join(" || "));
         Ok(())
     }
 
-    fn finish(mut self, is_do: bool) -> Result<Template, String> {
-        let (prefix, count) = (self.prefix, format!("{}count", self.prefix));
-        let mut choice = vec![format!("{count} = {};", self.printer.nondet(COUNT)?)];
-        for bound in self.induction.bounds() {
-            let last = self.save("unsigned long long", "last", &bound);
-            choice.push(format!("if (!({count} - 1 < {last})) abort();"));
-            self.asserted.push(format!("{count} < {last}"));
-        }
-        self.assumed.extend(self.induction.retained_conditions());
-        let is_later = self.printer.nondet(ScalarType::Bool)?;
-        let assumptions = self.assumed.iter().map(|it| format!("if (!({it})) abort();"));
-        let (mut out, check) = (self.printer, &self.check);
+    fn finish(self) -> Result<Template, String> {
+        let (mut out, prefix, check) = (self.printer, self.prefix, self.check);
+        let (is_later, count) =
+            (out.nondet(ScalarType::Bool)?, out.nondet(ScalarType::Int(COUNT))?);
         out.require("abort", "void", None)?;
+        for declaration in &self.entry {
+            out.line(declaration);
+        }
+        out.line(&format!("unsigned long long {prefix}count = 0;"));
+        out.line(&format!("int {prefix}repeats = 0, {prefix}later = {is_later};"));
+        out.line("/* The first iteration, or any later one that has the invariant. */");
+        out.line(&format!("if ({prefix}later) {{")).line(&format!("  {prefix}count = {count};"));
+        for statement in &self.later {
+            out.line(&format!("  {statement}"));
+        }
+        let is_do = self.site.statement.kind == SiteKind::DoWhile;
+        if is_do && self.site.require_pure_condition().is_ok() {
+            out.line("  if (!(").hole(Piece::Cond).text(")) abort();");
+        }
+        out.line("}");
         if is_do {
             out.line("{");
         } else {
             out.line("if (").hole(Piece::Cond).text(") {");
         }
-        self.entry.push(format!("unsigned long long {count} = 0;"));
-        self.entry.push(format!("int {prefix}repeats = 0;"));
-        self.entry
-            .push("/* The first iteration, or any later one that has the invariant. */".into());
-        self.entry.push(format!("if ({is_later}) {{"));
-        for line in &self.entry {
-            out.line(&format!("  {line}"));
-        }
-        for line in choice.into_iter().chain(self.havoc).chain(assumptions) {
-            out.line(&format!("    {line}"));
-        }
-        out.line("  }").line("  do ").hole(Piece::Body).text(" while ((");
+        out.line("  do ").hole(Piece::Body).text(" while ((");
         out.step().text(&format!("{prefix}repeats = 1, 0));"));
-        out.line(&format!("  if ({prefix}repeats && (")).hole(Piece::Cond).text(")) {");
-        out.line("    /* The next iteration has the invariant. */");
-        for obligation in self.asserted.iter().chain(&self.assumed) {
+        out.line(&format!("  if ({prefix}repeats"));
+        if is_do {
+            out.text(" && (").hole(Piece::Cond).text(")");
+        }
+        out.text(") {").line("    /* The next iteration has the invariant. */");
+        out.line(&format!("    {prefix}count++;"));
+        for obligation in &self.asserted {
             out.line(&format!("    {check}({obligation});"));
         }
-        out.line("    abort();").line("  }").line("}");
+        if is_do {
+            out.line("    abort();").line("  }").line("}");
+        } else {
+            out.line("    if (").hole(Piece::Cond).text(") abort();").line("  }");
+            out.line(&format!("}} else if ({prefix}later) abort();"));
+        }
         Ok(out.close_with_obligations())
     }
 }

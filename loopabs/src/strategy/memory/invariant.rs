@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use cfa::{BinOp, CmpOp, ExprId, ExprKind, IntTy, UnOp, VarId};
+use cfa::{BinOp, CmpOp, ExprId, ExprKind, IntTy, Scope, UnOp, VarId};
 
 use super::Claim;
 use super::iteration::{Alternative, Branch, Change, Iteration};
@@ -13,48 +13,60 @@ use crate::builder::{Builder, COUNT, Term};
 type Sum = BTreeMap<Option<ExprId>, i128>;
 
 /// A variable or a cell that keeps its value from one iteration to the next.
-pub(super) struct Carried<'b> {
-    pub(super) current: Term<'b>,
+pub(crate) struct Carried<'b> {
+    pub(crate) current: Term<'b>,
     /// Its value when the loop is entered.
-    pub(super) first: Term<'b>,
+    pub(crate) first: Term<'b>,
+    /// The auxiliary variable that holds that value.
+    pub(crate) saved: VarId,
 }
 
 /// A number of complete iterations.
 #[derive(Clone, Copy)]
-pub(super) struct Count<'b> {
-    pub(super) before: Term<'b>,
+pub(crate) struct Count<'b> {
+    pub(crate) before: Term<'b>,
     /// Whether the iteration that follows those is included.
-    pub(super) is_next: bool,
+    pub(crate) is_next: bool,
 }
 
 impl<'b> Count<'b> {
     /// The product, multiplied out so that the solver need not derive the distributive law.
-    pub(super) fn times(self, factor: i128, ty: IntTy) -> Term<'b> {
+    pub(crate) fn times(self, factor: i128, ty: IntTy) -> Term<'b> {
         self.before.cast(ty) * factor + if self.is_next { factor } else { 0 }
     }
 }
 
 /// The templates, without the claims that have been refuted.
-pub(super) struct Invariant<'b> {
+pub(crate) struct Invariant<'b> {
     builder: &'b Builder<'b>,
     iteration: &'b Iteration<'b>,
-    carried: &'b BTreeMap<VarId, Carried<'b>>,
+    pub(crate) carried: BTreeMap<VarId, Carried<'b>>,
     refuted: &'b BTreeSet<Claim>,
     /// What each iteration adds to the induction variables.
-    pub(super) steps: BTreeMap<VarId, i128>,
+    pub(crate) steps: BTreeMap<VarId, i128>,
 }
 
 impl<'b> Invariant<'b> {
-    pub(super) fn new(
+    pub(crate) fn new(
         builder: &'b Builder<'b>,
         iteration: &'b Iteration<'b>,
-        carried: &'b BTreeMap<VarId, Carried<'b>>,
         refuted: &'b BTreeSet<Claim>,
     ) -> Self {
-        let mut steps = BTreeMap::new();
-        for (&var, Carried { current, .. }) in carried {
-            let new = iteration.end.get(&var).copied().unwrap_or(*current);
-            if let Some((low, high)) = increment(Change { old: *current, new })
+        let site = builder.site;
+        let is_carried = |&&id: &&VarId| {
+            let var = site.program.var(id);
+            site.outlives_iteration(id)
+                || var.ghost && (var.scope == Scope::Global || site.facts.is_live(id, site.graph))
+        };
+        let variables = site.effects.vars.iter().filter(is_carried);
+        let variables = variables.map(|&var| (var, site.program.var(var).ty));
+        let (mut carried, mut steps) = (BTreeMap::new(), BTreeMap::new());
+        for (var, ty) in variables.chain(iteration.cells.iter().map(|cell| (cell.var, cell.ty))) {
+            let (current, saved) =
+                (builder.read(var, ty), builder.auxiliary(&format!("first_{var}")));
+            carried.insert(var, Carried { current, first: builder.read(saved, ty), saved });
+            let new = iteration.end.get(&var).copied().unwrap_or(current);
+            if let Some((low, high)) = increment(Change { old: current, new })
                 && low == high
                 && !refuted.contains(&Claim::Step(var))
             {
@@ -65,18 +77,18 @@ impl<'b> Invariant<'b> {
     }
 
     /// The value that a term has in the first iteration.
-    pub(super) fn first(&self, term: Term<'b>) -> Term<'b> {
+    pub(crate) fn first(&self, term: Term<'b>) -> Term<'b> {
         term.substitute(&|var| Some(self.carried.get(&var)?.first))
     }
 
     /// The value of an induction variable.
-    pub(super) fn induction(&self, var: VarId, count: Count<'b>) -> Term<'b> {
+    pub(crate) fn induction(&self, var: VarId, count: Count<'b>) -> Term<'b> {
         let first = self.carried[&var].first;
         first + count.times(self.steps[&var], first.ty())
     }
 
     /// What each iteration adds to a term, if that is a constant.
-    pub(super) fn slope(&self, term: Term<'b>) -> Option<i128> {
+    pub(crate) fn slope(&self, term: Term<'b>) -> Option<i128> {
         let step = |var: VarId| match self.carried.contains_key(&var) {
             true => self.steps.get(&var).copied(),
             false => (!self.builder.site.effects.vars.contains(&var)).then_some(0),
@@ -105,10 +117,10 @@ impl<'b> Invariant<'b> {
     }
 
     /// The conjuncts of J.
-    pub(super) fn conjuncts(&self, count: Count<'b>) -> Vec<(Claim, Term<'b>)> {
+    pub(crate) fn conjuncts(&self, count: Count<'b>) -> Vec<(Claim, Term<'b>)> {
         let zero = self.builder.constant(COUNT, 0);
         let mut all = vec![(Claim::Counts, count.times(1, COUNT).compare(CmpOp::Ne, zero))];
-        for (&var, carried) in self.carried {
+        for (&var, carried) in &self.carried {
             if self.steps.contains_key(&var) {
                 let holds = carried.current.compare(CmpOp::Eq, self.induction(var, count));
                 all.push((Claim::Step(var), holds));
@@ -131,9 +143,49 @@ impl<'b> Invariant<'b> {
         all
     }
 
+    /// Whether a guess is so rarely wrong that it is made even if nothing can refute it.
+    pub(crate) fn is_reliable(&self, claim: Claim) -> bool {
+        let site = self.builder.site;
+        let branches = self.iteration.branches.iter();
+        let mut exits = branches.filter(|branch| branch.alternative == Alternative::Leaves);
+        // The variable only moves in one direction, towards a limit.
+        let mut approaches = |var: VarId, rises: bool| {
+            let moves = |change: &Change<'_>| {
+                increment(*change)
+                    .is_some_and(|(low, high)| if rises { low >= 0 } else { high <= 0 })
+            };
+            let limits = |Branch { cond, .. }: &Branch<'_>| match cond.kind() {
+                ExprKind::Cmp(CmpOp::Lt | CmpOp::Le, left, right) => {
+                    cond.at(if rises { left } else { right }).vars().contains(&var)
+                }
+                _ => false,
+            };
+            self.iteration.changes.get(&var).is_some_and(|all| all.iter().all(moves))
+                && exits.any(limits)
+        };
+        match claim {
+            Claim::Step(_) => true,
+            Claim::Rises(var) => approaches(var, true),
+            Claim::Falls(var) => approaches(var, false),
+            // The variable may well step over the value in `if (i == k) break;`.
+            Claim::Bound(edge) => exits.any(|branch| {
+                branch.edge == edge
+                    && (site.condition.contains(&site.program.edge(edge).src)
+                        || !matches!(branch.cond.kind(), ExprKind::Cmp(CmpOp::Ne, ..)))
+            }),
+            Claim::Counts
+            | Claim::Accessed(_)
+            | Claim::Drift(_)
+            | Claim::Values(_)
+            | Claim::Proportion(..)
+            | Claim::Condition(_)
+            | Claim::Frame(_) => false,
+        }
+    }
+
     /// Guesses about a variable that is no induction variable.
     fn of_variable(&self, var: VarId, count: Count<'b>) -> Vec<(Claim, Term<'b>)> {
-        let Carried { current, first } = self.carried[&var];
+        let Carried { current, first, .. } = self.carried[&var];
         let changes = self.iteration.changes.get(&var).map_or(&[][..], Vec::as_slice);
         let mut found = Vec::new();
 
@@ -196,7 +248,7 @@ impl<'b> Invariant<'b> {
                     continue;
                 }
                 let [moved, expected] = [follower, leader].map(|var| {
-                    let Carried { current, first } = self.carried[&var];
+                    let Carried { current, first, .. } = self.carried[&var];
                     current.cast(COUNT) - first.cast(COUNT)
                 });
                 let holds = moved.compare(CmpOp::Eq, expected * factor);

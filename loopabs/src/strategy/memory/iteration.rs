@@ -7,48 +7,51 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use cfa::{EdgeId, ExprId, ExprKind, IntTy, NodeId, Op, RegionId, VarId};
+use cfa::{EdgeId, ExprId, ExprKind, IntTy, NodeId, ObjectId, Op, RegionId, VarId};
 
 use crate::builder::{Builder, Term};
 use crate::context::{Site, repeats};
+use crate::loops::Purpose;
 
 /// Further cells are treated like any other memory.
 const MAX_CELLS: usize = 16;
 /// Deeper expressions are replaced by unknown values.
 const MAX_DEPTH: u32 = 12;
+/// For emission, the variables that stand for the addresses of objects are numbered from here.
+const FIRST_OBJECT: usize = 1 << 29;
 /// The variables that stand for unknown values are numbered from here.
 const FIRST_UNKNOWN: usize = 1 << 30;
 
 /// A load or a store, in the terms of the loop head.
 #[derive(Clone, Copy)]
-pub(super) struct Access<'b> {
-    pub(super) edge: EdgeId,
-    pub(super) addr: Term<'b>,
-    pub(super) region: RegionId,
-    pub(super) bits: u32,
+pub(crate) struct Access<'b> {
+    pub(crate) edge: EdgeId,
+    pub(crate) addr: Term<'b>,
+    pub(crate) region: RegionId,
+    pub(crate) bits: u32,
     /// The index of its cell.
-    pub(super) cell: Option<usize>,
+    pub(crate) cell: Option<usize>,
 }
 
 /// Memory at a loop-invariant address.
-pub(super) struct Cell<'b> {
+pub(crate) struct Cell<'b> {
     /// The auxiliary variable that stands for its contents.
-    pub(super) var: VarId,
-    pub(super) ty: IntTy,
-    pub(super) addr: Term<'b>,
-    pub(super) region: RegionId,
+    pub(crate) var: VarId,
+    pub(crate) ty: IntTy,
+    pub(crate) addr: Term<'b>,
+    pub(crate) region: RegionId,
 }
 
 /// An assignment to a variable or a cell.
 #[derive(Clone, Copy)]
-pub(super) struct Change<'b> {
-    pub(super) old: Term<'b>,
-    pub(super) new: Term<'b>,
+pub(crate) struct Change<'b> {
+    pub(crate) old: Term<'b>,
+    pub(crate) new: Term<'b>,
 }
 
 /// Where the other side of a branch leads.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Alternative {
+pub(crate) enum Alternative {
     /// To the next iteration as well.
     Repeats,
     /// Out of the loop.
@@ -58,44 +61,51 @@ pub(super) enum Alternative {
 }
 
 /// A side of a branch that may lead to the next iteration.
-pub(super) struct Branch<'b> {
-    pub(super) edge: EdgeId,
+pub(crate) struct Branch<'b> {
+    pub(crate) edge: EdgeId,
     /// What holds on this side.
-    pub(super) cond: Term<'b>,
-    pub(super) alternative: Alternative,
+    pub(crate) cond: Term<'b>,
+    pub(crate) alternative: Alternative,
 }
 
 /// The values that differ from those at the head.
 type Values<'b> = BTreeMap<VarId, Term<'b>>;
 
 /// What one iteration does, outside of its callees.
-pub(super) struct Iteration<'b> {
+pub(crate) struct Iteration<'b> {
     builder: &'b Builder<'b>,
-    /// The regions that the loop or its callees write.
-    pub(super) written: BTreeSet<RegionId>,
-    pub(super) cells: Vec<Cell<'b>>,
+    /// The regions that the loop or its callees write. None for emission: without the client of a
+    /// library, they say little about the cells that change.
+    pub(crate) written: BTreeSet<RegionId>,
+    pub(crate) cells: Vec<Cell<'b>>,
     /// The accesses outside of nested loops.
-    pub(super) accesses: Vec<Access<'b>>,
-    pub(super) branches: Vec<Branch<'b>>,
-    pub(super) changes: BTreeMap<VarId, Vec<Change<'b>>>,
+    pub(crate) accesses: Vec<Access<'b>>,
+    /// Outside of nested loops, the address of each store and the first argument of each call.
+    pub(crate) destinations: Vec<(EdgeId, Term<'b>)>,
+    pub(crate) branches: Vec<Branch<'b>>,
+    pub(crate) changes: BTreeMap<VarId, Vec<Change<'b>>>,
     /// The values when the next iteration begins.
-    pub(super) end: Values<'b>,
+    pub(crate) end: Values<'b>,
     /// The locations that each complete iteration visits.
     certain: BTreeSet<NodeId>,
     unknowns: usize,
 }
 
 impl<'b> Iteration<'b> {
-    pub(super) fn of(builder: &'b Builder<'b>) -> Self {
+    pub(crate) fn of(builder: &'b Builder<'b>) -> Self {
         let site = builder.site;
         let (program, head) = (site.program, site.graph.head);
-        let stores = site.effects.stores.iter();
+        let stores = match site.facts.purpose {
+            Purpose::Analysis => site.effects.stores.iter(),
+            Purpose::Emission => [].iter(),
+        };
         let repeating = reaching(site, head);
         let mut this = Self {
             builder,
             written: stores.filter_map(|edge| program.edge(*edge).op.accessed()).collect(),
             cells: Vec::new(),
             accesses: Vec::new(),
+            destinations: Vec::new(),
             branches: Vec::new(),
             changes: BTreeMap::new(),
             end: Values::new(),
@@ -130,17 +140,17 @@ impl<'b> Iteration<'b> {
     }
 
     /// Whether each complete iteration comes to the source of an edge.
-    pub(super) fn is_certain(&self, edge: EdgeId) -> bool {
+    pub(crate) fn is_certain(&self, edge: EdgeId) -> bool {
         self.certain.contains(&self.builder.site.program.edge(edge).src)
     }
 
     /// Whether a term can be evaluated at the loop head.
-    pub(super) fn is_known(&self, term: Term<'_>) -> bool {
+    pub(crate) fn is_known(&self, term: Term<'_>) -> bool {
         term.is_total() && term.vars().iter().all(|var| var.index() < FIRST_UNKNOWN)
     }
 
     /// Whether a term has the same value in all iterations.
-    pub(super) fn is_invariant(&self, term: Term<'_>) -> bool {
+    pub(crate) fn is_invariant(&self, term: Term<'_>) -> bool {
         let varies = |var: &VarId| {
             self.builder.site.effects.vars.contains(var)
                 || self.cells.iter().any(|it| it.var == *var && self.written.contains(&it.region))
@@ -162,8 +172,26 @@ impl<'b> Iteration<'b> {
         if exprs.depth(expr) > MAX_DEPTH {
             return self.unknown(exprs.ty(expr));
         }
-        let value = self.builder.copy(expr).substitute(&|var| values.get(&var).copied());
+        let value = self.import(expr).substitute(&|var| values.get(&var).copied());
         if value.depth() > MAX_DEPTH { self.unknown(value.ty()) } else { value }
+    }
+
+    /// An expression of the program. For emission its addresses are no numbers; see [`object_of`].
+    fn import(&self, expr: ExprId) -> Term<'b> {
+        let (builder, program) = (self.builder, self.builder.site.program);
+        if builder.site.facts.purpose == Purpose::Analysis {
+            return builder.copy(expr);
+        }
+        let (mut addresses, mut parts) = (BTreeMap::new(), vec![expr]);
+        while let Some(part) = parts.pop() {
+            parts.extend(program.exprs.operands(part));
+            if let Some((object, offset)) = program.as_address(part) {
+                let number = builder.copy(part);
+                let start = builder.read(VarId::new(FIRST_OBJECT + object.index()), number.ty());
+                addresses.insert(number.id, start + i128::from(offset));
+            }
+        }
+        builder.copy(expr).replace(&|part| addresses.get(&part.id).copied())
     }
 
     fn assign(&mut self, values: &mut Values<'b>, var: VarId, new: Term<'b>) {
@@ -174,7 +202,15 @@ impl<'b> Iteration<'b> {
 
     fn execute(&mut self, edge: EdgeId, values: &mut Values<'b>, is_nested: bool) {
         let program = self.builder.site.program;
-        match program.edge(edge).op {
+        let op = self.builder.site.facts.op(edge);
+        if let Op::Store { .. } | Op::Call { .. } = op
+            && let Some(&first) = op.operands().first()
+            && !is_nested
+        {
+            let destination = self.evaluate(values, first);
+            self.destinations.push((edge, destination));
+        }
+        match *op {
             Op::Assign { var, value } => {
                 let value = self.evaluate(values, value);
                 self.assign(values, var, value);
@@ -271,6 +307,13 @@ impl<'b> Iteration<'b> {
         }
         joined
     }
+}
+
+/// The object whose address a variable of a term stands for.
+pub(crate) fn object_of(var: VarId) -> Option<ObjectId> {
+    (FIRST_OBJECT..FIRST_UNKNOWN)
+        .contains(&var.index())
+        .then(|| ObjectId::new(var.index() - FIRST_OBJECT))
 }
 
 fn in_order(site: &Site<'_>, nodes: &BTreeSet<NodeId>) -> Vec<NodeId> {

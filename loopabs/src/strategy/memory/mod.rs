@@ -6,13 +6,15 @@
 //! The caller drops those that fail, as in Houdini (Flanagan and Leino, 2001). Without any guesses,
 //! J is true and F consists of all variables and regions that the loop writes. Pointers and the
 //! state of checks are integers in the CFA, and need no treatment of their own.
+//!
+//! `emit::memory` prints the reliable ones among the same guesses as C.
 
-mod invariant;
-mod iteration;
+pub(crate) mod invariant;
+pub(crate) mod iteration;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
-use cfa::{CmpOp, EdgeId, HavocOrigin, IntTy, Op, RegionId, Roots, Scope, SiteKind, VarId};
+use cfa::{CmpOp, EdgeId, HavocOrigin, IntTy, Op, RegionId, Roots, SiteKind, VarId};
 
 use self::invariant::{Carried, Count, Invariant};
 use self::iteration::{Access, Cell, Iteration};
@@ -86,16 +88,12 @@ fn check_lazy_havoc(site: &Site<'_>) -> Result<(), String> {
 fn statements(builder: &Builder<'_>, refuted: &BTreeSet<Claim>) -> Result<Vec<Stmt>, String> {
     let site = builder.site;
     let iteration = Iteration::of(builder);
-    let mut entry =
-        Entry { builder, stmts: Vec::new(), carried: BTreeMap::new(), valid: Vec::new() };
-    entry.save_variables();
-    entry.save_cells(&iteration);
-    let Entry { mut stmts, carried, valid, .. } = entry;
+    let (invariant, mut stmts) = (Invariant::new(builder, &iteration, refuted), Vec::new());
+    let valid = save(builder, &iteration, &invariant, &mut stmts);
 
     let counter = builder.auxiliary("count");
     stmts.push(Stmt::Let(counter, COUNT, Some(builder.constant(COUNT, 0).id)));
     let count = Count { before: builder.read(counter, COUNT), is_next: false };
-    let invariant = Invariant::new(builder, &iteration, &carried, refuted);
     let parts = Parts { builder, iteration: &iteration, invariant, valid, refuted, count };
 
     let mut later = vec![havoc(counter)];
@@ -126,51 +124,36 @@ fn statements(builder: &Builder<'_>, refuted: &BTreeSet<Claim>) -> Result<Vec<St
     Ok(stmts)
 }
 
-/// The statements that save the state in which the loop is entered.
-struct Entry<'b> {
+/// Appends the statements that save the state in which the loop is entered. Returns, for each cell,
+/// whether the summary may access it.
+///
+/// The address of a cell may be invalid if the loop never uses it. So a prophecy variable says
+/// whether it is valid, and an access by the loop blocks the executions that have denied that.
+fn save<'b>(
     builder: &'b Builder<'b>,
-    stmts: Vec<Stmt>,
-    carried: BTreeMap<VarId, Carried<'b>>,
-    /// For each cell, whether the summary may access it.
-    valid: Vec<Term<'b>>,
-}
-
-impl<'b> Entry<'b> {
-    fn save(&mut self, var: VarId, ty: IntTy) {
-        let current = self.builder.read(var, ty);
-        let first = self.builder.bind(&mut self.stmts, &format!("first_{var}"), current);
-        self.carried.insert(var, Carried { current, first });
-    }
-
-    fn save_variables(&mut self) {
-        let site = self.builder.site;
-        for &id in &site.effects.vars {
-            let var = site.program.var(id);
-            let is_live_ghost =
-                var.ghost && (var.scope == Scope::Global || site.facts.is_live(id, site.graph));
-            if is_live_ghost || site.outlives_iteration(id) {
-                self.save(id, var.ty);
-            }
+    iteration: &Iteration<'b>,
+    invariant: &Invariant<'b>,
+    stmts: &mut Vec<Stmt>,
+) -> Vec<Term<'b>> {
+    let saving = |carried: &Carried<'_>| {
+        Stmt::Let(carried.saved, carried.current.ty(), Some(carried.current.id))
+    };
+    let variables = builder.site.effects.vars.iter();
+    stmts.extend(variables.filter_map(|var| invariant.carried.get(var)).map(saving));
+    let mut all = Vec::new();
+    for (index, cell) in iteration.cells.iter().enumerate() {
+        let prophecy = builder.declare(stmts, "valid", IntTy::INT, None);
+        let valid = prophecy.and(is_defined(builder, iteration, &all, cell.addr));
+        all.push(valid);
+        stmts.extend([Stmt::Let(cell.var, cell.ty, None), when(valid, vec![load(cell)])]);
+        stmts.push(saving(&invariant.carried[&cell.var]));
+        for access in iteration.accesses.iter().filter(|access| access.cell == Some(index)) {
+            let is_other = address(builder, access.edge).compare(CmpOp::Ne, cell.addr);
+            let assume = Stmt::Assume(prophecy.or(is_other).guard(), true);
+            stmts.push(MemoryStmt::Before(access.edge, assume.into()).into());
         }
     }
-
-    /// The address of a cell may be invalid if the loop never uses it. So a prophecy variable says
-    /// whether it is valid, and an access by the loop blocks the executions that have denied that.
-    fn save_cells(&mut self, iteration: &Iteration<'b>) {
-        let builder = self.builder;
-        for (index, cell) in iteration.cells.iter().enumerate() {
-            let prophecy = builder.declare(&mut self.stmts, "valid", IntTy::INT, None);
-            let valid = prophecy.and(is_defined(builder, iteration, &self.valid, cell.addr));
-            self.valid.push(valid);
-            self.stmts.extend([Stmt::Let(cell.var, cell.ty, None), when(valid, vec![load(cell)])]);
-            self.save(cell.var, cell.ty);
-            for access in iteration.accesses.iter().filter(|access| access.cell == Some(index)) {
-                let is_other = address(builder, access.edge).compare(CmpOp::Ne, cell.addr);
-                let assume = Stmt::Assume(prophecy.or(is_other).guard(), true);
-                self.stmts.push(MemoryStmt::Before(access.edge, assume.into()).into());
-            }
-        }
-    }
+    all
 }
 
 /// The construction of frames and of the invariant.

@@ -1,0 +1,128 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Prints the pointers and the integers of guesses as side-effect-free C at the loop head.
+//!
+//! In a term of the CFA a pointer is a number. It is printed as its offset for CBMC, and otherwise as
+//! its address. Memory is read unless its pointer is null: `s->n` is `(s ? *(int *)((char *)s + 8) : 0)`.
+
+use std::collections::BTreeMap;
+
+use cfa::names::Name;
+use cfa::{IntTy, ObjectId, Op, ScalarType, VarId};
+use cfa_passes::iteration::Base;
+
+use super::{Builtins, Code, SIZE};
+use crate::builder::Term;
+use crate::emit::subtraction::c_expression;
+use crate::strategy::memory::iteration::{Cell, object_of};
+
+/// A `char *` at a distance in bytes from a pointer.
+pub(super) fn displaced(pointer: &str, bytes: i64) -> String {
+    match bytes {
+        0 => format!("(char *){pointer}"),
+        _ => format!("(char *){pointer} + {bytes}"),
+    }
+}
+
+/// `value`, or 0 if a pointer is null. One that is written as an address never is.
+pub(super) fn unless_null(pointer: &str, value: &str) -> String {
+    if pointer.starts_with('&') { value.to_owned() } else { format!("{pointer} ? {value} : 0") }
+}
+
+fn load(pointer: &str, bytes: i64, ty: &str) -> String {
+    format!("({})", unless_null(pointer, &format!("*({ty} *)({})", displaced(pointer, bytes))))
+}
+
+impl<'a> Code<'a> {
+    /// The pointer that a guess of the frame starts from.
+    pub(super) fn base(&self, base: &Base) -> Option<String> {
+        match base {
+            Base::Object(object) => self.address(*object),
+            Base::Value(value) => {
+                self.pointer(self.site.program.derivation.module.exprs.converted_var(*value)?)
+            }
+            Base::Loaded(cell, offset) => Some(load(&self.base(cell)?, *offset, "char *")),
+        }
+    }
+
+    fn address(&self, object: ObjectId) -> Option<String> {
+        Some(format!("&{}", self.site.owner_of_object(object)?.name))
+    }
+
+    /// A variable of a term, if it is a pointer.
+    pub(super) fn pointer(&self, var: VarId) -> Option<String> {
+        if let Some(object) = object_of(var) {
+            return self.address(object);
+        }
+        if let Some((index, cell)) = self.cell(var) {
+            let mut accesses = self.iteration.accesses.iter();
+            let first = accesses.find(|access| access.cell == Some(index))?;
+            return match *self.site.facts.op(first.edge) {
+                Op::Load { var, .. } if self.is_pointer.get(var.index()) == Some(&true) => {
+                    self.contents(cell, "char *")
+                }
+                _ => None,
+            };
+        }
+        match self.site.owner_at(var) {
+            Some(owner) => Some(format!("&{}", owner.name)),
+            None => self.site.name(var).filter(|name| name.pointer).map(|name| name.text),
+        }
+    }
+
+    pub(super) fn cell(&self, var: VarId) -> Option<(usize, &'a Cell<'a>)> {
+        self.iteration.cells.iter().enumerate().find(|(_, cell)| cell.var == var)
+    }
+
+    /// The contents of a cell. Its offset must be a constant: an index may be invalid before the loop.
+    fn contents(&self, cell: &Cell<'a>, ty: &str) -> Option<String> {
+        let (pointer, offset) = self.split(cell.addr)?;
+        let bytes = offset.as_const()?.try_into().ok()?;
+        (self.invariant.slope(cell.addr)? == 0).then(|| load(&pointer, bytes, ty))
+    }
+
+    /// An address as its only pointer and a signed number of bytes.
+    fn split(&self, address: Term<'a>) -> Option<(String, Term<'a>)> {
+        let pointers = address.vars().into_iter().filter_map(|var| Some((var, self.pointer(var)?)));
+        let [(base, pointer)] = Vec::from_iter(pointers).try_into().ok()?;
+        let zero = self.builder.constant(self.site.program.machine.size_type(), 0);
+        let offset = address.substitute(&|var| (var == base).then_some(zero));
+        Some((pointer, offset.cast(IntTy { signed: true, ..offset.ty() })))
+    }
+
+    /// A term that is an address, as a `char *`.
+    pub(super) fn place(&mut self, address: Term<'a>) -> Option<String> {
+        let (pointer, offset) = self.split(address)?;
+        Some(unless_null(&pointer, &format!("(char *){pointer} + ({})", self.integer(offset)?)))
+    }
+
+    /// A term as an integer. The first values that it mentions are saved at the entry.
+    pub(super) fn integer(&mut self, term: Term<'a>) -> Option<String> {
+        let mut names = BTreeMap::new();
+        for var in term.vars() {
+            names.insert(var, Name { text: self.number(var)?, pointer: false });
+        }
+        c_expression(self.site.program, &self.builder.exprs(), term.id, &names)
+    }
+
+    fn number(&mut self, var: VarId) -> Option<String> {
+        if let Some(name) = self.auxiliaries.get(&var) {
+            return Some(name.clone());
+        }
+        let mut carried = self.invariant.carried.iter();
+        if let Some((&original, carried)) = carried.find(|(_, carried)| carried.saved == var) {
+            let value = self.number(original)?;
+            let name = self.save(carried.first.ty().c_name(), "first", &value);
+            self.auxiliaries.insert(var, name.clone());
+            return Some(name);
+        }
+        match (self.pointer(var), self.builtins, self.cell(var)) {
+            (Some(pointer), Builtins::Cbmc, _) => Some(self.builtin("POINTER_OFFSET", &pointer)),
+            (Some(pointer), Builtins::Competition, _) => Some(format!("(({SIZE}){pointer})")),
+            (None, _, Some((_, cell))) => self.contents(cell, cell.ty.c_name()),
+            (None, _, None) => {
+                let part = self.site.lvalue(var)?;
+                matches!(part.ty, ScalarType::Int(_) | ScalarType::Bool).then(|| part.text.clone())
+            }
+        }
+    }
+}
