@@ -277,12 +277,14 @@ fn memory_abstraction_emits_the_guesses_about_members_and_pointers() {
         ("while (s->used < s->n) s->used++;", "s->used != 9", "s->used == 9"),
         ("for (p = a + 9; p > a; p--) *p = 1;", "p != a", "a[5]"),
         ("char **q = &p; while (p < a + 9) *p++ = 1;", "*q != a + 9", "a[5]"),
+        ("p += 4; while (p < a + 9) if (__VERIFIER_nondet_int()) p++;", "p != a + 9", "p == a + 9"),
         ("do p++; while (p < a + 9);", "p != a + 9", "p == a + 9"),
     ] {
         for (error, expected) in [(safe, "result: TRUE"), (bug, "result: FALSE")] {
             let [emitted, printed] = with_memory_abstraction(&format!(
                 "void reach_error(void); struct S {{ int n, used; char data[16]; }} g = {{9}};
-                 char a[16]; void run(struct S *s, char *p) {{ {statement} if ({error}) reach_error(); }}
+                 int __VERIFIER_nondet_int(void); char a[16];
+                 void run(struct S *s, char *p) {{ {statement} if ({error}) reach_error(); }}
                  int main(void) {{ run(&g, a); }}"
             ));
             assert!(printed.contains(": m at") && printed.contains(expected), "{emitted}{printed}");

@@ -106,20 +106,21 @@ fn print(
         ranges: BTreeMap::new(),
     };
     let mut conjuncts = invariant.conjuncts(code.count);
-    // The havoc establishes the steps of variables. Those of pointers need no offsets.
+    // The havoc of a pointer accounts for its guesses, and that of a variable for its step.
     conjuncts.retain(|&(claim, _)| match claim {
-        Claim::Step(var) => {
-            code.cell(var).is_some() && code.pointer(var).is_none() && invariant.steps[&var] != 0
+        Claim::Step(var) | Claim::Rises(var) | Claim::Falls(var) if code.pointer(var).is_some() => {
+            false
         }
+        Claim::Step(var) => code.cell(var).is_some() && invariant.steps[&var] != 0,
         _ => invariant.is_reliable(claim),
     });
     let (bounds, others): (Vec<_>, Vec<_>) =
         conjuncts.into_iter().partition(|(claim, _)| matches!(claim, Claim::Bound(_)));
-    bounds.into_iter().for_each(|(_, holds)| code.assume(holds));
+    code.assume_all(bounds);
     frame.stores.iter().try_for_each(|(span, store)| code.store(unit, *span, store))?;
     frame.variables.iter().try_for_each(|var| code.havoc_variable(*var))?;
     frame.pointers.iter().try_for_each(|(name, pointer)| code.havoc_pointer(name, pointer))?;
-    others.into_iter().for_each(|(_, holds)| code.assume(holds));
+    code.assume_all(others);
     code.finish()
 }
 
@@ -178,11 +179,18 @@ impl<'a> Code<'a> {
         format!("__VERIFIER_nondet_memory({start}, {size})")
     }
 
-    /// Adds a conjunct to the invariant, if C can express it.
-    fn assume(&mut self, holds: Term<'a>) {
-        if let Some(text) = self.integer(holds) {
-            self.later.push(format!("if (!({text})) abort();"));
-            self.asserted.push(text);
+    /// Adds a conjunct to the invariant.
+    fn assume(&mut self, holds: String) {
+        self.later.push(format!("if (!({holds})) abort();"));
+        self.asserted.push(holds);
+    }
+
+    /// Adds those of some guesses that C can express.
+    fn assume_all(&mut self, guesses: Vec<(Claim, Term<'a>)>) {
+        for (_, holds) in guesses {
+            if let Some(holds) = self.integer(holds) {
+                self.assume(holds);
+            }
         }
     }
 
@@ -341,6 +349,14 @@ impl<'a> Code<'a> {
                 self.asserted.push(same);
             }
             self.asserted.push(format!("{name} == {first} + ({name} - {first})"));
+            for (claim, order) in var
+                .into_iter()
+                .flat_map(|var| [(Claim::Rises(var), ">="), (Claim::Falls(var), "<=")])
+            {
+                if self.invariant.is_reliable(claim) {
+                    self.assume(format!("{name} {order} {first}"));
+                }
+            }
             return Ok(());
         };
         let leaks = self.site.program.options.faults.contains(&Fault::MemoryLeak);
