@@ -278,6 +278,7 @@ fn memory_abstraction_emits_the_guesses_about_members_and_pointers() {
         ("for (p = a + 9; p > a; p--) *p = 1;", "p != a", "a[5]"),
         ("char **q = &p; while (p < a + 9) *p++ = 1;", "*q != a + 9", "a[5]"),
         ("p += 4; while (p < a + 9) if (__VERIFIER_nondet_int()) p++;", "p != a + 9", "p == a + 9"),
+        ("__int128 x = 0; while (p < a + 9) x += *p++ + 1;", "p != a + 9", "x == 9"),
         ("do p++; while (p < a + 9);", "p != a + 9", "p == a + 9"),
     ] {
         for (error, expected) in [(safe, "result: TRUE"), (bug, "result: FALSE")] {

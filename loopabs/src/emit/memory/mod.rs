@@ -321,6 +321,19 @@ impl<'a> Code<'a> {
             && let Some(value) = self.integer(self.invariant.induction(var, self.count))
         {
             self.define(name, &value);
+        } else if let Some((owner, _)) = self.site.owner_of_var(var)
+            && owner.parts.is_none()
+            && self.is_pointer.get(var.index()) == Some(&false)
+        {
+            // No function yields any value of a type such as `__int128`.
+            let (start, size) = (format!("&{}", owner.name), format!("sizeof {}", owner.name));
+            let havoc = match self.builtins {
+                Builtins::Cbmc => self.builtin("havoc_object", &start),
+                Builtins::Competition => self.nondet_memory(&start, &size),
+            } + ";";
+            if !self.later.contains(&havoc) {
+                self.later.push(havoc);
+            }
         } else {
             self.later.extend(self.printer.havoc(&self.site.modified_variable(var)?)?);
         }
