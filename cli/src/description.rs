@@ -59,7 +59,7 @@ fn describe(linkable: &Linkable<'_>, args: &Args, config: &Config) -> Descriptio
          {assumptions:?} {:?}",
         without_paths(args),
         remarks.assumptions,
-        remarks.notes,
+        input.notes(),
         unreachable.effects
     );
     for (index, source) in sources.iter().enumerate().filter(|(_, it)| it.name.starts_with('/')) {

@@ -95,10 +95,10 @@ fn run(args: &Args) -> Result<i32, Failure> {
         text
     } else {
         let session = Session::new(args, configuration(args)?)?;
-        match &session.input.enforceable {
-            Some(functions) => functions.join("\n"),
-            None => return supervise(&Arc::new(session)),
+        if !args.input.list_contracts {
+            return supervise(&Arc::new(session));
         }
+        session.input.enforceable()?.join("\n")
     };
     print(text.trim_end()).map(|()| 0)
 }

@@ -44,7 +44,7 @@ impl<'a> Entry<'a> {
         mut parsed: Parsed<'a>,
         args: &Args,
     ) -> Result<Self, Failure> {
-        let Parsed { asts, options, .. } = &mut parsed;
+        let Parsed { sources, asts, options, .. } = &mut parsed;
         if args.input.entry_function.is_none()
             && options.entry == "main"
             && c_harness::defines(asts, FUZZ_TARGET)
@@ -67,7 +67,7 @@ impl<'a> Entry<'a> {
             {
                 None
             }
-            _ => c_harness::generate(Trees { sources: &input.sources, asts, options }, bounds)
+            _ => c_harness::generate(Trees { sources, asts, options }, bounds)
                 .map_err(|error| Failure::Input(error.to_string()))?,
         };
         let harness = harness.filter(|harness| harness.is_needed || args.write_harness.is_some());
@@ -110,8 +110,12 @@ impl<'a> Entry<'a> {
         kept: Kept,
         proceed: impl FnOnce(&Linkable<'_>) -> bool,
     ) -> Result<Option<Arc<Program>>, Failure> {
-        let Self { input, parsed: Parsed { asts, mut options, decisions }, harness } = self;
-        let (mut sources, mut assumptions) = (Cow::Borrowed(&input.sources[..]), Vec::new());
+        let Self {
+            input,
+            parsed: Parsed { sources: given, asts, mut options, decisions },
+            harness,
+        } = self;
+        let (mut sources, mut assumptions) = (Cow::Borrowed(given), Vec::new());
         if let Some(harness) = &harness {
             sources.to_mut()[harness.unit].text.extend([MARKER, &harness.text]);
             (options.entry, options.line_markers) = (harness.entry.clone(), true);
@@ -119,11 +123,10 @@ impl<'a> Entry<'a> {
         }
         // The trees may now borrow from the harness too.
         let mut asts = asts;
-        if let Some(Harness { unit, typedefs, .. }) = &harness {
-            let (source, start) = (&sources[*unit], input.sources[*unit].text.len());
-            let typedefs = Vec::from_iter(typedefs.iter().map(String::as_str));
+        if let Some(Harness { unit, .. }) = &harness {
+            let (source, start) = (&sources[*unit], given[*unit].text.len());
             let ast = std::mem::take(&mut asts[*unit]);
-            asts[*unit] = c_syntax::parse_appended(ast, &source.text, start, &typedefs)
+            asts[*unit] = c_syntax::parse_appended(ast, &source.text, start)
                 .map_err(|error| error.locate(source, true))?;
         }
         let (sources, options) = (&*sources, &options);

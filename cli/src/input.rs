@@ -17,7 +17,7 @@ mod units;
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 
 use c_sema::substitution::{Decisions, Substitutions};
 use c_syntax::ast::Ast;
@@ -51,8 +51,9 @@ pub(crate) struct Input {
     /// The files that the command line names, also those that a harness replaces. `None` with a
     /// compilation database or a task definition, which name further files in ways of their own.
     pub(crate) named_files: Option<Vec<PathBuf>>,
-    /// The answer to `--list-contracts`.
-    pub(crate) enforceable: Option<Vec<String>>,
+    pub(crate) contracts: c_contracts::Selection,
+    /// The notes on contracts, which are known once the sources have been parsed.
+    contract_notes: OnceLock<Vec<String>>,
     pub(crate) substitutions: Substitutions,
     pub(crate) remarks: Remarks,
     /// The preprocessed text of each unit.
@@ -69,8 +70,10 @@ pub(crate) struct Input {
     pub(crate) categories: Vec<Category>,
 }
 
-/// The syntax trees of a program after the substitutions.
+/// The syntax trees of a program after the contracts and the substitutions.
 pub(crate) struct Parsed<'a> {
+    /// The sources, with the code for the contracts.
+    pub(crate) sources: &'a [Source],
     pub(crate) asts: Vec<Ast<'a>>,
     /// The options, with the new name of the entry function.
     pub(crate) options: Options,
@@ -185,17 +188,10 @@ impl Input {
             replaces_all: args.replace_all_calls,
             applies_loops: args.apply_loop_contracts,
         };
-        let enforceable = args.list_contracts.then(|| c_contracts::enforceable(&sources, &options));
-        let enforceable = enforceable.transpose().map_err(|it| Failure::from(it).to_string())?;
-        let notes = c_contracts::apply(&mut sources, &contracts, &mut options);
-        remarks.notes.extend(notes.map_err(|error| match error {
-            LoadError::Substitution(message) => message,
-            _ => format!("Parsing failed: {error}"),
-        })?);
-        property.faults = options.faults.clone();
+        property.faults.extend((!contracts.is_empty()).then_some(Fault::OutsideFrame));
         let checks_overflow = property.faults.contains(&Fault::SignedOverflow);
         let mut unused = vec![Vec::new(); sources.len()];
-        if is_reducible && purpose == Purpose::Verification {
+        if is_reducible && purpose == Purpose::Verification && contracts.is_empty() {
             unused = c_syntax::unused_declarations::find(
                 &sources,
                 &roots(args, &options),
@@ -228,7 +224,8 @@ impl Input {
         Ok(Self {
             units,
             named_files: args.compile_commands.is_none().then_some(named_files),
-            enforceable,
+            contracts,
+            contract_notes: OnceLock::new(),
             substitutions,
             remarks,
             sources,
@@ -266,7 +263,8 @@ impl Input {
         called.into_iter().filter(|&name| !has_meaning(name)).map(str::to_owned).collect()
     }
 
-    /// Parses sources without what is `unused` in them, applies the substitutions to their trees, and passes those to `then`.
+    /// Parses sources without what is `unused` in them, applies the contracts and the substitutions to
+    /// their trees, and passes those to `then`.
     ///
     /// If only reachable code is `kept`, the bodies that seem unreachable are skipped. That is a
     /// guess, so all of it is repeated with them if `then` fails.
@@ -280,6 +278,10 @@ impl Input {
     ) -> Result<T, Failure> {
         let mut attempt = |skipped: &[Skipped]| {
             let asts = cfa_c::parse(sources, options, skipped)?;
+            let contracts = self.contracts.decide(sources, &asts, options)?;
+            self.contract_notes.get_or_init(|| contracts.notes.clone());
+            let (asts, sources, options) =
+                (contracts.apply(asts)?, &*contracts.sources, &contracts.options);
             let decisions =
                 self.substitutions.decide(sources, &asts, options, c_libc::names::is_function)?;
             // The trees may now borrow new names from the decisions.
@@ -288,9 +290,12 @@ impl Input {
                 changes.apply(ast, &source.text);
             }
             let options = Options { entry: decisions.entry.clone(), ..options.clone() };
-            then(Parsed { asts, options, decisions: &decisions })
+            then(Parsed { sources, asts, options, decisions: &decisions })
         };
-        if kept == Kept::All || self.substitutions.may_change(sources, options) {
+        if kept == Kept::All
+            || !self.contracts.is_empty()
+            || self.substitutions.may_change(sources, options)
+        {
             return attempt(unused);
         }
         let roots = [c_harness::FUZZ_TARGET, c_harness::FUZZ_INITIALISER];
@@ -309,20 +314,21 @@ impl Input {
             &[],
             options,
             Kept::Reachable,
-            |Parsed { asts, options, .. }| {
+            |Parsed { sources, asts, options, .. }| {
                 Ok(Arc::new(cfa_c::link(sources, &options, asts, Kept::Reachable)?.lower()?))
             },
         )
     }
 
-    /// Sources with the substitutions as C text, and the options with the new name of the entry
-    /// function.
+    /// Sources with the substitutions and without contracts as C text, and the options with the new
+    /// name of the entry function. No contract may be selected.
     pub(crate) fn printed(
         &self,
         sources: &[Source],
         options: &Options,
     ) -> Result<(Vec<Source>, Options), Failure> {
-        if !self.substitutions.may_change(sources, options) {
+        let may_have_contracts = sources.iter().any(|source| source.text.contains("__CPROVER_"));
+        if !may_have_contracts && !self.substitutions.may_change(sources, options) {
             return Ok((sources.to_vec(), options.clone()));
         }
         self.with_trees(
@@ -330,7 +336,9 @@ impl Input {
             &[],
             options,
             Kept::All,
-            |Parsed { options, decisions, .. }| Ok((decisions.print(sources, &options)?, options)),
+            |Parsed { sources, options, decisions, .. }| {
+                Ok((decisions.print(sources, &options)?, options))
+            },
         )
     }
 
@@ -350,6 +358,17 @@ impl Input {
         Arc::new(program)
     }
 
+    /// What the user is told about how the input was read.
+    pub(crate) fn notes(&self) -> BTreeSet<&String> {
+        self.remarks.notes.iter().chain(self.contract_notes.get().into_iter().flatten()).collect()
+    }
+
+    /// The answer to `--list-contracts`.
+    pub(crate) fn enforceable(&self) -> Result<Vec<String>, Failure> {
+        let asts = cfa_c::parse(&self.sources, &self.options, &[])?;
+        Ok(c_contracts::enforceable(&self.sources, &asts, &self.options)?)
+    }
+
     /// A summary that says what is checked, and has no results yet.
     pub(crate) fn summary(&self) -> Summary {
         let checked = match &self.spec {
@@ -360,7 +379,7 @@ impl Input {
             version: VERSION.into(),
             property: checked.join(","),
             checked,
-            notes: self.remarks.notes.iter().cloned().collect(),
+            notes: self.notes().into_iter().cloned().collect(),
             data_model: Some(self.options.machine),
             dialect: self.is_measured.then_some(self.options.dialect),
             wraps: !self.property.faults.contains(&Fault::SignedOverflow),

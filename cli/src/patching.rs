@@ -214,7 +214,7 @@ impl<'a> Job<'a> {
         if args.trust_invariants {
             print("Assumed: the invariants that cpa-loopabs has proved (--trust-invariants)")?;
         }
-        job.input.remarks.notes.iter().try_for_each(|note| print(&format!("Note: {note}")))?;
+        job.input.notes().iter().try_for_each(|note| print(&format!("Note: {note}")))?;
         if !args.quiet {
             for report in &reports {
                 print(&report.to_string())?;
@@ -245,6 +245,10 @@ impl<'a> Job<'a> {
             Input::read(&args.programs, &selection, &config, input::Purpose::Rewriting)?;
         if input.options.firmware != Default::default() {
             Err("loops that devices or handlers affect cannot be abstracted; use cpa-verify"
+                .to_owned())?;
+        }
+        if !input.contracts.is_empty() {
+            Err("contracts cannot be applied to a program that is rewritten; use cpa-verify"
                 .to_owned())?;
         }
         follow_line_markers(&mut input);

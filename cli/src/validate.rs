@@ -22,6 +22,9 @@ use verifier::Config;
 use crate::Failure;
 use crate::session::Session;
 
+/// Why no witness is validated if contracts are used.
+pub(crate) const WITH_CONTRACTS: &str = "a witness cannot describe the code for contracts";
+
 /// The result of a validation.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) enum Validity {
@@ -67,6 +70,9 @@ pub(crate) fn read(text: &str, programs: &[PathBuf]) -> Result<Witness, String> 
 impl Validator<'_> {
     /// Checks a witness.
     pub(crate) fn check(&self, witness: &Witness) -> Result<Validity, Failure> {
+        if !self.session.input.contracts.is_empty() {
+            return Ok(Validity::Unknown(WITH_CONTRACTS.into()));
+        }
         if !witness.violation {
             return self.prove(witness);
         }

@@ -21,7 +21,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("cpa-core", &["numeric", "cfa", "cfa-analysis"]),
     ("c-syntax", &["cfa"]),
     ("c-sema", &["cfa", "c-syntax"]),
-    ("c-contracts", &["cfa", "c-syntax"]),
+    ("c-contracts", &["cfa", "c-syntax", "c-sema"]),
     ("c-harness", &["cfa", "c-syntax", "c-sema"]),
     ("c-expand", &["cfa", "c-syntax", "c-sema"]),
     ("c-arith", &["cfa", "c-syntax", "c-sema", "c-expand"]),

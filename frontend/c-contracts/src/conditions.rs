@@ -6,17 +6,18 @@
 
 use std::fmt::Write;
 
-use c_syntax::tokens::Token;
+use c_sema::quantifiers;
+use c_syntax::ast::{Binary, Expr, ExprRef, Range};
+use c_syntax::contracts::{Clause, ClauseKind};
 use itertools::Itertools;
 
-use crate::clauses::{Clause, Group, Kind, LOOP_ENTRY, OBEYS, OLD, RESULT, contract_name};
-use crate::functions::stand_in;
+use crate::clauses::{EXISTS, FORALL, LOOP_ENTRY, OBEYS, OLD, RESULT, contract_name};
+use crate::code::{marker, quote, standing_for};
 use crate::predicates::{may_use_is_fresh, variant};
+use crate::stand_ins::stand_in;
 use crate::termination::bounded;
-use crate::tokens::{self, Tokens};
 use crate::unit::Unit;
 
-const FORALL: &str = "__CPROVER_forall";
 pub(crate) const PRECONDITION: Mode = Mode::Assert("__CPROVER_precondition");
 pub(crate) const POSTCONDITION: Mode = Mode::Assert("__CPROVER_postcondition");
 
@@ -37,35 +38,49 @@ pub(crate) enum Position {
     Positive,
 }
 
+/// A value from before the call or the loop.
+struct Saved {
+    call: ExprRef,
+    operand: ExprRef,
+}
+
+/// `__CPROVER_forall { T x; body }`, or its dual.
+struct Quantifier<'a> {
+    /// The template of `T x;`.
+    declaration: String,
+    variable: &'a str,
+    body: ExprRef,
+}
+
 /// Translates the conditions of one contract, which share saved values and fresh objects.
-pub(crate) struct Conditions<'u, 't> {
-    unit: &'u Unit<'t>,
+pub(crate) struct Conditions<'u, 'a> {
+    unit: &'u Unit<'a>,
     /// Makes the generated names unique.
     number: usize,
-    /// The operands of `old` or `loop_entry`, with their offsets.
-    saved: Vec<(String, usize)>,
+    /// The calls of `old` or `loop_entry` with different operands.
+    saved: Vec<Saved>,
     /// The number of `is_fresh` so far.
     fresh: usize,
     /// Whether `__cpa_fresh` points to the set of fresh pointers, as the unit's own predicates need.
     has_fresh_set: bool,
 }
 
-impl<'u, 't> Conditions<'u, 't> {
-    pub(crate) fn new(unit: &'u Unit<'t>, number: usize) -> Self {
+impl<'u, 'a> Conditions<'u, 'a> {
+    pub(crate) fn new(unit: &'u Unit<'a>, number: usize) -> Self {
         Self { unit, number, saved: Vec::new(), fresh: 0, has_fresh_set: false }
     }
 
     /// The same for the contract of a function, which may use the unit's own predicates.
-    pub(crate) fn of_function(unit: &'u Unit<'t>, number: usize, group: &Group<'t>) -> Self {
-        let mut tokens = group.clauses.iter().flat_map(Clause::operand);
-        let has_fresh_set = tokens.any(|token| unit.predicates.contains_key(token.text));
+    pub(crate) fn of_function(unit: &'u Unit<'a>, number: usize, clauses: &[Clause]) -> Self {
+        let mut names = unit.exprs_of(clauses).filter_map(|at| unit.function_named(at));
+        let has_fresh_set = names.any(|name| unit.predicates.contains_key(name));
         Self { has_fresh_set, ..Self::new(unit, number) }
     }
 
     /// What the variant of a predicate returns in place of an expression.
     pub(crate) fn returned(
-        unit: &'u Unit<'t>,
-        value: &Tokens<'t>,
+        unit: &'u Unit<'a>,
+        value: ExprRef,
         mode: Mode,
         position: Position,
     ) -> String {
@@ -77,47 +92,46 @@ impl<'u, 't> Conditions<'u, 't> {
     }
 
     /// An expression that assumes each conjunct of a formula by itself, and is then true.
-    fn assumed(&mut self, formula: &Tokens<'t>) -> String {
-        let assume =
-            |it| format!("__cpa_assume({}), ", self.formula(it, Mode::Assume, Position::Conjunct));
-        format!("({}1)", String::from_iter(conjuncts(formula).into_iter().map(assume)))
+    fn assumed(&mut self, formula: ExprRef) -> String {
+        let mut text = String::new();
+        for conjunct in conjuncts(self.unit, formula) {
+            let condition = self.formula(conjunct, Mode::Assume, Position::Conjunct);
+            let _ = write!(text, "__cpa_assume({condition}), ");
+        }
+        format!("({text}1)")
     }
 
     /// One statement for each conjunct of the clauses.
     pub(crate) fn statements<'c>(
         &mut self,
-        clauses: impl Iterator<Item = &'c Clause<'t>>,
+        clauses: impl Iterator<Item = &'c Clause>,
         mode: Mode,
-    ) -> String
-    where
-        't: 'c,
-    {
-        let mut text = String::new();
-        let parts = |clause: &'c Clause<'t>| {
-            conjuncts(clause.operand()).into_iter().map(|conjunct| (clause.kind, conjunct))
-        };
-        for (kind, conjunct) in clauses.flat_map(parts) {
-            let (marker, condition) = (
-                self.unit.marker(conjunct[0].start),
-                self.formula(conjunct, mode, Position::Conjunct),
-            );
-            let _ = match mode {
-                Mode::Assume if kind == Kind::Requires => {
-                    write!(text, "{marker}__cpa_require({condition});")
-                }
-                Mode::Assume => write!(text, "{marker}__cpa_assume({condition});"),
-                Mode::Assert(function) => write!(text, "{marker}{function}({condition}, \"\");"),
-            };
+    ) -> String {
+        let (unit, mut text) = (self.unit, String::new());
+        for clause in clauses {
+            for conjunct in clause.operands.iter().flat_map(|one| conjuncts(unit, one.value)) {
+                let marker = marker(unit.ast.expr_range(conjunct));
+                let condition = self.formula(conjunct, mode, Position::Conjunct);
+                let _ = match mode {
+                    Mode::Assume if clause.kind == ClauseKind::Requires => {
+                        write!(text, "{marker}__cpa_require({condition});")
+                    }
+                    Mode::Assume => write!(text, "{marker}__cpa_assume({condition});"),
+                    Mode::Assert(function) => {
+                        write!(text, "{marker}{function}({condition}, \"\");")
+                    }
+                };
+            }
         }
-        if mode == Mode::Assume { text } else { bounded(self.unit, text) }
+        if mode == Mode::Assume { text } else { bounded(unit, text) }
     }
 
     /// The declarations of the variables that the statements so far use.
     pub(crate) fn declarations(&self) -> String {
         let number = self.number;
-        let saved = self.saved.iter().enumerate();
-        let saved =
-            saved.map(|(at, (value, _))| format!("__typeof__({value}) __cpa_old{number}_{at};"));
+        let saved = self.saved.iter().enumerate().map(|(at, saved)| {
+            format!("__typeof__({}) __cpa_old{number}_{at};", self.unit.quote(saved.operand))
+        });
         let set =
             "struct __cpa_fresh_set __cpa_set, *__cpa_fresh = &__cpa_set; __cpa_set.count = 0;";
         saved.chain(self.has_fresh_set.then(|| set.into())).chain((0..self.fresh).map(|at| format!("const char *__cpa_fresh{number}_{at} = 0; __CPROVER_size_t __cpa_fresh{number}_{at}_size = 0;"))).join(" ")
@@ -151,130 +165,113 @@ impl<'u, 't> Conditions<'u, 't> {
 
     /// The statements that save the operands of `old` and `loop_entry`.
     pub(crate) fn saves(&self) -> String {
-        let save = |(at, (value, offset)): (usize, &(String, usize))| {
-            format!(
-                "{}__cpa_save(__cpa_old{}_{at}, {value});",
-                self.unit.marker(*offset),
-                self.number
-            )
+        let save = |(at, saved): (usize, &Saved)| {
+            let marker = marker(self.unit.ast.expr_range(saved.call));
+            let value = self.unit.quote(saved.operand);
+            format!("{marker}__cpa_save(__cpa_old{}_{at}, {value});", self.number)
         };
         bounded(self.unit, self.saved.iter().enumerate().map(save).collect())
     }
 
     /// An expression without predicates.
-    fn term(&mut self, mut tokens: &Tokens<'t>) -> String {
-        let mut text = String::new();
-        while let Some(at) = tokens.iter().position(|token| [OLD, LOOP_ENTRY].contains(&token.text))
-        {
-            let close = tokens::closing(tokens, at + 1).expect("clauses are validated");
-            let value = tokens::text(&tokens[at + 2..close]);
-            let index =
-                self.saved.iter().position(|known| known.0 == value).unwrap_or(self.saved.len());
-            if index == self.saved.len() {
-                self.saved.push((value, tokens[at].start));
-            }
-            let _ =
-                write!(text, "{} __cpa_old{}_{index} ", tokens::text(&tokens[..at]), self.number);
-            tokens = &tokens[close + 1..];
-        }
-        text + &tokens::text(tokens)
+    fn term(&mut self, at: ExprRef) -> String {
+        let template = self.with_saved_values(self.unit.ast.expr_range(at));
+        self.unit.as_argument(at, template)
     }
 
-    fn formula(&mut self, whole: &Tokens<'t>, mode: Mode, position: Position) -> String {
-        let tokens = tokens::bare(whole);
-        let part = |this: &mut Self, tokens| {
-            format!("({})", this.formula(tokens, mode, Position::Positive))
-        };
-        if tokens::find(tokens, ",").is_some() {
-            return self.term(whole);
-        }
-        if let Some(question) = tokens::find(tokens, "?") {
-            let (cond, arms) = (&tokens[..question], &tokens[question + 1..]);
-            return match tokens::find(arms, ":")
-                .filter(|&colon| colon > 0 && tokens::find(&arms[..colon], "?").is_none())
+    /// Arguments, each in parentheses.
+    fn terms(&mut self, arguments: &[ExprRef]) -> Vec<String> {
+        arguments.iter().map(|&argument| format!("({})", self.term(argument))).collect()
+    }
+
+    /// The template of a range, with variables for the calls of `old` and `loop_entry`.
+    fn with_saved_values(&mut self, range: Range) -> String {
+        let (unit, mut template, mut done) = (self.unit, String::new(), range.0);
+        let spelling = |operand| unit.spelling(unit.ast.expr_range(operand));
+        for call in unit.region(range).exprs() {
+            let (start, end) = unit.ast.expr_range(call);
+            if let Some((OLD | LOOP_ENTRY, &[operand])) = unit.call(call)
+                && start >= done
             {
-                Some(colon) => format!(
-                    "({}) ? {} : {}",
-                    self.term(cond),
-                    part(self, &arms[..colon]),
-                    part(self, &arms[colon + 1..])
-                ),
-                None => self.term(tokens),
-            };
-        }
-        if let Some(arrow) = tokens::find(tokens, "==>") {
-            return format!(
-                "!({}) || {}",
-                self.term(&tokens[..arrow]),
-                part(self, &tokens[arrow + 1..])
-            );
-        }
-        for operator in ["||", "&&"] {
-            if tokens::find(tokens, operator).is_some() {
-                return tokens::split(tokens, operator)
-                    .into_iter()
-                    .map(|it| part(self, it))
-                    .join(operator);
+                let known = self
+                    .saved
+                    .iter()
+                    .position(|saved| spelling(saved.operand) == spelling(operand));
+                let name =
+                    format!("__cpa_old{}_{}", self.number, known.unwrap_or(self.saved.len()));
+                if known.is_none() {
+                    self.saved.push(Saved { call, operand });
+                }
+                template.extend([quote((done, start)), standing_for((start, end), &name)]);
+                done = end;
             }
+        }
+        template + &quote((done, range.1))
+    }
+
+    fn formula(&mut self, at: ExprRef, mode: Mode, position: Position) -> String {
+        let (unit, (start, _)) = (self.unit, self.unit.ast.expr_range(at));
+        let part =
+            |this: &mut Self, part| format!("({})", this.formula(part, mode, Position::Positive));
+        if let Some([condition, yes, no]) = conditional(unit, at) {
+            let range = (start, unit.ast.expr_range(condition).1);
+            let condition = unit.balanced(range, &self.with_saved_values(range));
+            return format!("({condition}) ? {} : {}", part(self, yes), part(self, no));
+        }
+        if let Some((premise, conclusion)) = implication(unit, at) {
+            return format!("!({}) || {}", self.term(premise), part(self, conclusion));
+        }
+        if let Expr::Binary(operator @ (Binary::Or | Binary::And), ..) = *unit.ast.expr(at) {
+            let mut parts = operands(unit, at, operator).into_iter().map(|one| part(self, one));
+            return parts.join(if operator == Binary::Or { "||" } else { "&&" });
         }
         if mode == Mode::Assume
             && position == Position::Conjunct
-            && let Some(instances) = self.instances(tokens)
+            && let Some(instances) = self.instances(at)
         {
             return instances;
         }
-        let atom = self.quantifier(tokens, mode).or_else(|| self.predicate(tokens, mode, position));
-        atom.unwrap_or_else(|| self.term(tokens))
+        let atom = self.quantifier(at, mode).or_else(|| self.predicate(at, mode, position));
+        atom.unwrap_or_else(|| self.term(at))
     }
 
     /// A universal quantifier that assumes each instance by itself, so that its loop has one exit.
-    fn instances(&mut self, tokens: &Tokens<'t>) -> Option<String> {
-        let (declaration, body) = quantified(tokens, FORALL)?;
-        let body = tokens::bare(body);
-        let arrow = tokens::find(body, "==>")
-            .filter(|_| [",", "?"].iter().all(|it| tokens::find(body, it).is_none()))?;
-        let assumed = self.assumed(&body[arrow + 1..]);
-        Some(format!(
-            "{FORALL} {{ {}; {} ==> {assumed} }}",
-            tokens::text(declaration),
-            self.term(&body[..arrow])
-        ))
+    fn instances(&mut self, at: ExprRef) -> Option<String> {
+        let Quantifier { declaration, body, .. } = quantified(self.unit, at, FORALL)?;
+        let (premise, conclusion) = implication(self.unit, body)?;
+        let assumed = self.assumed(conclusion);
+        Some(format!("{FORALL} {{ {declaration} ({}) ==> {assumed} }}", self.term(premise)))
     }
 
-    fn quantifier(&mut self, tokens: &Tokens<'t>, mode: Mode) -> Option<String> {
-        let (declaration, body) =
-            quantified(tokens, if mode == Mode::Assume { "__CPROVER_exists" } else { FORALL })?;
-        if mode != Mode::Assume && may_use_is_fresh(self.unit, body) {
+    fn quantifier(&mut self, at: ExprRef, mode: Mode) -> Option<String> {
+        let Quantifier { declaration, variable, body } =
+            quantified(self.unit, at, if mode == Mode::Assume { EXISTS } else { FORALL })?;
+        if mode != Mode::Assume && may_use_is_fresh(self.unit, self.unit.ast.expr_range(body)) {
             return Some(unsupported("check of is_fresh in a quantifier"));
         }
-        let (name, body) = (declaration.last()?.text, self.formula(body, mode, Position::Positive));
-        Some(format!("({{ {}; __cpa_havoc({name}); !!({body}); }})", tokens::text(declaration)))
+        let body = self.formula(body, mode, Position::Positive);
+        Some(format!("({{ {declaration} __cpa_havoc({variable}); !!({body}); }})"))
     }
 
-    fn predicate(&mut self, tokens: &Tokens<'t>, mode: Mode, position: Position) -> Option<String> {
+    fn predicate(&mut self, at: ExprRef, mode: Mode, position: Position) -> Option<String> {
         // The result takes the provenance of the pointer that it is assumed to equal.
-        if let ([Token { text: RESULT, .. }], [_, other]) = (
-            tokens::split(tokens, "==").first().map_or(tokens, |it| tokens::bare(it)),
-            &tokens::split(tokens, "==")[..],
-        ) && mode == Mode::Assume
-            && ["&", "|", "^", "!="]
-                .iter()
-                .all(|operator| tokens::find(other, operator).is_none_or(|at| at == 0))
+        if let Expr::Binary(Binary::Eq, result, other) = *self.unit.ast.expr(at)
+            && self.unit.identifier(result) == Some(RESULT)
+            && mode == Mode::Assume
         {
             let other = self.term(other);
-            return Some(format!("{RESULT} == {other} && (__cpa_adopt({RESULT}, {other}), 1)"));
+            return Some(format!("{RESULT} == ({other}) && (__cpa_adopt({RESULT}, {other}), 1)"));
         }
-        let (name, arguments) = tokens::as_call(tokens)?;
+        let (name, arguments) = self.unit.call(at)?;
         if self.has_fresh_set && self.unit.predicates.contains_key(name) {
-            return Some(self.own_predicate(name, &arguments, mode, position));
+            return Some(self.own_predicate(name, arguments, mode, position));
         }
         // A function pointer obeys a contract if it points to the stand-in of that.
-        let (name, arguments) = if name == OBEYS {
-            let pointer = format!("({})", self.term(arguments[0]));
-            ("pointer_equals", vec![pointer, stand_in(contract_name(arguments[1])?)])
+        let (name, arguments) = if let (OBEYS, &[pointer, contract]) = (name, arguments) {
+            let pointer = format!("({})", self.term(pointer));
+            ("pointer_equals", vec![pointer, stand_in(contract_name(self.unit, contract)?)])
         } else {
-            let name = name.strip_prefix("__CPROVER_")?;
-            (name, arguments.into_iter().map(|it| format!("({})", self.term(it))).collect())
+            (name.strip_prefix("__CPROVER_")?, self.terms(arguments))
         };
         let holds = match (name, &arguments[..], mode) {
             ("was_freed", [pointer], _) => {
@@ -291,7 +288,7 @@ impl<'u, 't> Conditions<'u, 't> {
                     "assumption that a pointer without an object is valid; use is_fresh",
                 );
                 let is_unknown = format!("{pointer} && !__cpa_object((const void *){pointer})");
-                return Some(format!("{is_unknown} ? {refusal} : {}", self.term(tokens)));
+                return Some(format!("{is_unknown} ? {refusal} : {}", self.term(at)));
             }
             // The caller gets a new object, which it may free.
             ("is_fresh", [pointer, size], POSTCONDITION) => {
@@ -313,7 +310,7 @@ impl<'u, 't> Conditions<'u, 't> {
             ),
             ("pointer_in_range_dfcc", [low, pointer, high], _) => {
                 let [from, at, to] =
-                    [low, pointer, high].map(|it| format!("__CPROVER_POINTER_OFFSET({it})"));
+                    [low, pointer, high].map(|one| format!("__CPROVER_POINTER_OFFSET({one})"));
                 format!(
                     "__CPROVER_same_object({low}, {pointer}) && __CPROVER_same_object({high}, {pointer}) && {from} <= {at} && {at} <= {to}"
                 )
@@ -332,11 +329,11 @@ impl<'u, 't> Conditions<'u, 't> {
     fn own_predicate(
         &mut self,
         name: &str,
-        arguments: &[&Tokens<'t>],
+        arguments: &[ExprRef],
         mode: Mode,
         position: Position,
     ) -> String {
-        let arguments = Vec::from_iter(arguments.iter().map(|it| format!("({})", self.term(it))));
+        let arguments = self.terms(arguments);
         let (mut before, mut after) = (String::new(), String::new());
         let mut passed = vec!["__cpa_fresh".to_owned()];
         for (at, argument) in arguments.iter().enumerate() {
@@ -377,7 +374,7 @@ impl<'u, 't> Conditions<'u, 't> {
             // As in CBMC, a caller may pass disjoint parts of one object.
             let is_separate = |other: String| {
                 let [start, other_start] = [pointer, &other]
-                    .map(|it| format!("(__CPROVER_size_t)__CPROVER_POINTER_OFFSET({it})"));
+                    .map(|one| format!("(__CPROVER_size_t)__CPROVER_POINTER_OFFSET({one})"));
                 let is_disjoint = format!(
                     " || {start} + {size} <= {other_start} || {other_start} + {other}_size <= {start}"
                 );
@@ -401,25 +398,53 @@ fn unsupported(what: &str) -> String {
     format!("(__cpa_unsupported(\"{what}\"), 0)")
 }
 
-/// The declaration and the body of a quantifier with this keyword.
-fn quantified<'a, 't>(
-    tokens: &'a Tokens<'t>,
-    wanted: &str,
-) -> Option<(&'a Tokens<'t>, &'a Tokens<'t>)> {
-    let [keyword, _, inner @ .., _] = tokens else { return None };
-    if keyword.text != wanted || tokens::closing(tokens, 1) != Some(tokens.len() - 1) {
+/// The parts of an expression, if it is a quantifier with this keyword.
+fn quantified<'a>(unit: &Unit<'a>, at: ExprRef, wanted: &str) -> Option<Quantifier<'a>> {
+    let (keyword, &[block]) = unit.call(at)? else { return None };
+    let Expr::Block(stmts) = unit.ast.expr(block) else { return None };
+    if keyword != wanted || stmts.len() != 2 {
         return None;
     }
-    let end = tokens::find(inner, ";")?;
-    Some((&inner[..end], &inner[end + 1..]))
+    let (decl, body) = quantifiers::parts(unit.ast, block)?;
+    let declaration = quote(unit.ast.stmt_range(stmts[0]));
+    Some(Quantifier { declaration, variable: decl.items.last()?.0.name()?.0, body })
+}
+
+/// The last part of the condition and the arms, if an expression is `c ? a : b`. The parser reads
+/// `p ==> c ? a : b` as an implication, but `==>` binds more tightly.
+fn conditional(unit: &Unit<'_>, at: ExprRef) -> Option<[ExprRef; 3]> {
+    match *unit.ast.expr(at) {
+        Expr::Cond(condition, Some(yes), no) => Some([condition, yes, no]),
+        Expr::Cond(premise, None, rest)
+            if unit.model.is_implication(premise, rest)
+                && unit.ast.expr_range(rest).1 == unit.ast.expr_range(at).1 =>
+        {
+            conditional(unit, rest)
+        }
+        _ => None,
+    }
+}
+
+/// The premise and the conclusion, if an expression is an implication.
+fn implication(unit: &Unit<'_>, at: ExprRef) -> Option<(ExprRef, ExprRef)> {
+    let Expr::Cond(premise, None, conclusion) = *unit.ast.expr(at) else { return None };
+    (unit.model.is_implication(premise, conclusion) && conditional(unit, at).is_none())
+        .then_some((premise, conclusion))
 }
 
 /// The operands of the outermost conjunctions.
-fn conjuncts<'a, 't>(whole: &'a Tokens<'t>) -> Vec<&'a Tokens<'t>> {
-    let tokens = tokens::bare(whole);
-    let parts = tokens::split(tokens, "&&");
-    let is_conjunction = parts.len() > 1
-        && parts.iter().all(|part| !part.is_empty())
-        && [",", "?", "==>", "||"].iter().all(|weaker| tokens::find(tokens, weaker).is_none());
-    if is_conjunction { parts.into_iter().flat_map(conjuncts).collect() } else { vec![whole] }
+fn conjuncts(unit: &Unit<'_>, formula: ExprRef) -> Vec<ExprRef> {
+    operands(unit, formula, Binary::And)
+}
+
+/// The operands of the outermost uses of an associative operator, from left to right.
+fn operands(unit: &Unit<'_>, whole: ExprRef, operator: Binary) -> Vec<ExprRef> {
+    let (mut open, mut found) = (vec![whole], Vec::new());
+    while let Some(at) = open.pop() {
+        match *unit.ast.expr(at) {
+            Expr::Binary(own, left, right) if own == operator => open.extend([right, left]),
+            _ => found.push(at),
+        }
+    }
+    found
 }

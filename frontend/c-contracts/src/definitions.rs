@@ -1,85 +1,65 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The function definitions of a unit as tokens, from which variants can be generated.
+//! The function definitions of which variants can be generated.
 
-use c_syntax::ast::Item;
+use c_sema::types::Type;
+use c_syntax::ast::{Declarator, Range};
 
-use crate::tokens::{self, Tokens};
-use crate::unit::Unit;
+use crate::code::{self, marker, quote_statements};
+use crate::region::Region;
+use crate::unit::{Function, Unit};
 
 /// A definition with a prototype and a fixed number of parameters.
-pub(crate) struct Definition<'u, 't> {
-    pub(crate) name: &'t str,
-    pub(crate) returns_void: bool,
+pub(crate) struct Definition<'u, 'a> {
+    pub(crate) function: &'u Function<'a>,
     /// The names of the parameters.
-    pub(crate) params: Vec<&'t str>,
-    /// Their declarations; none for `(void)`.
-    pub(crate) declarations: &'u Tokens<'t>,
+    pub(crate) params: Vec<&'a str>,
+    /// Their declarations; empty for `(void)`.
+    pub(crate) declarations: String,
     /// With its braces.
-    pub(crate) body: &'u Tokens<'t>,
+    pub(crate) body: Region<'u, 'a>,
 }
 
-impl<'t> Unit<'t> {
-    pub(crate) fn definitions(&self) -> impl Iterator<Item = Definition<'_, 't>> {
-        self.ast.items.iter().filter_map(|item| {
-            let Item::Function { declarator, body, .. } = item else { return None };
-            let ((name, place), range) = (declarator.name()?, self.ast.stmt_range(*body));
-            let [first, last] = [range.0, range.1].map(|at| self.token_at(at as usize));
-            let open = self.token_at(place.0 as usize) + 1;
-            if self.tokens.get(open)?.text != "("
-                || tokens::closing(&self.tokens, open)? + 1 != first
-            {
-                return None;
-            }
-            let names = declarator.params()?.iter().filter_map(|it| Some(it.declarator.name()?.0));
-            let params = Vec::from_iter(names);
-            let declarations =
-                if params.is_empty() { &[] } else { &self.tokens[open + 1..first - 1] };
-            let is_fixed = tokens::split(declarations, ",").len() == params.len();
-            let body = &self.tokens[first..last];
-            let returns_void = self.tokens[..open - 1].last().is_some_and(|it| it.text == "void");
-            is_fixed.then_some(Definition { name, returns_void, params, declarations, body })
-        })
-    }
-
-    pub(crate) fn definition(&self, name: &str) -> Option<Definition<'_, 't>> {
-        self.definitions().find(|it| it.name == name)
-    }
-}
-
-impl<'u, 't> Definition<'u, 't> {
-    pub(crate) fn mentions(&self, words: &[&str]) -> bool {
-        self.body.iter().any(|token| words.contains(&token.text))
-    }
-
-    /// The call that starts at an index of the body, with its name and arguments.
-    pub(crate) fn call_at(&self, at: usize) -> Option<&'u Tokens<'t>> {
-        let is_call = tokens::is_identifier(&self.body[at])
-            && self.body.get(at + 1)?.text == "("
-            && ![".", "->"].contains(&self.body[at.checked_sub(1)?].text);
-        Some(&self.body[at..=is_call.then(|| tokens::closing(self.body, at + 1))??])
-    }
-
-    /// The body with other text for some parts. `rewrite` gets the index of a token, and may return the
-    /// number of tokens to replace from there on.
-    pub(crate) fn rewritten(
-        &self,
-        unit: &Unit<'_>,
-        mut rewrite: impl FnMut(usize) -> Option<(usize, String)>,
-    ) -> String {
-        let (mut text, mut done, mut at) = (String::new(), 0, 0);
-        let placed = |part: &Tokens<'_>| {
-            let statements = part.split_inclusive(|token| token.text == ";");
-            String::from_iter(statements.map(|it| unit.marker(it[0].start) + &tokens::text(it)))
-        };
-        while at < self.body.len() {
-            let Some((length, new)) = rewrite(at) else {
-                at += 1;
-                continue;
-            };
-            text.extend([placed(&self.body[done..at]), unit.marker(self.body[at].start), new]);
-            at += length;
-            done = at;
+impl<'u, 'a> Definition<'u, 'a> {
+    pub(crate) fn of(unit: &'u Unit<'a>, function: &'u Function<'a>) -> Option<Self> {
+        let body = unit.region(unit.ast.stmt_range(function.body?));
+        let mut declarator = function.declarator;
+        while let Declarator::Pointer(inner, _) = declarator {
+            declarator = inner;
         }
-        text + &placed(&self.body[done..])
+        let Declarator::Function(inner, params, false) = declarator else { return None };
+        let names = params.iter().filter_map(|param| Some(param.declarator.name()?.0));
+        let names = Vec::from_iter(names);
+        if !matches!(**inner, Declarator::Name(..)) || names.len() != function.ty.params.len() {
+            return None;
+        }
+        let mut declarations = String::new();
+        if !names.is_empty() {
+            let header = code::tokens(&unit.source.text, (params[0].at, body.range.0));
+            let header = header.take_while(|token| !unit.is_in_clause(token.start as u32));
+            // An old-style definition ends with a semicolon.
+            declarations = code::spelling(header).strip_suffix(')')?.to_owned();
+        }
+        Some(Self { function, params: names, declarations, body })
+    }
+
+    pub(crate) fn named(unit: &'u Unit<'a>, name: &str) -> Option<Self> {
+        unit.declarations(name).find_map(|function| Self::of(unit, function))
+    }
+
+    pub(crate) fn returns_void(&self) -> bool {
+        self.function.ty.ret == Type::Void
+    }
+
+    /// The template of the body, with other templates for some ranges. Those must be in source
+    /// order; one within an earlier one is ignored.
+    pub(crate) fn copy(&self, replacements: impl IntoIterator<Item = (Range, String)>) -> String {
+        let (mut template, mut done) = (String::new(), self.body.range.0);
+        for (range, new) in replacements {
+            if range.0 >= done {
+                template.extend([quote_statements((done, range.0)), marker(range), new]);
+                done = range.1;
+            }
+        }
+        template + &quote_statements((done, self.body.range.1))
     }
 }

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Frame conditions: what a function or loop may write and free.
 
+use c_syntax::ast::{Expr, ExprRef, Range, Unary};
+use c_syntax::contracts::{Clause, ClauseKind, Operand};
 use c_syntax::error::ParseError;
 
-use crate::clauses::{Group, Kind, error};
+use crate::clauses;
+use crate::code::marker;
 use crate::target_functions::Expansion;
 use crate::termination::bounded;
-use crate::tokens::{self, Tokens};
 use crate::unit::Unit;
 
 /// Something that may be written.
@@ -27,9 +29,11 @@ impl Extent {
     /// The type at its address, that address, and its size.
     pub(crate) fn parts(&self) -> (String, String, String) {
         match self {
-            Self::Local(it) | Self::Lvalue(it) => {
-                (format!("__typeof__({it})"), format!("&({it})"), format!("__cpa_size({it})"))
-            }
+            Self::Local(place) | Self::Lvalue(place) => (
+                format!("__typeof__({place})"),
+                format!("&({place})"),
+                format!("__cpa_size({place})"),
+            ),
             Self::Bytes { start, size } => {
                 ("char".into(), format!("(char *)({start})"), size.clone())
             }
@@ -54,46 +58,28 @@ pub(crate) struct Target {
     /// The statements that precede its evaluation.
     preparation: String,
     /// Where it is written in the source.
-    offset: usize,
+    range: Range,
 }
 
-/// An element of a clause `assigns` or `frees`.
-pub(crate) struct Item<'g, 't> {
-    pub(crate) kind: Kind,
-    condition: String,
-    pub(crate) tokens: &'g Tokens<'t>,
-}
-
-pub(crate) fn items<'g, 't>(group: &'g Group<'t>) -> Result<Vec<Item<'g, 't>>, ParseError> {
-    let mut items = Vec::new();
-    for clause in group.of(Kind::Assigns).chain(group.of(Kind::Frees)) {
-        for list in tokens::split(clause.operand(), ";") {
-            let colon = tokens::find(list, ":").filter(|_| tokens::find(list, "?").is_none());
-            let condition = colon.map_or("1".into(), |colon| tokens::text(&list[..colon]));
-            for item in tokens::split(&list[colon.map_or(0, |colon| colon + 1)..], ",") {
-                let tokens = tokens::bare(item);
-                if tokens.is_empty() {
-                    return Err(error(&clause.tokens[0], "an empty target", "remove its comma"));
-                }
-                items.push(Item { kind: clause.kind, condition: condition.clone(), tokens });
-            }
-        }
-    }
-    Ok(items)
+/// The elements of the clauses `assigns` and `frees`, each with its clause.
+pub(crate) fn listed(all: &[Clause]) -> impl Iterator<Item = (&Clause, Operand)> {
+    let lists = clauses::of(all, ClauseKind::Assigns).chain(clauses::of(all, ClauseKind::Frees));
+    lists.flat_map(|clause| clause.operands.iter().map(move |&operand| (clause, operand)))
 }
 
 /// The targets of the clauses `assigns` and `frees`.
-pub(crate) fn targets<'t>(unit: &Unit<'t>, group: &Group<'t>) -> Result<Vec<Target>, ParseError> {
+pub(crate) fn targets(unit: &Unit<'_>, clauses: &[Clause]) -> Result<Vec<Target>, ParseError> {
     let mut targets = Vec::new();
-    for Item { kind, condition, tokens } in items(group)? {
-        let offset = tokens[0].start;
+    for (&Clause { kind, is_in_function, .. }, Operand { condition, value }) in listed(clauses) {
+        let range = unit.ast.expr_range(value);
+        let condition = condition.map_or("1".into(), |condition| unit.quote(condition));
         let target =
-            |extent, condition, preparation| Target { extent, condition, preparation, offset };
-        if let Some(extent) = extent(tokens, kind) {
+            |extent, condition, preparation| Target { extent, condition, preparation, range };
+        if is_in_function && unit.local(value).is_some() {
+            targets.push(target(Extent::Local(unit.quote(value)), condition, String::new()));
+        } else if let Some(extent) = extent(unit, value, kind) {
             targets.push(target(extent, condition, String::new()));
-        } else if !group.is_in_function
-            && let Some(expansion) = Expansion::of(unit, tokens, kind)
-        {
+        } else if !is_in_function && let Some(expansion) = Expansion::of(unit, value, kind) {
             let mut evaluation = expansion.evaluation(&condition);
             for (extent, is_named) in expansion.extents(kind) {
                 targets.push(target(extent, is_named, std::mem::take(&mut evaluation)));
@@ -101,23 +87,21 @@ pub(crate) fn targets<'t>(unit: &Unit<'t>, group: &Group<'t>) -> Result<Vec<Targ
         } else {
             let remedy = "write an lvalue without calls, or use __CPROVER_object_whole, _from or _upto; \
                 in a function contract, a void function of this file without loops may call those";
-            return Err(error(
-                &tokens[0],
-                format!("the target '{}'", tokens::text(tokens)),
-                remedy,
-            ));
+            let construct = format!("the target '{}'", unit.balanced(range, &unit.spelling(range)));
+            return Err(ParseError::new(range.0, construct, remedy));
         }
     }
     Ok(targets)
 }
 
-pub(crate) fn extent(tokens: &Tokens<'_>, kind: Kind) -> Option<Extent> {
-    if let Some((name, arguments)) = tokens::as_call(tokens) {
-        let texts = Vec::from_iter(arguments.iter().map(|it| tokens::text(it)));
+/// What an expression in a clause of some kind stands for; `None` if it is no target by itself.
+pub(crate) fn extent(unit: &Unit<'_>, at: ExprRef, kind: ClauseKind) -> Option<Extent> {
+    if let Some((name, arguments)) = unit.call(at) {
+        let texts = Vec::from_iter(arguments.iter().map(|&argument| unit.quote(argument)));
         return match (name.strip_prefix("__CPROVER_")?, &texts[..], kind) {
-            ("freeable", [pointer], Kind::Frees) => Some(Extent::Freed(pointer.clone())),
-            (_, _, Kind::Frees) => None,
-            ("typed_target", [_], _) => extent(tokens::bare(arguments[0]), kind),
+            ("freeable", [pointer], ClauseKind::Frees) => Some(Extent::Freed(pointer.clone())),
+            (_, _, ClauseKind::Frees) => None,
+            ("typed_target", [_], _) => extent(unit, arguments[0], kind),
             ("object_whole", [pointer], _) => Some(Extent::object(pointer)),
             ("object_from", [pointer], _) => Some(Extent::Bytes {
                 start: pointer.clone(),
@@ -131,46 +115,21 @@ pub(crate) fn extent(tokens: &Tokens<'_>, kind: Kind) -> Option<Extent> {
             _ => None,
         };
     }
-    let has_call = tokens.windows(2).any(|pair| {
-        let is_operator = ["sizeof", "__typeof__", "typeof"].contains(&pair[0].text);
-        tokens::is_identifier(&pair[0])
-            && !is_operator
-            && pair[1].text == "("
-            && !is_type_name(pair[0].text)
-    });
-    match kind {
-        _ if has_call => None,
-        Kind::Frees => Some(Extent::Freed(tokens::text(tokens))),
-        _ => is_lvalue(tokens).then(|| Extent::Lvalue(tokens::text(tokens))),
+    if unit.region(unit.ast.expr_range(at)).has_expr(|expr| matches!(expr, Expr::Call(..))) {
+        return None;
     }
-}
-
-/// Whether a word before a parenthesis is evidently no function, as in `(int (*)[4])`.
-fn is_type_name(word: &str) -> bool {
-    word.ends_with("_t")
-        || ["char", "short", "int", "long", "unsigned", "float", "double"].contains(&word)
-}
-
-/// Whether the outermost operator is a dereference, a subscript or a selection, if there is one.
-fn is_lvalue(tokens: &Tokens<'_>) -> bool {
-    let stars = tokens.iter().take_while(|token| token.text == "*").count();
-    let rest = &tokens[stars..];
-    let is_postfix =
-        |at: usize| tokens::is_identifier(&rest[at]) || [".", "->"].contains(&rest[at].text);
-    let is_cast = rest.first().is_some_and(|first| first.text == "(")
-        && tokens::closing(rest, 0)
-            .and_then(|close| rest.get(close + 1))
-            .is_some_and(|next| ![".", "->", "["].contains(&next.text));
-    if stars > 0 {
-        return tokens::outermost(rest)
-            .all(|at| is_postfix(at) || rest[at].text == "&" && (at == 0 || is_cast));
+    match unit.ast.expr(at) {
+        _ if kind == ClauseKind::Frees => Some(Extent::Freed(unit.quote(at))),
+        Expr::Ident(_) | Expr::Unary(Unary::Deref, _) | Expr::Index(..) | Expr::Member { .. } => {
+            Some(Extent::Lvalue(unit.quote(at)))
+        }
+        _ => None,
     }
-    !rest.is_empty() && !is_cast && tokens::outermost(rest).all(is_postfix)
 }
 
 /// The targets of one contract, as code. They are evaluated once, before any is written.
-pub(crate) struct Frame<'u, 't> {
-    pub(crate) unit: &'u Unit<'t>,
+pub(crate) struct Frame<'u, 'a> {
+    pub(crate) unit: &'u Unit<'a>,
     /// Makes the generated names unique.
     pub(crate) number: usize,
     pub(crate) targets: &'u [Target],
@@ -181,7 +140,7 @@ impl Frame<'_, '_> {
     fn each(&self, code: impl Fn(&Target, [&str; 2]) -> String) -> String {
         let one = |(at, target): (usize, &Target)| {
             let names = ["start", "size"].map(|part| format!("__cpa_{part}{}_{at}", self.number));
-            self.unit.marker(target.offset) + &code(target, [&names[0], &names[1]])
+            marker(target.range) + &code(target, [&names[0], &names[1]])
         };
         self.targets.iter().enumerate().map(one).collect()
     }

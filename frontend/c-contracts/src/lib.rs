@@ -1,37 +1,42 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Function and loop contracts in the syntax of CBMC, as a transformation of preprocessed C.
+//! Function and loop contracts in the syntax of CBMC, as changes of the syntax trees.
 //!
 //! A contract that is enforced or that replaces calls becomes a function. The clauses of a loop become
-//! statements before it, and the pass `iteration` of `cfa-passes` does the rest. The result has only
-//! assumptions, assertions and the intrinsics of `frontend/cfa-c/src/lower/contracts.rs`, so every engine
-//! can analyse it. Line markers keep each generated check at its clause.
+//! statements before it, and the pass `iteration` of `cfa-passes` does the rest. Like a harness, that code
+//! is generated as C and parsed on its own. It has only assumptions, assertions and the intrinsics of
+//! `frontend/cfa-c/src/lower/contracts.rs`, so every engine can analyse it. Each generated check has the
+//! location of its clause.
 //!
 //! ```
-//! use c_contracts::{Selection, apply};
+//! use c_contracts::Selection;
 //!
 //! let text = "int next(int n) __CPROVER_requires(n < 9) __CPROVER_ensures(__CPROVER_return_value > n)
 //!     { return n + 1; }";
-//! let mut sources = [cfa::Source { name: "a.c".into(), text: text.into() }];
+//! let sources = [cfa::Source { name: "a.c".into(), text: text.into() }];
+//! let asts = vec![c_syntax::parse(&sources[0].text).unwrap()];
 //! let selection = Selection { enforced: vec!["next".into()], ..Selection::default() };
-//! let mut options = cfa::Options::default();
-//! apply(&mut sources, &selection, &mut options)?;
-//! assert!(sources[0].text.contains("__cpa_require(n < 9)") && options.entry != "main");
+//! let changes = selection.decide(&sources, &asts, &cfa::Options::default())?;
+//! let asts = changes.apply(asts)?;
+//! assert!(asts[0].calls_by_name().any(|(name, _)| name == "__cpa_require"));
+//! assert_eq!(changes.options.entry, c_contracts::ENTRY);
 //! # Ok::<(), c_syntax::error::LoadError>(())
 //! ```
 //!
 //! | Modules | Contents |
 //! |---|---|
-//! | `unit`, `definitions`, `region`, `tokens` | a translation unit with its edits; its functions; parts of their bodies; lists of tokens |
-//! | `clauses` | finding clauses, and rejecting malformed ones |
+//! | `unit`, `definitions`, `region` | a translation unit with its model; its functions; parts of their bodies |
+//! | `clauses` | rejecting malformed clauses |
+//! | `code`, `changes` | templates of generated code; the changes of the trees |
 //! | `conditions`, `frames` | conditions as assumptions and assertions; what may be written |
 //! | `predicates`, `target_functions` | functions of the program as pointer predicates and as targets |
-//! | `functions` | enforcing contracts, and replacing calls |
+//! | `functions`, `stand_ins` | the function contracts that are used; enforcing them, and replacing calls |
 //! | `reach`, `prototypes` | what a function and its callees may do; what one without a body may do |
 //! | `termination` | bounds on the loops and the recursion that checked clauses run |
 //! | `loops` | the clauses of loop contracts |
 
-mod assignments;
+mod changes;
 mod clauses;
+mod code;
 mod conditions;
 mod definitions;
 mod frames;
@@ -41,14 +46,19 @@ mod predicates;
 mod prototypes;
 mod reach;
 mod region;
+mod stand_ins;
 mod target_functions;
 mod termination;
-mod tokens;
 mod unit;
 
+use c_sema::SemanticModel;
+use c_syntax::ast::Ast;
+use c_syntax::contracts::ClauseKind;
 use c_syntax::error::LoadError;
 use cfa::{Options, Source};
 
+pub use crate::changes::Changes;
+use crate::changes::UnitChanges;
 pub use crate::functions::ENTRY;
 use crate::unit::Unit;
 
@@ -83,11 +93,92 @@ pub struct Selection {
 }
 
 impl Selection {
-    fn is_empty(&self) -> bool {
-        self.enforced.is_empty()
-            && self.replaced.is_empty()
-            && !self.replaces_all
-            && !self.applies_loops
+    /// Whether no contract is used.
+    pub fn is_empty(&self) -> bool {
+        !self.has_functions() && !self.applies_loops
+    }
+
+    fn has_functions(&self) -> bool {
+        !self.enforced.is_empty() || !self.replaced.is_empty() || self.replaces_all
+    }
+
+    /// Decides the changes of the trees of the sources. Unless the selection is empty, no body may
+    /// have been skipped.
+    ///
+    /// If the entry of `options` is an enforced function, or is not defined, a function that calls the
+    /// enforced one with any arguments becomes the entry.
+    ///
+    /// # Errors
+    /// [`LoadError::Syntax`] for a malformed contract, and [`LoadError::Substitution`] if a selected
+    /// function has no contract or no definition.
+    pub fn decide<'s>(
+        &self,
+        sources: &'s [Source],
+        asts: &[Ast<'_>],
+        options: &Options,
+    ) -> Result<Changes<'s>, LoadError> {
+        let mut changes = Changes::none(sources, options.clone());
+        if self.is_empty() && asts.iter().all(|ast| ast.clauses.is_empty()) {
+            return Ok(changes);
+        }
+        let has = |is_in_function| {
+            let mut clauses = asts.iter().flat_map(|ast| &ast.clauses);
+            clauses.any(|clause| clause.is_in_function == is_in_function)
+        };
+        if has(true) && !self.applies_loops {
+            changes.notes.push("loop contracts are not used; see --apply-loop-contracts".into());
+        }
+        if has(false) && !self.has_functions() {
+            changes.notes.push("function contracts are not used; see --enforce-contract".into());
+        }
+        let model = SemanticModel::of_program(sources, asts, options);
+        let mut units = units(&model, sources, asts)?;
+        let mut own = Vec::from_iter(units.iter().map(|_| UnitChanges::default()));
+        if !self.is_empty() {
+            self.generate(&mut units, &mut own, &mut changes.options, &mut changes.notes)?;
+        }
+        units.iter().zip(own).for_each(|(unit, own)| changes.add(unit, own));
+        Ok(changes)
+    }
+
+    fn generate(
+        &self,
+        units: &mut [Unit<'_>],
+        changes: &mut [UnitChanges],
+        options: &mut Options,
+        notes: &mut Vec<String>,
+    ) -> Result<(), LoadError> {
+        require_owners(units, false)?;
+        let selected = functions::selected(units, self);
+        functions::check_names(units, &selected)?;
+        let replaced = Vec::from_iter(selected.iter().map(|(used, _)| used.function.as_str()));
+        termination::count_steps(units, &replaced, self.applies_loops, changes);
+        let counts_steps = changes.iter().any(|unit| !unit.guards.is_empty());
+        for unit in units.iter_mut() {
+            unit.counts_steps = counts_steps;
+        }
+        if self.applies_loops {
+            require_owners(units, true)?;
+            for (unit, changes) in units.iter().zip(&mut *changes) {
+                // The numbers 0 and 1 are those of function contracts.
+                for (number, found) in (2..).zip(loops::find(unit)) {
+                    let carrier = loops::carrier(units, unit, &found, number);
+                    changes.loops.push((found.stmt, carrier.map_err(|error| unit.locate(error))?));
+                    options.has_frames = true;
+                    options.has_inferred_frames |= !found.has(ClauseKind::Assigns);
+                }
+            }
+        }
+        // Only the contracts of functions may use these.
+        for (unit, changes) in units.iter_mut().zip(&mut *changes) {
+            unit.predicates = predicates::find(unit);
+            changes.definitions += &predicates::define(unit);
+            target_functions::define(unit, changes, options);
+        }
+        functions::apply(units, &selected, changes, options, notes)?;
+        options.faults.extend(options.has_frames.then_some(cfa::Fault::OutsideFrame));
+        (options.has_contracts, options.line_markers) = (true, true);
+        Ok(())
     }
 }
 
@@ -95,105 +186,33 @@ impl Selection {
 ///
 /// # Errors
 /// [`LoadError::Syntax`] for a malformed contract.
-pub fn enforceable(sources: &[Source], options: &Options) -> Result<Vec<String>, LoadError> {
-    let (plain, groups) = separate(sources, options)?;
-    functions::enforceable(&parse(sources, &plain, groups, options)?)
-}
-
-/// The units for the result of [`separate`].
-fn parse<'t>(
-    sources: &'t [Source],
-    plain: &'t [String],
-    groups: Vec<Vec<clauses::Group<'t>>>,
+pub fn enforceable(
+    sources: &[Source],
+    asts: &[Ast<'_>],
     options: &Options,
-) -> Result<Vec<Unit<'t>>, LoadError> {
-    itertools::izip!(sources, plain, groups)
-        .map(|(source, plain, groups)| Unit::new(source, plain, groups, options.line_markers))
-        .collect()
-}
-
-/// The text of each source without its contracts, and those.
-fn separate<'t>(
-    sources: &'t [Source],
-    options: &Options,
-) -> Result<(Vec<String>, Vec<Vec<clauses::Group<'t>>>), LoadError> {
-    let found = sources.iter().map(|source| {
-        let groups =
-            clauses::find(&source.text).map_err(|it| it.locate(source, options.line_markers))?;
-        Ok((clauses::removed(&source.text, &groups), groups))
-    });
-    found.collect()
-}
-
-/// Transforms the sources, and returns notes on the contracts that are not used.
-///
-/// `options` gets what the result needs. If its entry is an enforced function, or is not defined, a
-/// function that calls the enforced ones with any arguments becomes the entry.
-///
-/// # Errors
-/// [`LoadError::Syntax`] for a malformed contract, and [`LoadError::Substitution`] if a selected
-/// function has no contract or no definition.
-pub fn apply(
-    sources: &mut [Source],
-    selection: &Selection,
-    options: &mut Options,
 ) -> Result<Vec<String>, LoadError> {
-    if selection.is_empty() && !sources.iter().any(|source| clauses::may_occur(&source.text)) {
-        return Ok(Vec::new());
-    }
-    let originals = sources.to_vec();
-    let (plain, groups) = separate(&originals, options)?;
-    let has =
-        |in_function| groups.iter().flatten().any(|group| group.is_in_function == in_function);
-    let mut notes = Vec::new();
-    if has(true) && !selection.applies_loops {
-        notes.push("loop contracts are not used; see --apply-loop-contracts".into());
-    }
-    if has(false)
-        && selection.enforced.is_empty()
-        && selection.replaced.is_empty()
-        && !selection.replaces_all
-    {
-        notes.push("function contracts are not used; see --enforce-contract".into());
-    }
-    if selection.is_empty() {
-        sources.iter_mut().zip(plain).for_each(|(source, text)| source.text = text);
-        return Ok(notes);
-    }
-    let units = parse(&originals, &plain, groups, options)?;
-    functions::check_names(&units, selection)?;
-    options.line_markers = true;
-    let texts = match termination::count_steps(&units, selection)? {
-        None => transform(units, selection, options, &mut notes)?,
-        Some(counting) => {
-            let (plain, groups) = separate(&counting, options)?;
-            let mut units = parse(&counting, &plain, groups, options)?;
-            for unit in &mut units {
-                unit.counts_steps = true;
-            }
-            transform(units, selection, options, &mut notes)?
-        }
+    let model = SemanticModel::of_program(sources, asts, options);
+    let units = units(&model, sources, asts)?;
+    require_owners(&units, false)?;
+    Ok(functions::enforceable(&units))
+}
+
+/// The units of a program, whose clauses are then known to be well-formed.
+fn units<'a>(
+    model: &'a SemanticModel<'a>,
+    sources: &'a [Source],
+    asts: &'a [Ast<'a>],
+) -> Result<Vec<Unit<'a>>, LoadError> {
+    let unit = |(index, source)| {
+        let unit = Unit::new(source, model.unit(index, &asts[index]));
+        clauses::validate(&unit).map_err(|error| unit.locate(error))?;
+        Ok(unit)
     };
-    sources.iter_mut().zip(texts).for_each(|(source, text)| source.text = text);
-    Ok(notes)
+    sources.iter().enumerate().map(unit).collect()
 }
 
-/// The texts of the units after the selected contracts have been applied.
-fn transform(
-    mut units: Vec<Unit<'_>>,
-    selection: &Selection,
-    options: &mut Options,
-    notes: &mut Vec<String>,
-) -> Result<Vec<String>, LoadError> {
-    if selection.applies_loops {
-        for index in 0..units.len() {
-            loops::apply(&mut units, index)?;
-        }
-    }
-    functions::apply(&mut units, selection, options, notes)?;
-    options.has_frames = units.iter().any(|unit| unit.has_frames);
-    options.has_inferred_frames = units.iter().any(|unit| unit.has_inferred_frames);
-    options.faults.extend(options.has_frames.then_some(cfa::Fault::OutsideFrame));
-    options.has_contracts = true;
-    Ok(units.into_iter().map(Unit::finish).collect())
+fn require_owners(units: &[Unit<'_>], is_in_function: bool) -> Result<(), LoadError> {
+    units.iter().try_for_each(|unit| {
+        clauses::require_owners(unit, is_in_function).map_err(|error| unit.locate(error))
+    })
 }

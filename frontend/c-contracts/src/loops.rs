@@ -2,161 +2,153 @@
 //! The clauses of loop contracts as statements before their loops. The pass `iteration` of
 //! `cfa-passes` finds what a loop writes, and turns it into one arbitrary iteration.
 
-use c_syntax::ast::{Range, Stmt};
-use c_syntax::error::{LoadError, ParseError};
+use c_sema::model::DeclarationKind;
+use c_syntax::ast::{Expr, ExprRef, Stmt, StmtRef};
+use c_syntax::contracts::{Clause, ClauseKind, Owner};
+use c_syntax::error::ParseError;
 use itertools::Itertools;
 
-use crate::clauses::{ASSIGNMENTS, Group, Kind};
+use crate::clauses;
+use crate::code::marker;
 use crate::conditions::{Conditions, Mode};
-use crate::frames::{self, Extent, Frame};
+use crate::frames::{self, Frame};
 use crate::predicates::IS_FRESH;
 use crate::reach;
-use crate::region::Region;
 use crate::termination::bounded;
-use crate::tokens;
 use crate::unit::Unit;
 
 const ASSERT: Mode = Mode::Assert("__CPROVER_assert");
 
 /// What may change a local variable without assigning it.
-const HIDDEN_WRITES: [&str; 8] = [
+const HIDDEN_WRITES: [&str; 5] = [
     "__builtin_va_arg",
     "__builtin_va_start",
     "__builtin_c23_va_start",
     "__builtin_va_copy",
     "__builtin_va_end",
-    "asm",
-    "__asm",
-    "__asm__",
 ];
 
 /// A loop statement with a contract.
-struct Loop {
-    range: Range,
-    body: Range,
-    /// The index of its keyword among the tokens.
-    keyword: usize,
+pub(crate) struct Loop<'a> {
+    pub(crate) stmt: StmtRef,
+    pub(crate) clauses: &'a [Clause],
 }
 
-/// Applies all loop contracts of the unit with an index.
-pub(crate) fn apply(units: &mut [Unit<'_>], index: usize) -> Result<(), LoadError> {
-    let unit = &units[index];
-    let groups = unit.groups.iter().filter(|group| group.is_in_function);
-    let mut has_inferred_frames = false;
-    let mut loops = Vec::new();
-    // The numbers 0 and 1 are those of function contracts.
-    for (number, group) in (2..).zip(groups) {
-        let Some(found) = find(unit, group).map_err(|error| unit.locate(error))? else { continue };
-        let code = code(units, unit, group, &found, number).map_err(|error| unit.locate(error))?;
-        has_inferred_frames |= group.of(Kind::Assigns).next().is_none();
-        loops.push((found, code));
-    }
-    let unit = &mut units[index];
-    unit.has_frames |= !loops.is_empty();
-    unit.has_inferred_frames |= has_inferred_frames;
-    // What closes a statement precedes what opens the next one.
-    for (found, _) in &loops {
-        unit.insert(found.range.1 as usize, "__cpa_loop_end(); }");
-    }
-    for (found, code) in &loops {
-        open(unit, found, code);
-    }
-    Ok(())
-}
-
-/// The loop that a contract belongs to; `None` if its function has a syntax error.
-fn find(unit: &Unit<'_>, group: &Group<'_>) -> Result<Option<Loop>, ParseError> {
-    let next = unit.token_at(group.start());
-    let found = unit.ast.stmts.iter().find_map(|(stmt, range)| {
-        let (Stmt::While(_, body) | Stmt::DoWhile(body, _) | Stmt::For { body, .. }) = stmt else {
-            return None;
+/// The loops of a unit that have contracts.
+pub(crate) fn find<'a>(unit: &Unit<'a>) -> Vec<Loop<'a>> {
+    let mut found = Vec::new();
+    for &stmt in &unit.stmts {
+        let (Stmt::While(_, body) | Stmt::DoWhile(body, _) | Stmt::For { body, .. }) =
+            *unit.ast.stmt(stmt)
+        else {
+            continue;
         };
-        let (body, keyword) = (unit.ast.stmt_range(*body), unit.token_at(range.0 as usize));
-        (unit.token_at(body.0 as usize) == next).then_some(Loop { range: *range, body, keyword })
-    });
-    if found.is_none() && unit.ast.errors.is_empty() {
-        return Err(ParseError::new(
-            group.start() as u32,
-            "a contract that belongs to no loop",
-            "put it before the body of one",
-        ));
+        for contract in &unit.ast.contracts {
+            if matches!(contract.owner, Owner::Loop(own) if own == body) {
+                found.push(Loop { stmt, clauses: &unit.ast.clauses[contract.clauses.clone()] });
+            }
+        }
     }
-    Ok(found)
+    found
 }
 
-/// The indices of the semicolons in the header of a `for` statement.
-fn semicolons(unit: &Unit<'_>, found: &Loop) -> Vec<usize> {
-    let start = found.keyword + 2;
-    let header = &unit.tokens[start..unit.token_at(found.body.0 as usize) - 1];
-    tokens::outermost(header).filter(|&at| header[at].text == ";").map(|at| start + at).collect()
+impl Loop<'_> {
+    pub(crate) fn has(&self, kind: ClauseKind) -> bool {
+        self.clauses.iter().any(|clause| clause.kind == kind)
+    }
+}
+
+/// The template of a function whose last block has the statements that precede a loop, and then the
+/// one that follows it. The declarations before that block tell the parser which names are types.
+pub(crate) fn carrier<'a>(
+    units: &[Unit<'a>],
+    unit: &Unit<'a>,
+    found: &Loop<'a>,
+    number: usize,
+) -> Result<String, ParseError> {
+    let (model, first) = (unit.model, found.clauses[0].range);
+    let is_type = |id| model.declaration(id).kind == DeclarationKind::Typedef;
+    let mut locals = String::new();
+    for id in model.locals_at(first.0) {
+        let name = model.declaration(id).name;
+        if is_type(id) {
+            locals += &format!("typedef int {name}; ");
+        } else if model.at_file_scope(name).is_some_and(is_type) {
+            locals += &format!("int {name}; ");
+        }
+    }
+    let (marker, code) = (marker(first), code(units, unit, found, number)?);
+    Ok(format!(
+        "{marker}static void __cpa_clauses{number}(void) {{ {locals}{{ {code} __cpa_loop_end(); }} }}"
+    ))
 }
 
 /// The condition that precedes the first iteration, if it can be evaluated twice. As in CBMC, the
 /// invariant of a loop that is not entered need not hold.
-fn pure_condition(unit: &Unit<'_>, found: &Loop) -> Option<String> {
-    let condition = match (unit.tokens[found.keyword].text, unit.token_at(found.body.0 as usize)) {
-        ("while", body) => &unit.tokens[found.keyword + 2..body - 1],
-        ("for", _) => {
-            let bounds = semicolons(unit, found);
-            &unit.tokens[bounds[0] + 1..bounds[1]]
-        }
-        _ => return None,
+fn pure_condition(unit: &Unit<'_>, stmt: StmtRef) -> Option<ExprRef> {
+    let (Stmt::While(condition, _) | Stmt::For { cond: Some(condition), .. }) =
+        *unit.ast.stmt(stmt)
+    else {
+        return None;
     };
-    let has_call = condition.windows(2).any(|it| {
-        it[1].text == "(" && (tokens::is_identifier(&it[0]) || tokens::nesting(&it[0]) < 0)
+    let has_effect = unit.region(unit.ast.expr_range(condition)).has_expr(|expr| {
+        use Expr::{Assign, Block, Call, Compound, Update};
+        matches!(expr, Call(..) | Assign(..) | Update { .. } | Block(_) | Compound(..))
     });
-    let has_effect =
-        has_call || condition.iter().any(|it| it.text == "{" || ASSIGNMENTS.contains(&it.text));
-    let marker = unit.marker(condition.first()?.start);
-    (!has_effect).then(|| marker + &tokens::text(condition))
+    (!has_effect).then_some(condition)
+}
+
+/// Why a loop cannot be replaced by its contract, if there is a reason.
+fn obstacle(unit: &Unit<'_>, found: &Loop<'_>) -> Option<&'static str> {
+    let whole = unit.region(unit.ast.stmt_range(found.stmt));
+    let repeated = match *unit.ast.stmt(found.stmt) {
+        Stmt::For { init: Some(init), .. } => {
+            unit.region((unit.ast.stmt_range(init).1, whole.range.1))
+        }
+        _ => whole,
+    };
+    let leaves = |clause: &Clause| {
+        unit.region(clause.range).has_stmt(|stmt| matches!(stmt, Stmt::Break | Stmt::Continue))
+    };
+    let mut invariants = clauses::of(found.clauses, ClauseKind::Invariant);
+    if repeated.declares_state() {
+        Some("static variable in a loop with a contract")
+    } else if whole.mentions(&HIDDEN_WRITES)
+        || whole.has_expr(|expr| matches!(expr, Expr::Assembly(_)))
+    {
+        Some("variable arguments or assembly in a loop with a contract")
+    } else if found.clauses.iter().any(leaves) {
+        // It might belong to an enclosing loop, and skip this one.
+        Some("'break' or 'continue' in a clause of a loop contract")
+    } else if invariants.any(|clause| unit.region(clause.range).mentions(&[IS_FRESH])) {
+        Some("is_fresh in a loop invariant")
+    } else {
+        None
+    }
 }
 
 /// The statements that precede a loop, in the scope of its variables.
-fn code<'t>(
-    units: &[Unit<'t>],
-    unit: &Unit<'t>,
-    group: &Group<'t>,
-    found: &Loop,
+fn code<'a>(
+    units: &[Unit<'a>],
+    unit: &Unit<'a>,
+    found: &Loop<'a>,
     number: usize,
 ) -> Result<String, ParseError> {
-    let start = match unit.tokens[found.keyword].text {
-        "for" => tokens::end(&unit.tokens[semicolons(unit, found)[0]]),
-        _ => tokens::end(&unit.tokens[found.keyword]),
-    };
-    let region = Region { unit, range: (start as u32, found.range.1) };
-    let mut targets = frames::targets(unit, group)?;
-    for target in &mut targets {
-        if let Extent::Lvalue(name) = &target.extent
-            && region.is_only_local(name)
-        {
-            target.extent = Extent::Local(name.clone());
-        }
-    }
-    let is_inferred = group.of(Kind::Assigns).next().is_none();
+    let targets = frames::targets(unit, found.clauses)?;
+    let is_inferred = !found.has(ClauseKind::Assigns);
     let (frame, mut conditions) =
         (Frame { unit, number, targets: &targets }, Conditions::new(unit, number));
     let [base, assumed, step] = [ASSERT, Mode::Assume, ASSERT]
-        .map(|mode| conditions.statements(group.of(Kind::Invariant), mode));
-    let variant = Variant::new(unit, group, number);
-    let mut words = group.clauses.iter().flat_map(|clause| &clause.tokens);
-    let mut invariants = group.of(Kind::Invariant).flat_map(|clause| &clause.tokens);
-    let refusal = if region.declares_static() {
-        "__cpa_unsupported(\"static variable in a loop with a contract\");"
-    } else if unit.tokens_of(found.range).iter().any(|it| HIDDEN_WRITES.contains(&it.text)) {
-        "__cpa_unsupported(\"variable arguments or assembly in a loop with a contract\");"
-    } else if words.any(|token| ["break", "continue"].contains(&token.text)) {
-        // It might belong to an enclosing loop, and skip this one.
-        "__cpa_unsupported(\"'break' or 'continue' in a clause of a loop contract\");"
-    } else if invariants.any(|token| token.text == IS_FRESH) {
-        "__cpa_unsupported(\"is_fresh in a loop invariant\");"
-    } else {
-        ""
-    };
-    let is_entered = pure_condition(unit, found).unwrap_or_else(|| "1".into());
-    let marker = unit.marker(group.start());
+        .map(|mode| conditions.statements(clauses::of(found.clauses, ClauseKind::Invariant), mode));
+    let variant = Variant::new(unit, found.clauses, number);
+    let refusal = obstacle(unit, found).map(|what| format!("__cpa_unsupported(\"{what}\");"));
+    let is_entered = pure_condition(unit, found.stmt)
+        .map_or("1".into(), |at| marker(unit.ast.expr_range(at)) + &unit.quote(at));
+    let head = marker((unit.ast.stmt_range(found.stmt).0, found.clauses[0].range.0));
+    let marker = marker(found.clauses[0].range);
     Ok([
-        refusal.into(),
-        reach::refusal_of_effects(units, group.clauses.iter()),
+        head + &refusal.unwrap_or_default(),
+        reach::refusal_of_effects(units, unit, found.clauses.iter()),
         conditions.declarations(),
         conditions.saves(),
         variant.declarations,
@@ -179,18 +171,20 @@ struct Variant {
 }
 
 impl Variant {
-    fn new(unit: &Unit<'_>, group: &Group<'_>, number: usize) -> Self {
-        let Some(clause) = group.of(Kind::Decreases).next() else { return Self::default() };
-        let terms = tokens::split(clause.operand(), ",").into_iter().enumerate();
+    fn new(unit: &Unit<'_>, clauses: &[Clause], number: usize) -> Self {
+        let Some(clause) = clauses::of(clauses, ClauseKind::Decreases).next() else {
+            return Self::default();
+        };
+        let terms = clause.operands.iter().enumerate();
         let terms = terms
             .map(|(at, term)| {
-                (format!("__cpa_variant{number}_{at}"), format!("({})", tokens::text(term)))
+                (format!("__cpa_variant{number}_{at}"), format!("({})", unit.quote(term.value)))
             })
             .collect_vec();
         let is_less = terms.iter().rfold("0".to_owned(), |rest, (old, new)| {
             format!("{new} < {old} || {new} == {old} && ({rest})")
         });
-        let marker = unit.marker(clause.tokens[0].start);
+        let marker = marker(clause.range);
         Self {
             declarations: terms
                 .iter()
@@ -202,17 +196,5 @@ impl Variant {
             ),
             check: bounded(unit, format!("{marker}__CPROVER_assert({is_less}, \"\");")),
         }
-    }
-}
-
-/// Opens a block around a loop, in which `code` follows the first clause of a `for`.
-fn open(unit: &mut Unit<'_>, found: &Loop, code: &str) {
-    let [keyword, parenthesis] = [0, 1].map(|at| unit.tokens[found.keyword + at]);
-    if keyword.text == "for" {
-        let first_clause = tokens::end(&unit.tokens[semicolons(unit, found)[0]]);
-        unit.replace(keyword.start..tokens::end(&parenthesis), "{");
-        unit.insert(first_clause, &format!("{code}{}for (;", unit.marker(keyword.start)));
-    } else {
-        unit.insert(keyword.start, &format!("{{ {code}"));
     }
 }

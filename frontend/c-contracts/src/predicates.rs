@@ -7,16 +7,18 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use c_sema::model::DeclarationKind;
+use c_syntax::ast::{ExprRef, Range, Stmt};
 use itertools::Itertools;
 
-use crate::clauses::{ASSIGNMENTS, LOOP_ENTRY, OBEYS, OLD, RESULT};
+use crate::clauses::{LOOP_ENTRY, OBEYS, OLD, RESULT};
+use crate::code::marker;
 use crate::conditions::{Conditions, Mode, POSTCONDITION, PRECONDITION, Position};
 use crate::definitions::Definition;
-use crate::tokens::{self, Tokens};
 use crate::unit::Unit;
 
 /// The positions of the arguments that each predicate assigns if it is assumed.
-pub(crate) type Predicates<'t> = BTreeMap<&'t str, BTreeSet<usize>>;
+pub(crate) type Predicates<'a> = BTreeMap<&'a str, BTreeSet<usize>>;
 
 pub(crate) const IS_FRESH: &str = "__CPROVER_is_fresh";
 
@@ -30,7 +32,7 @@ const BUILT_IN: [(&str, Option<usize>); 5] = [
 
 /// The set of the ranges that have been named fresh, which is only known at run time. It holds no
 /// pointers, which would merge their regions. The loop is a `goto`, so that no unwinding bound applies.
-const FRESH_SET: &str = "
+pub(crate) const FRESH_SET: &str = "# 1 \"<contracts>\"
 typedef __CPROVER_size_t __cpa_word;
 struct __cpa_fresh_set { __cpa_word begin, count, object[64], start[64], end[64]; };
 static _Bool __cpa_add_fresh(struct __cpa_fresh_set *set, __cpa_word object, __cpa_word start, __cpa_word size) {
@@ -48,19 +50,20 @@ next:
   if (object == set->object[at] && (!may_share || start < set->end[at] && set->start[at] < start + size)) return 0;
   at++;
   goto next;
-}";
+}
+";
 
 /// Whether a formula names `is_fresh` or one of the unit's own predicates.
-pub(crate) fn may_use_is_fresh(unit: &Unit<'_>, formula: &Tokens<'_>) -> bool {
-    formula.iter().any(|it| it.text == IS_FRESH || unit.predicates.contains_key(it.text))
+pub(crate) fn may_use_is_fresh(unit: &Unit<'_>, formula: Range) -> bool {
+    let mut names = unit.region(formula).exprs().filter_map(|at| unit.function_named(at));
+    names.any(|name| name == IS_FRESH || unit.predicates.contains_key(name))
 }
 
 /// Whether a formula names a predicate that assigns a pointer if it is assumed.
-pub(crate) fn may_assign_pointer(unit: &Unit<'_>, formula: &Tokens<'_>) -> bool {
-    let assigns = |name: &str| {
-        name == OBEYS || BUILT_IN.iter().any(|known| known.0 == name && known.1.is_some())
-    };
-    may_use_is_fresh(unit, formula) || formula.iter().any(|token| assigns(token.text))
+pub(crate) fn may_assign_pointer(unit: &Unit<'_>, formula: Range) -> bool {
+    let assigning = BUILT_IN.iter().filter(|(_, assigned)| assigned.is_some());
+    let names = Vec::from_iter(assigning.map(|&(name, _)| name).chain([OBEYS]));
+    may_use_is_fresh(unit, formula) || unit.region(formula).mentions(&names)
 }
 
 /// The name of the variant of a function.
@@ -73,93 +76,79 @@ pub(crate) fn variant(function: &str, mode: Mode, position: Position) -> String 
     format!("__cpa_{purpose}_{function}")
 }
 
-/// Finds the predicates that a unit defines, and appends their variants.
-pub(crate) fn define(unit: &mut Unit<'_>) {
-    unit.predicates = find(unit);
-    if unit.predicates.is_empty() {
-        return;
-    }
+/// The template of the variants of the predicates that a unit defines.
+pub(crate) fn define(unit: &Unit<'_>) -> String {
     let (mut prototypes, mut bodies) = (String::new(), String::new());
-    for function in unit.definitions().filter(|it| unit.predicates.contains_key(it.name)) {
+    for function in unit.predicates.keys().filter_map(|name| Definition::named(unit, name)) {
         let optional =
-            [Mode::Assume, PRECONDITION, POSTCONDITION].map(|it| (it, Position::Positive));
+            [Mode::Assume, PRECONDITION, POSTCONDITION].map(|mode| (mode, Position::Positive));
         for (mode, position) in optional.into_iter().chain([(Mode::Assume, Position::Conjunct)]) {
             let (header, body) = generate(unit, &function, mode, position);
             prototypes.extend([&header, ";"]);
             bodies.extend([header, body]);
         }
     }
-    unit.appendix.extend(["\n# 1 \"<contracts>\"", FRESH_SET, &prototypes, &bodies]);
+    prototypes + &bodies
 }
 
 /// The least set of functions that contains those which call a predicate.
-fn find<'t>(unit: &Unit<'t>) -> Predicates<'t> {
+pub(crate) fn find<'a>(unit: &Unit<'a>) -> Predicates<'a> {
     let mut known =
         Predicates::from_iter(BUILT_IN.map(|(name, at)| (name, at.into_iter().collect())));
-    if !unit.tokens.iter().any(|token| known.contains_key(token.text)) {
-        return Predicates::new();
-    }
-    let functions = Vec::from_iter(unit.definitions().filter(can_be_copied));
+    let definitions = unit.functions.iter().filter_map(|function| Definition::of(unit, function));
+    let functions = Vec::from_iter(definitions.filter(can_be_copied));
     loop {
         let before = known.clone();
         for function in &functions {
-            let calls =
-                (0..function.body.len()).filter_map(|at| tokens::as_call(function.call_at(at)?));
-            for (callee, arguments) in calls {
+            let position = |argument: ExprRef| {
+                let variable = unit.local(argument)?;
+                let is_parameter = variable.kind == DeclarationKind::Parameter;
+                function.params.iter().position(|&name| is_parameter && name == variable.name)
+            };
+            for (callee, arguments) in function.body.exprs().filter_map(|at| unit.call(at)) {
                 let Some(assigned) = before.get(callee) else { continue };
-                let passed =
-                    assigned.iter().filter_map(|&at| match tokens::bare(arguments.get(at)?) {
-                        [name] => function.params.iter().position(|param| *param == name.text),
-                        _ => None,
-                    });
-                known.entry(function.name).or_default().extend(passed);
+                let passed = assigned.iter().filter_map(|&at| position(*arguments.get(at)?));
+                known.entry(function.function.name).or_default().extend(passed);
             }
         }
         if known == before {
-            known.retain(|name, _| BUILT_IN.iter().all(|it| it.0 != *name));
+            known.retain(|name, _| BUILT_IN.iter().all(|(built_in, _)| built_in != name));
             return known;
         }
     }
 }
 
 /// Whether a function has no state of its own, and its parameters keep the values of the arguments.
-fn can_be_copied(function: &Definition<'_, '_>) -> bool {
-    let may_change = function.body.windows(3).any(|near| {
-        let [before, name, after] = [0, 1, 2].map(|at| near[at].text);
-        let is_whole = !["->", "["].contains(&after);
-        function.params.contains(&name)
-            && ![".", "->"].contains(&before)
-            && (ASSIGNMENTS.contains(&after) || is_whole && ["&", "++", "--"].contains(&before))
-    });
-    !may_change && !function.mentions(&["static", OLD, LOOP_ENTRY, RESULT, OBEYS])
+fn can_be_copied(Definition { params, body, .. }: &Definition<'_, '_>) -> bool {
+    !params.iter().any(|name| body.may_assign(name) || body.may_address(name))
+        && !body.declares_static()
+        && !body.mentions(&[OLD, LOOP_ENTRY, RESULT, OBEYS])
 }
 
 /// The header and the body of a variant.
-fn generate<'t>(
-    unit: &Unit<'t>,
-    function: &Definition<'_, 't>,
+fn generate<'a>(
+    unit: &Unit<'a>,
+    definition: &Definition<'_, 'a>,
     mode: Mode,
     position: Position,
 ) -> (String, String) {
-    let Definition { name, params, body, declarations, .. } = function;
-    let assigned = Vec::from_iter(unit.predicates[name].iter().filter(|_| mode == Mode::Assume));
+    let Definition { function, params, body, declarations } = definition;
+    let name = function.name;
+    let assigned = if mode == Mode::Assume { &unit.predicates[name] } else { &BTreeSet::new() };
     let own = ["struct __cpa_fresh_set *__cpa_fresh".to_owned()].into_iter();
     let mut all = own
         .chain(assigned.iter().map(|at| format!("void **__cpa_out{at}")))
-        .chain((!params.is_empty()).then(|| tokens::text(declarations)));
-    let marker = unit.marker(body[0].start);
+        .chain((!params.is_empty()).then(|| declarations.clone()));
+    let marker = marker(function.range);
     let header =
         format!("{marker}static _Bool {}({})", variant(name, mode, position), all.join(", "));
     let hand_back =
-        assigned.iter().map(|&&at| format!("*__cpa_out{at} = (void *){};", params[at])).join(" ");
-    let statements = function.rewritten(unit, |at| {
-        let rest = (body[at].text == "return").then(|| &body[at + 1..])?;
-        let length = tokens::find(rest, ";").filter(|&length| length > 0)?;
-        let value = Conditions::returned(unit, &rest[..length], mode, position);
-        Some((
-            length + 2,
-            format!("{{ __cpa_result = {value}; {hand_back} return __cpa_result; }}"),
-        ))
-    });
+        assigned.iter().map(|&at| format!("*__cpa_out{at} = (void *){};", params[at])).join(" ");
+    let statements = definition.copy(body.stmts().filter_map(|at| {
+        let Stmt::Return(Some(value)) = *unit.ast.stmt(at) else { return None };
+        let value = Conditions::returned(unit, value, mode, position);
+        let template = format!("{{ __cpa_result = {value}; {hand_back} return __cpa_result; }}");
+        Some((unit.ast.stmt_range(at), template))
+    }));
     (header, format!("{{ __typeof__({name}({})) __cpa_result; {statements} }}", params.join(", ")))
 }

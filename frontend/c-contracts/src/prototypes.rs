@@ -3,11 +3,12 @@
 
 use std::collections::BTreeSet;
 
+use c_sema::layout::Record;
+use c_sema::types::Type;
 use c_syntax::annotations::Annotation;
-use c_syntax::ast::{Declarator, Field, Item, Storage, TypeSpec};
 use cfa::assertions::AssertionFunction;
 
-use crate::unit::Unit;
+use crate::unit::{Function, Unit};
 
 /// The functions that may not return, though no declaration has to say so; without `__builtin_`.
 const MAY_NOT_RETURN: [&str; 20] = [
@@ -33,11 +34,6 @@ const MAY_NOT_RETURN: [&str; 20] = [
     "__VERIFIER_assume",
 ];
 
-/// The keywords that may precede a parenthesis in a clause, where they look like callees.
-const KEYWORDS: &str = "sizeof _Alignof alignof __alignof __alignof__ typeof __typeof __typeof__
-    _Generic __extension__ __attribute__ if else for while do switch case return
-    void _Bool char short int long signed unsigned float double const volatile";
-
 /// The built-in functions that write nothing; without `__builtin_`.
 const QUERIES: &str = "constant_p expect offsetof choose_expr types_compatible_p object_size
     memcmp memchr strlen strcmp strncmp strchr abs labs llabs fabs fabsf fabsl
@@ -57,21 +53,22 @@ const WRITING_INTRINSICS: [&str; 6] = [
     "__VERIFIER_nondet_memory",
 ];
 
-/// The most that a function can do with its arguments.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Access {
-    Read,
-    Write,
-    Call,
+/// The declarations of the functions with a name, each with its unit.
+fn declarations<'u, 'a>(
+    units: &'u [Unit<'a>],
+    name: &str,
+) -> impl Iterator<Item = (&'u Unit<'a>, &'u Function<'a>)> {
+    units.iter().flat_map(move |unit| unit.declarations(name).map(move |function| (unit, function)))
 }
 
-/// The annotations of all declarations of a name.
-fn annotations<'u>(unit: &'u Unit<'_>, name: &str) -> Vec<&'u Annotation> {
+/// The annotations of all declarations of a name, also of those in blocks.
+fn annotations<'a>(units: &[Unit<'a>], name: &str) -> Vec<&'a Annotation> {
     let mut found = Vec::new();
-    for (&offset, annotations) in &unit.ast.annotations {
-        let declared = unit.tokens.get(unit.token_at(offset as usize));
-        if declared.is_some_and(|token| token.text == name) {
-            found.extend(annotations);
+    for unit in units {
+        for (_, declaration) in unit.model.declarations() {
+            if declaration.name == name {
+                found.extend(unit.ast.annotations.get(&declaration.at).into_iter().flatten());
+            }
         }
     }
     found
@@ -79,9 +76,9 @@ fn annotations<'u>(unit: &'u Unit<'_>, name: &str) -> Vec<&'u Annotation> {
 
 /// Whether a function without a body may end an execution without a failed assertion.
 pub(crate) fn may_not_return(units: &[Unit<'_>], name: &str) -> bool {
-    let is_noreturn = |unit: &Unit<'_>| annotations(unit, name).contains(&&Annotation::Noreturn);
     MAY_NOT_RETURN.contains(&name.strip_prefix("__builtin_").unwrap_or(name))
-        || (AssertionFunction::named(name).is_none() && units.iter().any(is_noreturn))
+        || (AssertionFunction::named(name).is_none()
+            && annotations(units, name).contains(&&Annotation::Noreturn))
 }
 
 /// Whether a function without a body may write, since nothing says that it only reads.
@@ -89,134 +86,42 @@ pub(crate) fn may_write(units: &[Unit<'_>], name: &str) -> bool {
     if WRITING_INTRINSICS.contains(&name) {
         return true;
     }
-    let is_in = |list: &str, word: &str| list.split_whitespace().any(|listed| listed == word);
+    let is_query = |plain: &str| QUERIES.split_whitespace().any(|listed| listed == plain);
     let prefixes = ["__CPROVER_", "__cpa_", "__VERIFIER_nondet_"];
     let is_known = prefixes.iter().any(|&prefix| name.starts_with(prefix))
-        || is_in(KEYWORDS, name)
-        || name.strip_prefix("__builtin_").is_some_and(|plain| is_in(QUERIES, plain))
+        || name.strip_prefix("__builtin_").is_some_and(is_query)
         || AssertionFunction::named(name).is_some();
-    !is_known && declared_access(units, name) != Some(Access::Read)
+    let prototypes = declarations(units, name).filter(|(_, function)| !function.ty.unspecified);
+    let prototypes = Vec::from_iter(prototypes);
+    !is_known
+        && (prototypes.is_empty()
+            || prototypes.into_iter().any(|(unit, function)| !only_reads(unit, function)))
 }
 
-/// The access that the prototypes of a function permit; `None` if it has none at file scope.
-fn declared_access(units: &[Unit<'_>], name: &str) -> Option<Access> {
-    let mut found = Vec::new();
-    for unit in units {
-        for function in unit.functions.iter().filter(|function| function.name == name) {
-            let Item::Decl(decl) = &unit.ast.items[function.item] else { continue };
-            let declarator = &decl.items[function.declarator].0;
-            let mut types = Types { items: &unit.ast.items, searched: BTreeSet::new() };
-            for param in declarator.params().unwrap_or_default() {
-                found.push(types.access(function.item, &param.spec, &param.declarator));
-            }
-            if is_variadic(declarator) {
-                found.push(Access::Write);
-            }
-        }
-    }
-    found.into_iter().max()
-}
-
-fn is_variadic(declarator: &Declarator<'_>) -> bool {
-    match declarator {
-        Declarator::Name(..) | Declarator::Abstract => false,
-        Declarator::Pointer(inner, _) | Declarator::Array(inner, _) => is_variadic(inner),
-        Declarator::Function(inner, _, variadic) => *variadic || is_variadic(inner),
-    }
-}
-
-/// The types of one unit, and the access that arguments of them permit.
-struct Types<'u, 't> {
-    items: &'u [Item<'t>],
-    /// The tags of the structures and unions that have been searched for a function pointer.
-    searched: BTreeSet<&'t str>,
-}
-
-impl<'u, 't> Types<'u, 't> {
-    /// The access that an argument of a type permits. The first `visible` items define type names.
-    fn access(
-        &mut self,
-        visible: usize,
-        spec: &'u TypeSpec<'t>,
-        declarator: &Declarator<'t>,
-    ) -> Access {
-        let base = match spec.unqualified() {
-            TypeSpec::Words(_) | TypeSpec::Enum { .. } => Access::Read,
-            TypeSpec::Name(name) => self.access_of_typedef(visible, name),
-            TypeSpec::Record { fields: Some(fields), .. } => self.access_of_fields(visible, fields),
-            TypeSpec::Record { tag: Some(tag), .. } => self.access_of_tag(tag),
-            _ => Access::Write,
-        };
-        let is_constant = matches!(spec, TypeSpec::Qualified(_, qualifiers) if qualifiers.constant);
-        derived_access(declarator, base, is_constant)
-    }
-
-    fn access_of_typedef(&mut self, visible: usize, name: &str) -> Access {
-        let items = self.items;
-        for (index, item) in items[..visible].iter().enumerate() {
-            if let Item::Decl(decl) = item
-                && decl.storage == Storage::Typedef
-            {
-                for (declarator, ..) in &decl.items {
-                    if declarator.name().is_some_and(|declared| declared.0 == name) {
-                        return self.access(index, &decl.spec, declarator);
-                    }
-                }
-            }
-        }
-        Access::Write
-    }
-
-    fn access_of_tag(&mut self, tag: &'t str) -> Access {
-        let items = self.items;
-        if self.searched.insert(tag) {
-            for (index, item) in items.iter().enumerate() {
-                if let Item::Decl(decl) = item
-                    && let Some(fields) = fields_of(&decl.spec, tag)
-                {
-                    return self.access_of_fields(index, fields);
-                }
-            }
-        }
-        Access::Write
-    }
-
-    fn access_of_fields(&mut self, visible: usize, fields: &'u [Field<'t>]) -> Access {
-        let mut most = Access::Write;
-        for field in fields {
-            if field.declarators.is_empty() {
-                most = most.max(self.access(visible, &field.spec, &Declarator::Abstract));
-            }
-            for (declarator, _) in &field.declarators {
-                most = most.max(self.access(visible, &field.spec, declarator));
-            }
-        }
-        most
-    }
-}
-
-/// The members of the structure or union with a tag, if a specifier or one within it defines that.
-fn fields_of<'u, 't>(spec: &'u TypeSpec<'t>, wanted: &str) -> Option<&'u [Field<'t>]> {
-    let TypeSpec::Record { tag, fields: Some(fields), .. } = spec.unqualified() else {
-        return None;
+/// Whether a prototype has only numbers and pointers to `const`.
+fn only_reads(unit: &Unit<'_>, function: &Function<'_>) -> bool {
+    let id = unit.model.declared_by(function.declarator);
+    let is_read_only = id.map_or(&[][..], |id| unit.model.read_only_parameters(id));
+    let is_read = |(position, ty): (usize, &Type)| match ty {
+        Type::Pointer(_) => is_read_only.get(position) == Some(&true),
+        Type::Record(_) | Type::VaList | Type::Unknown(_) => false,
+        _ => true,
     };
-    if *tag == Some(wanted) {
-        return Some(fields.as_slice());
-    }
-    fields.iter().find_map(|field| fields_of(&field.spec, wanted))
+    !function.ty.variadic && function.ty.params.iter().enumerate().all(is_read)
 }
 
-/// The access for the type that a declarator derives from one with the access `base`.
-fn derived_access(declarator: &Declarator<'_>, base: Access, is_constant: bool) -> Access {
-    let pointer =
-        if is_constant && base != Access::Call { Access::Read } else { base.max(Access::Write) };
-    match declarator {
-        Declarator::Name(..) | Declarator::Abstract => base,
-        Declarator::Function(..) => Access::Call,
-        Declarator::Array(inner, _) => derived_access(inner, pointer, is_constant),
-        Declarator::Pointer(inner, qualifiers) => {
-            derived_access(inner, pointer, qualifiers.constant)
+/// Whether a function can be reached from a value of a type, through pointers and members.
+fn leads_to_function(ty: &Type, records: &[Record], searched: &mut BTreeSet<usize>) -> bool {
+    match ty {
+        Type::Function(_) => true,
+        Type::Pointer(inner) | Type::Array(inner, _) | Type::Vla(inner, _) => {
+            leads_to_function(inner, records, searched)
         }
+        &Type::Record(index) if searched.insert(index) => {
+            let mut members = records[index].members.iter().flatten();
+            members.any(|member| leads_to_function(&member.ty, records, searched))
+        }
+        _ => false,
     }
 }
 
@@ -224,12 +129,17 @@ fn derived_access(declarator: &Declarator<'_>, base: Access, is_constant: bool) 
 /// in a structure, or an alias or an assembler label links it to another function.
 pub(crate) fn may_run_other_code(units: &[Unit<'_>], name: &str) -> bool {
     let renames = |link: &Annotation| matches!(link, Annotation::Alias(_) | Annotation::Label(_));
-    let is_linked = |unit: &Unit<'_>| {
-        annotations(unit, name).into_iter().any(renames)
-            || unit.ast.links.iter().any(|(_, link)| {
-                matches!(link, Annotation::Label((start, end))
-                    if unit.plain.get(*start as usize..*end as usize) == Some(name))
-            })
+    let has_label = |unit: &Unit<'_>| {
+        unit.ast.links.iter().any(|(_, link)| {
+            matches!(link, Annotation::Label((start, end))
+                if unit.source.text.get(*start as usize..*end as usize) == Some(name))
+        })
     };
-    units.iter().any(is_linked) || declared_access(units, name) == Some(Access::Call)
+    let takes_callback = |(unit, function): (&Unit<'_>, &Function<'_>)| {
+        let mut params = function.ty.params.iter();
+        params.any(|ty| leads_to_function(ty, unit.model.records(), &mut BTreeSet::new()))
+    };
+    annotations(units, name).into_iter().any(renames)
+        || units.iter().any(has_label)
+        || declarations(units, name).any(takes_callback)
 }

@@ -1,65 +1,53 @@
 // SPDX-License-Identifier: Apache-2.0
-//! What functions may do, by the syntax of their bodies and of the functions that those name.
+//! What functions may do, by their bodies and those of the functions that they name.
+//!
+//! All functions of one name count as one, also the static ones of different units.
 
 use std::collections::BTreeSet;
 
-use c_syntax::ast::{Ast, Decl, Expr, ExprRef, Item, Stmt, StmtRef, Storage};
+use c_sema::model::{Declaration, DeclarationKind};
+use c_syntax::ast::{Ast, Expr, ExprRef, Stmt, StmtRef, Storage};
+use c_syntax::contracts::{Clause, Owner};
 
-use crate::assignments::may_write_outside;
-use crate::clauses::Clause;
 use crate::prototypes;
 use crate::region::Region;
-use crate::tokens;
 use crate::unit::Unit;
 
-/// The spellings of the keyword of inline assembly.
-const ASSEMBLY: [&str; 3] = ["asm", "__asm", "__asm__"];
-
-/// The keywords whose parenthesised operand is no callee.
-const BEFORE_OPERAND: [&str; 7] =
-    ["if", "while", "for", "switch", "typeof", "__typeof", "__typeof__"];
-
-/// The keywords with which the name of a type may begin, other than those with two underscores.
-const TYPE_KEYWORDS: &str =
-    "void _Bool bool char short int long signed unsigned float double _Complex
-    const volatile _Atomic struct union enum typeof typeof_unqual _BitInt";
-
 /// The body of a function.
-pub(crate) struct Body<'u, 't> {
-    pub(crate) name: &'t str,
+pub(crate) struct Body<'u, 'a> {
+    pub(crate) name: &'a str,
     stmt: StmtRef,
     /// The functions that it names.
-    pub(crate) named: Vec<String>,
-    pub(crate) region: Region<'u, 't>,
+    pub(crate) named: Vec<&'a str>,
+    pub(crate) region: Region<'u, 'a>,
 }
 
 /// The code that calls of some functions may run, other than through pointers from elsewhere.
-pub(crate) struct Reach<'u, 't> {
-    pub(crate) bodies: Vec<Body<'u, 't>>,
+pub(crate) struct Reach<'u, 'a> {
+    pub(crate) bodies: Vec<Body<'u, 'a>>,
     /// The functions without a body that are named.
     pub(crate) undefined: BTreeSet<String>,
     /// Whether a function is called through a pointer.
-    pub(crate) has_indirect_call: bool,
+    has_indirect_call: bool,
 }
 
-impl<'u, 't> Reach<'u, 't> {
+impl<'u, 'a> Reach<'u, 'a> {
     /// Follows the functions that `roots` name, but does not enter `excluded`.
-    pub(crate) fn of(units: &'u [Unit<'t>], roots: &[&str], excluded: Option<&str>) -> Self {
+    pub(crate) fn of(units: &'u [Unit<'a>], roots: &[&str], excluded: Option<&str>) -> Self {
         let mut reach =
             Self { bodies: Vec::new(), undefined: BTreeSet::new(), has_indirect_call: false };
-        let mut open = Vec::from_iter(roots.iter().map(|&name| name.to_owned()));
-        let mut seen = BTreeSet::new();
+        let (mut open, mut seen) = (roots.to_vec(), BTreeSet::from_iter(excluded));
         while let Some(name) = open.pop() {
-            if excluded == Some(name.as_str()) || !seen.insert(name.clone()) {
+            if !seen.insert(name) {
                 continue;
             }
-            let found = bodies(units, &name);
+            let found = bodies(units, name);
             if found.is_empty() {
-                reach.undefined.insert(name);
+                reach.undefined.insert(name.to_owned());
             }
-            for mut body in found {
-                reach.scan(&body.region, &mut body.named);
-                open.extend(body.named.iter().cloned());
+            for body in found {
+                reach.has_indirect_call |= has_indirect_call(body.region);
+                open.extend_from_slice(&body.named);
                 reach.bodies.push(body);
             }
         }
@@ -71,152 +59,70 @@ impl<'u, 't> Reach<'u, 't> {
         self.has_indirect_call
             || self.undefined.iter().any(|name| prototypes::may_run_other_code(units, name))
     }
+}
 
-    /// Adds the functions that a body names to `named`.
-    fn scan(&mut self, region: &Region<'u, 't>, named: &mut Vec<String>) {
-        let unit = region.unit;
-        for expr in region.exprs() {
-            match *expr {
-                Expr::Ident(name) if unit.functions.iter().any(|it| it.name == name) => {
-                    named.push(name.to_owned());
-                }
-                Expr::Call(callee, _) => match *unit.ast.expr(callee) {
-                    Expr::Ident(name)
-                        if !region.may_be_local(name) && !declares_variable(unit, name) =>
-                    {
-                        named.push(name.to_owned());
-                    }
-                    _ => self.has_indirect_call = true,
-                },
-                _ => {}
-            }
-        }
-    }
+fn has_indirect_call(region: Region<'_, '_>) -> bool {
+    region.has_expr(
+        |expr| matches!(*expr, Expr::Call(callee, _) if region.unit.function_named(callee).is_none()),
+    )
 }
 
 /// The bodies of the functions with a name, in all units.
-fn bodies<'u, 't>(units: &'u [Unit<'t>], name: &str) -> Vec<Body<'u, 't>> {
+fn bodies<'u, 'a>(units: &'u [Unit<'a>], name: &str) -> Vec<Body<'u, 'a>> {
     let mut found = Vec::new();
     for unit in units {
-        for function in unit.functions.iter().filter(|function| function.name == name) {
-            if let Item::Function { body, .. } = &unit.ast.items[function.item] {
-                let range = unit.ast.stmt_range(*body);
-                found.push(Body {
-                    name: function.name,
-                    stmt: *body,
-                    named: Vec::new(),
-                    region: Region { unit, range },
-                });
-            }
+        for function in unit.declarations(name) {
+            let Some(stmt) = function.body else { continue };
+            let region = unit.region(unit.ast.stmt_range(stmt));
+            let named = region.exprs().filter_map(|at| unit.function_named(at)).collect();
+            found.push(Body { name: function.name, stmt, named, region });
         }
     }
     found
 }
 
-/// The functions that the program names other than to call them.
-pub(crate) fn address_taken<'t>(units: &[Unit<'t>]) -> Vec<&'t str> {
-    let mut found = BTreeSet::new();
-    for unit in units {
-        let functions = BTreeSet::from_iter(unit.functions.iter().map(|function| function.name));
-        let mut callees = BTreeSet::new();
-        for (expr, _) in &unit.ast.exprs {
-            if let Expr::Call(callee, _) = *expr {
-                callees.insert(unit.ast.expr_range(callee));
-            }
-        }
-        for (expr, range) in &unit.ast.exprs {
-            if let Expr::Ident(name) = *expr
-                && functions.contains(name)
-                && !callees.contains(range)
-            {
-                found.insert(name);
-            }
-        }
-    }
-    Vec::from_iter(found)
-}
-
-/// The variables that a unit declares at file scope, with their storage classes.
-fn variables<'t>(unit: &Unit<'t>) -> Vec<(&'t str, Storage)> {
+/// The functions that the program names other than to call them, and other than in clauses.
+pub(crate) fn address_taken<'a>(units: &[Unit<'a>]) -> Vec<&'a str> {
     let mut found = Vec::new();
-    for item in &unit.ast.items {
-        if let Item::Decl(decl) = item
-            && decl.storage != Storage::Typedef
-        {
-            let objects = decl.items.iter().filter(|item| !item.0.is_function());
-            found.extend(objects.filter_map(|item| Some((item.0.name()?.0, decl.storage))));
-        }
+    for unit in units {
+        let values = unit.exprs.iter().filter(|&at| {
+            !unit.callees.contains(at) && !unit.is_in_clause(unit.ast.expr_range(*at).0)
+        });
+        found.extend(values.filter_map(|&at| unit.function_named(at)));
     }
     found
 }
 
-pub(crate) fn declares_variable(unit: &Unit<'_>, name: &str) -> bool {
-    variables(unit).iter().any(|variable| variable.0 == name)
+/// The functions that some clauses call by name.
+pub(crate) fn callees<'c, 'a>(
+    unit: &Unit<'a>,
+    clauses: impl IntoIterator<Item = &'c Clause>,
+) -> Vec<&'a str> {
+    let called = unit.exprs_of(clauses).filter(|at| unit.callees.contains(at));
+    called.filter_map(|at| unit.function_named(at)).collect()
 }
 
-/// The functions that a clause calls by name.
-pub(crate) fn callees<'t>(clause: &Clause<'t>) -> Vec<&'t str> {
-    let pairs = clause.operand().windows(2);
-    let calls = pairs.filter(|pair| tokens::is_identifier(&pair[0]) && pair[1].text == "(");
-    calls.map(|pair| pair[0].text).collect()
-}
-
-/// Whether a clause has a call such as `(*f)(x)` or `table[k](x)`.
-fn has_unnamed_callee(units: &[Unit<'_>], clause: &Clause<'_>) -> bool {
-    let all = &clause.tokens;
-    (2..all.len()).filter(|&open| ["(", "["].contains(&all[open].text)).any(|open| {
-        let Some(close) = tokens::closing(all, open) else { return false };
-        if all.get(close + 1).is_none_or(|next| next.text != "(") {
-            return false;
-        }
-        let is_no_callee = BEFORE_OPERAND.contains(&all[open - 1].text)
-            || all[close - 1].text == "*"
-            || starts_type(units, all[open + 1].text);
-        all[open].text == "[" || !is_no_callee
-    })
-}
-
-/// Whether the name of a type may begin with a word.
-fn starts_type(units: &[Unit<'_>], word: &str) -> bool {
-    let defines = |decl: &Decl<'_>| {
-        decl.storage == Storage::Typedef
-            && decl.items.iter().any(|item| item.0.name().is_some_and(|name| name.0 == word))
-    };
-    let has_typedef = |unit: &Unit<'_>| {
-        unit.ast.items.iter().any(|item| matches!(item, Item::Decl(decl) if defines(decl)))
-            || unit
-                .ast
-                .stmts
-                .iter()
-                .any(|(stmt, _)| matches!(stmt, Stmt::Decl(decl) if defines(decl)))
-    };
-    let mut functions = units.iter().flat_map(|unit| &unit.functions);
-    TYPE_KEYWORDS.split_whitespace().any(|keyword| keyword == word)
-        || units.iter().any(has_typedef)
-        || (word.starts_with("__") && functions.all(|function| function.name != word))
-}
-
-/// An unsupported statement if one of the clauses may run code that does not return; otherwise
-/// nothing. It must precede the clauses, since no execution may get past them.
-pub(crate) fn refusal_of_departure<'c, 't: 'c>(
+/// An unsupported statement if one of the clauses of a unit may run code that does not return;
+/// otherwise nothing. It must precede the clauses, since no execution may get past them.
+pub(crate) fn refusal_of_departure<'c>(
     units: &[Unit<'_>],
-    clauses: impl Iterator<Item = &'c Clause<'t>>,
+    unit: &Unit<'_>,
+    clauses: impl Iterator<Item = &'c Clause> + Clone,
 ) -> String {
-    let clauses = Vec::from_iter(clauses);
-    let roots = Vec::from_iter(clauses.iter().copied().flat_map(callees));
-    let reach = Reach::of(units, &roots, None);
-    let mentions = |words: &[&str]| {
-        clauses.iter().flat_map(|clause| clause.operand()).any(|token| words.contains(&token.text))
-    };
-    let mut exprs = reach.bodies.iter().flat_map(|body| body.region.exprs());
-    let what = if mentions(&ASSEMBLY) || exprs.any(|expr| matches!(expr, Expr::Assembly(_))) {
+    let reach = Reach::of(units, &callees(unit, clauses.clone()), None);
+    let own = Vec::from_iter(clauses.map(|clause| unit.region(clause.range)));
+    let has_assembly =
+        |region: Region<'_, '_>| region.has_expr(|expr| matches!(expr, Expr::Assembly(_)));
+    let is_jump =
+        |stmt: &Stmt<'_>| matches!(stmt, Stmt::Goto(_) | Stmt::GotoValue(_) | Stmt::Return(_));
+    let what = if own.iter().copied().any(has_assembly)
+        || reach.bodies.iter().any(|body| has_assembly(body.region))
+    {
         "clause that runs inline assembly"
-    } else if mentions(&["goto", "return"]) {
+    } else if own.iter().any(|clause| clause.has_stmt(is_jump)) {
         // A label would join the places at which the clause is evaluated.
         "clause with 'goto' or 'return'"
-    } else if reach.has_unknown_callee(units)
-        || clauses.iter().any(|clause| has_unnamed_callee(units, clause))
-    {
+    } else if reach.has_unknown_callee(units) || own.iter().copied().any(has_indirect_call) {
         "clause that may call a function other than by its name"
     } else if reach.undefined.iter().any(|name| prototypes::may_not_return(units, name)) {
         "clause that calls a function which may not return"
@@ -226,23 +132,22 @@ pub(crate) fn refusal_of_departure<'c, 't: 'c>(
     format!("__cpa_unsupported(\"{what}\");")
 }
 
-/// An unsupported statement if one of the clauses or a function that it calls may write or may not
-/// return; otherwise nothing.
-pub(crate) fn refusal_of_effects<'c, 't: 'c>(
+/// An unsupported statement if one of the clauses of a unit or a function that it calls may write or
+/// may not return; otherwise nothing.
+pub(crate) fn refusal_of_effects<'c>(
     units: &[Unit<'_>],
-    clauses: impl Iterator<Item = &'c Clause<'t>>,
+    unit: &Unit<'_>,
+    clauses: impl Iterator<Item = &'c Clause> + Clone,
 ) -> String {
-    let clauses = Vec::from_iter(clauses);
-    if clauses.iter().any(|clause| may_write_outside(clause.operand())) {
+    if clauses.clone().any(|clause| unit.region(clause.range).assigns_outside()) {
         return "__cpa_unsupported(\"clause with an assignment that may have side effects\");"
             .into();
     }
-    let departure = refusal_of_departure(units, clauses.iter().copied());
+    let departure = refusal_of_departure(units, unit, clauses.clone());
     if !departure.is_empty() {
         return departure;
     }
-    let roots = Vec::from_iter(clauses.into_iter().flat_map(callees));
-    let reach = Reach::of(units, &roots, None);
+    let reach = Reach::of(units, &callees(unit, clauses), None);
     let may_write = reach.bodies.iter().any(|body| body.region.assigns_outside())
         || reach.undefined.iter().any(|name| prototypes::may_write(units, name));
     if may_write {
@@ -252,46 +157,37 @@ pub(crate) fn refusal_of_effects<'c, 't: 'c>(
     }
 }
 
+fn is_global(declaration: &Declaration<'_>) -> bool {
+    declaration.kind == DeclarationKind::Object && declaration.has_linkage()
+}
+
 /// The global variables of the program that a unit can name, and that a function or its contract uses.
-/// `hidden` are the parameters of the contract.
-pub(crate) fn used_globals(
-    units: &[Unit<'_>],
-    unit: &Unit<'_>,
+pub(crate) fn used_globals<'a>(
+    units: &[Unit<'a>],
+    unit: &Unit<'a>,
     function: &str,
-    clauses: &[Clause<'_>],
-    hidden: &[&str],
-) -> BTreeSet<String> {
-    let mut defined = BTreeSet::<String>::new();
-    for other in units {
-        let own = variables(other).into_iter().filter(|variable| variable.1 != Storage::Extern);
-        defined.extend(own.map(|variable| variable.0.to_owned()));
+    clauses: &[Clause],
+) -> BTreeSet<&'a str> {
+    let mut roots = vec![function];
+    roots.extend_from_slice(&callees(unit, clauses));
+    let bodies = Reach::of(units, &roots, None).bodies.into_iter().map(|body| body.region);
+    let mut used = BTreeSet::new();
+    for region in bodies.chain(clauses.iter().map(|clause| unit.region(clause.range))) {
+        let named = region.exprs().filter_map(|at| region.unit.model.referent(at));
+        used.extend(named.filter(|named| is_global(named)).map(|global| global.name));
     }
-    let names = variables(unit).into_iter().map(|variable| variable.0.to_owned());
-    let visible = BTreeSet::from_iter(names.filter(|name| defined.contains(name)));
-    let (mut used, mut roots) = (BTreeSet::<String>::new(), vec![function]);
-    for clause in clauses {
-        roots.extend(callees(clause));
-        for pair in clause.tokens.windows(2) {
-            let name = pair[1].text;
-            let is_member = [".", "->"].contains(&pair[0].text);
-            if !is_member && !hidden.contains(&name) && visible.contains(name) {
-                used.insert(name.to_owned());
-            }
+    let mut defined = BTreeSet::new();
+    for (_, declaration) in units.iter().flat_map(|other| other.model.declarations()) {
+        if is_global(declaration)
+            && (declaration.storage != Storage::Extern || declaration.initialiser.is_some())
+        {
+            defined.insert(declaration.name);
         }
     }
-    for Body { region, .. } in Reach::of(units, &roots, None).bodies {
-        let (start, end) = region.range;
-        for (expr, range) in &region.unit.ast.exprs {
-            if let Expr::Ident(name) = *expr
-                && (start..end).contains(&range.0)
-                && visible.contains(name)
-                && !used.contains(name)
-                && !region.is_only_local(name)
-            {
-                used.insert(name.to_owned());
-            }
-        }
-    }
+    used.retain(|name| {
+        let visible = unit.model.at_file_scope(name);
+        defined.contains(name) && visible.is_some_and(|id| is_global(unit.model.declaration(id)))
+    });
     used
 }
 
@@ -315,14 +211,13 @@ pub(crate) fn sequel(units: &[Unit<'_>], entry: &str, function: &str) -> Sequel 
     let (mut open, mut seen) = (vec![function], BTreeSet::new());
     while let Some(callee) = open.pop() {
         for body in &reach.bodies {
-            let ast = &body.region.unit.ast;
-            let is_use = |expr: &Expr<'_>| matches!(expr, Expr::Ident(name) if *name == callee);
-            let uses = body.region.exprs().filter(|expr| is_use(expr)).count();
+            let unit = body.region.unit;
+            let uses = body.named.iter().filter(|&&name| name == callee).count();
             if uses == 0 {
                 continue;
             }
-            let last = last_callees(ast, body.stmt);
-            if last.into_iter().filter(|&at| is_use(ast.expr(at))).count() < uses {
+            let last = last_callees(unit.ast, body.stmt).into_iter();
+            if last.filter(|&at| unit.function_named(at) == Some(callee)).count() < uses {
                 return Sequel::Code;
             }
             result = Sequel::Return;
@@ -380,7 +275,7 @@ pub(crate) fn refusal_of_static_locals(units: &[Unit<'_>], function: &str) -> St
     } else {
         Reach::of(units, &named_elsewhere(units, &reach.bodies), Some(function))
     };
-    if shared.bodies.iter().any(|body| body.region.declares_static()) {
+    if shared.bodies.iter().any(|body| body.region.declares_state()) {
         "__cpa_unsupported(\"replaced call that may change a static local of another function\");"
             .into()
     } else {
@@ -390,54 +285,33 @@ pub(crate) fn refusal_of_static_locals(units: &[Unit<'_>], function: &str) -> St
 
 /// The functions with external linkage that a function without a body may call, with an effect on
 /// the proof: code or a clause names them, or they have a contract. A harness is not among them.
-fn exported<'t>(units: &[Unit<'t>]) -> Vec<&'t str> {
+fn exported<'a>(units: &[Unit<'a>]) -> Vec<&'a str> {
     let mut used = BTreeSet::new();
     for unit in units {
-        for (expr, _) in &unit.ast.exprs {
-            if let Expr::Ident(name) = *expr {
-                used.insert(name);
-            }
-        }
-        for group in &unit.groups {
-            used.extend(group.clauses.iter().flat_map(callees));
-            if !group.is_in_function {
-                let owner = unit.functions.iter().rfind(|function| function.offset < group.start());
-                used.extend(owner.map(|function| function.name));
+        used.extend(unit.exprs.iter().filter_map(|&at| unit.function_named(at)));
+        for contract in &unit.ast.contracts {
+            if let Owner::Function { declarator, .. } = &contract.owner {
+                used.extend(declarator.name().map(|(name, _)| name));
             }
         }
     }
-    let mut found = Vec::new();
-    for unit in units {
-        for function in unit.functions.iter().filter(|function| used.contains(function.name)) {
-            if let Item::Function { storage, .. } = &unit.ast.items[function.item]
-                && *storage != Storage::Static
-            {
-                found.push(function.name);
-            }
-        }
-    }
-    found
+    let functions = units.iter().flat_map(|unit| &unit.functions);
+    let external = functions.filter(|function| function.body.is_some() && !function.is_static);
+    external.map(|function| function.name).filter(|name| used.contains(name)).collect()
 }
 
 /// The functions among `bodies` that a clause or code outside of them names.
-fn named_elsewhere<'t>(units: &[Unit<'_>], bodies: &[Body<'_, 't>]) -> Vec<&'t str> {
-    let mut names = BTreeSet::<String>::new();
+fn named_elsewhere<'a>(units: &[Unit<'a>], bodies: &[Body<'_, 'a>]) -> Vec<&'a str> {
+    let mut names = BTreeSet::new();
     for unit in units {
-        let own = Vec::from_iter(bodies.iter().filter(|body| {
-            std::ptr::addr_eq(std::ptr::from_ref(body.region.unit), std::ptr::from_ref(unit))
-        }));
-        for (expr, (start, _)) in &unit.ast.exprs {
-            if let Expr::Ident(name) = *expr
-                && !own
-                    .iter()
-                    .any(|body| (body.region.range.0..body.region.range.1).contains(start))
+        let own = Vec::from_iter(bodies.iter().filter(|body| std::ptr::eq(body.region.unit, unit)));
+        for &at in &unit.exprs {
+            if let Some(name) = unit.function_named(at)
+                && !own.iter().any(|body| body.region.contains(unit.ast.expr_range(at).0))
             {
-                names.insert(name.to_owned());
+                names.insert(name);
             }
         }
-        for clause in unit.groups.iter().flat_map(|group| &group.clauses) {
-            names.extend(clause.tokens.iter().map(|token| token.text.to_owned()));
-        }
     }
-    bodies.iter().map(|body| body.name).filter(|&name| names.contains(name)).collect()
+    bodies.iter().map(|body| body.name).filter(|name| names.contains(name)).collect()
 }

@@ -4,11 +4,15 @@
 //! Each use gets a copy of the function, in which such a call stores its range in variables of its own.
 //! So a function must have no loop and no recursion. It runs in an empty frame, so it may write nothing.
 
-use c_syntax::tokens::Token;
+use c_syntax::ast::{ExprRef, Stmt};
+use c_syntax::contracts::ClauseKind;
+use cfa::Options;
+use itertools::Itertools;
 
-use crate::clauses::Kind;
+use crate::changes::UnitChanges;
+use crate::code::marker;
+use crate::definitions::Definition;
 use crate::frames::{self, Extent};
-use crate::tokens::{self, Tokens};
 use crate::unit::Unit;
 
 /// The most nested calls.
@@ -27,48 +31,55 @@ pub(crate) struct Expansion {
 
 impl Expansion {
     /// The expansion of a target in a function contract; `None` unless it calls a suitable function.
-    pub(crate) fn of<'t>(unit: &Unit<'t>, target: &Tokens<'t>, kind: Kind) -> Option<Self> {
+    pub(crate) fn of(unit: &Unit<'_>, target: ExprRef, kind: ClauseKind) -> Option<Self> {
         let mut expansion = Self::default();
         expansion.call = expansion.copy(unit, target, kind, &[])?;
         Some(expansion)
     }
 
     /// Copies the callee, and returns a call of the copy. `callers` are the enclosing calls.
-    fn copy<'t>(
+    fn copy(
         &mut self,
-        unit: &Unit<'t>,
-        call: &Tokens<'t>,
-        kind: Kind,
-        callers: &[Token<'t>],
+        unit: &Unit<'_>,
+        call: ExprRef,
+        kind: ClauseKind,
+        callers: &[ExprRef],
     ) -> Option<String> {
-        let function = unit.definition(tokens::as_call(call)?.0)?;
-        let is_recursive = callers.iter().any(|caller| caller.text == function.name);
+        let (callee, arguments) = unit.call(call)?;
+        let function = Definition::named(unit, callee)?;
+        let is_recursive =
+            callers.iter().any(|&caller| unit.call(caller).is_some_and(|call| call.0 == callee));
+        let may_repeat = function.body.has_stmt(|stmt| {
+            use Stmt::{DoWhile, For, Goto, GotoValue, While};
+            matches!(stmt, While(..) | DoWhile(..) | For { .. } | Goto(_) | GotoValue(_))
+        });
         if is_recursive
-            || !function.returns_void
+            || may_repeat
+            || !function.returns_void()
             || callers.len() == MAX_DEPTH
-            || !names_targets(unit, function.name, MAX_DEPTH)
-            || function.mentions(&["for", "while", "goto", "static"])
+            || !names_targets(unit, callee, MAX_DEPTH)
+            || function.body.declares_static()
         {
             return None;
         }
-        let path = [callers, &call[..1]].concat();
-        let name = String::from_iter(path.iter().map(|call| format!("_{}", call.start)));
-        let (name, mut is_complete) = (format!("__cpa_targets{name}"), true);
-        let body = function.rewritten(unit, |at| {
-            let inner = function.call_at(at)?;
-            let text = match frames::extent(inner, kind) {
-                Some(extent) => Some(self.store(format!("{name}_at{at}"), extent)),
-                None if names_targets(unit, inner[0].text, MAX_DEPTH) => {
-                    self.copy(unit, inner, kind, &path)
+        let start = |call| unit.ast.expr_range(call).0;
+        let path = [callers, &[call]].concat();
+        let name = format!("__cpa_targets_{}", path.iter().map(|&call| start(call)).join("_"));
+        let mut replacements = Vec::new();
+        for inner in function.body.exprs() {
+            let Some((callee, _)) = unit.call(inner) else { continue };
+            let template = match frames::extent(unit, inner, kind) {
+                Some(extent) => self.store(format!("{name}_at{}", start(inner)), extent),
+                None if names_targets(unit, callee, MAX_DEPTH) => {
+                    self.copy(unit, inner, kind, &path)?
                 }
-                None => return None,
+                None => continue,
             };
-            is_complete &= text.is_some();
-            Some((inner.len(), text?))
-        });
-        let params = tokens::text(function.declarations);
-        self.definitions += &format!("static void {name}({params}) {body}");
-        is_complete.then(|| name + &tokens::text(&call[1..]))
+            replacements.push((unit.ast.expr_range(inner), template));
+        }
+        let body = function.copy(replacements);
+        self.definitions += &format!("static void {name}({}) {body}", function.declarations);
+        Some(format!("{name}({})", arguments.iter().map(|&one| unit.quote(one)).join(", ")))
     }
 
     /// Declares the variables of a target, and returns the expression that sets them.
@@ -90,10 +101,10 @@ impl Expansion {
     }
 
     /// The targets, each with the condition that it was named.
-    pub(crate) fn extents(&self, kind: Kind) -> impl Iterator<Item = (Extent, String)> {
+    pub(crate) fn extents(&self, kind: ClauseKind) -> impl Iterator<Item = (Extent, String)> {
         self.starts.iter().map(move |start| {
             let extent = match kind {
-                Kind::Frees => Extent::Freed(start.clone()),
+                ClauseKind::Frees => Extent::Freed(start.clone()),
                 _ => Extent::Bytes { start: start.clone(), size: format!("{start}_size") },
             };
             (extent, start.clone())
@@ -103,29 +114,30 @@ impl Expansion {
 
 /// Whether a function names a target, or calls one that does within so many levels.
 fn names_targets(unit: &Unit<'_>, function: &str, depth: usize) -> bool {
-    let Some(function) = unit.definition(function).filter(|_| depth > 0) else { return false };
-    (0..function.body.len()).filter_map(|at| function.call_at(at)).any(|call| {
-        [Kind::Assigns, Kind::Frees].into_iter().any(|kind| frames::extent(call, kind).is_some())
-            || names_targets(unit, call[0].text, depth - 1)
+    let (Some(function), 1..) = (Definition::named(unit, function), depth) else { return false };
+    function.body.exprs().any(|at| {
+        let is_target = |kind| frames::extent(unit, at, kind).is_some();
+        unit.call(at).is_some_and(|(callee, _)| {
+            is_target(ClauseKind::Assigns)
+                || is_target(ClauseKind::Frees)
+                || names_targets(unit, callee, depth - 1)
+        })
     })
 }
 
-/// Appends the copies that the function contracts of a unit need. Returns the names of their variables.
-pub(crate) fn define(unit: &mut Unit<'_>) -> Vec<String> {
-    let groups = unit.groups.iter().filter(|group| !group.is_in_function);
-    let items = groups.filter_map(|group| frames::items(group).ok()).flatten();
-    let items = items.filter(|item| frames::extent(item.tokens, item.kind).is_none());
-    let expansions = items.filter_map(|item| Expansion::of(unit, item.tokens, item.kind));
-    let (mut definitions, mut variables) = (String::new(), Vec::new());
-    for expansion in expansions {
-        definitions += &expansion.definitions;
-        for start in expansion.starts {
-            variables.extend([format!("{start}_size"), start]);
+/// Appends the copies that the function contracts of a unit need.
+pub(crate) fn define(unit: &Unit<'_>, changes: &mut UnitChanges, options: &mut Options) {
+    for (clause, operand) in frames::listed(&unit.ast.clauses) {
+        if !clause.is_in_function
+            && frames::extent(unit, operand.value, clause.kind).is_none()
+            && let Some(expansion) = Expansion::of(unit, operand.value, clause.kind)
+        {
+            changes.definitions += &marker(unit.ast.expr_range(operand.value));
+            changes.definitions += &expansion.definitions;
+            options.has_frames = true;
+            for start in expansion.starts {
+                options.contract_state.extend([format!("{start}_size"), start]);
+            }
         }
     }
-    if !definitions.is_empty() {
-        unit.appendix.extend(["\n", &definitions]);
-        unit.has_frames = true;
-    }
-    variables
 }

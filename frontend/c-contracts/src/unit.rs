@@ -1,166 +1,208 @@
 // SPDX-License-Identifier: Apache-2.0
-//! A translation unit, its contracts, and the edits that are made to it.
+//! A translation unit with its semantic model, its functions and its contracts.
 
-use std::ops::Range;
+use std::collections::{BTreeMap, BTreeSet};
 
-use c_syntax::ast::{Ast, Item, Storage};
+use c_sema::UnitModel;
+use c_sema::model::{Declaration, DeclarationKind};
+use c_sema::types::{FunctionType, Type};
+use c_syntax::ast::{Ast, Declarator, Expr, ExprRef, Item, Range, StmtRef, Storage};
+use c_syntax::contracts::Clause;
 use c_syntax::error::{LoadError, ParseError};
-use c_syntax::tokens::Token;
 use cfa::Source;
 use cfa::location::LineTable;
 
-use crate::clauses::Group;
+use crate::clauses::RESULT;
+use crate::code;
 use crate::predicates::Predicates;
-use crate::tokens::{self, Tokens};
+use crate::region::Region;
 
-/// The name in a declaration or definition of a function at file scope.
+/// A declaration or definition of a function at file scope.
 #[derive(Clone, Copy)]
-pub(crate) struct FunctionName<'t> {
-    pub(crate) name: &'t str,
-    pub(crate) offset: usize,
-    /// The index of the item, and of the declarator in it.
+pub(crate) struct Function<'a> {
+    pub(crate) name: &'a str,
+    /// Where the name is written.
+    pub(crate) range: Range,
+    /// The position of its item.
     pub(crate) item: usize,
-    pub(crate) declarator: usize,
+    pub(crate) is_static: bool,
+    pub(crate) declarator: &'a Declarator<'a>,
+    pub(crate) ty: &'a FunctionType,
+    pub(crate) body: Option<StmtRef>,
 }
 
-fn function_names<'t>(ast: &Ast<'t>) -> Vec<FunctionName<'t>> {
-    let mut names = Vec::new();
-    for (item, content) in ast.items.iter().enumerate() {
-        let declarators = match content {
-            Item::Function { declarator, .. } => vec![declarator],
-            Item::Decl(decl) if decl.storage == Storage::Typedef => continue,
-            Item::Decl(decl) => decl.items.iter().map(|it| &it.0).collect(),
+fn functions(model: UnitModel<'_>) -> Vec<Function<'_>> {
+    let mut found = Vec::new();
+    for (item, content) in model.ast().items.iter().enumerate() {
+        let (declarators, body) = match content {
+            Item::Function { declarator, body, .. } => (vec![declarator], Some(*body)),
+            Item::Decl(decl) => (decl.items.iter().map(|item| &item.0).collect(), None),
         };
-        for (declarator, it) in declarators.into_iter().enumerate() {
-            if let Some((name, (offset, _))) = it.name().filter(|_| it.is_function()) {
-                names.push(FunctionName { name, offset: offset as usize, item, declarator });
+        for declarator in declarators {
+            let declaration = model.declared_by(declarator).map(|id| model.declaration(id));
+            if let Some(Declaration { kind: DeclarationKind::Function, ty, storage, .. }) =
+                declaration
+                && let (Type::Function(ty), Some((name, range))) = (ty, declarator.name())
+            {
+                let is_static = *storage == Storage::Static;
+                found.push(Function { name, range, item, is_static, declarator, ty, body });
             }
         }
     }
-    names
+    found
 }
 
-/// Text for an offset of a source.
-pub(crate) struct Insertion {
-    pub(crate) offset: usize,
-    pub(crate) text: String,
-}
-
-pub(crate) struct Unit<'t> {
-    source: &'t Source,
-    line_markers: bool,
-    lines: LineTable,
-    /// The text without its contracts, with its tokens and its syntax tree.
-    pub(crate) plain: &'t str,
-    pub(crate) tokens: Vec<Token<'t>>,
-    pub(crate) ast: Ast<'t>,
-    pub(crate) functions: Vec<FunctionName<'t>>,
-    pub(crate) groups: Vec<Group<'t>>,
+pub(crate) struct Unit<'a> {
+    pub(crate) source: &'a Source,
+    pub(crate) model: UnitModel<'a>,
+    pub(crate) ast: &'a Ast<'a>,
+    pub(crate) functions: Vec<Function<'a>>,
+    /// All expressions in source order, the outer ones first.
+    pub(crate) exprs: Vec<ExprRef>,
+    /// All statements in source order.
+    pub(crate) stmts: Vec<StmtRef>,
+    /// The expressions that are called.
+    pub(crate) callees: BTreeSet<ExprRef>,
+    /// The offsets of the static locals that are not `const`.
+    pub(crate) static_locals: Vec<u32>,
     /// The functions that clauses can use as pointer predicates.
-    pub(crate) predicates: Predicates<'t>,
-    /// Replacements; those at one offset are made in their order.
-    edits: Vec<(Range<usize>, String)>,
-    /// The functions that follow the text.
-    pub(crate) appendix: String,
-    /// Whether a frame condition is checked.
-    pub(crate) has_frames: bool,
-    /// Whether a loop has a contract without `assigns`.
-    pub(crate) has_inferred_frames: bool,
+    pub(crate) predicates: Predicates<'a>,
     /// Whether the code that clauses run counts its steps.
     pub(crate) counts_steps: bool,
 }
 
-impl<'t> Unit<'t> {
-    pub(crate) fn new(
-        source: &'t Source,
-        plain: &'t str,
-        groups: Vec<Group<'t>>,
-        line_markers: bool,
-    ) -> Result<Self, LoadError> {
-        let ast = c_syntax::parse_with_recovery(plain, Default::default());
-        let ast = ast.map_err(|error| error.locate(source, line_markers))?;
-        Ok(Self {
+impl<'a> Unit<'a> {
+    pub(crate) fn new(source: &'a Source, model: UnitModel<'a>) -> Self {
+        let ast = model.ast();
+        let outer_first = |(start, end): Range| (start, std::cmp::Reverse(end));
+        let mut exprs = Vec::from_iter((0..ast.exprs.len() as u32).map(ExprRef));
+        exprs.sort_by_key(|&at| outer_first(ast.expr_range(at)));
+        let mut stmts = Vec::from_iter((0..ast.stmts.len() as u32).map(StmtRef));
+        stmts.sort_by_key(|&at| outer_first(ast.stmt_range(at)));
+        let mut callees = BTreeSet::from_iter(ast.overloads.values().flatten().copied());
+        for (expr, _) in &ast.exprs {
+            if let Expr::Call(callee, _) = *expr {
+                callees.insert(callee);
+            }
+        }
+        let mut static_locals = Vec::new();
+        for (_, declaration) in model.declarations() {
+            if declaration.storage == Storage::Static
+                && !declaration.has_linkage()
+                && !declaration.qualification.top().constant
+            {
+                static_locals.push(declaration.at);
+            }
+        }
+        Self {
             source,
-            line_markers,
-            lines: LineTable::new(plain, line_markers),
-            plain,
-            tokens: tokens::tokenize(plain),
-            functions: function_names(&ast),
+            model,
             ast,
-            groups,
-            predicates: Predicates::new(),
-            edits: Vec::new(),
-            appendix: String::new(),
-            has_frames: false,
-            has_inferred_frames: false,
+            functions: functions(model),
+            exprs,
+            stmts,
+            callees,
+            static_locals,
+            predicates: BTreeMap::new(),
             counts_steps: false,
-        })
+        }
     }
 
     pub(crate) fn locate(&self, error: ParseError) -> LoadError {
-        error.locate(self.source, self.line_markers)
+        error.locate(self.source, self.model.options().line_markers)
     }
 
-    /// The index of the first token at or after an offset.
-    pub(crate) fn token_at(&self, offset: usize) -> usize {
-        self.tokens.partition_point(|token| token.start < offset)
+    pub(crate) fn location(&self, offset: u32) -> cfa::Location {
+        let lines = LineTable::new(&self.source.text, self.model.options().line_markers);
+        lines.location(&self.source.name, offset)
     }
 
-    /// The tokens of a node of the syntax tree, with the parentheses that its range cuts off.
-    pub(crate) fn tokens_of(&self, (start, end): c_syntax::ast::Range) -> &Tokens<'t> {
-        let (mut first, mut last) = (self.token_at(start as usize), self.token_at(end as usize));
-        let (mut depth, mut least) = (0, 0);
-        for token in &self.tokens[first..last] {
-            depth += tokens::nesting(token);
-            least = least.min(depth);
+    pub(crate) fn region(&self, range: Range) -> Region<'_, 'a> {
+        Region { unit: self, range }
+    }
+
+    /// The expressions in some clauses, at all levels.
+    pub(crate) fn exprs_of<'c>(
+        &self,
+        clauses: impl IntoIterator<Item = &'c Clause>,
+    ) -> impl Iterator<Item = ExprRef> {
+        clauses.into_iter().flat_map(|clause| self.region(clause.range).exprs())
+    }
+
+    pub(crate) fn is_in_clause(&self, offset: u32) -> bool {
+        let clauses = &self.ast.clauses;
+        let next = clauses.get(clauses.partition_point(|clause| clause.range.1 <= offset));
+        next.is_some_and(|clause| clause.range.0 <= offset)
+    }
+
+    /// The declarations at file scope of the function with a name.
+    pub(crate) fn declarations(&self, name: &str) -> impl Iterator<Item = &Function<'a>> {
+        self.functions.iter().filter(move |function| function.name == name)
+    }
+
+    pub(crate) fn defines(&self, name: &str) -> bool {
+        self.declarations(name).any(|function| function.body.is_some())
+    }
+
+    /// The name, if an expression is one.
+    pub(crate) fn identifier(&self, at: ExprRef) -> Option<&'a str> {
+        if let Expr::Ident(name) = *self.ast.expr(at) { Some(name) } else { None }
+    }
+
+    /// The function that an expression names. One that is called need not be declared.
+    pub(crate) fn function_named(&self, at: ExprRef) -> Option<&'a str> {
+        let name = self.identifier(at)?;
+        let is_function = match self.model.resolve(at).or_else(|| self.model.at_file_scope(name)) {
+            Some(id) => self.model.declaration(id).kind == DeclarationKind::Function,
+            None => self.callees.contains(&at) && name != RESULT,
+        };
+        is_function.then_some(name)
+    }
+
+    /// The function and the arguments, if an expression is a call by name.
+    pub(crate) fn call(&self, at: ExprRef) -> Option<(&'a str, &'a [ExprRef])> {
+        let Expr::Call(callee, arguments) = self.ast.expr(at) else { return None };
+        Some((self.function_named(*callee)?, arguments))
+    }
+
+    /// The declaration of the parameter or local variable that an expression names.
+    pub(crate) fn local(&self, at: ExprRef) -> Option<&'a Declaration<'a>> {
+        self.model.referent(at).filter(|declaration| {
+            matches!(declaration.kind, DeclarationKind::Object | DeclarationKind::Parameter)
+                && !declaration.has_linkage()
+        })
+    }
+
+    /// The tokens in a range on one line, for a message or a comparison.
+    pub(crate) fn spelling(&self, range: Range) -> String {
+        code::spelling(code::tokens(&self.source.text, range))
+    }
+
+    /// The template of an expression that may be an argument.
+    pub(crate) fn quote(&self, at: ExprRef) -> String {
+        self.as_argument(at, code::quote(self.ast.expr_range(at)))
+    }
+
+    /// Adds the parentheses that the template of an expression needs to be an argument.
+    pub(crate) fn as_argument(&self, at: ExprRef, template: String) -> String {
+        let template = self.balanced(self.ast.expr_range(at), &template);
+        match self.ast.expr(at) {
+            Expr::Comma(_) | Expr::Block(_) => format!("({template})"),
+            _ => template,
         }
-        first -= least.unsigned_abs() as usize;
-        last += (depth - least) as usize;
-        &self.tokens[first..last]
     }
 
-    pub(crate) fn location(&self, offset: usize) -> cfa::Location {
-        self.lines.location(&self.source.name, offset as u32)
-    }
-
-    /// Text after which what follows has the location of an offset.
-    pub(crate) fn marker(&self, offset: usize) -> String {
-        let cfa::Location { file, line, column } = self.location(offset);
-        let file = file.replace('\\', "\\\\").replace('"', "\\\"");
-        format!("\n# {line} \"{file}\"\n{}", " ".repeat(column as usize - 1))
-    }
-
-    pub(crate) fn replace(&mut self, range: Range<usize>, text: &str) {
-        let text = format!("{text}{}", self.marker(range.end));
-        self.edits.push((range, text));
-    }
-
-    pub(crate) fn insert(&mut self, offset: usize, text: &str) {
-        self.replace(offset..offset, text);
-    }
-
-    /// The source, with its contracts and with more text. Line markers keep its locations.
-    pub(crate) fn source_with(&self, mut insertions: Vec<Insertion>) -> Source {
-        insertions.sort_by_key(|insertion| insertion.offset);
-        let (mut text, mut done) = (String::new(), 0);
-        for insertion in insertions {
-            text += &self.source.text[done..insertion.offset];
-            text += &insertion.text;
-            text += &self.marker(insertion.offset);
-            done = insertion.offset;
+    /// Adds the parentheses that a range cuts off to its template, as for `a) - b` in `(a) - b`.
+    pub(crate) fn balanced(&self, range: Range, template: &str) -> String {
+        let (mut unopened, mut unclosed) = (0, 0);
+        for token in code::tokens(&self.source.text, range) {
+            match token.text {
+                "(" => unclosed += 1,
+                ")" if unclosed == 0 => unopened += 1,
+                ")" => unclosed -= 1,
+                _ => {}
+            }
         }
-        text += &self.source.text[done..];
-        Source { name: self.source.name.clone(), text }
-    }
-
-    /// The edited text.
-    pub(crate) fn finish(mut self) -> String {
-        self.edits.sort_by_key(|(range, _)| (range.start, range.end));
-        let (mut text, mut done) = (String::new(), 0);
-        for (range, new) in &self.edits {
-            text.extend([&self.plain[done..range.start], new]);
-            done = range.end;
-        }
-        text + &self.plain[done..] + &self.appendix + "\n"
+        format!("{}{template}{}", "(".repeat(unopened), ")".repeat(unclosed))
     }
 }

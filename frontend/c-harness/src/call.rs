@@ -101,11 +101,7 @@ impl<'u, 'a> Callee<'u, 'a> {
         let entry = builder.code.fresh("cpa_harness");
         builder.code.define(&format!("void {entry}(void)"));
         let (text, assumptions) = (builder.code.finish(), builder.assumptions);
-        let declarations = self.unit.model.declarations().map(|(_, declaration)| declaration);
-        let typedefs =
-            declarations.filter(|one| one.kind == DeclarationKind::Typedef && one.has_file_scope());
-        let typedefs = typedefs.map(|typedef| typedef.name.to_owned()).collect();
-        Harness { unit, text, typedefs, entry, assumptions, is_needed }
+        Harness { unit, text, entry, assumptions, is_needed }
     }
 
     /// Calls a fuzz target as libFuzzer does: on a heap object of exactly the size of the input.

@@ -88,8 +88,6 @@ pub struct Harness {
     pub unit: usize,
     /// Declarations and definitions, without directives or macros.
     pub text: String,
-    /// The typedef names of the unit, without which the text cannot be parsed.
-    pub typedefs: Vec<String>,
     /// The name of its function, which takes no arguments.
     pub entry: String,
     /// What it builds and which preconditions it assumes, as clauses for the user.

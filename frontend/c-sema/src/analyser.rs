@@ -8,6 +8,7 @@
 use c_syntax::ast::{
     Ast, Decl, Declarator, ExprRef, Item, Param, Range, Stmt, StmtRef, Storage, TypeSpec,
 };
+use c_syntax::contracts::{Contract, Owner};
 use c_syntax::error::ParseError;
 use cfa::{MachineModel, Options};
 use itertools::Itertools;
@@ -219,8 +220,32 @@ impl<'t, 'a> Analyser<'t, 'a> {
             self.scopes.pop();
             self.prototypes.clear();
         }
+        for contract in &ast.contracts {
+            if let Owner::Function { declarator, .. } = &contract.owner {
+                self.function_contract(declarator, contract);
+            }
+        }
         let file_scope = std::mem::take(&mut self.scopes[0]);
         (self.tables.file_scope, self.tables.file_tags) = (file_scope.names, file_scope.tags);
+    }
+
+    /// The clauses of a function see its parameters, and all declarations at file scope.
+    fn function_contract(&mut self, function: &Declarator<'a>, contract: &Contract<'a>) {
+        let params = function.params().unwrap_or_default().iter();
+        let names = params.filter_map(|param| {
+            let (name, (at, _)) = param.declarator.name()?;
+            Some((name, *self.tables.by_offset.get(&at)?))
+        });
+        self.scopes.push(Scope { names: names.collect(), ..Scope::default() });
+        self.clauses(contract);
+        self.scopes.pop();
+    }
+
+    fn clauses(&mut self, contract: &Contract<'a>) {
+        let clauses = &self.ast.clauses[contract.clauses.clone()];
+        for operand in clauses.iter().flat_map(|clause| &clause.operands) {
+            self.expressions(operand.condition.into_iter().chain([operand.value]));
+        }
     }
 
     /// Declares the function of a definition. Its scope continues that of its parameter list.
@@ -467,6 +492,11 @@ impl<'t, 'a> Analyser<'t, 'a> {
     /// A selection or iteration statement is a block, and so is each of its substatements (C17
     /// 6.8.4p3, 6.8.5p5).
     fn substatement(&mut self, at: StmtRef) {
+        for contract in &self.ast.contracts {
+            if matches!(contract.owner, Owner::Loop(body) if body == at) {
+                self.clauses(contract);
+            }
+        }
         self.in_scope(self.ast.stmt_range(at), |this| this.statement(at));
     }
 

@@ -371,9 +371,7 @@ impl UnitModel<'_> {
 
     /// Whether what was parsed as `left ?: right` is CBMC's `left ==> right`.
     pub fn is_implication(self, left: ExprRef, right: ExprRef) -> bool {
-        let between = self.ast.expr_range(left).1 as usize..self.ast.expr_range(right).0 as usize;
-        let text = self.text().as_bytes().get(between);
-        text.is_some_and(|text| c_syntax::without_comments(text).contains("==>"))
+        self.ast.implications.contains(&(left, right))
     }
 
     /// Whether `name` occurs textually in an expression, even as a member or within a string.

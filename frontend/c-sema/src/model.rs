@@ -7,7 +7,7 @@
 
 use c_syntax::ast::{Ast, Declarator, Expr, ExprRef, Range, StmtRef, Storage};
 use c_syntax::error::ParseError;
-use cfa::{MachineModel, Options};
+use cfa::{MachineModel, Options, Source};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::constants::NamedConstant;
@@ -204,6 +204,15 @@ impl<'a> SemanticModel<'a> {
     pub fn of_unit(ast: &Ast<'a>, text: &'a str, options: &'a Options) -> Self {
         let mut model = Self::new(options);
         model.add(ast, text);
+        model
+    }
+
+    /// The model of the trees of some sources.
+    pub fn of_program(sources: &'a [Source], asts: &[Ast<'a>], options: &'a Options) -> Self {
+        let mut model = Self::new(options);
+        for (ast, source) in asts.iter().zip(sources) {
+            model.add(ast, &source.text);
+        }
         model
     }
 

@@ -5,10 +5,11 @@
 
 #![expect(missing_docs, reason = "the names are those of the C grammar")]
 
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::annotations::{Annotation, Hook};
 use crate::attributes::LayoutAttribute;
+use crate::contracts::{Clause, Contract};
 use crate::error::ParseError;
 
 /// Index of an expression in [`Ast::exprs`].
@@ -397,6 +398,12 @@ pub struct Ast<'a> {
     pub cleanups: FxHashMap<u32, ExprRef>,
     /// The overloads among which a call chooses, by the index of its callee.
     pub overloads: FxHashMap<u32, Vec<ExprRef>>,
+    /// The operands of each `a ==> b`, which is an [`Expr::Cond`] like `a ?: b`.
+    pub implications: FxHashSet<(ExprRef, ExprRef)>,
+    /// All clauses of contracts in source order, also those that belong to nothing.
+    pub clauses: Vec<Clause>,
+    /// The contracts of functions and loops.
+    pub contracts: Vec<Contract<'a>>,
     /// The offsets of the static assertions.
     pub static_assertions: Vec<u32>,
     /// The names whose addresses were taken in definitions that have been removed.

@@ -17,7 +17,7 @@
 //! | [`check_pragmas`] | pragmas that turn checks on and off |
 //! | `parse`, `grammar`, `tree` | tree-sitter driver and a compact copy of its tree |
 //! | `repair` | resolution of the typedef-name ambiguity |
-//! | `builder`, [`ast`], `prefix_notation` | AST construction, definition and printing |
+//! | `builder`, [`ast`], [`contracts`], `prefix_notation` | AST construction, definition and printing |
 //! | [`strings`], `embed` | escape sequences and encodings; the data of `#embed` |
 //! | [`lazy_parsing`], [`unused_declarations`] | function bodies and declarations that need not be parsed |
 //! | [`tokens`], [`edit`], [`mangling`] | tokens; edits of text; external names for static functions |
@@ -31,6 +31,7 @@ pub mod attribute_lists;
 pub mod attributes;
 mod builder;
 pub mod check_pragmas;
+pub mod contracts;
 pub mod edit;
 mod embed;
 pub mod error;
@@ -123,7 +124,7 @@ pub fn parse(text: &str) -> Result<Ast<'_>, ParseError> {
 }
 
 /// Extends the tree of a unit by the items that have been appended to its `text` from offset `start`
-/// on, given the typedef names at file scope. The earlier text is not parsed again.
+/// on. The earlier text is not parsed again.
 ///
 /// # Errors
 ///
@@ -132,12 +133,17 @@ pub fn parse_appended<'a>(
     ast: Ast<'a>,
     text: &'a str,
     start: usize,
-    typedefs: &[&str],
 ) -> Result<Ast<'a>, ParseError> {
+    let mut typedefs = Vec::new();
+    for item in &ast.items {
+        if let ast::Item::Decl(ast::Decl { storage: ast::Storage::Typedef, items, .. }) = item {
+            typedefs.extend(items.iter().filter_map(|(declarator, ..)| Some(declarator.name()?.0)));
+        }
+    }
     let appended = " ".repeat(start) + &text[start..];
     builder::build(
         ast,
-        &parse::parse(&appended, &Skipped::default(), typedefs, &Grammar::new(), 0)?,
+        &parse::parse(&appended, &Skipped::default(), &typedefs, &Grammar::new(), 0)?,
         text,
     )
 }

@@ -5,6 +5,7 @@ use tree_sitter::{InputEdit, Parser, Point};
 
 use crate::annotations::Annotation;
 use crate::attributes::LayoutAttribute;
+use crate::contracts::Clause;
 use crate::error::ParseError;
 use crate::grammar::Grammar;
 use crate::lazy_parsing::Skipped;
@@ -28,6 +29,7 @@ pub(crate) struct Parsed<'g> {
     pub(crate) links: Vec<(u32, Annotation)>,
     pub(crate) labels: Vec<LocalLabels>,
     pub(crate) underlying_types: Vec<UnderlyingType>,
+    pub(crate) clauses: Vec<Clause>,
     /// The operands of `typeof`, parsed as operands of `sizeof` at the same offsets.
     pub(crate) typeofs: Option<Box<Parsed<'g>>>,
 }
@@ -65,6 +67,7 @@ pub(crate) fn parse<'s, 'g>(
                 links,
                 labels,
                 underlying_types,
+                clauses,
                 ..
             } = prepass;
             // On failure the types stay unknown, which matters only if such a value is used.
@@ -82,6 +85,7 @@ pub(crate) fn parse<'s, 'g>(
                 links,
                 labels,
                 underlying_types,
+                clauses,
                 typeofs,
             });
         }

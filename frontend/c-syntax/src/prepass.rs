@@ -12,6 +12,7 @@
 //! `switch` and around case labels that are branches.
 
 mod c23;
+mod contracts;
 mod declarations;
 mod keywords;
 mod labels;
@@ -22,6 +23,7 @@ use rustc_hash::FxHashSet;
 
 use crate::annotations::{self, Annotation};
 use crate::attributes::LayoutAttribute;
+use crate::contracts::Clause;
 use crate::error::ParseError;
 use crate::text::Edits;
 use crate::tokens::tokenize;
@@ -50,6 +52,8 @@ pub(crate) struct Prepass {
     pub(crate) labels: Vec<LocalLabels>,
     /// The fixed underlying types of enumerations.
     pub(crate) underlying_types: Vec<UnderlyingType>,
+    /// The clauses of contracts, without their operands.
+    pub(crate) clauses: Vec<Clause>,
     /// The ranges of function bodies.
     pub(crate) bodies: Vec<(u32, u32)>,
 }
@@ -67,6 +71,7 @@ pub(crate) fn scan(source: &str, unused: &[(u32, u32)]) -> Result<Prepass, Parse
         typeofs: Vec::new(),
         attributes: Vec::new(),
         labels: Vec::new(),
+        clauses: Vec::new(),
         bodies: Vec::new(),
         underlying_types: Vec::new(),
         with_body: Vec::new(),
@@ -91,6 +96,7 @@ pub(crate) fn scan(source: &str, unused: &[(u32, u32)]) -> Result<Prepass, Parse
         typeofs,
         attributes,
         labels,
+        clauses,
         bodies,
         underlying_types,
         ..
@@ -105,6 +111,7 @@ pub(crate) fn scan(source: &str, unused: &[(u32, u32)]) -> Result<Prepass, Parse
         links,
         labels,
         underlying_types,
+        clauses,
         bodies,
     })
 }
@@ -151,6 +158,7 @@ struct Scanner<'s> {
     /// The ranges of attributes, assembler labels and pragmas.
     attributes: Vec<(usize, usize)>,
     labels: Vec<LocalLabels>,
+    clauses: Vec<Clause>,
     bodies: Vec<(u32, u32)>,
     underlying_types: Vec<UnderlyingType>,
     /// The offsets of statements that have a substatement.

@@ -56,6 +56,8 @@ enum Role {
     Compound,
     For,
     Parameters,
+    /// The rest of a function declarator, whose clauses see its parameters.
+    Contract,
     Binary,
     Comma,
     If,
@@ -95,7 +97,10 @@ impl Role {
 
     /// Whether the node opens a scope.
     fn is_scope(self) -> bool {
-        matches!(self, Role::Compound | Role::For | Role::Function | Role::Parameters)
+        matches!(
+            self,
+            Role::Compound | Role::For | Role::Function | Role::Parameters | Role::Contract
+        )
     }
 }
 
@@ -205,7 +210,12 @@ impl<'s, 't> Checker<'_, 's, 't> {
         while let Some(above) = self.ancestors.pop_if(|above| wanted(above.node)) {
             if above.role.is_scope() && !(above.role == Role::Parameters && self.is_of_definition())
             {
-                self.leave(above.mark);
+                match self.ancestors.last_mut() {
+                    Some(owner) if above.role == Role::Parameters && has_contract(owner.node) => {
+                        (owner.role, owner.mark) = (Role::Contract, above.mark);
+                    }
+                    _ => self.leave(above.mark),
+                }
             }
         }
     }
@@ -629,6 +639,11 @@ impl<'s, 't> Checker<'_, 's, 't> {
         }
         Ok(())
     }
+}
+
+/// Whether clauses follow the parameters in a function declarator.
+fn has_contract(declarator: Node<'_>) -> bool {
+    declarator.named_children().any(|child| child.kind() == "attribute_specifier")
 }
 
 /// The directly nested declarator.

@@ -181,10 +181,7 @@ impl Linked<'_> {
     /// False static assertions, invalid types and statements, and missing interrupt handlers.
     pub fn lower(self) -> Result<Program, LoadError> {
         let Self { sources, options, asts, symbols, .. } = self;
-        let mut model = SemanticModel::new(options);
-        for (ast, source) in asts.iter().zip(sources) {
-            model.add(ast, &source.text);
-        }
+        let model = SemanticModel::of_program(sources, &asts, options);
         let mut all = sources.to_vec();
         all.extend(c_libc::source(&asts, &symbols, &model));
         // The trees and the model may now borrow from the library too.

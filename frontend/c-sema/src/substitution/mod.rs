@@ -113,10 +113,7 @@ impl Substitutions {
         if !self.may_change(sources, options) {
             return Ok(Decisions { units: vec![Changes::default(); sources.len()], entry });
         }
-        let mut model = SemanticModel::new(options);
-        for (ast, source) in asts.iter().zip(sources) {
-            model.add(ast, &source.text);
-        }
+        let model = SemanticModel::of_program(sources, asts, options);
         let unit = |(index, source)| Unit::new(source, model.unit(index, &asts[index]));
         let units = Vec::from_iter(sources.iter().enumerate().map(unit));
         let mut mangled = BTreeSet::from_iter(units.iter().flat_map(Unit::mangled_names));

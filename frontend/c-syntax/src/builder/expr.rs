@@ -129,7 +129,12 @@ impl<'a> Builder<'a, '_> {
                 let cond = self.condition(node)?;
                 let yes =
                     node.child_by_field("consequence").map(|yes| self.expr(yes)).transpose()?;
-                Expr::Cond(cond, yes, self.expr(self.required(node, "alternative")?)?)
+                let no = self.expr(self.required(node, "alternative")?)?;
+                // The pre-pass rewrote `==>` to `?:`.
+                if node.children().any(|part| part.kind() == "?" && self.source_of(part) == "=") {
+                    self.ast.implications.insert((cond, no));
+                }
+                Expr::Cond(cond, yes, no)
             }
             "call_expression" => {
                 if let Some(expr) = self.offset_of_part(node)? {

@@ -4,6 +4,7 @@
 
 mod assembly;
 mod attributes;
+mod contracts;
 mod expr;
 mod overloads;
 mod specifiers;
@@ -50,6 +51,7 @@ pub(crate) fn build<'a>(
         (ast, typeofs) = (builder.ast, builder.typeofs);
         typeofs.extend(found);
     }
+    ast.clauses.extend(parsed.clauses.iter().cloned());
     let mut builder = Builder::new(ast, typeofs, parsed, source);
     let root = parsed.tree.root();
     for node in root.named_children() {
@@ -68,6 +70,8 @@ struct Builder<'a, 'p> {
     old_style: Vec<Param<'a>>,
     /// The expressions in parentheses, with the offset of the outermost one.
     parenthesised: FxHashMap<u32, u32>,
+    /// The offset of the current declaration at file scope.
+    item_start: u32,
     text: &'p Text,
     source: &'a str,
     layout: &'p [(u32, LayoutAttribute)],
@@ -94,6 +98,7 @@ impl<'a, 'p> Builder<'a, 'p> {
             typeofs,
             old_style: Vec::new(),
             parenthesised: FxHashMap::default(),
+            item_start: 0,
             text: &parsed.text,
             source,
             layout,
@@ -154,6 +159,7 @@ impl<'a, 'p> Builder<'a, 'p> {
 
     fn item(&mut self, node: Node<'_>) -> Result<(), ParseError> {
         let range = self.range(node);
+        self.item_start = range.0;
         match node.kind() {
             "declaration" => {
                 let mut decl = self.declaration(node)?;
@@ -239,12 +245,16 @@ impl<'a, 'p> Builder<'a, 'p> {
                     .into(),
             ),
             "if_statement" => self.if_chain(node)?,
+            // A clause that belongs to no loop.
+            "while_statement" if self.clause_at(node).is_some() => {
+                return self.stmt(self.required(node, "body")?);
+            }
             "while_statement" => {
                 let cond = self.condition(node)?;
-                Stmt::While(cond, self.stmt(self.required(node, "body")?)?)
+                Stmt::While(cond, self.loop_body(node)?)
             }
             "do_statement" => {
-                let body = self.stmt(self.required(node, "body")?)?;
+                let body = self.loop_body(node)?;
                 Stmt::DoWhile(body, self.condition(node)?)
             }
             "for_statement" => self.for_statement(node)?,
@@ -318,7 +328,7 @@ impl<'a, 'p> Builder<'a, 'p> {
         };
         let cond = node.child_by_field("condition").map(|cond| self.expr(cond)).transpose()?;
         let step = node.child_by_field("update").map(|step| self.expr(step)).transpose()?;
-        let body = self.stmt(self.required(node, "body")?)?;
+        let body = self.loop_body(node)?;
         Ok(Stmt::For { init, cond, step, body })
     }
 }

@@ -508,7 +508,9 @@ impl<'a> Builder<'a, '_> {
                         _ => return self.reject(param, "a parameter without a type"),
                     }
                 }
-                Declarator::Function(inner(self)?, params, variadic)
+                let declarator = Declarator::Function(inner(self)?, params, variadic);
+                self.function_contract(node, &declarator)?;
+                declarator
             }
             "parenthesized_declarator" | "abstract_parenthesized_declarator" => {
                 match children(node).last() {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Rewrites triggered by keywords and identifiers: GNU extensions, builtins and implicit `int`.
 
+use crate::contracts::ClauseKind;
 use crate::error::ParseError;
 
 use super::{BracketContext, Scanner, Token, is_word, switches};
@@ -126,6 +127,12 @@ impl Scanner<'_> {
             b"__builtin_offsetof" => self.overwrite(start, end, b"offsetof"),
             b"__int128" => self.overwrite(start, end, b"int"),
             word if switches::has_body(word) => self.with_body.push(start),
+            word if word.starts_with(b"__CPROVER_")
+                && let Some(kind) =
+                    ClauseKind::ALL.into_iter().find(|kind| kind.keyword().as_bytes() == word) =>
+            {
+                return self.clause(kind, start, end);
+            }
             b"goto" => self.computed_goto(start, end),
             b"__label__" => return self.local_labels(start, end),
             b"typedef" => self.typedef(start, end),

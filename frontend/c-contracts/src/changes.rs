@@ -1,0 +1,252 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The changes that contracts make to the syntax trees.
+//!
+//! Generated code is appended to the text of its unit, and only that is parsed. The statements for a
+//! loop are then moved into its function. They get the ranges of what they stand for, since a range tells
+//! to which function a node belongs. Declared names keep their offsets, which identify them.
+
+use std::borrow::Cow;
+
+use c_syntax::ast::{Ast, Expr, ExprRef, Item, Range, Stmt, StmtRef};
+use c_syntax::error::LoadError;
+use cfa::{Options, Source};
+
+use crate::code::{self, Origins, Writer};
+use crate::predicates::FRESH_SET;
+use crate::unit::Unit;
+
+/// The uses of a function, which are to denote its stand-in.
+pub(crate) struct Redirection {
+    /// The name of the stand-in.
+    pub(crate) name: String,
+    pub(crate) uses: Vec<ExprRef>,
+    /// The template of its declaration, and the position of the item after which that belongs.
+    pub(crate) prototype: String,
+    pub(crate) item: usize,
+}
+
+/// What a [`Guard`] precedes.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Guarded {
+    Block,
+    Jump,
+    /// The body of a loop.
+    Iteration,
+}
+
+/// A call that is added to a statement of the unit, and to all generated copies of that.
+pub(crate) struct Guard {
+    pub(crate) guarded: Guarded,
+    /// The offset of the block, the jump or the loop.
+    pub(crate) start: u32,
+    pub(crate) callee: String,
+    /// A variable that is passed.
+    pub(crate) argument: Option<String>,
+}
+
+/// What is changed in one unit.
+#[derive(Default)]
+pub(crate) struct UnitChanges {
+    pub(crate) redirections: Vec<Redirection>,
+    /// The loops that are replaced, each with the template of its [carrier](crate::loops::carrier).
+    pub(crate) loops: Vec<(StmtRef, String)>,
+    pub(crate) guards: Vec<Guard>,
+    /// The template of the new functions and variables.
+    pub(crate) definitions: String,
+}
+
+/// The generated code of a unit: the prototypes of the stand-ins, the carriers, and the definitions.
+struct Appendix {
+    /// Its offset in the text.
+    start: usize,
+    origins: Origins,
+    changes: UnitChanges,
+}
+
+/// The result of [`Selection::decide`](crate::Selection::decide).
+pub struct Changes<'s> {
+    /// The sources that the changed trees refer to. Generated code is appended, and the clauses are
+    /// blanks, except those of replaced loops. So if no contract is used, a compiler can read them.
+    pub sources: Cow<'s, [Source]>,
+    /// The options, with what the changed trees need.
+    pub options: Options,
+    /// What the user should know, such as that contracts are not used.
+    pub notes: Vec<String>,
+    units: Vec<Appendix>,
+}
+
+impl<'s> Changes<'s> {
+    pub(crate) fn none(sources: &'s [Source], options: Options) -> Self {
+        Self { sources: sources.into(), options, notes: Vec::new(), units: Vec::new() }
+    }
+
+    /// Records the changes of the next unit.
+    pub(crate) fn add(&mut self, unit: &Unit<'_>, changes: UnitChanges) {
+        let text = &mut self.sources.to_mut()[self.units.len()].text;
+        for clause in &unit.ast.clauses {
+            if !clause.is_in_function || changes.loops.is_empty() {
+                for token in code::tokens(&unit.source.text, clause.range) {
+                    let range = token.start..token.start + token.text.len();
+                    text.replace_range(range, &" ".repeat(token.text.len()));
+                }
+            }
+        }
+        let mut writer = Writer::new(unit.source, unit.model.options().line_markers);
+        changes.redirections.iter().for_each(|redirection| writer.write(&redirection.prototype));
+        changes.loops.iter().for_each(|(_, carrier)| writer.write(carrier));
+        if !unit.predicates.is_empty() {
+            writer.write_library(FRESH_SET);
+        }
+        writer.write(&changes.definitions);
+        let start = text.len();
+        if !writer.text.is_empty() {
+            text.extend([&writer.text, "\n"]);
+        }
+        self.units.push(Appendix { start, origins: writer.origins, changes });
+    }
+
+    /// Changes the trees for which the changes were decided. They have no contracts afterwards.
+    ///
+    /// # Errors
+    /// [`LoadError::Syntax`] if a declaration cannot be repeated for its stand-in.
+    pub fn apply<'a>(&'a self, mut asts: Vec<Ast<'a>>) -> Result<Vec<Ast<'a>>, LoadError> {
+        for ((appendix, ast), source) in self.units.iter().zip(&mut asts).zip(&*self.sources) {
+            let Appendix { start, origins, changes } = appendix;
+            let first_new = ast.items.len();
+            if *start < source.text.len() {
+                *ast = c_syntax::parse_appended(std::mem::take(ast), &source.text, *start)
+                    .map_err(|error| error.locate(source, true))?;
+            }
+            remove_contracts(ast);
+            add_guards(ast, &changes.guards, origins);
+            for (carrier, (stmt, _)) in
+                (first_new + changes.redirections.len()..).zip(&changes.loops)
+            {
+                let code = unload(ast, carrier, origins);
+                enclose_loop(ast, *stmt, code);
+            }
+            redirect(ast, &changes.redirections, first_new);
+        }
+        Ok(asts)
+    }
+}
+
+fn remove_contracts(ast: &mut Ast<'_>) {
+    let clauses = std::mem::take(&mut ast.clauses);
+    ast.contracts.clear();
+    // A syntax error in a clause has cost the whole body of its function, so it must remain.
+    let errors = std::mem::take(&mut ast.errors);
+    ast.erase(|at| {
+        let next = clauses.get(clauses.partition_point(|clause| clause.range.1 <= at));
+        next.is_some_and(|clause| clause.range.0 <= at)
+    });
+    ast.errors = errors;
+}
+
+fn push_expr<'a>(ast: &mut Ast<'a>, expr: Expr<'a>, range: Range) -> ExprRef {
+    ast.exprs.push((expr, range));
+    ExprRef(ast.exprs.len() as u32 - 1)
+}
+
+fn push_stmt<'a>(ast: &mut Ast<'a>, stmt: Stmt<'a>, range: Range) -> StmtRef {
+    ast.stmts.push((stmt, range));
+    StmtRef(ast.stmts.len() as u32 - 1)
+}
+
+fn stmt_mut<'t, 'a>(ast: &'t mut Ast<'a>, at: StmtRef) -> &'t mut Stmt<'a> {
+    &mut ast.stmts[at.0 as usize].0
+}
+
+/// Turns a statement into a block, in which it stands between others.
+fn enclose(ast: &mut Ast<'_>, at: StmtRef, before: &[StmtRef], after: &[StmtRef]) {
+    let inner = std::mem::replace(stmt_mut(ast, at), Stmt::Empty);
+    let inner = push_stmt(ast, inner, ast.stmt_range(at));
+    *stmt_mut(ast, at) = Stmt::Block([before, &[inner], after].concat());
+}
+
+fn add_guards<'a>(ast: &mut Ast<'a>, guards: &'a [Guard], origins: &Origins) {
+    for at in (0..ast.stmts.len() as u32).map(StmtRef) {
+        let (guarded, inner) = match *ast.stmt(at) {
+            Stmt::Block(_) => (Guarded::Block, at),
+            Stmt::Goto(_) | Stmt::GotoValue(_) => (Guarded::Jump, at),
+            Stmt::While(_, body) | Stmt::DoWhile(body, _) | Stmt::For { body, .. } => {
+                (Guarded::Iteration, body)
+            }
+            _ => continue,
+        };
+        let ((start, _), range) = (origins.of(ast.stmt_range(at)), ast.stmt_range(inner));
+        let (mut list, place) = (Vec::new(), (range.0, range.0));
+        for guard in guards.iter().filter(|guard| (guard.guarded, guard.start) == (guarded, start))
+        {
+            let callee = push_expr(ast, Expr::Ident(&guard.callee), place);
+            let arguments =
+                guard.argument.iter().map(|name| push_expr(ast, Expr::Ident(name), place));
+            let call = Expr::Call(callee, arguments.collect());
+            let call = push_expr(ast, call, place);
+            list.push(push_stmt(ast, Stmt::Expr(call), place));
+        }
+        if list.is_empty() {
+            continue;
+        }
+        // The body may be a loop with a contract, which must remain where it is in the arena.
+        let block = StmtRef(ast.stmts.len() as u32);
+        if let Stmt::While(_, body) | Stmt::DoWhile(body, _) | Stmt::For { body, .. } =
+            stmt_mut(ast, at)
+        {
+            list.push(std::mem::replace(body, block));
+            push_stmt(ast, Stmt::Block(list), range);
+        } else {
+            enclose(ast, at, &list, &[]);
+        }
+    }
+}
+
+/// Empties the carrier at a position among the items. Returns the statements of its last block.
+fn unload(ast: &mut Ast<'_>, carrier: usize, origins: &Origins) -> Vec<StmtRef> {
+    let take = |ast: &mut Ast<'_>, block| match stmt_mut(ast, block) {
+        Stmt::Block(list) => std::mem::take(list),
+        _ => unreachable!("`loops::carrier` generates blocks"),
+    };
+    let Item::Function { body, range: whole, .. } = ast.items[carrier] else {
+        unreachable!("`Changes::add` writes the carriers after the prototypes");
+    };
+    let block = take(ast, body).pop().expect("`loops::carrier` ends with a block");
+    let (code, (start, end)) = (take(ast, block), ast.stmt_range(block));
+    let relocate = |range: &mut Range| {
+        if start < range.0 && range.0 < end {
+            *range = origins.of(*range);
+        }
+    };
+    ast.exprs.iter_mut().for_each(|(_, range)| relocate(range));
+    for (stmt, range) in &mut ast.stmts {
+        relocate(range);
+        if let Stmt::Decl(decl) = stmt {
+            decl.items.iter_mut().for_each(|(_, _, range)| relocate(range));
+        }
+    }
+    let (brace, _) = ast.stmt_range(body);
+    ast.erase(|at| brace < at && at < whole.1);
+    code
+}
+
+/// Puts the last statement of `code` after a loop, and the others after the first clause of a `for`.
+fn enclose_loop(ast: &mut Ast<'_>, at: StmtRef, mut code: Vec<StmtRef>) {
+    if let Stmt::For { init, .. } = stmt_mut(ast, at) {
+        code.splice(..0, init.take());
+    }
+    let (before, after) = code.split_at(code.len() - 1);
+    enclose(ast, at, before, after);
+}
+
+/// Renames the uses, and moves the prototypes, which are the items from `first` on, to their places.
+fn redirect<'a>(ast: &mut Ast<'a>, redirections: &'a [Redirection], first: usize) {
+    let prototypes = ast.items.drain(first..first + redirections.len());
+    let mut placed = Vec::from_iter(redirections.iter().zip(prototypes));
+    placed.sort_by_key(|(redirection, _)| std::cmp::Reverse(redirection.item));
+    for (Redirection { name, uses, item, .. }, prototype) in placed {
+        ast.items.insert(item + 1, prototype);
+        for at in uses {
+            ast.exprs[at.0 as usize].0 = Expr::Ident(name);
+        }
+    }
+}

@@ -1,0 +1,135 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Generated C, which quotes parts of a unit and knows where each of its own parts comes from.
+//!
+//! A template is a string, so that `format!` composes it. Every second line of it is a directive that
+//! one of [`marker`], [`quote`], [`quote_statements`] and [`standing_for`] has returned.
+
+use c_syntax::ast::Range;
+use c_syntax::tokens::{Token, tokenize};
+use cfa::Source;
+use cfa::location::LineTable;
+use itertools::Itertools;
+
+/// The code that follows has the location of a range of the unit.
+pub(crate) fn marker((start, end): Range) -> String {
+    format!("\nmarker {start} {end} \n")
+}
+
+/// The tokens in a range of the unit.
+pub(crate) fn quote((start, end): Range) -> String {
+    format!("\nquote {start} {end} \n")
+}
+
+/// The same, with a marker for each statement.
+pub(crate) fn quote_statements((start, end): Range) -> String {
+    format!("\nstatements {start} {end} \n")
+}
+
+/// A generated name in place of a range of the unit.
+pub(crate) fn standing_for((start, end): Range, name: &str) -> String {
+    format!("\nname {start} {end} {name}\n")
+}
+
+/// The tokens in a range of a text, without directives. Their offsets are those in the text.
+pub(crate) fn tokens(text: &str, (start, end): Range) -> impl Iterator<Item = Token<'_>> {
+    let all = tokenize(&text[start as usize..end as usize]).into_iter();
+    let code = all.filter(|token| !token.text.starts_with('#'));
+    code.map(move |token| Token { start: token.start + start as usize, ..token })
+}
+
+/// Tokens on one line, with a blank where they are not adjacent.
+pub(crate) fn spelling<'t>(tokens: impl Iterator<Item = Token<'t>>) -> String {
+    let (mut text, mut end) = (String::new(), None);
+    for token in tokens {
+        if end.is_some_and(|end| end != token.start) {
+            text.push(' ');
+        }
+        text += token.text;
+        end = Some(token.start + token.text.len());
+    }
+    text
+}
+
+/// Where the parts of generated code come from: offsets in the code, in ascending order, each with
+/// the range of the unit for which the code from there on stands.
+#[derive(Default)]
+pub(crate) struct Origins(Vec<(u32, Range)>);
+
+impl Origins {
+    /// The range of the unit for a range of the code. A range of the unit is returned as it is.
+    pub(crate) fn of(&self, (start, end): Range) -> Range {
+        let part = |at: u32| self.0[..self.0.partition_point(|part| part.0 <= at)].last();
+        match (part(start), part(end.saturating_sub(1).max(start))) {
+            (Some(&(_, first)), Some(&(_, last))) => (first.0, last.1.max(first.1)),
+            _ => (start, end),
+        }
+    }
+}
+
+/// Writes templates as C with line markers.
+pub(crate) struct Writer<'s> {
+    source: &'s Source,
+    lines: LineTable,
+    /// The code so far, which is to follow the text of the source.
+    pub(crate) text: String,
+    pub(crate) origins: Origins,
+    /// The range of the last marker.
+    place: Range,
+}
+
+impl<'s> Writer<'s> {
+    pub(crate) fn new(source: &'s Source, line_markers: bool) -> Self {
+        let lines = LineTable::new(&source.text, line_markers);
+        Self { source, lines, text: String::new(), origins: Origins::default(), place: (0, 0) }
+    }
+
+    pub(crate) fn write(&mut self, template: &str) {
+        let mut lines = template.split('\n');
+        while let Some(code) = lines.next() {
+            self.part(self.place, code);
+            let directive = lines.next().and_then(|line| {
+                let (kind, start, end, name) = line.split(' ').collect_tuple()?;
+                Some((kind, (start.parse().ok()?, end.parse().ok()?), name))
+            });
+            match directive {
+                Some(("marker", range, _)) => self.marker(range),
+                Some(("name", range, name)) => self.part(range, &format!(" {name} ")),
+                Some((kind, range, _)) => self.quote(range, kind == "statements"),
+                None => {}
+            }
+        }
+    }
+
+    /// Writes C that has line markers of its own, and stands for nothing in the unit.
+    pub(crate) fn write_library(&mut self, code: &str) {
+        self.part((0, 0), &format!("\n{code}"));
+    }
+
+    fn part(&mut self, origin: Range, code: &str) {
+        if !code.is_empty() {
+            self.origins.0.push(((self.source.text.len() + self.text.len()) as u32, origin));
+            self.text += code;
+        }
+    }
+
+    fn marker(&mut self, range: Range) {
+        let cfa::Location { file, line, column } = self.lines.location(&self.source.name, range.0);
+        let file = file.replace('\\', "\\\\").replace('"', "\\\"");
+        self.text += &format!("\n# {line} \"{file}\"\n{}", " ".repeat(column as usize - 1));
+        self.place = range;
+    }
+
+    fn quote(&mut self, range: Range, marks_statements: bool) {
+        let (mut end, mut starts_statement) = (range.0, marks_statements);
+        for token in tokens(&self.source.text, range) {
+            let origin = (token.start as u32, (token.start + token.text.len()) as u32);
+            if starts_statement {
+                self.marker(origin);
+            } else if origin.0 != end {
+                self.text.push(' ');
+            }
+            self.part(origin, token.text);
+            (end, starts_statement) = (origin.1, marks_statements && token.text == ";");
+        }
+    }
+}
