@@ -7,7 +7,7 @@
 
 use std::borrow::Cow;
 
-use c_syntax::ast::{Ast, Expr, ExprRef, Item, Range, Stmt, StmtRef};
+use c_syntax::ast::{Ast, Declarator, Expr, ExprRef, Item, Range, Stmt, StmtRef};
 use c_syntax::error::LoadError;
 use cfa::{Options, Source};
 
@@ -23,6 +23,8 @@ pub(crate) struct Redirection {
     /// The template of its declaration, and the position of the item after which that belongs.
     pub(crate) prototype: String,
     pub(crate) item: usize,
+    /// An offset for the declared name. Only the calls after it see the prototype.
+    pub(crate) offset: u32,
 }
 
 /// What a [`Guard`] precedes.
@@ -174,7 +176,8 @@ fn add_guards<'a>(ast: &mut Ast<'a>, guards: &'a [Guard], origins: &Origins) {
             }
             _ => continue,
         };
-        let ((start, _), range) = (origins.of(ast.stmt_range(at)), ast.stmt_range(inner));
+        let Some(start) = origins.written_at(ast.stmt_range(at).0) else { continue };
+        let range = ast.stmt_range(inner);
         let (mut list, place) = (Vec::new(), (range.0, range.0));
         for guard in guards.iter().filter(|guard| (guard.guarded, guard.start) == (guarded, start))
         {
@@ -243,10 +246,23 @@ fn redirect<'a>(ast: &mut Ast<'a>, redirections: &'a [Redirection], first: usize
     let prototypes = ast.items.drain(first..first + redirections.len());
     let mut placed = Vec::from_iter(redirections.iter().zip(prototypes));
     placed.sort_by_key(|(redirection, _)| std::cmp::Reverse(redirection.item));
-    for (Redirection { name, uses, item, .. }, prototype) in placed {
+    for (Redirection { name, uses, item, offset, .. }, mut prototype) in placed {
+        if let Item::Decl(decl) = &mut prototype {
+            decl.items.iter_mut().for_each(|(declarator, ..)| move_name(declarator, *offset));
+        }
         ast.items.insert(item + 1, prototype);
         for at in uses {
             ast.exprs[at.0 as usize].0 = Expr::Ident(name);
         }
+    }
+}
+
+fn move_name(declarator: &mut Declarator<'_>, offset: u32) {
+    match declarator {
+        Declarator::Name(_, range) => *range = (offset, offset),
+        Declarator::Pointer(inner, _)
+        | Declarator::Array(inner, _)
+        | Declarator::Function(inner, ..) => move_name(inner, offset),
+        Declarator::Abstract => {}
     }
 }

@@ -50,19 +50,34 @@ pub(crate) fn spelling<'t>(tokens: impl Iterator<Item = Token<'t>>) -> String {
     text
 }
 
-/// Where the parts of generated code come from: offsets in the code, in ascending order, each with
-/// the range of the unit for which the code from there on stands.
+/// A quoted token, or the generated code between two of them.
+struct Part {
+    offset: u32,
+    /// The range of the unit for which it stands.
+    origin: Range,
+    is_quoted: bool,
+}
+
+/// Where the parts of generated code come from, in ascending order.
 #[derive(Default)]
-pub(crate) struct Origins(Vec<(u32, Range)>);
+pub(crate) struct Origins(Vec<Part>);
 
 impl Origins {
-    /// The range of the unit for a range of the code. A range of the unit is returned as it is.
+    fn part(&self, at: u32) -> Option<&Part> {
+        self.0[..self.0.partition_point(|part| part.offset <= at)].last()
+    }
+
+    /// The range of the unit for a range of the code.
     pub(crate) fn of(&self, (start, end): Range) -> Range {
-        let part = |at: u32| self.0[..self.0.partition_point(|part| part.0 <= at)].last();
-        match (part(start), part(end.saturating_sub(1).max(start))) {
-            (Some(&(_, first)), Some(&(_, last))) => (first.0, last.1.max(first.1)),
+        match (self.part(start), self.part(end.saturating_sub(1).max(start))) {
+            (Some(first), Some(last)) => (first.origin.0, last.origin.1.max(first.origin.1)),
             _ => (start, end),
         }
+    }
+
+    /// Where the unit has the token at an offset, which may be in a copy; `None` if it is generated.
+    pub(crate) fn written_at(&self, at: u32) -> Option<u32> {
+        self.part(at).map_or(Some(at), |part| part.is_quoted.then_some(part.origin.0))
     }
 }
 
@@ -86,14 +101,14 @@ impl<'s> Writer<'s> {
     pub(crate) fn write(&mut self, template: &str) {
         let mut lines = template.split('\n');
         while let Some(code) = lines.next() {
-            self.part(self.place, code);
+            self.generated(self.place, code);
             let directive = lines.next().and_then(|line| {
                 let (kind, start, end, name) = line.split(' ').collect_tuple()?;
                 Some((kind, (start.parse().ok()?, end.parse().ok()?), name))
             });
             match directive {
                 Some(("marker", range, _)) => self.marker(range),
-                Some(("name", range, name)) => self.part(range, &format!(" {name} ")),
+                Some(("name", range, name)) => self.generated(range, &format!(" {name} ")),
                 Some((kind, range, _)) => self.quote(range, kind == "statements"),
                 None => {}
             }
@@ -102,12 +117,17 @@ impl<'s> Writer<'s> {
 
     /// Writes C that has line markers of its own, and stands for nothing in the unit.
     pub(crate) fn write_library(&mut self, code: &str) {
-        self.part((0, 0), &format!("\n{code}"));
+        self.generated((0, 0), &format!("\n{code}"));
     }
 
-    fn part(&mut self, origin: Range, code: &str) {
+    fn generated(&mut self, origin: Range, code: &str) {
+        self.part(origin, code, false);
+    }
+
+    fn part(&mut self, origin: Range, code: &str, is_quoted: bool) {
         if !code.is_empty() {
-            self.origins.0.push(((self.source.text.len() + self.text.len()) as u32, origin));
+            let offset = (self.source.text.len() + self.text.len()) as u32;
+            self.origins.0.push(Part { offset, origin, is_quoted });
             self.text += code;
         }
     }
@@ -128,7 +148,7 @@ impl<'s> Writer<'s> {
             } else if origin.0 != end {
                 self.text.push(' ');
             }
-            self.part(origin, token.text);
+            self.part(origin, token.text, true);
             (end, starts_statement) = (origin.1, marks_statements && token.text == ";");
         }
     }

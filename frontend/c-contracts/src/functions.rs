@@ -59,9 +59,16 @@ fn redirect(unit: &Unit<'_>, function: &str, changes: &mut UnitChanges) {
     });
     let (name, marker) = (stand_in(function), marker(first.range));
     let storage = if first.is_static { "static" } else { "" };
-    let prototype = format!("{marker}{storage} __typeof__({function}) {name};");
-    let uses = uses.collect();
-    changes.redirections.push(Redirection { name, uses, prototype, item: first.item });
+    // An operand of `typeof` counts as a use of the address. An old-style header is no prototype.
+    let header = empty_contract(unit, function).map(|definition| definition.renamed(&name));
+    let prototype = match header {
+        Some(header) if first.body.is_some() && !header.ends_with(';') => header,
+        _ => format!("__typeof__({function}) {name}"),
+    };
+    let prototype = format!("{marker}{storage} {prototype};");
+    // Declarators are identified by their offsets, and none starts beside this name.
+    let (uses, offset) = (uses.collect(), first.range.0.abs_diff(1));
+    changes.redirections.push(Redirection { name, uses, prototype, item: first.item, offset });
 }
 
 /// The functions that have a contract and a definition, in alphabetical order.

@@ -113,9 +113,7 @@ fn obstacle(unit: &Unit<'_>, found: &Loop<'_>) -> Option<&'static str> {
     let mut invariants = clauses::of(found.clauses, ClauseKind::Invariant);
     if repeated.declares_state() {
         Some("static variable in a loop with a contract")
-    } else if whole.mentions(&HIDDEN_WRITES)
-        || whole.has_expr(|expr| matches!(expr, Expr::Assembly(_)))
-    {
+    } else if whole.mentions(&HIDDEN_WRITES) || whole.has_assembly() {
         Some("variable arguments or assembly in a loop with a contract")
     } else if found.clauses.iter().any(leaves) {
         // It might belong to an enclosing loop, and skip this one.

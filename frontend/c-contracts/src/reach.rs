@@ -111,12 +111,10 @@ pub(crate) fn refusal_of_departure<'c>(
 ) -> String {
     let reach = Reach::of(units, &callees(unit, clauses.clone()), None);
     let own = Vec::from_iter(clauses.map(|clause| unit.region(clause.range)));
-    let has_assembly =
-        |region: Region<'_, '_>| region.has_expr(|expr| matches!(expr, Expr::Assembly(_)));
     let is_jump =
         |stmt: &Stmt<'_>| matches!(stmt, Stmt::Goto(_) | Stmt::GotoValue(_) | Stmt::Return(_));
-    let what = if own.iter().copied().any(has_assembly)
-        || reach.bodies.iter().any(|body| has_assembly(body.region))
+    let what = if own.iter().any(|clause| clause.has_assembly())
+        || reach.bodies.iter().any(|body| body.region.has_assembly())
     {
         "clause that runs inline assembly"
     } else if own.iter().any(|clause| clause.has_stmt(is_jump)) {
@@ -139,7 +137,8 @@ pub(crate) fn refusal_of_effects<'c>(
     unit: &Unit<'_>,
     clauses: impl Iterator<Item = &'c Clause> + Clone,
 ) -> String {
-    if clauses.clone().any(|clause| unit.region(clause.range).assigns_outside()) {
+    let mut own = clauses.clone().map(|clause| unit.region(clause.range));
+    if own.any(|clause| clause.assigns_outside() && !clause.has_assembly()) {
         return "__cpa_unsupported(\"clause with an assignment that may have side effects\");"
             .into();
     }

@@ -43,6 +43,10 @@ impl<'u, 'a> Region<'u, 'a> {
         self.stmts().any(|at| is_wanted(self.unit.ast.stmt(at)))
     }
 
+    pub(crate) fn has_assembly(self) -> bool {
+        self.has_expr(|expr| matches!(expr, Expr::Assembly(_)))
+    }
+
     /// Whether one of its identifiers has one of these names.
     pub(crate) fn mentions(self, names: &[&str]) -> bool {
         self.has_expr(|expr| matches!(expr, Expr::Ident(name) if names.contains(name)))

@@ -83,14 +83,15 @@ impl<'a> Contract<'_, 'a> {
     }
 
     /// The header of the declaration without its storage class, for a function of another name.
-    fn renamed(&self, name: &str) -> String {
+    pub(crate) fn renamed(&self, name: &str) -> String {
         let (unit, own) = (self.unit, self.declaration.range);
         let before = code::tokens(&unit.source.text, (self.header.0, own.0)).filter(|token| {
             !["static", "extern", "inline", "__inline", "__inline__"].contains(&token.text)
         });
         let mut annotations = unit.ast.annotations.get(&own.0).into_iter().flatten();
         let specifier = if annotations.contains(&Annotation::Noreturn) { "_Noreturn " } else { "" };
-        let after = unit.spelling((own.1, self.header.1));
+        let after = code::tokens(&unit.source.text, (own.1, self.header.1));
+        let after = code::spelling(after.filter(|token| !unit.is_in_clause(token.start as u32)));
         format!("{specifier}{} {name}{after}", code::spelling(before))
     }
 
