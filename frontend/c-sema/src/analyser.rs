@@ -220,6 +220,7 @@ impl<'t, 'a> Analyser<'t, 'a> {
             self.scopes.pop();
             self.prototypes.clear();
         }
+        self.item = ast.items.len() as u32;
         for contract in &ast.contracts {
             if let Owner::Function { declarator, .. } = &contract.owner {
                 self.function_contract(declarator, contract);
