@@ -18,6 +18,7 @@
 //! | `parse`, `grammar`, `tree` | tree-sitter driver and a compact copy of its tree |
 //! | `repair` | resolution of the typedef-name ambiguity |
 //! | `builder`, [`ast`], [`contracts`], `prefix_notation` | AST construction, definition and printing |
+//! | `literal_lists` | long initialisers of literals, which bypass tree-sitter |
 //! | [`strings`], `embed` | escape sequences and encodings; the data of `#embed` |
 //! | [`lazy_parsing`], [`unused_declarations`] | function bodies and declarations that need not be parsed |
 //! | [`tokens`], [`edit`], [`mangling`] | tokens; edits of text; external names for static functions |
@@ -37,6 +38,7 @@ mod embed;
 pub mod error;
 mod grammar;
 pub mod lazy_parsing;
+mod literal_lists;
 pub mod mangling;
 pub mod parallel;
 mod parse;

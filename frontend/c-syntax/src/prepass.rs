@@ -3,7 +3,7 @@
 //!
 //! Blanked in place, preserving offsets: comments, line markers and pragmas, `__attribute__((..))`,
 //! `__extension__`, qualifiers in GNU spelling, `_Complex`, asm labels of declarations, underlying
-//! types of enumerations.
+//! types of enumerations, the items of long lists of literals.
 //! Rewritten: static assertions to array declarations, `typeof(..)` and `_BitInt(..)` to `int`,
 //! `_Countof` to `sizeof`, `_Bool` to `bool`, `(T)` to `(int)`,
 //! `case 1 ... 5` to `case 1 || 5`; the syntax tree reads the original text from the source.
@@ -25,6 +25,7 @@ use crate::annotations::{self, Annotation};
 use crate::attributes::LayoutAttribute;
 use crate::contracts::Clause;
 use crate::error::ParseError;
+use crate::literal_lists;
 use crate::text::Edits;
 use crate::tokens::tokenize;
 
@@ -451,6 +452,12 @@ impl Scanner<'_> {
                     declaration,
                     preceding,
                 });
+                if matches!(self.previous, Token::Other(b'=', _))
+                    && let Some(end) = literal_lists::closing_brace(self.src, self.at)
+                {
+                    self.blank(self.at + 1, end);
+                    self.at = end - 1;
+                }
             }
             b')' | b']' | b'}' => {
                 let wanted = match byte {

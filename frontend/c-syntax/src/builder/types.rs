@@ -8,6 +8,7 @@ use crate::ast::{
 };
 use crate::attributes::{LayoutAttribute, Mode};
 use crate::error::ParseError;
+use crate::literal_lists;
 use crate::tree::Node;
 
 use super::specifiers::is_constexpr;
@@ -541,6 +542,12 @@ impl<'a> Builder<'a, '_> {
     pub(super) fn initializer(&mut self, node: Node<'_>) -> Result<ExprRef, ParseError> {
         if node.kind() != "initializer_list" {
             return self.expr(node);
+        }
+        let start = self.range(node).0 as usize;
+        if node.first_named_child().is_none()
+            && literal_lists::closing_brace(self.source.as_bytes(), start).is_some()
+        {
+            return Ok(literal_lists::build(&mut self.ast, self.source, start));
         }
         let mut items = Vec::new();
         for child in children(node) {
