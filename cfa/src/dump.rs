@@ -392,6 +392,9 @@ impl Program {
         let mut edges = module.reachable_edges();
         edges.sort_by_key(|&at| module.func_of(at));
         let mut out = format!("entry {}\n", module.start);
+        for object in objects.iter().filter(|object| object.table.is_some()) {
+            let _ = writeln!(out, "table {}: {} bytes", object.name, object.size);
+        }
         for edges in edges.chunk_by(|&a, &b| module.func_of(a) == module.func_of(b)) {
             let function = &funcs[module.func_of(edges[0]).index()];
             if let Some(body) = function.body {

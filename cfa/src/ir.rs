@@ -240,6 +240,8 @@ pub struct Object {
     pub region: RegionId,
     /// Whether the program must not write to it.
     pub constant: bool,
+    /// Its contents, if it is constant and no edge initialises it.
+    pub table: Option<Arc<crate::Table>>,
     /// What it holds.
     pub role: Role,
     /// The scope of its first declaration in the user's files, if it has one.

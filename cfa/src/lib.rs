@@ -10,7 +10,7 @@
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 //!
-//! - IR: [`ir`], [`ids`], [`exprs`], `program`, `step`; [`verify`] checks its invariants.
+//! - IR: [`ir`], [`ids`], [`exprs`], `program`, `step`, `table`; [`verify`] checks its invariants.
 //! - The module of a program: [`objects`], `derivation`.
 //! - Semantics: [`mod@eval`], `machine_model`, `libc`, [`assertions`], [`checks`], [`property`],
 //!   [`firmware`].
@@ -53,6 +53,7 @@ pub mod sites;
 mod slice;
 mod step;
 mod summarized;
+mod table;
 pub mod verify;
 
 pub use checks::{Category, Fault, Faults, Guard, Operands};
@@ -89,3 +90,4 @@ pub use sites::{
 pub use slice::Slice;
 pub use step::Step;
 pub use summarized::{LargeBlock, SummarizedCfa};
+pub use table::Table;

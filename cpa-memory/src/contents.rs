@@ -2,8 +2,9 @@
 //! The contents of an abstract object, as a conjunction of facts. Bytes without a fact are arbitrary.
 
 use std::ops::Range;
+use std::sync::Arc;
 
-use cfa::IntTy;
+use cfa::{IntTy, Table};
 use numeric::Interval;
 
 use crate::form::{Form, Symbol};
@@ -185,6 +186,8 @@ pub(crate) struct Contents {
     pub(crate) referenced: Targets,
     /// Whether the abstract object may stand for several live ones. The facts hold for each.
     pub(crate) is_many: bool,
+    /// All bytes of a constant table. It has no other facts, and is in no state.
+    pub(crate) table: Option<Arc<Table>>,
 }
 
 impl Contents {
@@ -202,6 +205,13 @@ impl Contents {
     pub(crate) fn cell(&self, offset: i64, bytes: i64) -> Option<&Value> {
         let at = self.cells.binary_search_by_key(&offset, |cell| cell.offset).ok()?;
         Some(&self.cells[at].value).filter(|value| value.bytes() == bytes)
+    }
+
+    /// The scalars of the table that lie within a range.
+    pub(crate) fn table_cells(&self, range: Range<i64>) -> impl Iterator<Item = Cell> {
+        let offsets = range.start as u64..range.end as u64;
+        let scalars = self.table.iter().flat_map(move |table| table.scalars(offsets.clone()));
+        scalars.map(|(at, ty, value)| Cell { offset: at as i64, value: Value::constant(value, ty) })
     }
 
     /// Adds a cell in place of those that it overlaps. The other bytes of constants stay known.
@@ -247,6 +257,9 @@ impl Contents {
 
     /// The unsigned number that constant cells and zeros give some bytes.
     pub(crate) fn constant(&self, offset: i64, bytes: i64) -> Option<i128> {
+        if let Some(table) = &self.table {
+            return table.read(offset as u64, IntTy { bits: 8 * bytes as u32, signed: false });
+        }
         (offset..offset + bytes).rev().try_fold(0, |sum, at| {
             let of_cell = self.cells[self.cells_in(at..at + 1)].first().and_then(|cell| {
                 Some(cell.value.as_constant()? >> (8 * (at - cell.offset)) & 0xff)
@@ -259,6 +272,10 @@ impl Contents {
 
     /// The first offset from `from` on whose byte is known to be zero.
     pub(crate) fn next_zero(&self, from: i64) -> Option<i64> {
+        if let Some(table) = &self.table {
+            let distance = table.bytes.get(from as usize..)?.iter().position(|&byte| byte == 0)?;
+            return Some(from + distance as i64);
+        }
         let cells = self.cells[self.cells_in(from..END)].iter();
         let mut cells = cells.filter(|cell| cell.value.as_constant() == Some(0));
         let solid = self.zeros.iter().find(|zeros| zeros.end > from && zeros.is_solid());

@@ -252,7 +252,9 @@ impl Context {
     }
 
     pub(crate) fn constant(&self, object: Object) -> Option<&Arc<Contents>> {
-        self.declared(object).filter(|it| it.constant)?;
+        if self.declared(object).filter(|it| it.constant)?.table.is_some() {
+            return self.tables.constant_tables.get(&object);
+        }
         self.constants.get()?.get(&object)
     }
 

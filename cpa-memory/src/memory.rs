@@ -126,7 +126,9 @@ impl State {
             let zeros = contents
                 .zeros_at(at)
                 .filter(|it| at + bytes <= it.end && it.has(here, !places.is_one()));
-            let (values, end) = if let Some(value) = contents.cell(at, bytes) {
+            let scalar = contents.table_cells(at..at + bytes).map(|cell| cell.value).next();
+            let scalar = scalar.as_ref().filter(|value| value.bytes() == bytes);
+            let (values, end) = if let Some(value) = contents.cell(at, bytes).or(scalar) {
                 (self.hull(context, value), at + 1)
             } else if let Some(zeros) = zeros {
                 (Hull::numbers(Interval::constant(0)), zeros.end - bytes + 1)

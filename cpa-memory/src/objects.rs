@@ -494,8 +494,10 @@ impl State {
                 let cells = contents.cells[contents.cells_in(start..start.saturating_add(size))]
                     .iter()
                     .filter(inside);
+                let cells =
+                    cells.copied().chain(contents.table_cells(start..start.saturating_add(size)));
                 facts.cells =
-                    cells.map(|cell| Cell { offset: cell.offset - start, ..*cell }).collect();
+                    cells.map(|cell| Cell { offset: cell.offset - start, ..cell }).collect();
                 let solid = contents.zeros.iter().filter(|zeros| zeros.is_solid());
                 let zeros =
                     solid.filter_map(|zeros| zeros.within(start..start.saturating_add(size)));
@@ -527,8 +529,9 @@ impl State {
         // The members of an element of an array, or of one of several objects.
         let period = if places.is_one() { END } else { places.grid.stride };
         for described in sources.iter().flat_map(|it| {
-            let cells =
-                it.cells.iter().map(|cell| Places::one(cell.offset, cell.value.bytes()).grid);
+            let first = it.table_cells(places.grid.start..places.grid.start + size);
+            let cells = it.cells.iter().copied().chain(first);
+            let cells = cells.map(|cell| Places::one(cell.offset, cell.value.bytes()).grid);
             cells.chain(it.segments.iter().map(|segment| segment.grid))
         }) {
             let mut at = (described.start - places.grid.start).rem_euclid(period);

@@ -200,6 +200,7 @@ fn accessed_part(contents: &Contents, used: Option<&Use>) -> Contents {
         ends_with_zero: contents.ends_with_zero,
         referenced: if is_read { contents.referenced.clone() } else { Targets::ALL },
         is_many: contents.is_many,
+        table: None,
     }
 }
 
@@ -438,6 +439,7 @@ impl Expansion<'_> {
                 zeros: theirs.zeros.clone(),
                 referenced: theirs.referenced.clone(),
                 is_many: theirs.is_many,
+                table: None,
             };
             return self.state.memory.insert(object, contents.into());
         }

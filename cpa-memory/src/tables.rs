@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Static properties of a module, which all passes share.
 
+use std::sync::Arc;
+
 use cfa::{
     AllocKind, BinOp, CmpOp, EdgeId, ExprId, ExprKind, FuncId, Module, ObjectId, ObjectOp, Op,
     PointerExpr, Scope, VarId,
@@ -10,6 +12,7 @@ use cpa_core::domain::operands;
 use fixedbitset::FixedBitSet;
 use rustc_hash::{FxHashMap, FxHashSet};
 
+use crate::contents::Contents;
 use crate::value::Object;
 
 /// A variable that is tested for equality with this many constants is the subject of a `switch`.
@@ -54,6 +57,8 @@ pub(crate) struct Tables {
     pub(crate) strides: FxHashMap<EdgeId, VarId>,
     pub(crate) calls: CallGraph,
     pub(crate) writes: Vec<Writes>,
+    /// The contents of the objects that have a [`cfa::Table`].
+    pub(crate) constant_tables: FxHashMap<Object, Arc<Contents>>,
     /// The declared local objects of each function.
     pub(crate) locals: Vec<Vec<Object>>,
     /// For each function, the variables that hold the addresses of its other objects on the stack.
@@ -84,7 +89,12 @@ impl Tables {
             || edges.iter().map(|&at| (module.func_of(at), &module.graph.edges[at].op));
         let calls = CallGraph::from_operations(module.funcs.len(), operations());
         let mut locals = vec![Vec::new(); module.funcs.len()];
+        let mut constant_tables = FxHashMap::default();
         for (index, object) in module.objects.iter().enumerate() {
+            if object.table.is_some() {
+                let contents = Contents { table: object.table.clone(), ..Contents::default() };
+                constant_tables.insert(Object::declared(ObjectId::new(index)), contents.into());
+            }
             if let Scope::Local(func) = object.scope {
                 locals[func.index()].push(Object::declared(ObjectId::new(index)));
             }
@@ -107,6 +117,7 @@ impl Tables {
             strides,
             writes: writes(module, &edges, &calls),
             calls,
+            constant_tables,
             locals,
             stack_pointers,
             has_handlers: module

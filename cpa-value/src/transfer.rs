@@ -308,7 +308,9 @@ impl ValueTransfer {
                 let ty = self.ty(*var);
                 let cell = self.cell(state, *addr, ty, *region);
                 let value = cell.and_then(|cell| state.load(&mut self.lvalues.borrow_mut(), cell));
-                self.set(next, *var, value.map(|value| ty.wrap(i128::from(value))), tracked);
+                let constant = || self.program.read_table(*region, cell?.addr, ty);
+                let value = value.map(|value| ty.wrap(i128::from(value))).or_else(constant);
+                self.set(next, *var, value, tracked);
             }
             Op::Store { addr, value, region } => {
                 let lvalues = &mut self.lvalues.borrow_mut();

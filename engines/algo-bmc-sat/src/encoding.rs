@@ -15,7 +15,6 @@ use crate::cursors::Cursors;
 use crate::engine::Bounds;
 use crate::executor::{Executor, Unrolling};
 use crate::oracle::Oracle;
-use crate::state::State;
 
 /// The most states at one location.
 const BREADTH: usize = 128;
@@ -110,7 +109,8 @@ impl Encoding {
     ) -> Result<Option<Unrolling>, Stop> {
         self.stop_with(cx);
         let mut executor = Executor::new(cx, problem, bounds, self, limit);
-        let exits = executor.function(problem.program.entry, State::default());
+        let initial = executor.initial_state();
+        let exits = executor.function(problem.program.entry, initial);
         match exits.and_then(|_| executor.instantiate_quantifiers()) {
             Ok(()) => Ok(executor.finish()),
             Err(_) if executor.exceeds_limit() => Ok(None),

@@ -96,6 +96,17 @@ impl Executor<'_> {
         Some(self.unrolling.arrays.all.len() - 1)
     }
 
+    /// The state at the entry of the program, in which only the constant tables are known.
+    pub(crate) fn initial_state(&mut self) -> State {
+        let mut memory = BTreeMap::<Location, Rc<Block>>::new();
+        for (region, object, offset, bits) in self.program.table_cells() {
+            let block = memory.entry(Location { base: object.addr, region }).or_default();
+            let value = self.circuit.constant(bits, self.cell_width(region));
+            Rc::make_mut(block).cells.insert(offset, value);
+        }
+        State { memory: memory.into(), ..State::default() }
+    }
+
     pub(crate) fn clear(&mut self, state: &mut State, location: Location) {
         let rest = if self.program.region(location.region).zeroed {
             None

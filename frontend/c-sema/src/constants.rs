@@ -52,7 +52,7 @@ impl Constant {
         })
     }
 
-    fn bits(self, ty: &Type) -> Option<i128> {
+    pub(crate) fn bits(self, ty: &Type) -> Option<i128> {
         match (self, ty.format()) {
             (Self::Int(value), _) => Some(value),
             (Self::Float(value), Some(FloatTy::F32)) => Some((value as f32).to_bits().into()),
@@ -360,7 +360,7 @@ impl<'a> UnitModel<'a> {
         }
     }
 
-    fn convert(self, value: Constant, from: &Type, to: &Type) -> Option<Constant> {
+    pub(crate) fn convert(self, value: Constant, from: &Type, to: &Type) -> Option<Constant> {
         let machine = self.machine();
         let is_huge = |value: i128| value < 0 && *from == Type::Int128 { signed: false };
         Some(match (value, to) {

@@ -28,6 +28,7 @@
 //! | `constants` | the values of constant expressions |
 //! | [`types`], [`qualifiers`] | C types and conversions |
 //! | [`initialisers`], [`padding`] | designators and brace elision; the bytes that initialisers leave |
+//! | [`tables`] | the bytes of large constant tables |
 //! | [`layout`] | sizes, alignments and member offsets by the System V ABI |
 //! | [`compatibility`], [`declared`] | agreement of the types of declarations, calls and definitions |
 //! | [`parts`] | the scalar parts of an object, as C lvalues |
@@ -69,6 +70,7 @@ mod selection;
 pub mod spelling;
 pub mod substitution;
 pub mod symbols;
+pub mod tables;
 #[cfg(test)]
 mod tests;
 pub mod types;

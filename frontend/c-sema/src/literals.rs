@@ -24,6 +24,10 @@ pub enum Number {
 
 /// The value and type of a numeric literal; `None` if it is malformed or too large.
 pub fn number(text: &str, machine: MachineModel) -> Option<Number> {
+    // Large tables mostly consist of these.
+    if let (Ok(small), [b'0'] | [b'1'..=b'9', ..]) = (text.parse::<i16>(), text.as_bytes()) {
+        return Some(Number::Int(small.into(), IntTy { bits: machine.int_bits, signed: true }));
+    }
     let lower = text.replace('\'', "").to_ascii_lowercase();
     if let Some((before, after)) = lower.split_once(['i', 'j']) {
         let is_suffix = after.chars().all(|c| matches!(c, 'f' | 'l' | 'u'));

@@ -29,6 +29,8 @@ pub struct Code {
     pub(crate) global_objects: Vec<(u64, u64)>,
     /// Those of them that are constant.
     pub(crate) constant_objects: Vec<(u64, u64)>,
+    /// The tables of those, by address.
+    pub(crate) tables: Vec<(u64, std::sync::Arc<cfa::Table>)>,
     /// The objects with fixed addresses of each function.
     pub(crate) local_objects: Vec<Vec<(u64, u64)>>,
     /// The first and last address of accesses that must stay in an object.
@@ -550,6 +552,7 @@ impl<'p> Compiler<'p> {
                 .filter(|o| o.constant)
                 .map(|object| (object.addr, object.size))
                 .collect(),
+            tables: globals().filter_map(|it| Some((it.addr, it.table.clone()?))).collect(),
             local_objects: self.local_objects,
             ranges: self.ranges.into_iter().collect(),
             storage: self.setup.storage,

@@ -420,7 +420,7 @@ impl Memory {
     }
 
     /// Gives a value to a byte of a live object.
-    fn define(&mut self, addr: u64, byte: u8) {
+    pub(crate) fn define(&mut self, addr: u64, byte: u8) {
         let offset = (addr % PAGE as u64) as usize;
         if let Some(page) = self.page_for_write(addr / PAGE as u64) {
             page.bytes[offset] = byte;

@@ -164,6 +164,7 @@ impl<'p> Machine<'p> {
         for object in &module.objects {
             let index = objects.create(object.addr, object.size, Kind::Declared);
             objects.all[index].is_constant = object.constant;
+            objects.all[index].table.clone_from(&object.table);
             objects.all[index].is_live = object.scope == Scope::Global;
         }
         for stream in &module.standard_streams {

@@ -57,6 +57,8 @@ pub(crate) struct Object {
     pub(crate) kind: Kind,
     pub(crate) is_live: bool,
     pub(crate) is_constant: bool,
+    /// Its contents, if it is a constant table.
+    pub(crate) table: Option<std::sync::Arc<cfa::Table>>,
     /// Whether its unwritten bytes are 0.
     is_zeroed: bool,
     chunks: FxHashMap<u64, Box<[Option<Byte>; CHUNK as usize]>>,
@@ -107,6 +109,7 @@ impl<'c> Objects<'c> {
             kind,
             is_live: true,
             is_constant: false,
+            table: None,
             is_zeroed: false,
             chunks: FxHashMap::default(),
         });
@@ -151,6 +154,9 @@ impl<'c> Objects<'c> {
 
     pub(crate) fn read(&self, range: Range, index: u64) -> Byte {
         let (object, at) = (&self.all[range.object], range.offset + index);
+        if let Some(table) = &object.table {
+            return Byte { number: table.bytes[at as usize], ..Byte::default() };
+        }
         match object.chunks.get(&(at / CHUNK)).and_then(|chunk| chunk[(at % CHUNK) as usize]) {
             Some(byte) => byte,
             None if object.is_zeroed => Byte::default(),

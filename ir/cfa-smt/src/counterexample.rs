@@ -101,6 +101,11 @@ impl PathState<'_> {
         if let Some(&byte) = self.written.get(&(space, addr)).or(space.map(|_| &0)) {
             return byte;
         }
+        if let Some(byte) =
+            self.program.read_table(region, addr, cfa::IntTy { bits: 8, signed: false })
+        {
+            return byte as u8;
+        }
         let byte = self.arrays.get(&region).map_or(0, |array| {
             let bytes = u64::from(array.element_width() / 8);
             let cell = array.get(u128::from(addr / bytes));

@@ -75,7 +75,8 @@ impl Encoder {
         Cells { symbol, shift, pointer }
     }
 
-    /// Initialises the bump pointer above all static objects and clears zero-initialised regions.
+    /// Initialises the bump pointer above all static objects, clears zero-initialised regions, and
+    /// stores the constant tables.
     pub(super) fn start(&mut self, terms: &mut Terms) -> Vec<Stmt> {
         let mut statements = Vec::new();
         if !self.uses_memory {
@@ -91,6 +92,12 @@ impl Encoder {
                 let array = terms.const_array(cells.pointer - cells.shift, zero);
                 statements.push(Stmt::Assign(cells.symbol, array));
             }
+        }
+        for (region, object, offset, bits) in Arc::clone(&self.program).table_cells() {
+            let cells = self.cells(terms, region);
+            let addr = terms.bv(cells.pointer, (object.addr + offset).into());
+            let value = terms.bv(cells.element(), bits.into());
+            statements.push(Stmt::Assign(cells.symbol, stored(terms, cells, addr, value)));
         }
         statements
     }

@@ -346,12 +346,13 @@ impl<'a> Tracer<'a> {
             (_, Op::Object(_)) => cfa::removed_by_passes(),
             (_, Op::Assign { value, .. }) => self.eval(*value),
             (_, Op::Havoc { .. }) => input_at(self.run, index).unwrap_or(0),
-            (_, Op::Load { var, addr, .. }) => {
-                let ty = program.var(*var).ty;
-                let all = addresses(self.eval(*addr), ty.bits);
+            (_, Op::Load { var, addr, region }) => {
+                let (ty, first) = (program.var(*var).ty, self.eval(*addr));
+                let all = addresses(first, ty.bits);
                 event.used.extend(all.clone().map(Slot::Byte));
                 let bytes = all.rev().map(|at| self.bytes.get(&(space, at)).copied().unwrap_or(0));
-                ty.wrap(bytes.fold(0, |high, byte| high << 8 | i128::from(byte)))
+                let stored = ty.wrap(bytes.fold(0, |high, byte| high << 8 | i128::from(byte)));
+                program.read_table(*region, first as u64, ty).unwrap_or(stored)
             }
             (_, Op::Store { addr, value, .. }) => {
                 let all = addresses(self.eval(*addr), program.exprs.ty(*value).bits);

@@ -102,6 +102,9 @@ impl<'a> Lower<'a> {
     ) {
         let (name, is_constant) = (declaration.name, declaration.qualification.top().constant);
         let init = if is_extern { None } else { declaration.initialiser };
+        if !is_extern {
+            self.protect_constant(declaration, binding);
+        }
         let (place, ty) = match binding {
             Binding::Var(var, ty) => {
                 (Place::Vars([Slot { offset: 0, var: *var }].into(), 0), ty.clone())
@@ -130,6 +133,7 @@ impl<'a> Lower<'a> {
             && self.file < self.library
             && !is_constant;
         let ops = self.captured(|lower| match init {
+            _ if lower.object_of(binding).is_some_and(|object| object.table.is_some()) => {}
             // An undefined external object has an arbitrary value, as all memory has initially.
             _ if is_arbitrary || rank == Rank::Declared => {
                 if let Place::Vars(slots, _) = &place {
@@ -212,20 +216,18 @@ impl<'a> Lower<'a> {
             }
         }
         for edge in edges.into_iter().filter(|edge| is_reached[index(edge.src)]) {
-            match edge.op {
-                Op::Skip => {}
-                Op::Assign { value, .. } | Op::Store { value, .. } if !self.is_static(value) => {
-                    ops.push(Op::Unsupported {
-                        construct: "initialiser that is not constant".into(),
-                    });
-                }
-                Op::Assume { .. } | Op::Call { .. } | Op::Alloc { .. } => {
-                    ops.push(Op::Unsupported {
-                        construct: "initialiser that is not constant".into(),
-                    });
-                }
-                op => ops.push(op),
-            }
+            let is_constant = match edge.op {
+                Op::Skip => continue,
+                Op::Assign { value, .. } | Op::Store { value, .. } => self.is_static(value),
+                Op::Assume { .. } | Op::Call { .. } | Op::Alloc { .. } => false,
+                _ => true,
+            };
+            let construct = "initialiser that is not constant";
+            ops.push(if is_constant {
+                edge.op
+            } else {
+                Op::Unsupported { construct: construct.into() }
+            });
         }
         ops
     }
@@ -259,7 +261,6 @@ impl<'a> Lower<'a> {
         self.set_role(&binding, cfa::Role::StaticLocal);
         self.bind(id, binding.clone(), name_range.1);
         self.static_init(declaration, &binding, false, range);
-        self.protect_constant(declaration, &binding);
     }
 
     fn local(&mut self, id: DeclarationId, range: Range) {

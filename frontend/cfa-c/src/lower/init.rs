@@ -9,7 +9,7 @@ use cfa::ir::{IntTy, Op};
 
 use crate::ast::{Expr, ExprRef, Range};
 use crate::layout::{leaves, non_atomic, size_align};
-use crate::types::Type;
+use crate::types::{Type, int};
 
 use super::lvalue::{Lvalue, PARTS, Place};
 use super::unsequenced::{OperandBoundary, OperandStart};
@@ -84,7 +84,11 @@ impl<'a> Lower<'a> {
                     && ty.storage(self.machine).is_none()))
         {
             match flexible_room(self.unit(), ty, Some(init)).filter(|_| is_static) {
-                Some(more @ 1..) => self.zero_flexible(*addr, ty, more, range),
+                Some(more @ 1..) => {
+                    let size =
+                        size_align(ty, self.records, self.machine).map(|(own, _)| own + more);
+                    self.zero(*addr, &Type::Array(int(8, false).into(), size), range);
+                }
                 _ => self.zero(*addr, ty, range),
             }
             self.fill(place, ty, init, Background::Zeroed);
@@ -141,13 +145,6 @@ impl<'a> Lower<'a> {
             Some(size) => self.emit(Op::Zero { addr, size, region: RegionId::SHARED }, range),
             None => self.unsupported(format!("size of a {}", ty.describe()), range),
         }
-    }
-
-    /// Zeroes a structure and `more` bytes of its flexible array member.
-    fn zero_flexible(&mut self, addr: ExprId, ty: &Type, more: u64, range: Range) {
-        let Some((size, _)) = size_align(ty, self.records, self.machine) else { return };
-        let size = self.exprs.constant(self.machine.size_type(), i128::from(size + more));
-        self.emit(Op::Zero { addr, size, region: RegionId::SHARED }, range);
     }
 
     /// Stores the values of an initialiser in an object.

@@ -198,9 +198,6 @@ impl<'a> Lower<'a> {
         }
         self.bind(id, binding.clone(), range.1);
         self.static_init(declaration, &binding, !prevails, range);
-        if prevails {
-            self.protect_constant(declaration, &binding);
-        }
     }
 
     /// Allocates a symbol at its first declaration, whose type may be incomplete or overridden.

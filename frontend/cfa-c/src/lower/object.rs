@@ -87,6 +87,7 @@ impl<'a> Lower<'a> {
             scope,
             region,
             constant,
+            table: None,
             role: Role::Ordinary,
             visible: None,
         });

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The protection of constant objects, and accesses to volatile ones.
 
-use c_sema::model::Declaration;
+use c_sema::{model::Declaration, tables};
 
 use crate::ast::{Expr, ExprRef};
 use crate::qualifiers::Qualification;
@@ -10,14 +10,18 @@ use super::assumptions::Assumption;
 use super::{Binding, Lower, Val};
 
 impl<'a> Lower<'a> {
-    /// Makes a static object read-only if it is defined as `const` and writes are checked.
+    /// Makes a static object read-only if it is defined as `const` and writes are checked. The
+    /// contents of a large one become its table.
     pub(super) fn protect_constant(&mut self, declaration: &Declaration<'a>, binding: &Binding) {
+        let unit = self.unit();
         if self.checks.has(cfa::Fault::WriteToConstant)
             && declaration.qualification.top().constant
-            && let Binding::Place(super::Place::Memory(address), _) = *binding
-            && let Some((object, _)) = self.exprs.as_address(address)
+            && let Some(object) = self.object_of(binding)
         {
-            self.memory.objects[object.index()].constant = true;
+            object.constant = true;
+            if let Some(init) = declaration.initialiser {
+                object.table = tables::evaluate(unit, &declaration.ty, init, object.size);
+            }
         }
     }
 

@@ -83,6 +83,8 @@ pub(super) struct Class {
     pub(super) align: u64,
     /// Whether the environment supplies the initial contents of one of its objects.
     pub(super) external: bool,
+    /// Whether one of its objects has a table, and so holds numbers that no edge stores.
+    pub(super) has_table: bool,
     /// Whether it has several objects or allocation sites, whose layouts may differ.
     pub(super) unified: bool,
     /// Whether it has dynamically allocated objects.
@@ -193,6 +195,7 @@ impl Classes {
         let class = &mut self.classes[root];
         class.align = class.align.min(other.align);
         class.external |= other.external;
+        class.has_table |= other.has_table;
         class.allocated |= other.allocated;
         class.inspected |= other.inspected;
         class.unified = true;

@@ -371,7 +371,8 @@ impl<'p> PointsTo<'p> {
         // A field into which several members have collapsed holds the integers that are read from it,
         // also if they were never initialised. A buffer that is read bytewise has no members.
         let has_members = self.copiers.is_empty() || bits > 8;
-        if self.classes.get(class).stride != 0 && has_members && !self.pointer_vars.contains(&var) {
+        let &Class { stride, has_table, .. } = self.classes.get(class);
+        if has_table || stride != 0 && has_members && !self.pointer_vars.contains(&var) {
             self.classes.store(class, start, Value { number: true, ..Value::default() });
         }
         let content = self.classes.load(class, start);
@@ -631,6 +632,7 @@ fn declared_classes(input: &Input<'_>) -> Vec<Class> {
     let mut classes = Vec::from_iter(module.objects.iter().map(|object| Class {
         align: object.align.max(1),
         external: object.scope == Scope::Global && !object.constant,
+        has_table: object.table.is_some(),
         ..Class::default()
     }));
     for &at in &input.startup {

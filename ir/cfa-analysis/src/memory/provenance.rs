@@ -153,6 +153,8 @@ pub struct Provenance {
     addresses: Tainted,
     /// The objects whose initial contents come from the environment.
     external: FixedBitSet,
+    /// The objects that have tables.
+    tables: FixedBitSet,
 }
 
 impl Provenance {
@@ -176,7 +178,9 @@ impl Provenance {
         this.external.grow(FIRST_OBJECT + module.objects.len());
         this.external.insert(Tag::Unknown as usize);
         for (index, object) in module.objects.iter().enumerate() {
-            this.external.set(this.objects.len(), object.scope == Scope::Global);
+            let has_table = object.table.is_some();
+            this.external.set(this.objects.len(), object.scope == Scope::Global && !has_table);
+            this.tables.extend(has_table.then_some(this.objects.len()));
             let id = ObjectId::new(index);
             let tag = match object.constant {
                 true => Tag::Constant,
@@ -259,8 +263,14 @@ impl Provenance {
                 if module.vars[var.index()].ty.bits != module.machine.pointer_bits {
                     value = value.resized();
                 }
-                if !self.access(module, worklist, addr, region).is_disjoint(&self.external) {
+                let targets = self.access(module, worklist, addr, region);
+                if !targets.is_disjoint(&self.external) {
                     value = value.or(Tag::Unknown);
+                }
+                // A number in a table may equal the address of an object, like any constant.
+                let is_wide = module.vars[var.index()].ty.bits >= module.machine.pointer_bits;
+                if is_wide && !targets.is_disjoint(&self.tables) {
+                    value.offset = Offset::Top;
                 }
                 worklist.read_memory(region.index());
                 self.store(worklist, region, &value);

@@ -45,6 +45,11 @@ impl Interpreter {
                 self.end = Some(End::Exhausted(EdgeId::new(0), "memory"));
             }
         }
+        for (start, table) in &self.code.tables {
+            for (addr, &byte) in (*start..).zip(&table.bytes) {
+                self.memory.define(addr, byte);
+            }
+        }
     }
 
     /// Runs from the entry for as long as instructions only write registers and memory.
