@@ -595,23 +595,23 @@ impl State {
         });
     }
 
-    /// The offset of a zero byte in the object of a pointer, if possible one that is not before it.
-    fn terminator(&self, context: &Context, pointer: &Value) -> Option<Form> {
+    /// Up to two offsets of zero bytes in the object of a pointer, if possible not before it.
+    fn terminators(&self, context: &Context, pointer: &Value) -> [Option<Form>; 2] {
         let last = clamped(self.constraints.interval(&pointer.form).high);
         if let Some(object) = self.only_object(context, pointer) {
-            let contents = self.contents(context, object)?;
+            let Some(contents) = self.contents(context, object) else { return [None; 2] };
             if context.constant(object).is_none() {
                 context.note_use(object, 0..END, false);
             }
+            if contents.ends_with_zero {
+                return [
+                    contents.terminator,
+                    Some(self.referent(context, pointer).size.shifted(-1)),
+                ];
+            }
             let last = last.min(clamped(self.constraints.bounds(&pointer.form).high));
-            return contents
-                .terminator
-                .or_else(|| {
-                    contents
-                        .ends_with_zero
-                        .then(|| self.referent(context, pointer).size.shifted(-1))
-                })
-                .or_else(|| Some(Form::constant(contents.next_zero(last)?.into())));
+            let next_zero = || Some(Form::constant(contents.next_zero(last)?.into()));
+            return [contents.terminator.or_else(next_zero), None];
         }
         let referent = self.referent(context, pointer);
         let ends_with_zero = |&object: &Object| {
@@ -625,8 +625,8 @@ impl State {
                 && context.constant(object).is_some_and(|it| it.constant(size - 1, 1) == Some(0))
         };
         let targets = &referent.pointee.targets;
-        (!targets.is_all && targets.objects().iter().all(ends_with_zero))
-            .then(|| referent.size.shifted(-1))
+        let all_end_with_zero = !targets.is_all && targets.objects().iter().all(ends_with_zero);
+        [None, all_end_with_zero.then(|| referent.size.shifted(-1))]
     }
 
     /// Draws the conclusions from characters that have been found to be zero or not: the first is a
@@ -644,20 +644,31 @@ impl State {
             }
             Arc::make_mut(&mut self.views)[at].is_pending = false;
             let pointer = self.resolved(context, Value::pointer(base, offset, context.word));
-            let terminator = self.terminator(context, &pointer);
+            let [terminator, end] = self.terminators(context, &pointer);
             if is_nonzero {
                 let is_terminator =
                     |view: &&View| view.base == base && view.value.as_constant() == Some(0);
                 let found =
                     Vec::from_iter(self.views.iter().filter(is_terminator).map(|view| view.offset));
-                for distance in found.iter().chain(&terminator).filter_map(|it| offset.minus(it)) {
+                for distance in found
+                    .iter()
+                    .chain(&terminator)
+                    .chain(&end)
+                    .filter_map(|zero| offset.minus(zero))
+                {
                     context.note_comparison(&distance);
                     self.constraints.assume_nonzero(&distance)?;
                 }
             } else {
                 Arc::make_mut(&mut self.views)[at].value.form = Form::ZERO;
-                if let Some(object) =
-                    self.only_object(context, &pointer).filter(|_| terminator.is_none())
+                // The end of a scan replaces a later terminator, if the last byte still bounds other scans.
+                let is_nearer = |known| {
+                    end.is_some()
+                        && offset.as_constant().is_none()
+                        && self.constraints.is_at_most(&offset, &known)
+                };
+                if terminator.or(end).is_none_or(is_nearer)
+                    && let Some(object) = self.only_object(context, &pointer)
                     && let Some(contents) = self.memory.get_mut(object)
                 {
                     Arc::make_mut(contents).terminator = Some(offset);

@@ -1,7 +1,7 @@
 // expect: TRUE
-#include <assert.h>
 #include <stdlib.h>
+#include <string.h>
 int main(void) {
-  const char *home = getenv("HOME");
-  if (getenv("USER")) assert(getenv("HOME") == home);
+  char home[100];
+  if (getenv("HOME") && getenv("USER") && strlen(getenv("HOME")) < sizeof home) strcpy(home, getenv("HOME"));
 }
