@@ -175,7 +175,7 @@ impl Limits {
     }
 }
 
-/// Bounds the reservations of libraries. Must be called before the process starts a thread.
+/// Bounds the reservations of libraries, and the free memory that the allocator keeps. Must be called before the process starts a thread.
 #[allow(unsafe_code)]
 pub(crate) fn bound_reservations() {
     // OxiDD 0.13 reserves 1 GiB of stack for a worker of each manager, even without its feature
@@ -183,10 +183,16 @@ pub(crate) fn bound_reservations() {
     // SAFETY: both strings are NUL-terminated, and no other thread can be reading the environment.
     unsafe { libc::setenv(c"OXIDD_STACK_SIZE".as_ptr(), c"1048576".as_ptr(), 0) };
     #[cfg(all(target_os = "linux", target_env = "gnu"))]
-    if let Some(bytes) = address_space_limit() {
-        // Each arena reserves 64 MiB at a time.
-        let arenas = (bytes / (1024 * MIB)).clamp(1, 16) as libc::c_int;
+    {
         // SAFETY: `mallopt` only sets a parameter, under the allocator's own lock.
-        unsafe { libc::mallopt(libc::M_ARENA_MAX, arenas) };
+        let set = |parameter, value: u64| unsafe { libc::mallopt(parameter, value as libc::c_int) };
+        // Otherwise glibc raises these two whenever a large block is freed, up to 32 and 64 MiB. Tables
+        // that grow then leave holes in the arena of their stage, which no other stage can use.
+        set(libc::M_MMAP_THRESHOLD, MIB / 4);
+        set(libc::M_TRIM_THRESHOLD, MIB);
+        if let Some(bytes) = address_space_limit() {
+            // Each arena reserves 64 MiB at a time.
+            set(libc::M_ARENA_MAX, (bytes / (1024 * MIB)).clamp(1, 16));
+        }
     }
 }

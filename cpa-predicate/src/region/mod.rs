@@ -4,6 +4,7 @@
 //! BDDs are canonical, so equality and entailment are cheap. The default back end is OxiDD; the
 //! cargo feature `cudd` adds CUDD. Regions live as long as their manager.
 
+use std::cell::LazyCell;
 use std::hash::Hash;
 
 use indexmap::IndexSet;
@@ -116,30 +117,42 @@ pub enum Library {
 /// A manager without regions yet.
 pub fn new_manager(library: Library) -> Box<dyn Regions> {
     match library {
-        Library::Oxidd => Box::new(Interned::new(oxidd::Oxidd::new())),
+        Library::Oxidd => Box::new(Interned::new(oxidd::Oxidd::new)),
         #[cfg(any(test, feature = "cudd"))]
-        Library::Cudd => Box::new(Interned::new(cudd::Cudd::new())),
+        Library::Cudd => Box::new(Interned::new(cudd::Cudd::new)),
     }
 }
 
+/// The number of constant regions, whose ids are 0 for `false` and 1 for `true`.
+const CONSTANTS: usize = 2;
+
 /// Interns the functions of a back end.
 struct Interned<L: BddLibrary> {
-    library: L,
+    /// It takes several megabytes, which an analysis that has only constant regions does without.
+    library: LazyCell<L>,
+    /// Those that are not constant.
     functions: IndexSet<L::Bdd>,
     implications: FxHashMap<(RegionId, RegionId), bool>,
 }
 
 impl<L: BddLibrary> Interned<L> {
-    fn new(library: L) -> Self {
-        Self { library, functions: IndexSet::new(), implications: FxHashMap::default() }
+    fn new(library: fn() -> L) -> Self {
+        let (functions, implications) = Default::default();
+        Self { library: LazyCell::new(library), functions, implications }
     }
 
     fn intern(&mut self, f: L::Bdd) -> RegionId {
-        RegionId(u32::try_from(self.functions.insert_full(f).0).expect("fewer than 2^32 regions"))
+        let constant =
+            [false, true].into_iter().position(|value| f == self.library.constant(value));
+        let id = constant.unwrap_or_else(|| CONSTANTS + self.functions.insert_full(f).0);
+        RegionId(u32::try_from(id).expect("fewer than 2^32 regions"))
     }
 
-    fn get(&self, id: RegionId) -> &L::Bdd {
-        &self.functions[id.0 as usize]
+    fn get(&self, id: RegionId) -> L::Bdd {
+        match (id.0 as usize).checked_sub(CONSTANTS) {
+            Some(index) => self.functions[index].clone(),
+            None => self.library.constant(id.0 == 1),
+        }
     }
 }
 
@@ -149,8 +162,7 @@ impl<L: BddLibrary> Regions for Interned<L> {
     }
 
     fn constant(&mut self, value: bool) -> RegionId {
-        let f = self.library.constant(value);
-        self.intern(f)
+        RegionId(value.into())
     }
 
     fn var(&mut self, var: u32) -> Result<RegionId, OutOfNodes> {
@@ -159,17 +171,17 @@ impl<L: BddLibrary> Regions for Interned<L> {
     }
 
     fn not(&mut self, f: RegionId) -> Result<RegionId, OutOfNodes> {
-        let result = self.library.not(self.get(f))?;
+        let result = self.library.not(&self.get(f))?;
         Ok(self.intern(result))
     }
 
     fn and(&mut self, f: RegionId, g: RegionId) -> Result<RegionId, OutOfNodes> {
-        let result = self.library.and(self.get(f), self.get(g))?;
+        let result = self.library.and(&self.get(f), &self.get(g))?;
         Ok(self.intern(result))
     }
 
     fn or(&mut self, f: RegionId, g: RegionId) -> Result<RegionId, OutOfNodes> {
-        let result = self.library.or(self.get(f), self.get(g))?;
+        let result = self.library.or(&self.get(f), &self.get(g))?;
         Ok(self.intern(result))
     }
 
@@ -180,18 +192,17 @@ impl<L: BddLibrary> Regions for Interned<L> {
         if let Some(&known) = self.implications.get(&(f, g)) {
             return Ok(known);
         }
-        let result = self.library.implies(self.get(f), self.get(g))?;
+        let result = self.library.implies(&self.get(f), &self.get(g))?;
         self.implications.insert((f, g), result);
         Ok(result)
     }
 
     fn node(&mut self, f: RegionId) -> RegionNode {
-        match self.library.decision(self.get(f)) {
-            Some((var, high, low)) => {
-                RegionNode::Decision { var, high: self.intern(high), low: self.intern(low) }
-            }
-            None => RegionNode::Constant(*self.get(f) == self.library.constant(true)),
+        if (f.0 as usize) < CONSTANTS {
+            return RegionNode::Constant(f == self.constant(true));
         }
+        let (var, high, low) = self.library.decision(&self.get(f)).expect("it is not constant");
+        RegionNode::Decision { var, high: self.intern(high), low: self.intern(low) }
     }
 }
 
