@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Passes of increasing precision, each of which only adds to the results of the earlier ones.
 
-use std::collections::BTreeMap;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -14,7 +13,7 @@ use itertools::Itertools;
 use rustc_hash::FxHashSet;
 
 use crate::blocks::{Body, Functions};
-use crate::findings::{Alarm, Feasible, Findings, Log, Visit};
+use crate::findings::{Feasible, Findings, Log, Visit};
 use crate::iterator::{Pass, Watched};
 use crate::self_check::{Claims, SelfCheck};
 
@@ -123,29 +122,23 @@ pub const PRECISIONS: [Precision; 9] = [
 ];
 
 /// The answer to a [`Request`].
-struct Exports<S> {
-    invariants: Invariants,
-    /// The states at the described nodes, each as its facts.
-    described: Vec<Vec<String>>,
-    /// The states at loop heads, if they were requested and all calls were followed.
+pub(crate) struct Exports<S> {
+    pub(crate) invariants: Invariants,
+    /// The states at the described nodes, each as its facts. One without facts says nothing.
+    pub(crate) described: Vec<Vec<String>>,
+    /// The states at loop heads, if all calls were followed. They are complete only on request.
     visits: Option<Vec<Visit<S>>>,
-}
-
-impl<S> Default for Exports<S> {
-    fn default() -> Self {
-        Self { invariants: Invariants::default(), described: Vec::new(), visits: None }
-    }
 }
 
 /// What is wanted of a pass besides its proofs.
 #[derive(Clone, Default)]
-struct Request {
+pub(crate) struct Request {
     /// Whether invariants are exported for the loop heads.
-    invariants: bool,
+    pub(crate) invariants: bool,
     /// Whether the states at loop heads are kept.
-    visits: bool,
+    pub(crate) visits: bool,
     /// Some nodes whose states are described, and their place in the source.
-    described: Option<(FxHashSet<NodeId>, Span)>,
+    pub(crate) described: Option<(FxHashSet<NodeId>, Span)>,
 }
 
 /// More states at a place are described by their join.
@@ -156,16 +149,17 @@ type Test<D> = fn(&SelfCheck, &Cx, &Claims<'_, D>) -> Result<(), Stop>;
 
 /// The abstract interpretation of one program in the domain `D`. At first nothing is proved.
 pub struct Analyser<D: Interpretable> {
-    program: Arc<Program>,
+    pub(crate) program: Arc<Program>,
     domain: D,
     /// The flow-insensitive unknowns, as the last pass over the whole program has left them.
     globals: Globals,
-    functions: Functions,
+    pub(crate) functions: Functions,
     /// The blocks of the entry function, after those that initialise the program.
     start: Body,
-    findings: Findings,
+    pub(crate) findings: Findings,
     steps: u64,
-    self_check: Option<(Arc<SelfCheck>, Test<D>)>,
+    self_check: Option<Arc<SelfCheck>>,
+    test: Test<D>,
 }
 
 impl<D: Interpretable> Analyser<D> {
@@ -189,39 +183,29 @@ impl<D: Interpretable> Analyser<D> {
             functions,
             steps: 0,
             self_check: None,
+            test: SelfCheck::test_induction,
         }
     }
 
-    /// Has each pass tested before its results are used, if the self-check is one of this program.
-    /// A pass that fails ends with [`Stop::Internal`].
+    /// Has the invariants and summaries of each pass tested before its results are used, if the
+    /// self-check is one of this program. A pass that fails ends with [`Stop::Internal`].
     #[must_use]
-    pub fn checked_by(self, self_check: Option<&Arc<SelfCheck>>) -> Self
+    pub fn checked_by(self, self_check: Option<&Arc<SelfCheck>>) -> Self {
+        Self { self_check: self_check.filter(|check| check.is_for(&self.program)).cloned(), ..self }
+    }
+
+    /// Lets a self-check also compare each pass with its concrete runs.
+    #[must_use]
+    pub fn compared_with_runs(self) -> Self
     where
         D: Concretisation,
     {
-        self.tested(self_check, SelfCheck::test)
-    }
-
-    /// The same without concrete runs: only invariants and summaries are tested.
-    #[must_use]
-    pub fn induction_checked_by(self, self_check: Option<&Arc<SelfCheck>>) -> Self {
-        self.tested(self_check, SelfCheck::test_induction)
-    }
-
-    fn tested(mut self, self_check: Option<&Arc<SelfCheck>>, test: Test<D>) -> Self {
-        let own = self_check.filter(|check| check.is_for(&self.program));
-        self.self_check = own.map(|check| (Arc::clone(check), test));
-        self
+        Self { test: SelfCheck::test, ..self }
     }
 
     /// What executions can do, by all passes so far.
     pub fn feasible(&self) -> Feasible {
         self.findings.feasible(&self.program, &self.functions)
-    }
-
-    /// The guards that are not proved, by their targets.
-    pub fn alarms(&self) -> BTreeMap<NodeId, &Alarm> {
-        self.findings.alarms(&self.functions.cfg).into_iter().collect()
     }
 
     /// The domain, as the last pass has left it.
@@ -239,19 +223,7 @@ impl<D: Interpretable> Analyser<D> {
     /// # Errors
     /// If the budget of `cx` or the steps are exhausted. The results of earlier passes remain.
     pub fn refine(&mut self, cx: &Cx, precision: Precision) -> Result<(), Stop> {
-        // Invariants are tested even if nobody asks for them.
-        let invariants = self.self_check.is_some() && precision == WHOLE;
-        let request = Request { invariants, ..Request::default() };
-        self.pass(cx, precision, &request).map(drop)
-    }
-
-    /// Runs a pass, and returns the bounds of variables that it finds at loop heads.
-    ///
-    /// # Errors
-    /// As for [`Analyser::refine`].
-    pub fn loop_invariants(&mut self, cx: &Cx) -> Result<Invariants, Stop> {
-        let request = Request { invariants: true, ..Request::default() };
-        Ok(self.pass(cx, Precision { nesting: Nesting::Nested, ..WHOLE }, &request)?.invariants)
+        self.pass(cx, precision, &Request::default()).map(drop)
     }
 
     /// Runs a pass, and returns states that together include each visit of a loop head. `None` if the
@@ -267,30 +239,9 @@ impl<D: Interpretable> Analyser<D> {
         Ok(self.pass(cx, precision, &Request { visits: true, ..Request::default() })?.visits)
     }
 
-    /// The states in which executions start a line of the user's source, or at the head of a loop
-    /// on that line. Each is a list of facts in terms of the source; there is none in dead code.
-    /// `file` is the end of a path. `None` if the line has no code that may run.
-    ///
-    /// # Errors
-    /// If the budget of `cx` does not suffice for any pass over the whole program.
-    pub fn states_at(
-        &mut self,
-        cx: &Cx,
-        file: &Path,
-        line: u32,
-    ) -> Result<Option<Vec<Vec<String>>>, Stop> {
-        let Some(described) = self.nodes_at(file, line) else { return Ok(None) };
-        let request = Request { described: Some(described), ..Request::default() };
-        let mut states = self.pass(cx, COARSE, &request)?.described;
-        for precision in [WHOLE, MODES] {
-            let Ok(exports) = self.pass(cx, precision, &request) else { break };
-            states = exports.described;
-        }
-        Ok(Some(states))
-    }
-
-    /// The node for a line in each function that has it, and the place of one of them.
-    fn nodes_at(&self, file: &Path, line: u32) -> Option<(FxHashSet<NodeId>, Span)> {
+    /// The node for a line in each function that has it, and the place of one of them. That is the
+    /// head of a loop on the line, or else its start. `None` if the line has no code that may run.
+    pub(crate) fn nodes_at(&self, file: &Path, line: u32) -> Option<(FxHashSet<NodeId>, Span)> {
         let cfg = &self.functions.cfg;
         // The initialisers of static objects lead to the entry function, and so are not in its body.
         let main = self.functions.body(cfg.main()).blocks.iter();
@@ -330,22 +281,22 @@ impl<D: Interpretable> Analyser<D> {
             );
         }
         nodes.extend(request.described.iter().flat_map(|(nodes, _)| nodes));
-        if let (Some((check, _)), Cfg::Module(_)) = (&self.self_check, &self.functions.cfg) {
+        if let (Some(check), Cfg::Module(_)) = (&self.self_check, &self.functions.cfg) {
             nodes.extend(&check.points);
         }
         Watched { nodes, induction: self.self_check.is_some() }
     }
 
-    /// The results so far with those of a completed pass, and its exports.
+    /// Adds the results of a completed pass to the findings, unless the self-check refutes them.
     fn conclude(
         &mut self,
         cx: &Cx,
         mut log: Log<D>,
         request: &Request,
-    ) -> Result<(Findings, Exports<D::State>), Stop> {
+    ) -> Result<Exports<D::State>, Stop> {
         log.flatten();
         let (cfg, unanalysed) = (&self.functions.cfg, Findings::unanalysed(&self.functions, &log));
-        let mut exports = Exports::default();
+        let mut invariants = Invariants::new();
         for &Visit { node, ref state, .. } in &log.states {
             let func = cfg.func_of(node);
             if let Some(head) = cfg.image(node)
@@ -353,50 +304,44 @@ impl<D: Interpretable> Analyser<D> {
                 && self.is_loop_head(node)
                 && !unanalysed.contains(&func)
             {
-                let facts = self.domain.conditions(state, func, &mut exports.invariants.exprs);
-                exports.invariants.add_case(head, facts);
+                let facts = self.domain.conditions(state, func, &mut invariants.exprs);
+                invariants.add_case(head, facts);
             }
         }
-        if let Some((nodes, place)) = &request.described {
+        let mut described = vec![Vec::new()];
+        if let Some((nodes, place)) = &request.described
+            && nodes.iter().all(|&node| !unanalysed.contains(&cfg.func_of(node)))
+        {
             let mut states = Vec::new();
-            for Visit { node, state, .. } in
-                log.states.iter().filter(|visit| nodes.contains(&visit.node))
-            {
-                states.push(self.domain.without_callers(cfg.func_of(*node), state));
+            for visit in log.states.iter().filter(|visit| nodes.contains(&visit.node)) {
+                states.push(self.domain.without_callers(cfg.func_of(visit.node), &visit.state));
             }
             if states.len() > MAX_CASES {
-                states = Vec::from_iter(
-                    states.into_iter().reduce(|one, other| self.domain.join(one, other)),
-                );
+                let joined = states.into_iter().reduce(|one, other| self.domain.join(one, other));
+                states = Vec::from_iter(joined);
             }
-            let described =
-                states.iter().map(|state| self.domain.describe(state, &self.program, *place));
-            exports.described.extend(described.unique());
-            if nodes.iter().any(|&node| unanalysed.contains(&cfg.func_of(node))) {
-                exports.described = vec![Vec::new()];
-            }
+            let describe = |state| self.domain.describe(state, &self.program, *place);
+            described = states.iter().map(describe).unique().collect();
         }
         let mut findings = self.findings.clone();
         findings.add(&self.program, &self.functions, &self.domain, &log);
-        if let Some((check, test)) = &self.self_check {
+        if let Some(check) = &self.self_check {
             let (domain, functions) = (&self.domain, &self.functions);
-            let (invariants, log, findings) = (&exports.invariants, &log, &findings);
+            let (invariants, log, findings) = (&invariants, &log, &findings);
             let (program, unanalysed) = (&*self.program, &unanalysed);
-            test(
+            (self.test)(
                 check,
                 cx,
                 &Claims { domain, functions, program, log, unanalysed, findings, invariants },
             )?;
         }
-        if request.visits && unanalysed.is_empty() {
-            log.states.retain(|visit| self.is_loop_head(visit.node));
-            exports.visits = Some(log.states);
-        }
-        Ok((findings, exports))
+        self.findings = findings;
+        log.states.retain(|visit| self.is_loop_head(visit.node));
+        Ok(Exports { invariants, described, visits: unanalysed.is_empty().then_some(log.states) })
     }
 
     /// Runs a pass, and repeats it while an unknown grows after it has been read.
-    fn pass(
+    pub(crate) fn pass(
         &mut self,
         cx: &Cx,
         precision: Precision,
@@ -423,10 +368,11 @@ impl<D: Interpretable> Analyser<D> {
         drop(pass);
         let is_stable = globals.end_round();
         let is_valid = (result.is_ok() || is_modular) && is_stable && self.domain.is_valid();
-        let mut exports = Exports { described: vec![Vec::new()], ..Exports::default() };
-        if is_valid {
-            (self.findings, exports) = self.conclude(cx, log, request)?;
-        }
+        let exports = if is_valid {
+            self.conclude(cx, log, request)?
+        } else {
+            Exports { invariants: Invariants::new(), described: vec![Vec::new()], visits: None }
+        };
         result?;
         if is_stable { Ok(exports) } else { self.pass(cx, precision, request) }
     }

@@ -6,7 +6,7 @@
 use std::sync::Arc;
 
 use cfa::{EdgeId, FuncId, Op, Span, Step};
-use cpa_core::domain::{CallKey, Detail, Interpretable, Level};
+use cpa_core::domain::{CallKey, Cfg, Detail, Interpretable, Level};
 use cpa_core::{PartitionKey, Stop};
 use indexmap::IndexMap;
 use rustc_hash::{FxBuildHasher, FxHashMap};
@@ -89,6 +89,14 @@ impl<D: Interpretable> Summaries<D> {
     }
 }
 
+/// The call from the user's code that has led into the innermost function, if that is a model.
+pub(crate) fn user_call(cfg: &Cfg, calls: &[EdgeId]) -> Option<Span> {
+    let edges = calls.iter().rev().map(|&call| cfg.edge(call));
+    let models =
+        edges.take_while(|edge| matches!(edge.op, Op::Call { callee, .. } if cfg.is_model(callee)));
+    models.last().map(|edge| edge.span)
+}
+
 impl<D: Interpretable> Pass<'_, D> {
     fn cost(&mut self, func: FuncId) -> u64 {
         if let Some(&known) = self.summaries.costs.get(&func) {
@@ -124,15 +132,12 @@ impl<D: Interpretable> Pass<'_, D> {
         callee: FuncId,
         states: Vec<D::State>,
     ) -> Result<Vec<D::State>, Stop> {
-        let (mut entries, mut after, outer) = (Vec::new(), Vec::new(), self.user_call);
+        let (mut entries, mut after) = (Vec::new(), Vec::new());
         self.post(Step::Enter(edge), states, &mut entries);
         for entry in entries {
-            self.user_call =
-                self.cfg.is_model(callee).then(|| outer.unwrap_or(self.cfg.edge(edge).span));
             self.calls.push(edge);
             let exits = self.exits(edge, callee, entry);
             self.calls.pop();
-            self.user_call = outer;
             self.post(Step::Leave(edge), exits?, &mut after);
         }
         Ok(after)
@@ -148,8 +153,8 @@ impl<D: Interpretable> Pass<'_, D> {
         self.at(call, |domain, env| domain.begin_call(env, func, &entry));
         let (is_model, is_inlined) = (self.cfg.is_model(func), self.is_inlined(func));
         // The alarms in a model belong to one call of it.
-        let is_foreign =
-            |active: &Active<D>| active.func == func && active.user_call != self.user_call;
+        let user_call = user_call(self.cfg, &self.calls);
+        let is_foreign = |active: &Active<D>| active.func == func && active.user_call != user_call;
         let is_followed = self.calls.len() <= MAX_DEPTH
             && !self.summaries.active.iter().any(is_foreign)
             && (!self.precision.is_modular || is_inlined || is_model);
@@ -192,7 +197,8 @@ impl<D: Interpretable> Pass<'_, D> {
     /// The context of a call, which is the finest one for which there is room.
     fn call_context(&self, func: FuncId, state: &D::State) -> CallContext {
         let CallKey { objects, constants, has_modes } = self.domain.call_key(func, state);
-        let mut context = CallContext { user_call: self.user_call, objects, constants };
+        let user_call = user_call(self.cfg, &self.calls);
+        let mut context = CallContext { user_call, objects, constants };
         let known = self.summaries.entries.get(&func);
         let has_room = |context: &CallContext, most| {
             known.is_none_or(|entries| entries.len() < most || entries.contains_key(context))
@@ -285,7 +291,7 @@ impl<D: Interpretable> Pass<'_, D> {
             let exits = known.values().map(|exit| self.domain.state(&exit.inner)).collect();
             self.summaries.active.push(Active {
                 func,
-                user_call: self.user_call,
+                user_call: user_call(self.cfg, &self.calls),
                 assumed: self.domain.summary(entry.clone(), epoch, exits),
                 is_reentered: false,
                 uncovered: Vec::new(),

@@ -15,13 +15,14 @@ use std::fmt;
 use std::rc::Rc;
 use std::sync::Arc;
 
-use cfa::{EdgeId, FuncId, NodeId, Op, Program, Span, Step};
+use cfa::{EdgeId, FuncId, NodeId, Op, Program, Step};
 use cfa_analysis::{Blocks, Partitioning};
-use cpa_core::domain::{Cfg, Env, Globals, Level, Resumable, Setting};
+use cpa_core::domain::{Env, Globals, Level, Resumable, Setting};
 use cpa_core::{Cpa, Cx, Merge, Stop};
 
 use crate::analyser::WHOLE;
 use crate::blocks::{Block, Functions};
+use crate::calls::user_call;
 use crate::candidate::Candidate;
 use crate::findings::{Feasible, Findings, Log, Recorder};
 use crate::memoization::{Call, GraphId, Graphs};
@@ -138,10 +139,9 @@ impl<D: Resumable> Clone for ModuleCpa<D> {
 impl<D: Resumable> ModuleCpa<D> {
     /// The analysis of the module of a program: for BAM if there is a `partitioning`, of which only
     /// the functions become blocks. Otherwise calls of recursive functions are not followed.
-    /// `None` if the domain does not take the module.
-    pub fn new(program: &Arc<Program>, partitioning: Option<Partitioning>) -> Option<Self> {
-        let cfg = Cfg::Module(Arc::clone(&program.derivation));
-        let domain = D::new(program, &cfg)?;
+    /// The code of the domain must be that module.
+    pub fn new(program: &Arc<Program>, domain: D, partitioning: Option<Partitioning>) -> Self {
+        let cfg = domain.cfg().clone();
         let follows = |functions: &Functions, func| {
             let is_replaced = cfg.is_model(func) && domain.has_model(func);
             !is_replaced && (partitioning.is_some() || !functions.calls.is_recursive(func))
@@ -159,7 +159,7 @@ impl<D: Resumable> ModuleCpa<D> {
             findings: Findings::new(&cfg),
             log: Log::default(),
         };
-        Some(Self(Rc::new(RefCell::new(analysis))))
+        Self(Rc::new(RefCell::new(analysis)))
     }
 
     /// The control flow of the module, on which the composite must run.
@@ -206,14 +206,6 @@ impl<D: Resumable> ModuleCpa<D> {
         let func = this.log.skipped.iter().find(|&&func| functions.calls.is_recursive(func))?;
         Some(Arc::clone(&functions.cfg.func(*func).name))
     }
-}
-
-/// The call from the user's code that has led into the innermost function, if that is a model.
-pub(crate) fn user_call(cfg: &Cfg, calls: &[EdgeId]) -> Option<Span> {
-    let edges = calls.iter().rev().map(|&call| cfg.edge(call));
-    let models =
-        edges.take_while(|edge| matches!(edge.op, Op::Call { callee, .. } if cfg.is_model(callee)));
-    models.last().map(|edge| edge.span)
 }
 
 impl<D: Resumable> Analysis<D> {

@@ -2,16 +2,21 @@
 //! The analysis as a prover that raises its precision until all targets are unreachable.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::path::PathBuf;
 use std::sync::Arc;
 
-use cfa::{NodeId, Op, Program};
-use cfa_interp::Concretisation;
+use cfa::{NodeId, Op};
 use cpa_core::domain::Interpretable;
 use cpa_core::{
-    Assurance, Cx, Engine, Facts, Outcome, Progress, Reason, Statistics, Stop, Verdict,
+    Assurance, Cx, Engine, Facts, Invariants, Outcome, Progress, Reason, Statistics, Stop, Verdict,
 };
 
-use crate::{Alarm, Analyser, Feasible, PRECISIONS, Precision, SelfCheck};
+use crate::analyser::Request;
+use crate::{Alarm, Analyser, Feasible, PRECISIONS, Precision};
+
+/// The number of the pass that exports loop invariants: the first with all kinds of facts about the
+/// whole program.
+pub const INVARIANT_PASS: usize = 3;
 
 /// What is known after a pass. [`AbstractInterpreter`] publishes one for each in its [`Facts`].
 #[derive(Debug)]
@@ -24,85 +29,61 @@ pub struct PassResult {
     pub feasible: Feasible,
     /// The guards that are not proved, by their targets.
     pub alarms: BTreeMap<NodeId, Alarm>,
+    /// Conditions that hold at the loop heads, if this pass was to [export](Wanted::invariants) them.
+    pub invariants: Invariants,
+    /// The states at the [wanted line](Wanted::line), each as a list of facts in terms of the source.
+    /// There is none in dead code. `None` if the line has no code that may run.
+    pub states: Option<Vec<Vec<String>>>,
 }
 
-/// A method of [`Analyser`] that attaches a self-check.
-type Attach<D> = fn(Analyser<D>, Option<&Arc<SelfCheck>>) -> Analyser<D>;
+/// What is wanted of an [`AbstractInterpreter`] besides proofs.
+#[derive(Clone, Debug, Default)]
+pub struct Wanted {
+    /// Whether the passes go on when no target is left.
+    pub all_passes: bool,
+    /// Whether the [`INVARIANT_PASS`] exports loop invariants.
+    pub invariants: bool,
+    /// The end of a path and a line of the user's source, at which each pass describes its states.
+    pub line: Option<(PathBuf, u32)>,
+}
 
 /// Proves targets unreachable by abstract interpretation. It never reports a violation.
 /// It does not repeat a pass whose result is in its facts.
 pub struct AbstractInterpreter<D: Interpretable> {
-    program: Arc<Program>,
-    /// It is made at the first run, unless a domain is given.
-    analyser: Option<Analyser<D>>,
+    analyser: Analyser<D>,
     facts: Facts,
     /// The targets and the unsupported constructs that no precision has excluded.
     alarms: BTreeSet<NodeId>,
     unsupported: BTreeSet<NodeId>,
     /// The index of the next precision.
     next: usize,
-    self_check: Option<Arc<SelfCheck>>,
-    attach: Attach<D>,
+    wanted: Wanted,
 }
 
 impl<D: Interpretable> AbstractInterpreter<D> {
-    /// A prover that starts at an index into [`PRECISIONS`].
-    /// Its passes are tested as [`Analyser::checked_by`] says.
+    /// A prover that starts at the index `first` into [`PRECISIONS`].
     pub fn new(
-        program: Arc<Program>,
+        analyser: Analyser<D>,
         targets: BTreeSet<NodeId>,
         first: usize,
-        self_check: Option<Arc<SelfCheck>>,
-    ) -> Self
-    where
-        D: Concretisation,
-    {
-        Self {
-            attach: Analyser::checked_by,
-            ..Self::without_runs(program, targets, first, self_check)
-        }
-    }
-
-    /// The same for any domain; see [`Analyser::induction_checked_by`].
-    pub fn without_runs(
-        program: Arc<Program>,
-        targets: BTreeSet<NodeId>,
-        first: usize,
-        self_check: Option<Arc<SelfCheck>>,
+        wanted: Wanted,
     ) -> Self {
-        let unsupported =
-            program.edges.iter().filter(|edge| matches!(edge.op, Op::Unsupported { .. }));
+        let edges = analyser.program.edges.iter();
+        let unsupported = edges.filter(|edge| matches!(edge.op, Op::Unsupported { .. }));
         let unsupported = unsupported.map(|edge| edge.src).collect();
         let facts = Facts::new(targets.iter().copied());
-        Self {
-            program,
-            analyser: None,
-            facts,
-            alarms: targets,
-            unsupported,
-            next: first,
-            self_check,
-            attach: Analyser::induction_checked_by,
-        }
-    }
-
-    /// Uses a configured domain, as [`Analyser::with_domain`] does.
-    #[must_use]
-    pub fn with_domain(mut self, domain: D) -> Self {
-        let analyser = Analyser::with_domain(&self.program, domain);
-        self.analyser = Some((self.attach)(analyser, self.self_check.as_ref()));
-        self
+        Self { analyser, facts, alarms: targets, unsupported, next: first, wanted }
     }
 
     fn prove(&mut self, cx: &mut Cx) -> Result<Verdict, Stop> {
         while let Some(&precision) = PRECISIONS.get(self.next) {
             self.run_pass(cx, precision)?;
-            if self.first_alarm().is_none() {
+            if !self.wanted.all_passes && self.first_alarm().is_none() {
                 break;
             }
         }
         let Some(first) = self.first_alarm() else { return Ok(Verdict::True) };
-        let place = self.program.place(first);
+        let place = self.analyser.program.place(first);
         Err(Stop::GaveUp(format!("the invariants do not exclude {place}")))
     }
 
@@ -113,26 +94,30 @@ impl<D: Interpretable> AbstractInterpreter<D> {
     }
 
     fn run_pass(&mut self, cx: &mut Cx, precision: Precision) -> Result<(), Stop> {
-        self.analyser = self.analyser.take().or_else(|| {
-            Some((self.attach)(Analyser::new(&self.program)?, self.self_check.as_ref()))
-        });
-        let Some(analyser) = &mut self.analyser else {
-            return Err(Stop::GaveUp("the domain does not accept this program".into()));
+        let (analyser, passes) = (&mut self.analyser, self.next + 1);
+        let line = self.wanted.line.as_ref();
+        let request = Request {
+            invariants: self.wanted.invariants && passes == INVARIANT_PASS,
+            visits: false,
+            described: line.and_then(|(file, line)| analyser.nodes_at(file, *line)),
         };
-        let ended = analyser.refine(cx, precision);
-        if ended.is_ok() || precision.is_modular {
-            let alarms = analyser.alarms().into_iter().map(|(node, alarm)| (node, alarm.clone()));
-            let (passes, feasible) = (self.next + 1, analyser.feasible());
-            let result = Arc::new(PassResult {
-                domain: D::NAME,
-                passes,
-                feasible,
-                alarms: alarms.collect(),
-            });
-            self.facts.publish(Arc::clone(&result));
-            self.learn(&result);
-            cx.report(&Progress::Interpreted { passes });
-        }
+        // No later pass would find code on the line either.
+        self.wanted.all_passes &= line.is_none() || request.described.is_some();
+        let (invariants, states, ended) = match analyser.pass(cx, precision, &request) {
+            Ok(exports) => {
+                (exports.invariants, request.described.and(Some(exports.described)), Ok(()))
+            }
+            Err(stop) if precision.is_modular => (Invariants::new(), None, Err(stop)),
+            Err(stop) => return Err(stop),
+        };
+        let alarms = analyser.findings.alarms(&analyser.functions.cfg).into_iter();
+        let alarms = alarms.map(|(node, alarm)| (node, alarm.clone())).collect();
+        let feasible = analyser.feasible();
+        let result =
+            Arc::new(PassResult { domain: D::NAME, passes, feasible, alarms, invariants, states });
+        self.facts.publish(Arc::clone(&result));
+        self.learn(&result);
+        cx.report(&Progress::Interpreted { passes });
         ended
     }
 
@@ -141,8 +126,9 @@ impl<D: Interpretable> AbstractInterpreter<D> {
         if result.domain == D::NAME {
             self.next = self.next.max(result.passes);
         }
-        self.alarms.retain(|&node| result.feasible.reaches(&self.program, node));
-        self.unsupported.retain(|&node| result.feasible.reaches(&self.program, node));
+        let is_reached = |node: &NodeId| result.feasible.reaches(&self.analyser.program, *node);
+        self.alarms.retain(is_reached);
+        self.unsupported.retain(is_reached);
         if self.unsupported.is_empty() {
             self.facts.prove(self.facts.open().difference(&self.alarms).copied());
         }
@@ -152,7 +138,7 @@ impl<D: Interpretable> AbstractInterpreter<D> {
 impl<D: Interpretable> Engine for AbstractInterpreter<D> {
     fn run(&mut self, cx: &mut Cx) -> Outcome {
         let verdict = self.prove(cx).unwrap_or_else(|stop| Verdict::Unknown(Reason::Stopped(stop)));
-        Outcome::conclude(verdict, Assurance::full(), self.program.assumptions.clone())
+        Outcome::conclude(verdict, Assurance::full(), self.analyser.program.assumptions.clone())
     }
 
     fn share(&mut self, facts: &Facts) {

@@ -5,14 +5,14 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use cfa::{EdgeId, NodeId, Op, Span, Step};
+use cfa::{EdgeId, NodeId, Op, Step};
 use cpa_core::domain::{Cfg, Domain, Env, Globals, Interpretable, Level};
 use cpa_core::{Cx, PartitionKey, Stop};
 use indexmap::IndexMap;
 use rustc_hash::{FxBuildHasher, FxHashSet};
 
 use crate::blocks::{Body, Functions, Position};
-use crate::calls::Summaries;
+use crate::calls::{Summaries, user_call};
 use crate::findings::{Findings, Log, Recorder, Visit};
 use crate::{Nesting, Precision};
 
@@ -48,8 +48,6 @@ pub(crate) struct Pass<'p, D: Interpretable> {
     pub(crate) log: Log<D>,
     /// The edges of the active calls.
     pub(crate) calls: Vec<EdgeId>,
-    /// The call from the user's code that has led into the current library model, if that is one.
-    pub(crate) user_call: Option<Span>,
     pub(crate) summaries: Summaries<D>,
     /// The number of iterations from candidates, and of trial iterations, that are under way.
     pub(crate) iterations: usize,
@@ -81,7 +79,6 @@ impl<'p, D: Interpretable> Pass<'p, D> {
             watched,
             log: Log::default(),
             calls: Vec::new(),
-            user_call: None,
             summaries: Summaries::default(),
             iterations: 0,
             transfers: 0,
@@ -97,9 +94,8 @@ impl<'p, D: Interpretable> Pass<'p, D> {
 
     /// Lets the domain work on an edge.
     pub(crate) fn at(&mut self, edge: EdgeId, work: impl FnOnce(&mut D, &mut Env<'_>)) {
-        let obligations = &self.findings.obligations;
-        let recorder =
-            &mut Recorder { log: &mut self.log, obligations, edge, call: self.user_call };
+        let (obligations, call) = (&self.findings.obligations, user_call(self.cfg, &self.calls));
+        let recorder = &mut Recorder { log: &mut self.log, obligations, edge, call };
         work(self.domain, &mut Env::new(&self.calls, self.globals, recorder));
     }
 
@@ -145,23 +141,18 @@ impl<'p, D: Interpretable> Pass<'p, D> {
         Vec::from_iter(self.join_all(states))
     }
 
-    /// The states after the initialisers of static objects, and the block that follows.
-    fn initialise(&mut self, start: &Body) -> Result<(Vec<D::State>, usize), Stop> {
-        let (first, initial) = (&start.blocks[0], self.domain.initial());
+    /// Analyses the program from its `start`, whose first block may initialise the static objects.
+    pub(crate) fn program(&mut self, start: &Body) -> Result<(), Stop> {
+        let (first, mut states) = (&start.blocks[0], vec![self.domain.initial()]);
         let is_initialiser =
             first.node != self.functions.entry(start.func) && !first.edges.is_empty();
         let (true, &[next]) = (is_initialiser, &first.successors[..]) else {
-            return Ok((vec![initial], 0));
+            return self.run(start, 0, states).map(drop);
         };
-        let mut states = self.straight_line(start, 0, vec![initial])?;
+        states = self.straight_line(start, 0, states)?;
         if let [state] = &mut states[..] {
             self.domain.initialised(state);
         }
-        Ok((states, next))
-    }
-
-    pub(crate) fn program(&mut self, start: &Body) -> Result<(), Stop> {
-        let (states, next) = self.initialise(start)?;
         self.run(start, next, states).map(drop)
     }
 

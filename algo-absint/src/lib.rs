@@ -13,7 +13,7 @@
 //! let options = cfa::Options { faults: property.faults.clone(), ..Default::default() };
 //! let program = cfa_c::load(&[cfa::Source { name: "a.c".into(), text: text.into() }], &options)?;
 //! let program = std::sync::Arc::new(program);
-//! let mut analyser = Analyser::<cpa_memory::MemoryDomain>::new(&program).expect("it has a module");
+//! let mut analyser = Analyser::with_domain(&program, cpa_memory::MemoryDomain::of(&program));
 //! analyser.refine(&cpa_core::Cx::unlimited(), PRECISIONS[0]).expect("there is no limit");
 //! let feasible = analyser.feasible();
 //! assert!(program.targets(&property).iter().all(|&node| !feasible.reaches(&program, node)));
@@ -47,6 +47,6 @@ mod skeleton;
 pub use analyser::{Analyser, Nesting, PRECISIONS, Precision, WHOLE};
 pub use configurable::{ModuleCpa, ModuleState};
 pub use cpa_core::domain::Cause;
-pub use engine::{AbstractInterpreter, PassResult};
+pub use engine::{AbstractInterpreter, INVARIANT_PASS, PassResult, Wanted};
 pub use findings::{Alarm, Feasible, Visit};
 pub use self_check::{SelfCheck, Tested};

@@ -13,8 +13,9 @@ use cpa_core::{Cx, PartitionKey, Reducer, Site, Stop};
 use rustc_hash::FxHashMap;
 
 use crate::analyser::WHOLE;
+use crate::calls::user_call;
 use crate::candidate::Candidate;
-use crate::configurable::{Analysis, Context, ModuleCpa, ModuleState, Reached, user_call};
+use crate::configurable::{Analysis, Context, ModuleCpa, ModuleState, Reached};
 
 /// The analysis of the whole program, or of a function from one general state.
 #[derive(Clone, Copy, PartialEq, Eq)]

@@ -14,6 +14,7 @@ use cpa_core::{CancelToken, Check, Metric, Outcome, Reason, Statistics, Stop};
 use report::summary::Summary;
 use report::verdict::VerdictLine;
 use verifier::resources::memory_used;
+use verifier::schedule::Schedule;
 use verifier::{
     Activity, Config, Preemption, SearchReport, SelfCheck, Tested, Until, Verification, Verifier,
 };
@@ -389,6 +390,11 @@ impl Session {
             summary.notes.push(format!(
                 "the self-check accepted {passes} of the passes of abstract interpretation: {invariants} invariants and summaries, and {states} states of {runs} runs"
             ));
+            if Schedule::of(config)?.stages.iter().any(|stage| stage.config.explores_module()) {
+                summary.notes.push(
+                    "the self-check does not test the proofs of the presets memory and memory-bam; it tests the same domain with --preset absint".into(),
+                );
+            }
         }
         if args.self_check {
             self.begin_phase(Phase::Validation, "validating the witness");

@@ -36,6 +36,14 @@ pub struct MemoryDomain {
 }
 
 impl MemoryDomain {
+    /// The domain for the module of a program.
+    pub fn of(program: &Program) -> Self {
+        let ir = &program.derivation;
+        let checks_accesses = program.options.faults.contains(&Fault::OutOfBoundsRead);
+        let context = Context::new(Arc::clone(ir), Tables::new(&ir.module).into(), checks_accesses);
+        Self::with_context(Cfg::Module(Arc::clone(ir)), context)
+    }
+
     fn with_context(cfg: Cfg, context: Context) -> Self {
         let detail = context.setting.detail;
         let is_used = |selector: &Selector| {
@@ -141,10 +149,7 @@ impl Domain for MemoryDomain {
 
 impl Passes for MemoryDomain {
     fn new(program: &Arc<Program>, cfg: &Cfg) -> Option<Self> {
-        let Cfg::Module(ir) = cfg else { return None };
-        let checks_accesses = program.options.faults.contains(&Fault::OutOfBoundsRead);
-        let context = Context::new(Arc::clone(ir), Tables::new(&ir.module).into(), checks_accesses);
-        Some(Self::with_context(cfg.clone(), context))
+        matches!(cfg, Cfg::Module(_)).then(|| Self::of(program))
     }
 
     fn begin_pass(&mut self, setting: Setting) {

@@ -3,11 +3,9 @@
 //!
 //! Two runs of a random program each give a concrete state and an abstract one that contains it.
 
-use std::sync::Arc;
-
 use cfa::{Category, EdgeId, MachineModel, Op, Options, Property, Source, Step};
 use cfa_interp::{Advance, Concretisation, Execution, RunInputs};
-use cpa_core::domain::{Candidates, Cfg, Domain, Env, Globals, Passes};
+use cpa_core::domain::{Candidates, Domain, Env, Globals};
 use itertools::Itertools;
 use numeric::Interval;
 use proptest::prelude::*;
@@ -75,10 +73,9 @@ fn check_laws(statements: &[String], values: [Vec<u32>; 2]) {
     let faults = Property::of(&[Category::Memory]).faults;
     let options = Options { machine: MachineModel::LP64, faults, ..Options::default() };
     let program = cfa_c::load(&[Source { name: "t.c".into(), text }], &options).unwrap();
-    let program = Arc::new(program);
     let ir = &program.derivation;
     let (module, leaving) = (&ir.module, ir.module.graph.leaving());
-    let mut domain = MemoryDomain::new(&program, &Cfg::Module(Arc::clone(ir))).unwrap();
+    let mut domain = MemoryDomain::of(&program);
     let inputs = values.map(|values| {
         let havocs = ir
             .input_edges

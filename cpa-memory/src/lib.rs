@@ -7,14 +7,12 @@
 //! of [`cpa_core::domain`], and `algo-absint` runs it.
 //!
 //! ```
-//! use cpa_core::domain::{Cfg, Domain, Passes};
-//! # use std::sync::Arc;
+//! use cpa_core::domain::Domain;
 //!
 //! let text = "int main(void) { return 0; }".into();
 //! let source = cfa::Source { name: "a.c".into(), text };
-//! let program = Arc::new(cfa_c::load(&[source], &Default::default())?);
-//! let cfg = Cfg::Module(program.derivation.clone());
-//! let mut domain = cpa_memory::MemoryDomain::new(&program, &cfg).expect("it is a module");
+//! let program = cfa_c::load(&[source], &Default::default())?;
+//! let mut domain = cpa_memory::MemoryDomain::of(&program);
 //! let (initial, top) = (domain.initial(), domain.top());
 //! assert!(domain.leq(&initial, &top) && !domain.leq(&top, &initial));
 //! # Ok::<(), cfa_c::LoadError>(())

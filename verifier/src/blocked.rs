@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Proofs that an open check blocks: of code that is dead only because every execution that leads to
 //! it fails that check, and by searches that have not seen the effect of an access on the way.
-//! Dead code after a call of a skipped function is blocked too.
+//! Dead code after a call of a skipped function is blocked too. What a search proves after a violation
+//! counts as dead code until an execution is found that gets there.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use algo_absint::Feasible;
+use algo_absint::{Feasible, PassResult};
 use cfa::{Fault, NodeId, Op, Operands, Program, Span};
 use cpa_core::{Check, CheckId, CheckKind, Cx, Outcome, Reason, Verdict};
 
 use crate::paths::{Labels, Paths};
-use crate::run::targets;
 use crate::search::Run;
 use crate::vacuity::goal_kind;
 use crate::{AlarmCause, Error, Until, Verifier};
@@ -41,15 +41,12 @@ struct Blocker {
     span: Span,
 }
 
-/// The locations at which `checks` are tested, each with its check.
-fn tests_of<'c>(checks: &[&'c Check]) -> Vec<(NodeId, &'c Check)> {
-    checks.iter().flat_map(|&check| check.tests.iter().map(move |&test| (test, check))).collect()
-}
-
 impl<'a> Run<'a> {
     /// Withdraws the proofs that an open check blocks, and restores those that it no longer does.
     /// It follows each pass of abstract interpretation, since a run may be abandoned at any time.
-    pub(crate) fn block(&mut self) {
+    /// Returns the checks that are blocked only because none of their tests is among the `live`
+    /// locations, which an execution is known to reach.
+    pub(crate) fn block(&mut self, live: &BTreeSet<NodeId>) -> Vec<&'a Check> {
         let program = self.decisions.program;
         let (proved, open) = self.proved_and_open();
         let blockers = self.blockers(&open);
@@ -61,14 +58,20 @@ impl<'a> Run<'a> {
         };
         let cut_off = paths.following_within(continuations, |node| !self.may_reach(node));
         let after_access = self.after_unknown_accesses(&paths, &open);
-        // Abstract interpretation allows for such accesses.
-        let unaffected = targets(&self.passes.proved);
+        let results = Vec::from_iter(self.facts.results::<PassResult>());
+        let is_left =
+            |node: &&NodeId| results.iter().all(|pass| pass.feasible.reaches(program, **node));
+        let interpreted =
+            BTreeSet::<CheckId>::from_iter(self.passes.proved.iter().map(|check| check.id));
+        let mut doubtful = Vec::new();
         self.unreachable.clear();
         for check in proved {
-            let blocked_at = if self.dead.contains(&check.id) {
+            let earlier = check.tests.iter().filter_map(|&test| after_blocker.of(test));
+            let earlier = earlier.min_by_key(|blocker| blocker.cause);
+            let searched = Vec::from_iter(check.targets.iter().filter(is_left));
+            let blocked_at = if self.passes.dead.contains(&check.id) {
                 let direct = check.tests.iter().find_map(|&test| cut_off.of(test));
-                let earlier = check.tests.iter().filter_map(|&test| after_blocker.of(test));
-                match (direct, earlier.min_by_key(|blocker| blocker.cause)) {
+                match (direct, earlier) {
                     (Some(failing), _) => Some(failing.span),
                     (None, Some(blocker)) if blocker.cause == Cause::Undecided => None,
                     (None, Some(blocker)) => Some(blocker.span),
@@ -77,9 +80,22 @@ impl<'a> Run<'a> {
                         None
                     }
                 }
+            } else if interpreted.contains(&check.id)
+                || searched.is_empty() && check.tests.iter().any(|test| is_left(&test))
+            {
+                // Abstract interpretation allows for unknown accesses, and does not find the code dead.
+                None
+            } else if let Some(access) = searched.iter().find_map(|&&node| after_access.of(node)) {
+                Some(access.span)
+            } else if let Some(&Blocker { cause: Cause::Violation, span, .. }) = earlier
+                && !check.targets.is_empty()
+                && check.kind.limitation().is_none()
+                && !check.tests.iter().any(|test| live.contains(test))
+            {
+                doubtful.push(check);
+                Some(span)
             } else {
-                let mut searched = check.targets.iter().filter(|node| !unaffected.contains(*node));
-                searched.find_map(|&node| after_access.of(node)).map(|access| access.span)
+                None
             };
             if let Some(span) = blocked_at {
                 let outcome = Outcome::unknown(Reason::Blocked(program.location(span).to_string()));
@@ -92,35 +108,22 @@ impl<'a> Run<'a> {
                 self.decisions.report(&[check], &proof);
             }
         }
-        self.verifier.observer.interpreted(&self.unreachable, &self.alarms);
+        self.verifier.observer.interpreted(&self.unreachable, &self.passes.alarms);
+        doubtful
     }
 
-    /// Adds to the dead checks those that a search has proved after a violation, if no execution gets
-    /// to them. One for which that is not decided in time stays proved.
-    pub(crate) fn find_dead_after_violations(&mut self, cx: &Cx) -> Result<(), Error> {
-        if self.verifier.until == Until::FirstViolation || cx.check().is_err() {
+    /// Blocks proofs for the last time. If there is time, a search then looks for executions that get
+    /// to the checks which a violation may cut off, and so restores their proofs.
+    pub(crate) fn block_at_the_end(&mut self, cx: &Cx) -> Result<(), Error> {
+        let doubtful = self.block(&BTreeSet::new());
+        if doubtful.is_empty()
+            || self.verifier.until == Until::FirstViolation
+            || cx.check().is_err()
+        {
             return Ok(());
         }
-        let program = self.decisions.program;
-        let (mut searched, open) = self.proved_and_open();
-        let mut violations = self.blockers(&open);
-        violations.retain(|blocker| blocker.cause == Cause::Violation);
-        if violations.is_empty() {
-            return Ok(());
-        }
-        let paths = Paths::new(program, |node| self.may_reach(node));
-        let after_violation = paths.following(violations.iter().map(|blocker| (blocker.node, ())));
-        let interpreted: BTreeSet<CheckId> =
-            self.passes.proved.iter().map(|check| check.id).collect();
-        searched.retain(|check| {
-            !self.dead.contains(&check.id)
-                && !interpreted.contains(&check.id)
-                && !check.targets.is_empty()
-                && check.kind.limitation().is_none()
-                && check.tests.iter().any(|&test| after_violation.of(test).is_some())
-        });
         let mut tests: BTreeSet<NodeId> =
-            searched.iter().flat_map(|check| &check.tests).copied().collect();
+            doubtful.iter().flat_map(|check| &check.tests).copied().collect();
         tests.retain(|test| !self.decisions.proved_targets.contains(test));
 
         let time = cx.remaining().map_or(DEAD_CODE_TIME, |left| DEAD_CODE_TIME.min(left / 2));
@@ -131,13 +134,11 @@ impl<'a> Run<'a> {
             verifier.config.time_wall = cx.remaining();
         }
         let goals = tests.iter().map(|&test| vec![test]).collect();
-        let outcomes = verifier.reach(program, goals, &self.facts, cx.cancel_token())?;
-        let live: BTreeSet<NodeId> = std::iter::zip(tests, outcomes)
-            .filter(|(_, outcome)| *outcome.verdict() != Verdict::True)
-            .map(|(test, _)| test)
-            .collect();
-        searched.retain(|check| !check.tests.iter().any(|test| live.contains(test)));
-        self.dead.extend(searched.iter().map(|check| check.id));
+        let outcomes =
+            verifier.reach(self.decisions.program, goals, &self.facts, cx.cancel_token())?;
+        let live = std::iter::zip(tests, outcomes)
+            .filter(|(_, outcome)| matches!(outcome.verdict(), Verdict::False(_)));
+        self.block(&live.map(|(test, _)| test).collect());
         Ok(())
     }
 
@@ -191,7 +192,7 @@ impl<'a> Run<'a> {
         let of_accesses = guards.filter(|guard| matches!(guard.operands, Operands::Access { .. }));
         let targets: BTreeSet<NodeId> = of_accesses.filter_map(|guard| guard.target).collect();
         let is_unknown = |check: &Check| {
-            let cause = self.alarms.get(&check.id).map(|alarm| alarm.cause);
+            let cause = self.passes.alarms.get(&check.id).map(|alarm| alarm.cause);
             match (&check.kind, self.decisions.outcomes[&check.id].verdict()) {
                 (CheckKind::Fault(Fault::UnknownPointer), _) => {
                     self.decisions.is_settled(check) || !matches!(cause, Some(AlarmCause::Null))
@@ -202,9 +203,10 @@ impl<'a> Run<'a> {
             }
         };
         let is_access = |check: &Check| check.targets.iter().any(|node| targets.contains(node));
-        let mut accesses = open.to_vec();
-        accesses.retain(|check| is_access(check) && is_unknown(check));
-        paths.following(tests_of(&accesses))
+        let accesses = open.iter().filter(|check| is_access(check) && is_unknown(check));
+        paths.following(
+            accesses.flat_map(|&check| check.tests.iter().map(move |&test| (test, check))),
+        )
     }
 }
 

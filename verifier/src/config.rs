@@ -101,6 +101,12 @@ impl Config {
         matches!(self.domains[..], [only] if only.name == domain)
     }
 
+    /// Whether CPA++ or BAM runs the memory domain on the module, as in the presets `memory` and
+    /// `memory-bam`. A self-check does not test such an analysis.
+    pub fn explores_module(&self) -> bool {
+        matches!(self.algorithm, Technique::Cpa | Technique::Bam) && self.uses_only("memory")
+    }
+
     /// How BAM partitions a program into blocks.
     pub fn partitioning(&self) -> Partitioning {
         Partitioning {

@@ -15,7 +15,7 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::rc::Rc;
 
-use algo_absint::AbstractInterpreter;
+use algo_absint::Analyser;
 use cfa::{ExprId, Exprs, VarId};
 use cfa_analysis::Blocks;
 use cpa_core::domain::{Cfg, DomainCpa, Passes, Simple};
@@ -40,7 +40,14 @@ pub const DOMAINS: &[Domain] = &[
     Domain { name: "octagon", install: octagon::install, interpret: Some(octagon::interpret) },
     Domain::of_cpa("shape", shape::install),
     Domain::of::<sign::SignDomain>(),
-    Domain { name: "memory", install: install_memory, interpret: Some(interpret_memory) },
+    Domain {
+        name: "memory",
+        install: |_, _| Err(RUNS_ALONE),
+        interpret: Some(|task| {
+            let analyser = Analyser::with_domain(&task.program, MemoryDomain::of(&task.program));
+            Some(task.interpreter(analyser.compared_with_runs()))
+        }),
+    },
 ];
 
 /// An abstract domain. Other crates can put their own directly into [`Config::domains`].
@@ -56,8 +63,8 @@ pub struct Domain {
 
 /// The type of [`Domain::install`].
 pub type Install = fn(&Task, &mut Assembly) -> Result<(), Error>;
-/// The type of [`Domain::interpret`].
-pub type Interpret = fn(&Task) -> Box<dyn Engine>;
+/// The type of [`Domain::interpret`]. `None` if the domain does not take the program.
+pub type Interpret = fn(&Task) -> Option<Box<dyn Engine>>;
 
 impl Domain {
     /// A domain for all algorithms: abstract interpretation, CPA, CEGAR and BAM.
@@ -88,40 +95,14 @@ fn install<D: Simple + Passes + 'static>(
     Ok(())
 }
 
-fn interpret<D: Simple + Passes + 'static>(task: &Task) -> Box<dyn Engine> {
-    let Task { program, targets, config, self_check, .. } = task;
-    let (program, first) = (program.clone(), config.absint_precision as usize);
-    Box::new(AbstractInterpreter::<D>::without_runs(
-        program,
-        targets.clone(),
-        first,
-        self_check.clone(),
-    ))
+fn interpret<D: Simple + Passes + 'static>(task: &Task) -> Option<Box<dyn Engine>> {
+    Some(task.interpreter(Analyser::<D>::new(&task.program)?))
 }
 
 const ONLY_ABSINT: Error =
     Error::Incompatible("a domain for modules requires the technique ABSINT");
-
-/// The abstract interpretation that decides the checks of a module.
-pub(crate) type Analyser = algo_absint::Analyser<MemoryDomain>;
-
-/// Why an [`Analyser`] can be made for each program.
-pub(crate) const RUNS_ON_MODULES: &str = "the memory domain accepts every module";
-
-fn install_memory(_: &Task, _: &mut Assembly) -> Result<(), Error> {
-    Err(Error::Incompatible("the memory domain runs alone, under the technique CPA, BAM or ABSINT"))
-}
-
-fn interpret_memory(task: &Task) -> Box<dyn Engine> {
-    let Task { program, targets, config, self_check, .. } = task;
-    let (program, first) = (program.clone(), config.absint_precision as usize);
-    Box::new(AbstractInterpreter::<MemoryDomain>::new(
-        program,
-        targets.clone(),
-        first,
-        self_check.clone(),
-    ))
-}
+const RUNS_ALONE: Error =
+    Error::Incompatible("the memory domain runs alone, under the technique CPA, BAM or ABSINT");
 
 impl PartialEq for Domain {
     fn eq(&self, other: &Self) -> bool {

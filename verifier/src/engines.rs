@@ -40,9 +40,7 @@ pub fn build(task: &Task) -> Result<Box<dyn Engine>, Error> {
         _ if config.loop_abstraction => {
             Box::new(LoopAbstraction::new(task, loopabs::Purpose::Analysis)?)
         }
-        Technique::Cpa | Technique::Bam if config.uses_only("memory") => {
-            Box::new(module::ModuleAnalysis::new(task))
-        }
+        _ if config.explores_module() => Box::new(module::ModuleAnalysis::new(task)),
         Technique::Cegar | Technique::Cpa => Box::new(CegarAnalysis::new(task, None)?),
         Technique::Bam => Box::new(bam(task)?),
         Technique::Bmc => Box::new(bmc(task)?),
@@ -55,7 +53,7 @@ pub fn build(task: &Task) -> Result<Box<dyn Engine>, Error> {
             let unfit = Error::Incompatible(
                 "absint.domain names a domain that abstract interpretation cannot run",
             );
-            config.absint_domain.interpret.ok_or(unfit)?(task)
+            config.absint_domain.interpret.and_then(|interpret| interpret(task)).ok_or(unfit)?
         }
         Technique::BmcSat => Box::new(algo_bmc_sat::SatBmc::new(program, targets)),
         Technique::Summaries => Box::new(Summaries::new(program, targets)),

@@ -1,18 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Looks into abstract interpretation: tests its passes, and shows its states.
 
-use std::path::Path;
+use std::ops::RangeInclusive;
+use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
 
-use algo_absint::SelfCheck;
+use algo_absint::{PassResult, SelfCheck};
 use algo_exec::FuzzerOptions;
 use cfa::Program;
-use cpa_core::{CancelToken, Cx, Stop};
+use cpa_core::{CancelToken, Cx, Facts, Stop};
 
-use crate::Verifier;
-use crate::domains::{Analyser, RUNS_ON_MODULES};
 use crate::resources::Meter;
+use crate::search::Run;
+use crate::{Error, Verifier};
 
 /// The runs of the fuzzer, and those of them against which each pass is tested.
 const FUZZED_RUNS: u64 = 2_000;
@@ -22,6 +23,8 @@ const RUN_LENGTH: u64 = 1 << 12;
 /// The part of the time limit for finding them, and the most time.
 const FUZZING_PART: f64 = 0.1;
 const MAX_FUZZING_TIME: Duration = Duration::from_secs(10);
+/// The passes that describe a line: those over the whole program, up to the one with modes.
+const DESCRIBING_PASSES: RangeInclusive<usize> = 2..=4;
 
 impl Verifier {
     /// A value for [`Verifier::self_check`], with runs that the fuzzer finds.
@@ -44,7 +47,8 @@ impl Verifier {
         Arc::new(SelfCheck::new(&cx, program, runs))
     }
 
-    /// What abstract interpretation knows at a line; see [`Analyser::states_at`].
+    /// What abstract interpretation knows at a line; see [`PassResult::states`]. `file` is the
+    /// end of a path.
     ///
     /// # Errors
     /// If a limit is reached before anything is known.
@@ -57,6 +61,29 @@ impl Verifier {
     ) -> Result<Option<Vec<Vec<String>>>, Stop> {
         let meter = Meter::new(&self.config);
         let cx = Cx::new(Box::new(meter.attach()), cancel.clone());
-        Analyser::new(program).expect(RUNS_ON_MODULES).states_at(&cx, file, line)
+        let line = Some((file.to_owned(), line));
+        match self.interpret(&cx, &meter, program, DESCRIBING_PASSES, line) {
+            Ok(Some(result)) => Ok(result.states.clone()),
+            Ok(None) => cx.check().and(Err(Stop::GaveUp("no pass has ended".into()))),
+            Err(error) => Err(Stop::Internal(error.to_string())),
+        }
+    }
+
+    /// A run of only the resident stage. Returns the result of the last of `passes` that ends in time.
+    pub(crate) fn interpret(
+        &self,
+        cx: &Cx,
+        meter: &Arc<Meter>,
+        program: &Arc<Program>,
+        passes: RangeInclusive<usize>,
+        line: Option<(PathBuf, u32)>,
+    ) -> Result<Option<Arc<PassResult>>, Error> {
+        let silent =
+            Self { invariants: false, self_check: None, observer: Arc::new(()), ..self.clone() };
+        let mut run = Run::new(&silent, meter, program, &[], &Facts::default())?;
+        run.wanted.line = line;
+        let ended = run.await_passes(cx, passes);
+        run.stop_resident();
+        ended.map(|()| run.facts.results().last())
     }
 }

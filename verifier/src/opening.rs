@@ -4,13 +4,13 @@
 //! The passes are one stage, which the portfolio runs alone or among the stages of a search. It
 //! publishes a [`PassResult`] in the facts of the run after each pass.
 
-use std::collections::{BTreeSet, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::sync::Arc;
 use std::time::Duration;
 
 use algo_absint::PassResult;
 use cfa::NodeId;
-use cpa_core::{Check, CheckKind, Cx, Outcome, Reason, Stop};
+use cpa_core::{Check, CheckId, CheckKind, Cx, Outcome, Reason, Stop};
 
 use crate::decisions::under_assumptions;
 use crate::features::Feature;
@@ -29,8 +29,6 @@ const SMALL_PROGRAM: usize = 100_000;
 /// How far abstract interpretation has come in a run.
 #[derive(Default)]
 pub(crate) struct Passes<'a> {
-    /// The name of their stage.
-    stage: String,
     /// The number of passes that the opening consists of; 0 once it is over.
     pub(crate) awaited: usize,
     /// The number of passes that a turn has asked for. Later ones race with the other stages of a
@@ -40,6 +38,9 @@ pub(crate) struct Passes<'a> {
     pub(crate) latest: Option<Arc<PassResult>>,
     /// The checks that they have proved.
     pub(crate) proved: Vec<&'a Check>,
+    /// Those of them that no execution gets to.
+    pub(crate) dead: BTreeSet<CheckId>,
+    pub(crate) alarms: BTreeMap<CheckId, Alarm>,
 }
 
 impl Run<'_> {
@@ -50,8 +51,9 @@ impl Run<'_> {
         opening: &Opening,
         features: &BTreeSet<Feature>,
     ) -> Result<(), Error> {
-        (self.passes.stage, self.passes.awaited) = (opening.stage.clone(), opening.passes());
-        self.make_resident(cx, &opening.stage);
+        self.passes.awaited = opening.passes();
+        let stage = self.schedule.stages.iter().find(|stage| stage.name == opening.stage);
+        self.make_resident(cx, stage.expect("a schedule has the stage of its opening").clone());
         for turn in opening.turns(features) {
             let left = cx.remaining().map_or(MAX_TIME, |left| left.min(MAX_TIME));
             let cx = &cx.share(left.mul_f64(turn.share));
@@ -73,12 +75,7 @@ impl Run<'_> {
             }
         }
         self.passes.awaited = 0;
-        if !self.is_finished() {
-            self.search_rest(cx)?;
-        } else if self.searches.len() == 1 {
-            self.searches[0].invariants = self.numerical_invariants(cx);
-        }
-        Ok(())
+        if self.is_finished() { Ok(()) } else { self.search_rest(cx) }
     }
 
     /// The number of passes that have ended, in this run or in one whose facts it has.
@@ -110,7 +107,7 @@ impl Run<'_> {
         let executed = HashSet::<_>::from_iter(taken.map(|edge| program.edge(edge).span));
         for check in &self.passes.proved {
             if !check.tests.iter().any(reaches) && !executed.contains(&check.span) {
-                self.dead.insert(check.id);
+                self.passes.dead.insert(check.id);
             }
         }
 
@@ -124,18 +121,18 @@ impl Run<'_> {
             };
             (check.id, found.cloned().unwrap_or(Alarm { cause, known: String::new() }))
         };
-        self.alarms = open.iter().map(alarm).collect();
+        self.passes.alarms = open.iter().map(alarm).collect();
         let all = self.decisions.outcomes.len();
         self.log(&format!("Abstract interpretation leaves {} of {all} checks open", open.len()));
         self.passes.latest = Some(result);
-        self.block();
+        self.block(&BTreeSet::new());
     }
 
     /// Reports checks as proved by a pass. Consecutive passes share one report.
     fn report_proofs(&mut self, proved: &[&Check]) {
         let proof = under_assumptions(self.decisions.program, Outcome::proof());
         self.decisions.proved(proved, &proof);
-        let found_by = Some(self.passes.stage.clone());
+        let found_by = self.schedule.opening.as_ref().map(|opening| opening.stage.clone());
         match self.searches.last_mut() {
             Some(last) if last.found_by == found_by && last.stages.is_empty() => {
                 last.targets.extend(targets(proved));

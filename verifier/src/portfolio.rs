@@ -21,6 +21,7 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::thread;
 use std::time::{Duration, Instant};
 
+use algo_absint::Wanted;
 use cfa::Program;
 use cpa_core::{Assurance, Check, Cx, Invariants, Outcome, Reason, Stop, Verdict};
 
@@ -279,13 +280,14 @@ impl<'a, 'd> Portfolio<'a, 'd> {
             runner.signals = Arc::default();
             runner.dropped = None;
             runner.earlier = Duration::ZERO;
-            let gate = if runner.is_resident() {
-                Gate::without_heartbeat()
+            let (gate, wanted) = if runner.is_resident() {
+                (Gate::without_heartbeat(), self.run.wanted.clone())
             } else {
-                Gate::new(self.run.verifier.preemption, &self.heartbeat)
+                (Gate::new(self.run.verifier.preemption, &self.heartbeat), Wanted::default())
             };
             let worker = Worker {
                 is_resident: runner.is_resident(),
+                wanted,
                 has_spare_core,
                 stage: runner.stage.clone(),
                 problem: Arc::clone(runner.own_problem.as_ref().unwrap_or(&self.problem)),

@@ -5,15 +5,11 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use algo_absint::SelfCheck;
+use algo_absint::{INVARIANT_PASS, PassResult, SelfCheck};
 use cfa::{NodeId, Program, Slice};
-use cpa_core::{CancelToken, Check, Cx, Facts, Invariants, Outcome, Verdict};
+use cpa_core::{CancelToken, Check, Cx, Facts, Outcome, Verdict};
 
-use crate::decisions::Decisions;
-use crate::domains::Analyser;
 use crate::features::{Feature, features, run_features};
-use crate::opening::Passes;
-use crate::portfolio::Handover;
 use crate::resources::Meter;
 use crate::schedule::Schedule;
 use crate::search::Run;
@@ -97,45 +93,17 @@ impl Verifier {
         let all = Vec::from_iter(checks);
         let meter = Meter::new(&self.config);
         let cx = Cx::new(Box::new(meter.attach()), cancel.clone());
-        let mut run = Run {
-            verifier: self,
-            schedule: Schedule::of(&self.config)?,
-            meter,
-            decisions: Decisions::new(program, checks, &*self.observer),
-            searches: Vec::new(),
-            facts: known.with_targets(targets(&all)),
-            passes: Passes::default(),
-            handover: Handover::new(),
-            dead: BTreeSet::new(),
-            unreachable: BTreeSet::new(),
-            alarms: Default::default(),
-            unobstructed: None,
-        };
-        let decided = run.follow_schedule(&cx, &all);
+        let mut run = Run::new(self, &meter, program, checks, known)?;
+        let decided = run.follow_schedule(&cx, &all).and_then(|()| run.add_invariants(&cx));
         run.stop_resident();
         decided?;
-        run.find_dead_after_violations(&cx)?;
-        run.block();
-        let Run {
-            decisions: Decisions { outcomes, blocked, .. },
-            mut searches,
-            unreachable,
-            facts,
-            passes,
-            alarms,
-            ..
-        } = run;
-        let outcome = match searches.last() {
-            Some(search) if checks.is_empty() => search.outcome.clone(),
-            // What blocks a proof is an open check, or else a skipped call, which is an assumption.
-            _ => Outcome::conjunction(
-                outcomes.iter().map(|(id, outcome)| blocked.get(id).unwrap_or(outcome)),
-            ),
-        };
+        run.block_at_the_end(&cx)?;
+        let outcome = run.outcome();
+        let Run { decisions, mut searches, unreachable, facts, passes, .. } = run;
         let mut infeasible = BTreeSet::new();
         if let Some(result) = passes.latest
             && *outcome.verdict() == Verdict::True
-            && blocked.is_empty()
+            && decisions.blocked.is_empty()
         {
             infeasible.extend(program.edge_ids().filter(|&edge| !result.feasible.contains(edge)));
         }
@@ -143,10 +111,10 @@ impl Verifier {
             searches.push(SearchReport::new(targets(&all), outcome.clone()));
         }
         Ok(Verification {
-            checks: outcomes,
+            checks: decisions.outcomes,
             unreachable,
             infeasible,
-            alarms,
+            alarms: passes.alarms,
             outcome,
             searches,
             facts,
@@ -194,23 +162,35 @@ impl Run<'_> {
         self.decide(cx, program, checks)
     }
 
-    /// Loop invariants by abstract interpretation, for a proof that has none which C can express,
-    /// such as one by exhaustive execution or by shapes. Empty if none are wanted.
-    ///
-    /// They come from a pass of their own, so a witness does not depend on how far the others got.
-    pub(crate) fn numerical_invariants(&self, cx: &Cx) -> Invariants {
-        let program = self.decisions.program;
-        if !self.verifier.invariants || program.loops.heads.is_empty() {
-            return Invariants::new();
+    /// The outcome of the whole run.
+    fn outcome(&self) -> Outcome {
+        let (outcomes, blocked) = (&self.decisions.outcomes, &self.decisions.blocked);
+        match self.searches.last() {
+            Some(search) if outcomes.is_empty() => search.outcome.clone(),
+            // What blocks a proof is an open check, or else a skipped call, which is an assumption.
+            _ => Outcome::conjunction(
+                outcomes.iter().map(|(id, outcome)| blocked.get(id).unwrap_or(outcome)),
+            ),
         }
-        if self.facts.results::<Invariants>().next().is_none()
-            && let Some(analyser) = Analyser::new(program)
-            && let mut analyser = analyser.checked_by(self.verifier.self_check.as_ref())
-            && let Ok(invariants) = analyser.loop_invariants(&cx.share(INVARIANT_TIMEOUT))
+    }
+
+    /// Gives the loop invariants of abstract interpretation to a proof that has none which C can
+    /// express, such as one by exhaustive execution or by shapes.
+    fn add_invariants(&mut self, cx: &Cx) -> Result<(), Error> {
+        let is_proof = |outcome: &Outcome| *outcome.verdict() == Verdict::True;
+        if self.verifier.invariants
+            && !self.decisions.program.loops.heads.is_empty()
+            && is_proof(&self.outcome())
+            && let Some(last) = self.searches.iter().rposition(|search| is_proof(&search.outcome))
+            && self.searches[last].invariants.locations().next().is_none()
         {
-            self.facts.publish(Arc::new(invariants));
+            self.await_passes(&cx.share(INVARIANT_TIMEOUT), INVARIANT_PASS..=INVARIANT_PASS)?;
+            let mut results = self.facts.results::<PassResult>();
+            if let Some(result) = results.find(|result| result.passes == INVARIANT_PASS) {
+                self.searches[last].invariants = result.invariants.clone();
+            }
         }
-        self.facts.results().next().map_or_else(Invariants::new, Arc::unwrap_or_clone)
+        Ok(())
     }
 }
 

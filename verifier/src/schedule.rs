@@ -80,6 +80,13 @@ impl Stage {
         self.options.iter().try_for_each(|option| self.config.assign(option))
     }
 
+    /// Abstract interpretation with the memory domain, from the pass with the index `first`.
+    pub(crate) fn of_passes(first: usize) -> Result<Self, Error> {
+        let config =
+            Config { absint_precision: first as u32, ..Config::single_analysis("absint")? };
+        Ok(Self { name: "abstract interpretation".into(), config, ..Self::default() })
+    }
+
     /// The same stage without time slices.
     pub(crate) fn to_completion(&self) -> Self {
         Self { time_slice: None, ..self.clone() }

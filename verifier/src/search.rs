@@ -6,23 +6,22 @@
 //! Mordan, Mutilin, Stahlbauer, 2016). Leaks start in a group of their own, and limitations get one
 //! as soon as a search is inconclusive.
 
-use std::collections::{BTreeMap, BTreeSet, VecDeque};
+use std::collections::{BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
-use algo_absint::Feasible;
+use algo_absint::{Feasible, Wanted};
 use cfa::{Category, Program, Slice};
 use cpa_core::{Check, CheckId, Cx, Facts, Outcome, Reason, Stop, Verdict};
 use itertools::Itertools;
 
 use crate::decisions::{Decisions, under_assumptions};
-use crate::obstacles::Unobstructed;
 use crate::opening::Passes;
 use crate::portfolio::{Ending, Handover, Portfolio, Problem};
 use crate::resources::{Meter, trim_heap};
 use crate::run::targets;
 use crate::schedule::Schedule;
-use crate::{Activity, Alarm, Error, SearchReport, Until, Verifier};
+use crate::{Activity, Error, SearchReport, Until, Verifier};
 
 /// The least and the greatest time for the first search of one of several groups.
 const MIN_SHARE: Duration = Duration::from_millis(250);
@@ -59,20 +58,42 @@ pub(crate) struct Run<'a> {
     pub(crate) meter: Arc<Meter>,
     pub(crate) decisions: Decisions<'a>,
     pub(crate) searches: Vec<SearchReport>,
-    /// What is known about the whole program: the results of passes, and its loop invariants.
+    /// What is known about the whole program: the results of passes.
     pub(crate) facts: Facts,
+    /// What the resident stage is to publish there.
+    pub(crate) wanted: Wanted,
     pub(crate) passes: Passes<'a>,
     pub(crate) handover: Handover,
-    /// The proved checks that no execution gets to.
-    pub(crate) dead: BTreeSet<CheckId>,
-    /// Those of them that follow no check which may fail.
+    /// The dead checks that follow no check which may fail.
     pub(crate) unreachable: BTreeSet<CheckId>,
-    pub(crate) alarms: BTreeMap<CheckId, Alarm>,
-    /// Computed once an unsupported construct is known to be reachable.
-    pub(crate) unobstructed: Option<Unobstructed>,
+    /// The checks that cannot fail before an unsupported construct, once one is known to be reachable.
+    pub(crate) obstructed: Option<BTreeSet<CheckId>>,
 }
 
-impl Run<'_> {
+impl<'a> Run<'a> {
+    /// A run that has decided nothing. It shares the results that are `known` about the program.
+    pub(crate) fn new(
+        verifier: &'a Verifier,
+        meter: &Arc<Meter>,
+        program: &'a Arc<Program>,
+        checks: &'a [Check],
+        known: &Facts,
+    ) -> Result<Self, Error> {
+        Ok(Self {
+            verifier,
+            schedule: Schedule::of(&verifier.config)?,
+            meter: Arc::clone(meter),
+            decisions: Decisions::new(program, checks, &*verifier.observer),
+            searches: Vec::new(),
+            facts: known.with_targets(targets(&Vec::from_iter(checks))),
+            wanted: Wanted { all_passes: true, invariants: verifier.invariants, line: None },
+            passes: Passes::default(),
+            handover: Handover::new(),
+            unreachable: BTreeSet::new(),
+            obstructed: None,
+        })
+    }
+
     /// What abstract interpretation has left of the program.
     pub(crate) fn feasible(&self) -> Option<&Feasible> {
         self.passes.latest.as_ref().map(|result| &result.feasible)
@@ -165,7 +186,7 @@ impl Run<'_> {
         let slices_help = self.schedule.stages.iter().any(|stage| !stage.config.loop_abstraction);
         let mut may_slice = slices_help;
         loop {
-            if let Some(outcome) = self.drop_obstructed(cx, checks)
+            if let Some(outcome) = self.drop_obstructed(cx, checks)?
                 && checks.is_empty()
             {
                 return Ok(outcome);
@@ -216,10 +237,6 @@ impl Run<'_> {
         }
         if let Some(slice) = slice {
             report.invariants = report.invariants.about(|node, var| slice.agrees(node, var));
-        }
-        let is_proof = *report.outcome.verdict() == Verdict::True && report.reached.is_empty();
-        if is_proof && report.invariants.locations().next().is_none() {
-            report.invariants = self.numerical_invariants(cx);
         }
         report.outcome = under_assumptions(program, report.outcome);
         let outcome = report.outcome.clone();

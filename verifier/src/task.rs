@@ -6,8 +6,11 @@ use std::collections::BTreeSet;
 use std::rc::Rc;
 use std::sync::Arc;
 
+use algo_absint::{AbstractInterpreter, Analyser, SelfCheck, Wanted};
 use cfa::{NodeId, Program};
 use cfa_smt::Encoding;
+use cpa_core::Engine;
+use cpa_core::domain::Interpretable;
 use cpa_predicate::region::Library;
 use cpa_predicate::{Manager, Settings};
 use invgen::SpareCore;
@@ -29,14 +32,26 @@ pub struct Task {
     pub(crate) notes: Rc<RefCell<Vec<String>>>,
     /// A core for the invariant generator of k-induction.
     pub(crate) spare_core: Option<SpareCore>,
-    pub(crate) self_check: Option<Arc<algo_absint::SelfCheck>>,
+    pub(crate) self_check: Option<Arc<SelfCheck>>,
+    pub(crate) wanted: Wanted,
 }
 
 impl Task {
     /// A task without an observer.
     pub fn new(program: Arc<Program>, targets: BTreeSet<NodeId>, config: Config) -> Self {
-        let (observer, notes) = (Arc::new(()), Rc::default());
-        Self { program, targets, config, observer, notes, spare_core: None, self_check: None }
+        let (notes, spare_core, self_check, wanted) = Default::default();
+        let observer = Arc::new(());
+        Self { program, targets, config, observer, notes, spare_core, self_check, wanted }
+    }
+
+    /// The engine that runs the passes of an analyser of the program.
+    pub fn interpreter<D: Interpretable + 'static>(
+        &self,
+        analyser: Analyser<D>,
+    ) -> Box<dyn Engine> {
+        let analyser = analyser.checked_by(self.self_check.as_ref());
+        let (targets, first) = (self.targets.clone(), self.config.absint_precision as usize);
+        Box::new(AbstractInterpreter::new(analyser, targets, first, self.wanted.clone()))
     }
 
     /// The same problem for the nested analysis that `option` names.

@@ -254,7 +254,7 @@ fn proves<D: Interpretable>(text: &str, holes: [&str; 2], categories: &[Category
     holes.map(|hole| {
         let ((program, targets), cx) = (load(text, hole, categories), Cx::unlimited());
         let check = Arc::new(SelfCheck::new(&cx, &program, Vec::new()));
-        let mut analyser = Analyser::<D>::new(&program).unwrap().induction_checked_by(Some(&check));
+        let mut analyser = Analyser::<D>::new(&program).unwrap().checked_by(Some(&check));
         for &precision in &PRECISIONS[..6] {
             analyser.refine(&cx, precision).unwrap();
         }

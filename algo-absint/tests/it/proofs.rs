@@ -15,7 +15,8 @@ fn check(functions: &str, body: &str, safe: &str, faulty: &str) {
         let is_proved = |hole| {
             let program = crate::load(&text.replace('@', hole), &Category::DEFAULT, machine);
             let program = std::sync::Arc::new(program);
-            let mut analyser = Analyser::<cpa_memory::MemoryDomain>::new(&program).unwrap();
+            let mut analyser =
+                Analyser::with_domain(&program, cpa_memory::MemoryDomain::of(&program));
             for &precision in &PRECISIONS[..7] {
                 analyser.refine(&Cx::unlimited(), precision).unwrap();
             }

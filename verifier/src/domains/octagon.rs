@@ -3,7 +3,7 @@
 
 use std::rc::Rc;
 
-use algo_absint::AbstractInterpreter;
+use algo_absint::Analyser;
 use cfa::VarId;
 use cpa_core::{Arg, ArgId, ComponentPrecision, Engine, Handle, Remerge};
 use cpa_octagon::{
@@ -21,17 +21,10 @@ pub(super) fn install(task: &Task, assembly: &mut Assembly) -> Result<(), Error>
     Ok(())
 }
 
-pub(super) fn interpret(task: &Task) -> Box<dyn Engine> {
-    let Task { program, targets, config, self_check, .. } = task;
+pub(super) fn interpret(task: &Task) -> Option<Box<dyn Engine>> {
     let (transfer, thresholds) = configured(task);
-    let first = config.absint_precision as usize;
-    let interpreter = AbstractInterpreter::without_runs(
-        program.clone(),
-        targets.clone(),
-        first,
-        self_check.clone(),
-    );
-    Box::new(interpreter.with_domain(OctagonDomain::with_transfer(transfer, thresholds)))
+    let domain = OctagonDomain::with_transfer(transfer, thresholds);
+    Some(task.interpreter(Analyser::with_domain(&task.program, domain)))
 }
 
 /// The transfer relation and the widening thresholds that the options select.

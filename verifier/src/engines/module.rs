@@ -16,7 +16,7 @@ use cpa_core::{
 use cpa_memory::MemoryDomain;
 
 use crate::config::Technique;
-use crate::domains::{RUNS_ON_MODULES, waitlist};
+use crate::domains::waitlist;
 use crate::{Config, Task};
 
 pub(super) struct ModuleAnalysis {
@@ -34,7 +34,7 @@ impl ModuleAnalysis {
     pub(super) fn new(task: &Task) -> Self {
         let (program, config) = (task.program.clone(), task.config.clone());
         let partitioning = (config.algorithm == Technique::Bam).then(|| config.partitioning());
-        let cpa = ModuleCpa::new(&program, partitioning).expect(RUNS_ON_MODULES);
+        let cpa = ModuleCpa::new(&program, MemoryDomain::of(&program), partitioning);
         let facts = Facts::new(task.targets.iter().copied());
         Self { program, config, facts, cpa, round: None, result: None }
     }

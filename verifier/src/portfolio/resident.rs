@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The resident stage: the one that an opening names.
+//! The resident stage: the one that an opening names, or that is asked for the result of a pass.
 //!
 //! Any other stage works on the slice of one search, and ends with it. The resident stage works on
 //! the whole program and on the facts of the run, so each portfolio takes it over from the one before.
 //! It waits after each pass of abstract interpretation until the scheduler has read the result.
 
+use std::ops::RangeInclusive;
 use std::sync::Arc;
 use std::sync::mpsc::{self, Receiver, Sender};
 
@@ -57,10 +58,8 @@ impl Runner {
 }
 
 impl Run<'_> {
-    /// Makes the stage with this name the resident one. It starts with its first time slice.
-    pub(crate) fn make_resident(&mut self, cx: &Cx, name: &str) {
-        let stage = self.schedule.stages.iter().find(|stage| stage.name == name);
-        let stage = stage.expect("a schedule has the stage of its opening").clone();
+    /// Makes a stage the resident one. It starts with its first time slice.
+    pub(crate) fn make_resident(&mut self, cx: &Cx, stage: Stage) {
         let problem = Problem::whole(cx, &self.decisions, self.facts.clone());
         self.handover.resident =
             Some(Runner { own_problem: Some(Arc::new(problem)), ..Runner::new(stage) });
@@ -73,6 +72,19 @@ impl Run<'_> {
         let stages = resident.map(|runner| runner.stage.to_completion()).collect();
         let problem = Problem::whole(cx, &self.decisions, self.facts.with_targets([]));
         Portfolio { goal: Some(passes), ..Portfolio::new(self, problem, stages) }.run(cx).map(drop)
+    }
+
+    /// Runs the resident stage until the last of the passes with these numbers has ended. If the run
+    /// has no such stage, one starts with the first of them.
+    pub(crate) fn await_passes(
+        &mut self,
+        cx: &Cx,
+        passes: RangeInclusive<usize>,
+    ) -> Result<(), Error> {
+        if self.handover.resident.is_none() {
+            self.make_resident(cx, Stage::of_passes(passes.start() - 1)?);
+        }
+        self.run_resident(cx, *passes.end())
     }
 
     /// Gives up the current pass. The next time slice starts the pass with this index.
@@ -111,7 +123,8 @@ impl Portfolio<'_, '_> {
                     run.schedule.opening.as_ref().map(|opening| opening.stage.clone());
             }
         }
-        if self.goal.is_some_and(|goal| run.completed_passes() >= goal || run.is_finished()) {
+        let ends_opening = run.passes.awaited > 0 && run.is_finished();
+        if self.goal.is_some_and(|goal| run.completed_passes() >= goal || ends_opening) {
             self.ending = Some(Ending::Finished);
         }
     }

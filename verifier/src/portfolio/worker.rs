@@ -10,6 +10,7 @@ use std::sync::mpsc::Sender;
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
+use algo_absint::Wanted;
 use cfa::Program;
 use cpa_core::{
     Budget, CancelToken, Convergence, Counterexample, Cx, Engine, Invariants, Outcome, Progress,
@@ -86,6 +87,7 @@ impl Signals {
 
 pub(super) struct Worker {
     pub(super) is_resident: bool,
+    pub(super) wanted: Wanted,
     /// Whether it is the only stage, on more than one core.
     pub(super) has_spare_core: bool,
     pub(super) stage: Stage,
@@ -169,6 +171,9 @@ impl Worker {
         let mut task = Task::new(program.clone(), Default::default(), config.clone());
         task.observer = verifier.observer.clone();
         task.self_check = verifier.self_check.clone();
+        task.wanted = self.wanted.clone();
+        // Invariants are tested even if nobody asks for them.
+        task.wanted.invariants |= task.self_check.is_some();
         task.spare_core = self.spare_core();
         let engine = engine.insert(self.build(&mut task)?);
         let (signals, observer) = (self.signals.clone(), verifier.observer.clone());

@@ -66,6 +66,13 @@ fn no_pass_runs_after_the_one_that_proves_all_checks() {
 }
 
 #[test]
+fn the_stage_goes_on_to_the_pass_with_the_invariants() {
+    let text = "int main(void) { int i = 0; while (i < 9) i++; return 9 / i; }";
+    let (result, passes) = run(text, "default");
+    assert_eq!((passes, result.into_decisive().invariants.locations().count()), (vec![1, 2, 3], 1));
+}
+
+#[test]
 fn no_pass_is_repeated_by_turns_or_searches() {
     let turns = "{ passes = 1, share = 1 }, { share = 0 }, { passes = 3, share = 1 }";
     let (result, passes) = run(BITS, &schedule("turns", turns));

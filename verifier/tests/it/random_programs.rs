@@ -163,7 +163,7 @@ fn describe(seed: usize, program: &Program, edge: EdgeId) -> String {
 fn abstract_interpretation_contains_executions() {
     let mut infeasible = 0;
     for Sample { seed, program, covered } in samples() {
-        let mut analyser = Analyser::<cpa_memory::MemoryDomain>::new(&program).unwrap();
+        let mut analyser = Analyser::with_domain(&program, cpa_memory::MemoryDomain::of(&program));
         for precision in &PRECISIONS[..8] {
             // Every other program has its calls summarised, however small the functions are.
             let inlined = if seed % 4 < 2 { 0 } else { precision.inlined };
