@@ -63,7 +63,7 @@ impl fmt::Display for Reason {
                 f,
                 "the result is bounded: the loop at {place} exceeds its unwinding bound, and proofs cover only the executions within the bounds"
             ),
-            Reason::Blocked(place) => write!(f, "it is cut off by the operation at {place}"),
+            Reason::Blocked(place) => write!(f, "it may be cut off by the operation at {place}"),
             Reason::Skipped => f.write_str("the run stopped at the violation of another check"),
             Reason::Imprecise(detail) => write!(f, "the abstraction is too imprecise: {detail}"),
             Reason::Unconfirmed(detail) => {

@@ -1,7 +1,7 @@
 // expect: FALSE
 // run: --verbose
 // output: blocked [out-of-bounds-write] `table[9]`
-// output: it is cut off by the operation at blocked-after-search.c:9:
+// output: it may be cut off by the operation at blocked-after-search.c:9:
 int input(void);
 int table[4];
 int main(void) {

@@ -1,7 +1,7 @@
 // expect: FALSE
 // run: --list-open
 // output: blocked [out-of-bounds-read] `a[n]`
-// output: it is cut off by the operation at blocked-by-assertion.c:10:
+// output: it may be cut off by the operation at blocked-by-assertion.c:10:
 #include <assert.h>
 int input(void);
 int a[4];

@@ -2,7 +2,7 @@
 // run: --verbose
 // output: blocked [out-of-bounds-write] `table[n]`
 // output: blocked [assertion] `assert(!"later")`
-// output: it is cut off by the operation at blocked-by-constant-assertion.c:12:
+// output: it may be cut off by the operation at blocked-by-constant-assertion.c:12:
 #include <assert.h>
 int input(void);
 int table[4];

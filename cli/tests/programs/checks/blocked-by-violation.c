@@ -1,7 +1,7 @@
 // expect: FALSE
 // run: --list-open
 // output: blocked [out-of-bounds-read] `a[n]`
-// output: it is cut off by the operation at blocked-by-violation.c:8:
+// output: it may be cut off by the operation at blocked-by-violation.c:8:
 int input(void);
 int a[4];
 int main(void) {

@@ -2,7 +2,7 @@
 // run: --verbose
 // output: unknown [out-of-bounds-read] `pointer[index]`
 // output: blocked [assertion]
-// output: it is cut off by the operation at proof-behind-unconfirmed-access.c:12:
+// output: it may be cut off by the operation at proof-behind-unconfirmed-access.c:12:
 #include <assert.h>
 #include <time.h>
 unsigned char input(void);
