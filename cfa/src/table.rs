@@ -54,12 +54,12 @@ impl Program {
     /// object, its byte offset and its unsigned value. A slice thus omits the tables it does not need.
     pub fn table_cells(&self) -> Vec<(RegionId, &Object, u64, u64)> {
         let mut cells = Vec::new();
-        for object in &self.objects {
+        for (index, object) in self.objects.iter().enumerate() {
             let Some(table) = &object.table else { continue };
             let loads = self.edges.iter().filter(|edge| matches!(edge.op, Op::Load { .. }));
             for id in BTreeSet::from_iter(loads.filter_map(|edge| edge.op.accessed())) {
                 let region = self.region(id);
-                if region.shadow || !region.objects.contains(&object.addr) {
+                if region.shadow || !region.objects.contains(&crate::ObjectId::new(index)) {
                     continue;
                 }
                 let ty = IntTy { bits: region.width.unwrap_or(8), signed: false };
