@@ -7,6 +7,7 @@
 
 mod bases;
 mod classes;
+mod members;
 mod padding;
 mod placement;
 mod points_to;

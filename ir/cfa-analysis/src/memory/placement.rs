@@ -7,17 +7,17 @@
 //! is a [`Dependence`], which the lowering over-approximates. Where the flow-insensitive points-to
 //! analysis cannot separate addresses from other data, that is left to run time (`punning`).
 
-use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
-use cfa::ir::{AllocKind, BinOp, CmpOp, Edge, ExprKind, IntTy, Op, Scope, Span};
+use cfa::ir::{BinOp, CmpOp, Edge, ExprKind, IntTy, Op, Span};
 use cfa::objects::Check;
 use cfa::{ExprId, Fault, FuncId, MARGIN, ObjectOp, PointerExpr, VarId};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::Input;
-use super::bases::{Bases, repeated};
+use super::bases::Bases;
+use super::members::{Members, members};
 use super::points_to::PointsTo;
 use super::punning;
 
@@ -157,60 +157,6 @@ pub(super) fn dependences(
         }
     }
     finder.result
-}
-
-/// A summary of the objects of a class.
-#[derive(Clone, Default)]
-struct Members {
-    /// Whether an execution may have more than one.
-    several: bool,
-    /// Their sizes in bytes, where constant.
-    sizes: FxHashSet<Option<i128>>,
-    /// Whether one is a local of a function that is called repeatedly, at any depth of the stack.
-    moves: bool,
-    on_heap: bool,
-    on_stack: bool,
-    freed: bool,
-    has_literal: bool,
-}
-
-fn members(input: &Input<'_>, found: &mut PointsTo<'_>) -> FxHashMap<usize, Members> {
-    let edges = &input.edges;
-    let mut members: FxHashMap<usize, Members> = FxHashMap::default();
-    let repeated = LazyCell::new(|| repeated(edges, Some(&input.module.funcs)));
-    let reentered: LazyCell<FxHashSet<_>, _> = LazyCell::new(|| {
-        edges.iter().filter(|(at, _)| repeated.contains(at)).map(|(_, edge)| edge.src).collect()
-    });
-    for (at, object) in input.module.objects.iter().enumerate() {
-        let class = members.entry(found.classes.find(at)).or_default();
-        class.several |= !class.sizes.is_empty();
-        class.sizes.insert(Some(object.size.into()));
-        if let Scope::Local(func) = object.scope {
-            class.on_stack = true;
-            class.moves |= input.module.funcs[func.index()]
-                .body
-                .is_some_and(|body| reentered.contains(&body.entry));
-        }
-    }
-    for literal in &input.environment.literals {
-        members.entry(found.classes.find(literal.index())).or_default().has_literal = true;
-    }
-    for (at, edge) in edges {
-        if let (Op::Alloc { kind, size, .. }, Some(class)) = (&edge.op, found.allocated_by(*at)) {
-            let class = members.entry(class).or_default();
-            class.several |= !class.sizes.is_empty() || repeated.contains(at);
-            class.sizes.insert(input.module.exprs.as_const(*size));
-            // The C library frees objects of its own, such as streams.
-            class.freed |= edge.span.file as usize >= input.module.library;
-            class.on_heap |= *kind == AllocKind::Heap;
-            class.on_stack |= matches!(kind, AllocKind::Stack | AllocKind::VariableLength);
-        } else if let Op::Free { addr } = edge.op
-            && let Some(class) = found.pointed(addr)
-        {
-            members.entry(class).or_default().freed = true;
-        }
-    }
-    members
 }
 
 struct DependenceFinder<'s, 'i, 'p> {
