@@ -22,7 +22,7 @@ macro_rules! presets {
 
 presets! {
     "absint" "absint-interval" "absint-octagon" "bmc-sat"
-    "bmc" "bmc-incremental" "bmc-la" "branch-and-bound" "contracts" "default" "execution"
+    "bmc" "bmc-incremental" "bmc-la" "branch-and-bound" "default" "execution"
     "impact" "impact-abelf" "impact-sbe" "interval"
     "kinduction" "kinduction-dfInvariants" "kinduction-la" "kinduction-octagon" "kinduction-plain"
     "memory" "memory-bam"

@@ -13,7 +13,6 @@ mod unrolling;
 
 use algo_exec::Fuzzer;
 use algo_recurrences::Summaries;
-use algo_recursion::Contracts;
 use cpa_core::Engine;
 
 pub use self::cegar::{CegarAnalysis, Strategies, bam};
@@ -57,7 +56,6 @@ pub fn build(task: &Task) -> Result<Box<dyn Engine>, Error> {
         }
         Technique::BmcSat => Box::new(algo_bmc_sat::SatBmc::new(program, targets)),
         Technique::Summaries => Box::new(Summaries::new(program, targets)),
-        Technique::Contracts => Box::new(Contracts::new(&program, &targets, &task.manager()?)),
         Technique::Execution => {
             let options = algo_exec::FuzzerOptions {
                 random: config.execution_random,

@@ -18,8 +18,6 @@ choice! {
         Inputs = "inputs",
         /// Has a loop.
         Loops = "loops",
-        /// Has direct or mutual recursion.
-        Recursion = "recursion",
         /// Has a loop or recursion.
         Cyclic = "cyclic",
         /// Is recursive, or would be many times larger with its calls inlined.
@@ -86,7 +84,7 @@ pub fn features(program: &Program) -> BTreeSet<Feature> {
         found.insert(Feature::Bounded);
     }
     if !functions.is_disjoint(&CallGraph::new(program).recursive()) {
-        found.extend([Feature::Recursion, Feature::Cyclic, Feature::Calls]);
+        found.extend([Feature::Cyclic, Feature::Calls]);
     } else if grows_by_inlining(program, &functions) {
         found.insert(Feature::Calls);
     }
@@ -253,7 +251,7 @@ mod tests {
         assert_eq!(names(objects), ["memory", "allocation"]);
         let text = "int __VERIFIER_nondet_int(void); int f(int n) { return n > 0 ? f(n - 1) : 0; }
             int main(void) { int x = __VERIFIER_nondet_int(); while (x > 0) { x = x - f(x * x); } return 0; }";
-        assert_eq!(names(text), ["inputs", "loops", "recursion", "cyclic", "calls", "nonlinear"]);
+        assert_eq!(names(text), ["inputs", "loops", "cyclic", "calls", "nonlinear"]);
         let text = "int g(int n) { while (n) { n = n * n; } return n; } int main(void) { int x; return x; }";
         assert!(names(text).is_empty(), "what main does not reach does not count");
     }

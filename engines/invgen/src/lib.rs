@@ -23,9 +23,8 @@
 //! | Module | Contents |
 //! |---|---|
 //! | `cutpoints`, `system` | a program as a [`TransitionSystem`] over its loop heads |
-//! | `signature` | the inputs and outputs of recursive functions |
 //! | [`houdini`] | the fixpoint, quantifier instantiation, nonlinear arithmetic |
-//! | [`generators`] | intervals, octagons, function contracts |
+//! | [`generators`] | intervals, octagons, sampled templates |
 //! | `data_flow` | the interval analysis that is refined beside k-induction: [`DataFlow`] |
 //! | `templates` | scalar, polynomial and quantified array templates |
 //! | `schedule` | the order of generators: [`InvariantGenerator`] |
@@ -41,7 +40,6 @@ mod memory;
 mod observable;
 mod sampling;
 mod schedule;
-mod signature;
 mod syntax;
 mod system;
 mod templates;
@@ -51,7 +49,5 @@ pub use cutpoints::{Cutpoint, Cutpoints, Unsupported};
 pub use data_flow::rounds::{Refinement, Round};
 pub use data_flow::{DataFlow, SpareCore};
 pub use houdini::instantiation::with_instances;
-pub use sampling::calls::{Activation, Activations, sample_calls};
 pub use schedule::{InvariantGenerator, Strategy};
-pub use signature::{Formal, Signature, signatures};
 pub use system::{Segments, TransitionSystem};

@@ -18,8 +18,6 @@ use crate::terms::{apply, compare, equals, number, resize, variable};
 
 /// Samples with a monomial of this magnitude are ignored, since they have probably wrapped around.
 const LARGE: u128 = 1 << 40;
-/// The greatest exponent of a sampled power of two.
-const MAX_EXPONENT: u32 = 36;
 
 /// A quantity that candidates can mention.
 #[derive(Clone)]
@@ -114,41 +112,25 @@ impl Observable {
 pub(crate) enum Feature<'a> {
     Linear(&'a Observable),
     Product(&'a Observable, &'a Observable),
-    PowerOfTwo(&'a Observable),
 }
 
 impl Feature<'_> {
-    pub(crate) fn is_linear(&self) -> bool {
-        matches!(self, Self::Linear(_))
-    }
-
-    /// The width that holds every sampled value.
-    pub(crate) fn bits(&self) -> u32 {
-        match self {
-            Self::Linear(x) => x.ty.bits,
-            Self::Product(x, y) => x.ty.bits + y.ty.bits,
-            Self::PowerOfTwo(x) => x.ty.bits + MAX_EXPONENT,
-        }
-    }
-
     fn value(&self, sample: usize) -> Option<i128> {
         let value = match self {
             Self::Linear(x) => x.values[sample]?,
             Self::Product(x, y) => x.values[sample]?.checked_mul(y.values[sample]?)?,
-            Self::PowerOfTwo(x) => {
-                1 << x.values[sample].filter(|x| (0..=MAX_EXPONENT.into()).contains(x))?
-            }
         };
         (value.unsigned_abs() < LARGE).then_some(value)
     }
 
     fn term(&self, terms: &mut Terms, width: u32) -> TermId {
-        let (op, x, y) = match self {
-            Self::Linear(x) => return x.resized(terms, width),
-            Self::Product(x, y) => (BvBin::Mul, x.resized(terms, width), y.resized(terms, width)),
-            Self::PowerOfTwo(x) => (BvBin::Shl, terms.bv(width, 1), x.resized(terms, width)),
-        };
-        terms.bv_bin(op, x, y)
+        match self {
+            Self::Linear(x) => x.resized(terms, width),
+            Self::Product(x, y) => {
+                let (x, y) = (x.resized(terms, width), y.resized(terms, width));
+                terms.bv_bin(BvBin::Mul, x, y)
+            }
+        }
     }
 }
 

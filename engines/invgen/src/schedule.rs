@@ -100,12 +100,9 @@ impl InvariantGenerator {
     fn advance(&mut self, cx: &mut Cx) -> Result<(), Stop> {
         let system = &mut self.context.system;
         if let Some((tried, left)) = &mut self.pending {
-            let before = system.invariants.clone();
             system.prove(cx, left)?;
-            let progress = system.invariants != before;
             subtract(tried, left);
-            let next =
-                self.generators[0].follow_up(&mut self.context, std::mem::take(tried), progress);
+            let next = self.generators[0].follow_up(&mut self.context, std::mem::take(tried));
             self.generators.splice(..1, next);
             self.pending = None;
             return Ok(());

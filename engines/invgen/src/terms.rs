@@ -56,18 +56,6 @@ pub(crate) fn at_least(terms: &mut Terms, x: TermId, bound: i128) -> TermId {
     terms.bv_cmp(BvCmp::Sle, bound, x)
 }
 
-/// The signed comparison `x <= bound`.
-pub(crate) fn at_most(terms: &mut Terms, x: TermId, bound: i128) -> TermId {
-    let bound = number(terms, bound, terms.width(x));
-    terms.bv_cmp(BvCmp::Sle, x, bound)
-}
-
-/// The signed comparison `-bound <= x <= bound`.
-pub(crate) fn abs_at_most(terms: &mut Terms, x: TermId, bound: i128) -> TermId {
-    let both = [at_least(terms, x, -bound), at_most(terms, x, bound)];
-    terms.and_all(&both)
-}
-
 /// The signed comparison `0 <= x < end`.
 pub(crate) fn in_range(terms: &mut Terms, x: TermId, end: TermId) -> TermId {
     let both = [at_least(terms, x, 0), terms.bv_cmp(BvCmp::Slt, x, end)];

@@ -141,8 +141,6 @@ choice! {
         AbstractInterpretation = "ABSINT",
         /// Symbolic execution with loop summaries.
         Summaries = "SUMMARIES",
-        /// Inference of inductive contracts for recursive functions.
-        Contracts = "CONTRACTS",
         /// k-induction.
         KInduction = "KINDUCTION",
     }

@@ -5,7 +5,6 @@
 mod absint;
 mod bam;
 mod bmc;
-mod contracts;
 mod k_induction;
 mod library;
 mod loop_abstraction;

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Candidate generators. They are untrusted: Houdini proves or drops whatever they propose.
 
-pub mod contracts;
 pub(crate) mod intervals;
 pub mod octagons;
 pub(crate) mod sampled;
@@ -18,18 +17,18 @@ use crate::system::TransitionSystem;
 use crate::templates::{Fallback, Templates};
 
 /// Generators in the order in which they run.
-pub type Generators<C = LoopContext> = Vec<Box<dyn CandidateGenerator<C>>>;
+pub type Generators = Vec<Box<dyn CandidateGenerator>>;
 
-/// A source of candidate invariants for the program points of a context `C`.
-pub trait CandidateGenerator<C = LoopContext> {
+/// A source of candidate invariants for the cut points of a program.
+pub trait CandidateGenerator {
     /// Returns one list of candidates per point, or no lists if the generator does not apply.
     ///
     /// # Errors
     /// If the budget runs out; the generator is then called again later.
-    fn generate(&mut self, cx: &Cx, context: &mut C) -> Result<Candidates, Stop>;
+    fn generate(&mut self, cx: &Cx, context: &mut LoopContext) -> Result<Candidates, Stop>;
 
     /// The generators to run next, given the candidates that failed and whether any was proved.
-    fn follow_up(&self, _context: &mut C, _failed: Candidates, _progress: bool) -> Generators<C> {
+    fn follow_up(&self, _context: &mut LoopContext, _failed: Candidates) -> Generators {
         Vec::new()
     }
 

@@ -73,7 +73,7 @@ impl CandidateGenerator for Sampled {
         Ok(candidates)
     }
 
-    fn follow_up(&self, context: &mut LoopContext, failed: Candidates, _: bool) -> Generators {
+    fn follow_up(&self, context: &mut LoopContext, failed: Candidates) -> Generators {
         if *self == Self::Memory { weaken(context, failed) } else { Vec::new() }
     }
 
@@ -90,7 +90,7 @@ impl CandidateGenerator for Weakened {
         Ok(std::mem::take(&mut self.0))
     }
 
-    fn follow_up(&self, context: &mut LoopContext, failed: Candidates, _: bool) -> Generators {
+    fn follow_up(&self, context: &mut LoopContext, failed: Candidates) -> Generators {
         weaken(context, failed)
     }
 

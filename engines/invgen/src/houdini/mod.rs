@@ -22,7 +22,7 @@ const MAX_UNANSWERED: u32 = 6;
 pub type Candidates = Vec<Vec<TermId>>;
 
 /// A candidate with the index of its program point.
-pub type Candidate = (usize, TermId);
+type Candidate = (usize, TermId);
 
 /// Shrinks `candidates` to a mutually inductive subset.
 ///
@@ -32,7 +32,7 @@ pub type Candidate = (usize, TermId);
 ///
 /// # Errors
 /// The first error of `refute`. The remaining candidates are then unproved; a later call resumes.
-pub fn fixpoint<C: Copy + PartialEq>(
+fn fixpoint<C: Copy + PartialEq>(
     candidates: &mut Candidates,
     conditions: &[C],
     assumes: impl Fn(C, usize) -> bool,
@@ -57,33 +57,20 @@ pub fn fixpoint<C: Copy + PartialEq>(
 }
 
 /// A validity query for several claims under common assumptions.
-pub struct Batch<K> {
+struct Batch<K> {
     /// The assumptions.
-    pub assumptions: Vec<TermId>,
+    assumptions: Vec<TermId>,
     /// The key and the *negation* of each claim.
-    pub claims: Vec<(K, TermId)>,
+    claims: Vec<(K, TermId)>,
 }
 
 impl<K: Copy + PartialEq> Batch<K> {
-    /// Returns some claims that are invalid or undecided within `timeout` per query, and none only
-    /// if all are valid.
-    ///
-    /// # Errors
-    /// If the budget runs out.
-    pub fn failing(
-        &self,
-        cx: &Cx,
-        manager: &mut Manager,
-        timeout: Duration,
-    ) -> Result<Vec<K>, Stop> {
-        let any = manager.terms.or_all(&self.negations());
-        self.escalate(cx, manager, any, [timeout; 2])
-    }
-
     fn negations(&self) -> Vec<TermId> {
         self.claims.iter().map(|claim| claim.1).collect()
     }
 
+    /// Returns some claims that are invalid or undecided, and none only if all are valid.
+    ///
     /// Checks the disjunction `any` of the negations briefly, then the claims one by one, then
     /// `any` for the full time: either form can be much easier than the other.
     fn escalate(

@@ -2,7 +2,6 @@
 //! Dynamic analysis: concrete executions on random inputs (Ernst, Cockrell, Griswold and Notkin,
 //! 2001). Samples refute most candidates cheaply and suggest equations.
 
-pub(crate) mod calls;
 mod inputs;
 pub(crate) mod loops;
 
