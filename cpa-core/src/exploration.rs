@@ -501,6 +501,9 @@ impl Exploration {
         if !self.arg.is_alive(cut.pivot) {
             return false;
         }
+        if self.arg.root() == Some(cut.pivot) {
+            return self.restart(cpa, &cut.precisions);
+        }
         let set = self.arg.reachable(&[cut.pivot]);
         if self.arg.root().is_some_and(|root| set.contains(&root)) {
             return self.restart(cpa, &cut.precisions);
@@ -562,8 +565,12 @@ impl Exploration {
             return false;
         };
         let (precision, changed) = cpa.refine_precision(precisions, self.arg.precision(root));
-        let everything: BTreeSet<ArgId> = self.arg.ids().collect();
-        self.remove(everything, Covered::Remove, |_, _| {});
+        for id in Vec::from_iter(self.arg.ids()) {
+            self.dequeue(id);
+            self.arg.take(id);
+            self.statistics.removed += 1;
+        }
+        self.reached = Reached::default();
         let root = self.add(cpa, state, precision, location, None);
         self.arg.set_root(root);
         changed
