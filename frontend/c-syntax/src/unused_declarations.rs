@@ -17,6 +17,10 @@ use crate::tokens::{Token, is_word, tokenize};
 const KEYWORDS: &str = "alignas asm bool char const double extern float inline int long restrict \
     short signed static static_assert typeof typeof_unqual unsigned void volatile";
 
+/// The specifiers without a leading underscore that a typedef name or a tag may follow.
+const BEFORE_TYPES: &str =
+    "const constexpr enum extern inline static struct thread_local typedef union volatile";
+
 /// Whether a declaration with this token matters although its name is not used.
 fn has_effect(token: &str) -> bool {
     token.starts_with('#')
@@ -62,6 +66,8 @@ impl<'a, 't> Item<'a, 't> {
             let text = |ahead| tokens.get(at + ahead).map(|token: &Token<'t>| token.text);
             match (text(0)?, text(1)) {
                 (";", _) => break false,
+                // A digraph for a brace.
+                ("<", Some("%")) => return None,
                 (directive, _) if at == 0 && directive.starts_with('#') => break false,
                 ("{", _) if head.last().is_none_or(|&last| last == ")") => {
                     at += group_length(tokens[at..].iter().map(|token| token.text))? - 1;
@@ -191,7 +197,11 @@ fn function_name<'t>(head: &[&'t str], is_type: bool) -> Option<&'t str> {
             // `const __float128 (x)` declares a variable.
             let may_be_keyword =
                 name.starts_with('_') || KEYWORDS.split(' ').any(|word| word == *name);
-            (specifiers, name, parameters, may_be_keyword)
+            // So do `static T (x)` and `struct s (x)`.
+            let may_be_type = specifiers.iter().all(|word| {
+                word.starts_with('_') || BEFORE_TYPES.split(' ').any(|before| before == *word)
+            });
+            (specifiers, name, parameters, may_be_keyword || may_be_type)
         }
         (specifiers, group @ ([name] | ["*", name]), rest) if group.len() == 1 || is_type => {
             let ([], parameters, []) = split_at_group(rest, "(")? else { return None };
@@ -309,6 +319,8 @@ mod tests {
             "int root(void);",
             "unsigned int (x);",
             "const __float128 (x);",
+            "typedef int T; static T (x);",
+            "typedef struct s (*p); p x;",
             "const _Atomic (int)(x);",
             "int (*p)(int x);",
             "int (a)(int x), y;",
@@ -333,6 +345,7 @@ mod tests {
             "static inline void a(void) { root(); }",
             "static inline void a(void) {} int x = sizeof __CPROVER_file_local_a_h_a;",
             "int a(x) int x; { return x; }",
+            "int a(int x) <% x++; return b(x); %> int y;",
             "int x = 1'0; void a(void) { int b(void); }",
             "char *p = \"; int a(void);\";",
         ] {
