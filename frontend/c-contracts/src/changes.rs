@@ -6,6 +6,7 @@
 //! to which function a node belongs. Declared names keep their offsets, which identify them.
 
 use std::borrow::Cow;
+use std::collections::BTreeSet;
 
 use c_syntax::ast::{Ast, Declarator, Expr, ExprRef, Item, Range, Stmt, StmtRef};
 use c_syntax::error::LoadError;
@@ -20,6 +21,8 @@ pub(crate) struct Redirection {
     /// The name of the stand-in.
     pub(crate) name: String,
     pub(crate) uses: Vec<ExprRef>,
+    /// The offsets of the uses that are no calls. Generated copies of them must have the same value.
+    pub(crate) addresses: BTreeSet<u32>,
     /// The template of its declaration, and the position of the item after which that belongs.
     pub(crate) prototype: String,
     pub(crate) item: usize,
@@ -120,6 +123,7 @@ impl<'s> Changes<'s> {
                     .map_err(|error| error.locate(source, true))?;
             }
             remove_contracts(ast);
+            changes.redirections.iter().for_each(|redirection| rename(ast, redirection, origins));
             add_guards(ast, &changes.guards, origins);
             for (carrier, (stmt, _)) in
                 (first_new + changes.redirections.len()..).zip(&changes.loops)
@@ -127,7 +131,7 @@ impl<'s> Changes<'s> {
                 let code = unload(ast, carrier, origins);
                 enclose_loop(ast, *stmt, code);
             }
-            redirect(ast, &changes.redirections, first_new);
+            move_prototypes(ast, &changes.redirections, first_new);
         }
         Ok(asts)
     }
@@ -140,7 +144,8 @@ fn remove_contracts(ast: &mut Ast<'_>) {
     let errors = std::mem::take(&mut ast.errors);
     ast.erase(|at| {
         let next = clauses.get(clauses.partition_point(|clause| clause.range.1 <= at));
-        next.is_some_and(|clause| clause.range.0 <= at)
+        // The block that the parser puts around the body of a `switch` may start with a clause.
+        next.is_some_and(|clause| clause.range.0 < at)
     });
     ast.errors = errors;
 }
@@ -241,19 +246,29 @@ fn enclose_loop(ast: &mut Ast<'_>, at: StmtRef, mut code: Vec<StmtRef>) {
     enclose(ast, at, before, after);
 }
 
-/// Renames the uses, and moves the prototypes, which are the items from `first` on, to their places.
-fn redirect<'a>(ast: &mut Ast<'a>, redirections: &'a [Redirection], first: usize) {
+fn rename<'a>(ast: &mut Ast<'a>, redirection: &'a Redirection, origins: &Origins) {
+    for at in &redirection.uses {
+        ast.exprs[at.0 as usize].0 = Expr::Ident(&redirection.name);
+    }
+    for (expr, (start, _)) in &mut ast.exprs {
+        if let Expr::Ident(name) = expr
+            && origins.written_at(*start).is_some_and(|at| redirection.addresses.contains(&at))
+        {
+            *name = &redirection.name;
+        }
+    }
+}
+
+/// Moves the prototypes, which are the items from `first` on, to their places.
+fn move_prototypes(ast: &mut Ast<'_>, redirections: &[Redirection], first: usize) {
     let prototypes = ast.items.drain(first..first + redirections.len());
     let mut placed = Vec::from_iter(redirections.iter().zip(prototypes));
     placed.sort_by_key(|(redirection, _)| std::cmp::Reverse(redirection.item));
-    for (Redirection { name, uses, item, offset, .. }, mut prototype) in placed {
+    for (Redirection { item, offset, .. }, mut prototype) in placed {
         if let Item::Decl(decl) = &mut prototype {
             decl.items.iter_mut().for_each(|(declarator, ..)| move_name(declarator, *offset));
         }
         ast.items.insert(item + 1, prototype);
-        for at in uses {
-            ast.exprs[at.0 as usize].0 = Expr::Ident(name);
-        }
     }
 }
 

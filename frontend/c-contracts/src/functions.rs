@@ -49,14 +49,15 @@ fn empty_contract<'u, 'a>(unit: &'u Unit<'a>, name: &str) -> Option<Contract<'u,
     })
 }
 
-/// Makes all uses of a function in a unit denote its stand-in, other than those in clauses.
+/// Makes all uses of a function in a unit denote its stand-in, other than the calls in clauses.
 fn redirect(unit: &Unit<'_>, function: &str, changes: &mut UnitChanges) {
     let Some(first) = unit.declarations(function).next() else { return };
-    let uses = unit.exprs.iter().copied().filter(|&at| {
-        unit.identifier(at) == Some(function)
-            && unit.function_named(at).is_some()
-            && !unit.is_in_clause(unit.ast.expr_range(at).0)
-    });
+    let mut uses = unit.exprs.clone();
+    uses.retain(|&at| unit.identifier(at) == Some(function) && unit.function_named(at).is_some());
+    let start = |at| unit.ast.expr_range(at).0;
+    let addresses =
+        uses.iter().copied().filter(|at| !unit.callees.contains(at)).map(start).collect();
+    uses.retain(|&at| !unit.is_in_clause(start(at)));
     let (name, marker) = (stand_in(function), marker(first.range));
     let storage = if first.is_static { "static" } else { "" };
     // An operand of `typeof` counts as a use of the address. An old-style header is no prototype.
@@ -67,8 +68,8 @@ fn redirect(unit: &Unit<'_>, function: &str, changes: &mut UnitChanges) {
     };
     let prototype = format!("{marker}{storage} {prototype};");
     // Declarators are identified by their offsets, and none starts beside this name.
-    let (uses, offset) = (uses.collect(), first.range.0.abs_diff(1));
-    changes.redirections.push(Redirection { name, uses, prototype, item: first.item, offset });
+    let (item, offset) = (first.item, first.range.0.abs_diff(1));
+    changes.redirections.push(Redirection { name, uses, addresses, prototype, item, offset });
 }
 
 /// The functions that have a contract and a definition, in alphabetical order.

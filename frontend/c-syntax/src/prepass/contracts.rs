@@ -35,6 +35,7 @@ impl Scanner<'_> {
         }
         let (keyword, depth) = if is_in_function { ("while", 1) } else { ("__attribute__", 3) };
         self.overwrite(start, end, keyword.as_bytes());
+        self.with_body.extend(is_in_function.then_some(start));
         let open = Self::offset(open);
         self.edits.replace(open, open + 1, &"(".repeat(depth));
         self.edits.replace(range.1 - 1, range.1, &(last.to_owned() + &")".repeat(depth)));
