@@ -303,16 +303,21 @@ impl Input {
             .or_else(|_| attempt(unused))
     }
 
-    /// Loads the reachable code of instrumented copies of the sources, with the substitutions.
+    /// Loads the reachable code of instrumented copies of the sources, with the contracts and the
+    /// substitutions.
     pub(crate) fn load_instrumented(
         &self,
         sources: &[Source],
         options: &Options,
     ) -> Result<Arc<Program>, Failure> {
+        let mut options = options.clone();
+        if options.entry == c_contracts::ENTRY {
+            options.entry.clone_from(&self.options.entry);
+        }
         self.with_trees(
             sources,
             &[],
-            options,
+            &options,
             Kept::Reachable,
             |Parsed { sources, asts, options, .. }| {
                 Ok(Arc::new(cfa_c::link(sources, &options, asts, Kept::Reachable)?.lower()?))

@@ -28,7 +28,7 @@ use crate::ledger::Ledger;
 use crate::limits::Limits;
 use crate::monitor::Observed;
 use crate::output::write;
-use crate::validate::{self, Validator, Validity, WITH_CONTRACTS};
+use crate::validate::{self, Validator, Validity};
 use crate::{Failure, VERSION};
 
 /// A finished run.
@@ -269,10 +269,6 @@ impl Results<'_> {
         validator: &Validator<'_>,
         summary: &mut Summary,
     ) -> Result<(), Failure> {
-        if !validator.session.input.contracts.is_empty() {
-            summary.notes.push(format!("the self-check skips the witness, since {WITH_CONTRACTS}"));
-            return Ok(());
-        }
         let metadata = self.metadata()?;
         let verdict = self.search.outcome.verdict();
         let text = match verdict {

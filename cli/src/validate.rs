@@ -10,7 +10,8 @@ use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
 
-use cfa::{Options, Program, Property, Span};
+use c_syntax::tokens::tokenize;
+use cfa::{Contract, Options, Program, Property, Source, Span};
 use cpa_core::{Check, Verdict};
 use report::instrument::{VIOLATED, same_file, with_checks};
 use report::lint::{self, Waypoint, Witness};
@@ -20,10 +21,8 @@ use report::witness::file_hash;
 use verifier::Config;
 
 use crate::Failure;
+use crate::entry::MARKER;
 use crate::session::Session;
-
-/// Why no witness is validated if contracts are used.
-pub(crate) const WITH_CONTRACTS: &str = "a witness cannot describe the code for contracts";
 
 /// The result of a validation.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -70,13 +69,14 @@ pub(crate) fn read(text: &str, programs: &[PathBuf]) -> Result<Witness, String> 
 impl Validator<'_> {
     /// Checks a witness.
     pub(crate) fn check(&self, witness: &Witness) -> Result<Validity, Failure> {
-        if !self.session.input.contracts.is_empty() {
-            return Ok(Validity::Unknown(WITH_CONTRACTS.into()));
-        }
+        let sources = match self.sources() {
+            Ok(sources) => sources,
+            Err(why) => return Ok(Validity::Unknown(why)),
+        };
         if !witness.violation {
-            return self.prove(witness);
+            return self.prove(&sources, witness);
         }
-        let product = |orders| self.product(&witness.waypoints, orders);
+        let product = |orders| self.product(&sources, &witness.waypoints, orders);
         let first = match product(Orders::LeftToRight) {
             Ok(first) => first,
             Err(why) => return Ok(Validity::Unknown(why)),
@@ -93,8 +93,31 @@ impl Validator<'_> {
         }
     }
 
-    fn prove(&self, witness: &Witness) -> Result<Validity, Failure> {
-        let sources = match with_checks(self.program, &witness.invariants) {
+    /// The sources of the program before contracts were applied, at the same offsets: they have their
+    /// clauses, and blanks in place of the code for those. A harness is kept.
+    fn sources(&self) -> Result<Vec<Source>, String> {
+        let mut sources = self.program.sources.to_vec();
+        for (source, given) in sources.iter_mut().zip(&self.session.input.sources) {
+            let (before, end) = (&source.text, source.text.rfind(MARKER));
+            let end = end.filter(|&end| end >= given.text.len()).unwrap_or(before.len());
+            // Its calls would be replaced like those of the program.
+            for (_, role) in &self.program.options.stand_ins {
+                if let Some(Contract { function, .. }) = role.contract()
+                    && tokenize(&before[end..]).iter().any(|token| *token.text == **function)
+                {
+                    return Err(format!(
+                        "the harness calls '{function}', whose calls are replaced"
+                    ));
+                }
+            }
+            let text = given.text.clone() + &" ".repeat(end - given.text.len());
+            source.text.replace_range(..end, &text);
+        }
+        Ok(sources)
+    }
+
+    fn prove(&self, sources: &[Source], witness: &Witness) -> Result<Validity, Failure> {
+        let sources = match with_checks(self.program, sources, &witness.invariants) {
             Ok(sources) => sources,
             Err(message) => return Ok(Validity::Unknown(message)),
         };
@@ -178,11 +201,12 @@ impl Validator<'_> {
     /// The product with the observer of the waypoints and its automaton, or why there is none.
     fn product(
         &self,
+        sources: &[Source],
         waypoints: &[Waypoint],
         orders: Orders,
     ) -> Result<(Product, Arc<Program>), String> {
         let product =
-            Product::new(self.program, &self.conclusive(self.program), waypoints, orders)?;
+            Product::new(self.program, sources, &self.conclusive(self.program), waypoints, orders)?;
         let program = self
             .session
             .input
@@ -195,7 +219,7 @@ impl Validator<'_> {
     fn follow(&self, (product, program): &(Product, Arc<Program>)) -> Result<Validity, Failure> {
         let Session { input, cancel, .. } = self.session;
         let mut checks = self.conclusive(program);
-        checks.retain(|check| product.is_target(check));
+        checks.retain(|check| product.is_target(program, check));
         let result = self.session.verifier().verify(program, &checks, cancel)?;
         let violated =
             checks.iter().find_map(|check| match result.checks.get(&check.id)?.verdict() {

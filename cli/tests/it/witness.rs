@@ -39,7 +39,7 @@ fn compiled_with_checks(program: &Path, witness: &str) -> Result<usize, String> 
     let loaded =
         cfa_c::load(&[source], &cfa::Options::default()).map_err(|error| error.to_string())?;
     let claims = report::lint::read(witness).map_err(|problems| problems.join("\n"))?.invariants;
-    let checked = with_checks(&loaded, &claims)?;
+    let checked = with_checks(&loaded, &loaded.sources, &claims)?;
     match complaint(&format!("void {VIOLATED}(void); {}", checked[0].text), model) {
         None => Ok(claims.len()),
         Some(why) => Err(why),
@@ -49,6 +49,34 @@ fn compiled_with_checks(program: &Path, witness: &str) -> Result<usize, String> 
 const SAFE: &str = "extern void reach_error(void); extern int __VERIFIER_nondet_int(void);\n\
     int main(void) {\n  int n = __VERIFIER_nondet_int();\n  int x = 0, y = 0;\n\
       while (x < n) {\n    x = x + 1;\n    y = y + 1;\n  }\n  if (x != y) reach_error();\n}\n";
+
+#[test]
+fn witnesses_are_validated_with_the_contracts() {
+    let folder = Folder::with_program(
+        "int __VERIFIER_nondet_int(void);
+        int half(int x) __CPROVER_requires(x != 7) __CPROVER_ensures(__CPROVER_return_value < 9);
+        int count(int n) __CPROVER_requires(n > 0) __CPROVER_ensures(__CPROVER_return_value == n) {
+          int i = 0;
+          while (i < n) __CPROVER_loop_invariant(i <= n) i++;
+          return i;
+        }
+        int pick(void) __CPROVER_ensures(1) { return half(__VERIFIER_nondet_int()); }
+        int same(int x) __CPROVER_ensures(x != 1) __CPROVER_ensures(x != 2) { return x; }
+        int first(int *p) { return half(*p); }",
+    );
+    for (options, verdict) in [
+        ("--enforce-contract count", "TRUE"),
+        ("--enforce-contract count --apply-loop-contracts", "TRUE"),
+        ("--enforce-contract pick --replace-all-calls", "FALSE"),
+        ("--enforce-contract same", "FALSE"),
+        ("--function first --max-len 1 --replace-all-calls", "FALSE"),
+    ] {
+        let arguments = Vec::from_iter(options.split(' ').chain(["--self-check"]));
+        let printed = verify(&folder, &arguments);
+        assert!(printed.contains(&format!("result: {verdict}")), "{options}: {printed}");
+        assert!(printed.contains("accepted by the self-check"), "{options}: {printed}");
+    }
+}
 
 #[test]
 fn every_kind_of_proof_has_a_witness_that_is_accepted() {

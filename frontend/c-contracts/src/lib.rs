@@ -150,7 +150,10 @@ impl Selection {
     ) -> Result<(), LoadError> {
         require_owners(units, false)?;
         let selected = functions::selected(units, self);
-        functions::check_names(units, &selected)?;
+        // Otherwise the sources have passed this check, and were instrumented afterwards.
+        if !options.has_contracts {
+            functions::check_names(units, &selected)?;
+        }
         let replaced = Vec::from_iter(selected.iter().map(|(used, _)| used.function.as_str()));
         termination::count_steps(units, &replaced, self.applies_loops, changes);
         let counts_steps = changes.iter().any(|unit| !unit.guards.is_empty());

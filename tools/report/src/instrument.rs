@@ -18,12 +18,16 @@ use crate::source::SourceMap;
 /// The function that is called where an invariant does not hold.
 pub const VIOLATED: &str = "__cpa_invariant_violated";
 
-/// The user's sources with an assertion for each claim.
+/// The `sources` with an assertion for each claim. Their offsets must be those of the program.
 ///
 /// # Errors
 /// If a claim's location matches no supported loop or statement, or its expression has side effects.
-pub fn with_checks(program: &Program, claims: &[Claim]) -> Result<Vec<Source>, String> {
-    let mut edits: Vec<Vec<Edit>> = program.sources.iter().map(|_| Vec::new()).collect();
+pub fn with_checks(
+    program: &Program,
+    sources: &[Source],
+    claims: &[Claim],
+) -> Result<Vec<Source>, String> {
+    let mut edits: Vec<Vec<Edit>> = vec![Vec::new(); sources.len()];
     let mut loops: Vec<(&LoopStatement, Vec<String>)> = Vec::new();
     let map = SourceMap::new(program);
     for claim in claims {
@@ -39,14 +43,14 @@ pub fn with_checks(program: &Program, claims: &[Claim]) -> Result<Vec<Source>, S
             }
             continue;
         }
-        let (source, at, is_alone) = find_statement(&map, &claim.at)
+        let (source, at, is_alone) = find_statement(&map, sources, &claim.at)
             .ok_or_else(|| format!("{file}:{line}: there is no statement for the invariant"))?;
         let text = check(&value) + if is_alone { "else " } else { "" };
         edits[source].push(Edit { at, replaced: 0, text });
     }
     for (statement, values) in loops {
         let source = statement.span.file as usize;
-        let text = &program.sources[source].text;
+        let text = &sources[source].text;
         let checks: String = values.iter().map(|value| check(value)).collect();
         let place = || program.location(statement.span);
         let form = loop_form(text, statement)
@@ -65,17 +69,16 @@ pub fn with_checks(program: &Program, claims: &[Claim]) -> Result<Vec<Source>, S
         ]);
     }
     // A definition avoids the treatment of undefined functions.
-    Ok(edited_sources(program, edits, &format!("void {VIOLATED}() {{ }}")))
+    Ok(edited_sources(sources, edits, &format!("void {VIOLATED}() {{ }}")))
 }
 
 /// The user's sources with their edits, and with `definitions` at the end of the last one.
 pub(crate) fn edited_sources(
-    program: &Program,
+    sources: &[Source],
     edits: Vec<Vec<Edit>>,
     definitions: &str,
 ) -> Vec<Source> {
-    let sources =
-        program.sources.iter().zip(edits).filter(|(source, _)| !source.name.starts_with('<'));
+    let sources = sources.iter().zip(edits).filter(|(source, _)| !source.name.starts_with('<'));
     let mut sources: Vec<Source> = sources
         .map(|(source, edits)| Source {
             name: source.name.clone(),
@@ -113,8 +116,12 @@ pub fn same_file(one: &str, other: &str) -> bool {
 
 /// The source and the offset at which code runs just before the leftmost statement at a location,
 /// and whether that statement must remain a single one.
-fn find_statement(map: &SourceMap, at: &WitnessLocation) -> Option<(usize, usize, bool)> {
-    (0..).zip(&map.program.sources).find_map(|(file, source)| {
+fn find_statement(
+    map: &SourceMap,
+    sources: &[Source],
+    at: &WitnessLocation,
+) -> Option<(usize, usize, bool)> {
+    (0..).zip(sources).find_map(|(file, source)| {
         let statement = |site: Site| match site.kind {
             SiteKind::Statement { before, is_alone } if is_at(map, file, site.anchor, at) => {
                 Some((file as usize, before, is_alone))
@@ -129,7 +136,7 @@ fn find_statement(map: &SourceMap, at: &WitnessLocation) -> Option<(usize, usize
 struct LoopForm {
     /// The condition.
     condition: (usize, usize),
-    /// The offset after the closing parenthesis.
+    /// The offset after the closing parenthesis, and after the clauses of a contract.
     body: usize,
 }
 
@@ -154,7 +161,9 @@ fn loop_form(text: &str, statement: &LoopStatement) -> Option<LoopForm> {
                         (_, [first, second]) => (*first + 1, *second),
                         _ => return None,
                     };
-                    return Some(LoopForm { condition, body: at + 1 });
+                    let before_body = code(text, at, statement.body.start as usize);
+                    let (last, _) = before_body.into_iter().rfind(|&(_, c)| c == b')')?;
+                    return Some(LoopForm { condition, body: last + 1 });
                 }
             }
             b';' if depth == 1 => semicolons.push(at),
@@ -206,7 +215,7 @@ mod tests {
                 Claim { of_loop, at, value: value.into() }
             })
             .collect();
-        Ok(with_checks(&program, &claims)?.remove(0).text)
+        Ok(with_checks(&program, &program.sources, &claims)?.remove(0).text)
     }
 
     #[test]

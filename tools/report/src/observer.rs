@@ -48,8 +48,8 @@ pub struct Product {
     pub options: cfa::Options,
     /// By source, the offset of each insertion in the original text and its range in the new one.
     insertions: Vec<Vec<(usize, Range<usize>)>>,
-    /// The checks of the original program that the target names.
-    targets: Vec<(CheckKind, Span)>,
+    /// The checks of the original program that the target names, each with its line.
+    targets: Vec<(CheckKind, Span, (String, u32))>,
     last_segment: usize,
 }
 
@@ -75,18 +75,20 @@ struct Sites<'p> {
 }
 
 impl Product {
-    /// Composes `program`, whose checks are `checks`, with waypoints that end in a target.
+    /// Composes `program`, whose checks are `checks`, with waypoints that end in a target. The
+    /// code is inserted into `sources`, whose offsets must be those of the program.
     ///
     /// # Errors
     /// If a location names nothing suitable, or a constraint is not a side-effect-free expression.
     pub fn new(
         program: &Program,
+        sources: &[Source],
         checks: &[Check],
         waypoints: &[Waypoint],
         orders: Orders,
     ) -> Result<Self, String> {
         let (target, waypoints) = waypoints.split_last().ok_or("there are no waypoints")?;
-        let (sites, mut segment) = (Sites::new(program), 0);
+        let (sites, mut segment) = (Sites::new(program, sources), 0);
         // The code of each segment, by source, anchor and hook.
         let mut hooks = BTreeMap::<_, (&Site, BTreeMap<usize, String>)>::new();
         for waypoint in waypoints {
@@ -105,12 +107,12 @@ impl Product {
         if targets.is_empty() {
             return Err(format!("{}: the property cannot be violated at the target", target.at));
         }
-        let mut wrappers = Vec::from_iter(program.sources.iter().map(|_| Vec::new()));
+        let mut wrappers = vec![Vec::new(); sources.len()];
         for ((file, _, hook), (site, code)) in hooks {
             let code = dispatch(&Vec::from_iter(runs(code)));
             wrappers[file as usize].extend(sites.wrappers(file, site, hook, &code));
         }
-        for (_, span) in targets.iter().filter(|it| matches!(it.0, CheckKind::Call(_))) {
+        for (_, span) in targets.iter().filter(|(kind, _)| is_anticipated(program, kind)) {
             let open = format!("({{ {}; ", assume(&format!("{SEGMENT}() == {segment}")));
             let (range, close) = (span.start as usize..span.end as usize, "; })".into());
             wrappers[span.file as usize].push((Hook::Target, Wrapper { range, open, close }));
@@ -118,6 +120,7 @@ impl Product {
         let edits = Vec::from_iter(wrappers.into_iter().map(nested));
         let insertions = edits.iter().map(|edits| insertions(edits)).collect();
         let mut options = program.options.clone();
+        options.contract_state.push(STATE.into());
         match orders {
             Orders::LeftToRight => options.ghost_variables.push(STATE.into()),
             Orders::All => options.require_all_orders = true,
@@ -126,13 +129,21 @@ impl Product {
             "int {STATE}; int {SEGMENT}() {{ return {STATE}; }} \
              int {ADVANCE}() {{ {STATE} = (int)({STATE} + 1u); return 0; }}"
         );
-        let sources = edited_sources(program, edits, &automaton);
+        let sources = edited_sources(sources, edits, &automaton);
+        let targets =
+            targets.into_iter().map(|(kind, span)| (kind, span, line(program, span))).collect();
         Ok(Self { sources, insertions, options, targets, last_segment: segment })
     }
 
     /// Whether a check of the loaded product is one that the target names.
-    pub fn is_target(&self, check: &Check) -> bool {
+    pub fn is_target(&self, product: &Program, check: &Check) -> bool {
         let Span { file, start, end } = check.span;
+        let mut targets = self.targets.iter().filter(|(kind, ..)| *kind == check.kind);
+        // The code for contracts follows the source. It is generated anew, so only its lines are the same.
+        if self.sources.get(file as usize).is_some_and(|source| source.text.len() < start as usize)
+        {
+            return targets.any(|(.., known)| *known == line(product, check.span));
+        }
         let original = |offset: u32| {
             let insertions = self.insertions.get(file as usize).map_or(&[][..], Vec::as_slice);
             let before = insertions.partition_point(|(_, new)| new.start <= offset as usize);
@@ -141,13 +152,12 @@ impl Product {
                 .map_or(offset, |(at, new)| (at + (offset as usize).saturating_sub(new.end)) as u32)
         };
         let span = Span { file, start: original(start), end: original(end) };
-        self.targets.iter().any(|(kind, known)| *kind == check.kind && *known == span)
+        targets.any(|(_, known, _)| *known == span)
     }
 
     /// Whether an execution of the loaded product that violates `check` has passed all waypoints.
     pub fn is_complete(&self, product: &Program, check: &Check, run: &Counterexample) -> bool {
-        // The product admits a call only in the last segment, but cannot anticipate other faults.
-        self.last_segment == 0 || matches!(check.kind, CheckKind::Call(_)) || {
+        self.last_segment == 0 || is_anticipated(product, &check.kind) || {
             let mut written = product.edges.iter().filter_map(|edge| edge.op.written());
             let state = written.find(|&var| &*product.var(var).name == STATE);
             let value = state.and_then(|var| final_state(product, run)?.variable(product, var));
@@ -156,10 +166,21 @@ impl Product {
     }
 }
 
+/// Whether the product admits such a target only in the last segment. That needs a call in the text.
+fn is_anticipated(program: &Program, kind: &CheckKind) -> bool {
+    matches!(kind, CheckKind::Call(_)) && !program.options.has_contracts
+}
+
+/// The file and the line in which a span starts.
+fn line(program: &Program, span: Span) -> (String, u32) {
+    let location = program.location(span);
+    (location.file, location.line)
+}
+
 impl<'p> Sites<'p> {
-    fn new(program: &'p Program) -> Self {
+    fn new(program: &'p Program, sources: &[Source]) -> Self {
         let mut by_line = BTreeMap::<_, Vec<_>>::new();
-        for (file, source) in (0..).zip(&program.sources) {
+        for (file, source) in (0..).zip(sources) {
             let is_users = program.is_users(Span { file, start: 0, end: 0 });
             for site in is_users.then(|| sites(&source.text)).into_iter().flatten().flatten() {
                 let line = program.lines[file as usize].place(site.anchor as u32).1;
@@ -227,9 +248,12 @@ impl<'p> Sites<'p> {
                 }
             }
         }
-        let leftmost = found.into_values().next().unwrap_or_default();
-        leftmost
-            .into_iter()
+        // All checks that are generated for a clause have its location.
+        let count = if self.program.options.has_contracts { found.len() } else { 1 };
+        found
+            .into_values()
+            .take(count)
+            .flatten()
             .sorted_by_key(|(kind, at)| (at.start, at.end, kind.clone()))
             .dedup()
             .collect()

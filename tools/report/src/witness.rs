@@ -148,7 +148,9 @@ pub fn violation(
                 text => text,
             },
         };
-        if !program.text(edge.span).ends_with(')') {
+        // The code for contracts is in no file.
+        let call = program.text(edge.span);
+        if !call.ends_with(')') || call.starts_with("__cpa_havoc") {
             return None;
         }
         let test = match (allocates(input), input.value) {
