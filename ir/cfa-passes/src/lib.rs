@@ -259,7 +259,12 @@ fn flatten(
     {
         let written = reachable.iter().filter(|at| !valid.contains(at));
         let accesses = written.map(|&at| (at, replay_graph.edges[at].op.clone()));
-        placement::refuse_straying_accesses(&mut module, &partition.placement, accesses);
+        placement::refuse_straying_accesses(
+            &mut module,
+            &partition.placement,
+            &annotations.stubs,
+            accesses,
+        );
     }
     placement::over_approximate(&mut module, &mut partition.placement, &reachable);
     let mut dead_stores = regions::assign(&mut module, &partition);

@@ -7,6 +7,7 @@ use cfa::{BinOp, CmpOp, ExprId, ExprKind, HavocOrigin, IntTy, Module, ObjectOp, 
 use cfa_analysis::memory::{Dependence, Dependences, Observation};
 use rustc_hash::FxHashSet;
 
+use crate::Stub;
 use crate::builder::Builder;
 use crate::havoc::{Rewrite, rewrite_with_havocs};
 
@@ -14,15 +15,20 @@ use crate::havoc::{Rewrite, rewrite_with_havocs};
 ///
 /// A program that has computed `d = (uintptr_t)&b - (uintptr_t)&a` may reach `b` through
 /// `(uintptr_t)&a + d`. Regions would take that for an access to `a`, and only the memory checks
-/// would notice. `accesses` are operations with the indices of their edges.
+/// would notice. A call of code that is not analysed accesses all its arguments. `accesses`
+/// are operations with the indices of their edges.
 pub(crate) fn refuse_straying_accesses(
     module: &mut Module,
     dependences: &Dependences,
+    stubs: &[Stub],
     accesses: impl IntoIterator<Item = (usize, Op)>,
 ) {
     for (at, op) in accesses {
         let addresses = match (&op, op.as_object()) {
             (&Op::Load { addr, .. } | &Op::Store { addr, .. }, _) => vec![addr],
+            (Op::Call { callee, args, .. }, _) if stubs.iter().any(|stub| stub.func == *callee) => {
+                args.clone()
+            }
             (_, Some(&ObjectOp::Copy { to, from, .. })) => vec![to, from],
             (_, Some(&ObjectOp::Fill { to, .. })) => vec![to],
             _ => continue,

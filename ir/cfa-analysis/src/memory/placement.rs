@@ -483,10 +483,9 @@ impl DependenceFinder<'_, '_, '_> {
             return self.observe_either(id, left, right, FRAME);
         }
         // `(uintptr_t)&a + 8` is `(uintptr_t)&b` in some placement.
-        let may_be_related = a == b && self.found.is_pointer(left) && self.found.is_pointer(right);
         let mut has_left_object =
             |address| self.found.value(address).displaced && self.may_be_outside(address);
-        if !may_be_related && (has_left_object(left) || has_left_object(right)) {
+        if has_left_object(left) || has_left_object(right) {
             return self.observe_relation(id, left, right, Observation::Bits(1));
         }
         if [a, b]

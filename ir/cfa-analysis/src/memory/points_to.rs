@@ -530,7 +530,7 @@ impl<'p> PointsTo<'p> {
                 let scale = Congruence::constant(scale.into());
                 let at = base.at.zip(steps).map(|(at, steps)| at + steps * scale);
                 let at = at.map(|at| if at.modulus() == 0 { wrap(at, ty) } else { bounded(at) });
-                Value { at, bits: u64::MAX, ..base }
+                Value { at, bits: u64::MAX, displaced: false, ..base }
             }
         }
     }
