@@ -8,6 +8,9 @@
 //! | a slice | that of the original, whose executions are the ones that matter | no |
 //! | built by a [`Rewriter`](crate::Rewriter) | the new graph, with arbitrary memory | no |
 
+use std::any::Any;
+use std::sync::Arc;
+
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::builder::RawGraph;
@@ -32,6 +35,8 @@ pub struct Derivation {
     pub guards: Vec<(Guard, usize)>,
     /// The index in the module of each edge of the program that reads an input or allocates.
     pub input_edges: FxHashMap<EdgeId, usize>,
+    /// The input of the passes, a `cfa_passes::Lowered`, if loop abstraction may run them again.
+    pub lowered: Option<Arc<dyn Any + Send + Sync>>,
 }
 
 impl Derivation {
@@ -75,7 +80,7 @@ impl Derivation {
             device_memory: Vec::new(),
         };
         let nodes = program.node_ids().map(Some).collect();
-        Self { module, replay_graph: graph, nodes, guards: Vec::new(), input_edges }
+        Self { module, replay_graph: graph, nodes, guards: Vec::new(), input_edges, lowered: None }
     }
 }
 

@@ -26,14 +26,14 @@ pub struct Choice {
     pub strategies: Vec<Strategy>,
 }
 
-/// A part of the invariant or of the frame that [`Strategy::Memory`] guesses for a loop.
+/// A part of the invariant that [`Strategy::Memory`] guesses for a loop.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct Guess {
     pub(crate) site: usize,
     pub(crate) claim: Claim,
 }
 
-/// A CFA with grafted summaries. Variables and objects have the ids of the original program.
+/// A CFA with abstracted loops. Variables and objects of the source have the ids of the original.
 #[derive(Clone, Debug)]
 pub struct Augmented {
     /// The rewritten program.
@@ -41,6 +41,8 @@ pub struct Augmented {
     /// The choices; none if each loop has a single strategy.
     pub choices: Vec<Choice>,
     pub(crate) tags: BTreeMap<EdgeId, Tag>,
+    /// The guesses, by the locations at which their assertions have failed.
+    pub(crate) guesses: BTreeMap<NodeId, Guess>,
 }
 
 impl Augmented {
@@ -72,10 +74,7 @@ impl Augmented {
 
     /// The guess that an execution refutes by reaching a location.
     pub fn refuted_at(&self, node: NodeId) -> Option<Guess> {
-        self.program.node(node).entering.iter().find_map(|edge| match self.tags[edge].role {
-            Role::Violation(guess) => guess,
-            _ => None,
-        })
+        self.guesses.get(&node).copied()
     }
 
     /// The choice and the strategy, if the edge enters a summary other than the loop itself.

@@ -5,6 +5,7 @@
 //! program, which does more: it performs dead stores, assigns variables of unsupported types, and
 //! runs code in other translation units. [`Facts`] accounts for these under [`Purpose::Emission`].
 
+use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 
 use cfa::{
@@ -73,6 +74,7 @@ pub(crate) struct Facts<'p> {
     ghost_reads: BTreeMap<VarId, Vec<NodeId>>,
     /// For emission, it includes dead stores.
     mod_ref: ModRef,
+    pointers: OnceCell<Vec<bool>>,
 }
 
 impl<'p> Facts<'p> {
@@ -121,6 +123,7 @@ impl<'p> Facts<'p> {
             asynchronous: None,
             pervasive,
             ghost_reads,
+            pointers: OnceCell::new(),
             mod_ref: ModRef::from_operations(program.funcs.len(), &program.exprs, operations),
         };
         if purpose == Purpose::Emission {
@@ -230,8 +233,14 @@ impl<'p> Facts<'p> {
                 .any(|&var| program.var(var).scope == Scope::Global || self.is_live(var, graph))
     }
 
+    /// Whether a variable is a pointer in the module.
+    pub(crate) fn is_pointer(&self, var: VarId) -> bool {
+        let all = self.pointers.get_or_init(|| self.program.derivation.module.pointer_variables());
+        all.get(var.index()) == Some(&true)
+    }
+
     /// Whether a local ghost variable is live at the head or the exit of a loop.
-    pub(crate) fn is_live(&self, var: VarId, graph: &LoopGraph) -> bool {
+    fn is_live(&self, var: VarId, graph: &LoopGraph) -> bool {
         let mut worklist = self.ghost_reads.get(&var).cloned().unwrap_or_default();
         let mut live = BTreeSet::new();
         while let Some(node) = worklist.pop() {

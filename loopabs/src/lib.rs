@@ -9,6 +9,8 @@
 //!   which [`StrategyCpa`] selects and [`StrategyRefiner`] refines;
 //! - [`Emitter`] prints them into the source text and validates the result.
 //!
+//! [`Strategy::Memory`] has no summary. It guesses a contract, which [`cfa_passes::iteration`] applies.
+//!
 //! ```
 //! use cfa::{Options, Property, Source};
 //! use loopabs::{Augmented, Emitter, Loops, Purpose, Strategy};

@@ -6,11 +6,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use cfa::{LoopSite, NodeId, Program};
 use cpa_core::Invariants;
 
-use crate::augment::Guess;
 use crate::context::Site;
 use crate::effects::Facts;
 use crate::emit::{self, Builtins, Template};
-use crate::strategy::{Strategy, memory};
+use crate::strategy::Strategy;
 use crate::summary::{Fidelity, Summary};
 
 /// What summaries must over-approximate.
@@ -121,24 +120,6 @@ impl Loops {
         Self { memory: emit::memory::templates(&facts, builtins), ..self }
     }
 
-    /// Sets the summaries of [`Strategy::Memory`] to those that make all guesses but the `refuted`
-    /// ones. They can only be grafted.
-    pub fn guess_memory(
-        &mut self,
-        program: &Program,
-        targets: &BTreeSet<NodeId>,
-        refuted: &BTreeSet<Guess>,
-    ) {
-        let (facts, invariants) =
-            (Facts::new(program, targets, Purpose::Analysis), Invariants::new());
-        for (index, statement) in program.loop_sites.sites.iter().enumerate() {
-            let claims = refuted.iter().filter(|guess| guess.site == index).map(|it| it.claim);
-            let summary = Site::of_statement(&facts, statement, &invariants)
-                .and_then(|site| memory::apply(&site, &claims.collect()));
-            self.summaries[index].insert(Strategy::Memory, summary.map(|summary| (summary, None)));
-        }
-    }
-
     /// Whether a loop accesses memory, or modifies what only [`Strategy::Memory`] can havoc.
     pub fn needs_memory(&self, site: usize) -> bool {
         self.needs_memory[site]
@@ -155,7 +136,7 @@ impl Loops {
     ///
     /// The reason why the strategy does not apply.
     pub fn summary(&self, site: usize, strategy: Strategy) -> Result<&Summary, &str> {
-        let entry = self.summaries[site].get(&strategy).ok_or("no guesses have been made")?;
+        let entry = self.summaries[site].get(&strategy).ok_or("the strategy has no summary")?;
         entry.as_ref().map(|(summary, _)| summary).map_err(String::as_str)
     }
 

@@ -4,10 +4,9 @@
 use std::collections::BTreeMap;
 
 use cfa::names::Name;
-use cfa::{EdgeId, ExprId, Exprs, IntTy, RegionId, VarId};
+use cfa::{ExprId, Exprs, IntTy, VarId};
 
 use crate::modified::Modified;
-use crate::strategy::memory::Claim;
 
 /// How a summary relates to its loop.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -43,39 +42,6 @@ pub(crate) enum Stmt {
     Loop,
     /// A comment for the reader of the emitted program.
     Comment(&'static str),
-    Memory(MemoryStmt),
-}
-
-/// A statement in the terms of the CFA's memory. It can be grafted, but not emitted.
-#[derive(Clone, Debug)]
-pub(crate) enum MemoryStmt {
-    Load {
-        var: VarId,
-        ty: IntTy,
-        addr: ExprId,
-        region: RegionId,
-    },
-    Store {
-        addr: ExprId,
-        value: ExprId,
-        region: RegionId,
-    },
-    /// Gives the addresses from `low` to `high` any contents.
-    HavocRange {
-        region: RegionId,
-        low: ExprId,
-        high: ExprId,
-    },
-    /// The proof obligation of a guess.
-    Check(Claim, ExprId),
-    /// Makes a statement precede a load or a store of the loop, which is in no nested loop.
-    Before(EdgeId, Box<Stmt>),
-}
-
-impl From<MemoryStmt> for Stmt {
-    fn from(stmt: MemoryStmt) -> Self {
-        Stmt::Memory(stmt)
-    }
 }
 
 /// A branch condition.

@@ -15,7 +15,7 @@ use crate::builder::Builder;
 use crate::copies;
 
 /// How functions may get to code outside the program.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub struct Callbacks {
     /// The functions whose addresses are taken, by their objects.
     pub functions: FxHashMap<ObjectId, FuncId>,
@@ -26,6 +26,7 @@ pub struct Callbacks {
 }
 
 /// A call of a function that is not analysed.
+#[derive(Clone)]
 pub struct OpaqueCall {
     /// The index of an edge that follows it.
     pub edge: usize,

@@ -13,6 +13,7 @@ use crate::iteration::Plans;
 use crate::{Annotations, Sites};
 
 /// The frame conditions of a module, and the writes that are compared with them.
+#[derive(Clone)]
 pub struct Frames {
     /// The variables that the front end reads too.
     pub state: FrameState,
@@ -45,6 +46,7 @@ pub enum FrameKind {
 }
 
 /// A frame condition.
+#[derive(Clone)]
 pub struct Frame {
     /// What it belongs to.
     pub kind: FrameKind,
@@ -66,6 +68,7 @@ pub struct Permit {
 }
 
 /// A comparison with the current frame.
+#[derive(Clone)]
 pub struct FrameTest {
     /// The index of an assignment, whose value becomes whether the permission is missing.
     pub edge: usize,

@@ -3,7 +3,7 @@
 //! in which pointers are integers, memory is divided into regions, and checks are branches.
 //!
 //! ```
-//! // The front end builds a module and calls `run`.
+//! // The front end builds a module and calls `Lowered::into_program`.
 //! let text = "int table[4]; int main(void) { return table[2]; }".into();
 //! let program = cfa_c::load(&[cfa::Source { name: "a.c".into(), text }], &Default::default())?;
 //! let before = &program.derivation.module;
@@ -51,6 +51,7 @@ mod lifetimes;
 mod linker_symbols;
 mod literals;
 mod long_jumps;
+mod lowered;
 mod nans;
 mod orders;
 mod overflows;
@@ -81,12 +82,13 @@ pub use lifetimes::{Local, Scopes};
 pub use linker_symbols::describe_undefined;
 pub use literals::{Literal, OVERLAP_OF_LITERALS};
 pub use long_jumps::{JumpCall, LongJumps};
+pub use lowered::Lowered;
 pub use orders::{Operand, Sequencing, UNSPECIFIED_ORDER, Unsequenced, is_shared};
 pub use regions::ArgumentVector;
 pub use stubs::{Stub, StubArgument};
 
 /// What the passes must know about the source of a module.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub struct Annotations {
     /// The blocks of the locals.
     pub scopes: Scopes,
@@ -142,31 +144,31 @@ pub struct Sites {
 }
 
 /// A module without objects and checks, and what the passes have found.
-pub struct Flattened {
+struct Flattened {
     /// The module. Only unreachable edges remain to be removed.
-    pub module: Module,
+    module: Module,
     /// Its named locations.
-    pub sites: Sites,
+    sites: Sites,
     /// See [`cfa::Derivation::replay_graph`].
-    pub replay_graph: RawGraph,
+    replay_graph: RawGraph,
     /// The module before the pass `checks`, with its copies and fills as single operations.
-    pub uninstrumented: Module,
+    uninstrumented: Module,
     /// See [`cfa::Program::as_pointer`].
-    pub pointers: Vec<Option<PointerExpr>>,
+    pointers: Vec<Option<PointerExpr>>,
     /// The memory regions.
-    pub regions: Vec<Region>,
+    regions: Vec<Region>,
     /// The guards, each with the index of the edge that it checks.
-    pub guards: Vec<(Guard, usize)>,
+    guards: Vec<(Guard, usize)>,
     /// The ghost variable that counts the live heap objects, if leaks are checked.
-    pub heap_counter: Option<VarId>,
+    heap_counter: Option<VarId>,
     /// The stores that were removed, with the indices of their edges.
-    pub dead_stores: Vec<(usize, Op)>,
+    dead_stores: Vec<(usize, Op)>,
     /// What is assumed about the placement of objects, and where first.
-    pub placement: BTreeMap<Assumption, Span>,
+    placement: BTreeMap<Assumption, Span>,
     /// The first expression of which only one evaluation order is analysed.
-    pub one_order: Option<Span>,
+    one_order: Option<Span>,
     /// Further assumptions.
-    pub assumptions: Vec<String>,
+    assumptions: Vec<String>,
 }
 
 /// The program dereferences a pointer from the environment, so its module must be built with
@@ -175,11 +177,7 @@ pub struct Flattened {
 pub struct NeedsExternalsInMemory;
 
 /// Runs all passes.
-///
-/// # Errors
-///
-/// If a variable that is no object may be accessed through a pointer from the environment.
-pub fn run(
+fn run(
     mut module: Module,
     mut annotations: Annotations,
     mut sites: Sites,

@@ -36,7 +36,7 @@ impl Local {
 }
 
 /// The scopes of the locals of a module.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub struct Scopes {
     /// The local objects, by the expression for their address.
     pub locals: BTreeMap<ExprId, Local>,

@@ -19,6 +19,7 @@ pub const OVERLAP_OF_LITERALS: &str = "whether literals share their storage";
 const MAX_RANGES: usize = 8;
 
 /// An object that may share its storage with others.
+#[derive(Clone)]
 pub struct Literal {
     /// Its contents, if they are known.
     pub bytes: Option<Vec<u8>>,

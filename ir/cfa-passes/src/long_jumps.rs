@@ -25,7 +25,7 @@ const ACTIVATION: IntTy = IntTy { bits: 64, signed: false };
 const CALL: IntTy = IntTy { bits: 32, signed: false };
 
 /// The calls of `setjmp` and `longjmp` in a module. Each is a skip edge.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub struct LongJumps {
     /// The calls of `setjmp`, each with the variable for its result.
     pub targets: Vec<JumpCall<VarId>>,
@@ -36,6 +36,7 @@ pub struct LongJumps {
 }
 
 /// A call of `setjmp` or `longjmp`.
+#[derive(Clone)]
 pub struct JumpCall<T> {
     /// The index of its edge.
     pub edge: usize,

@@ -170,7 +170,6 @@ impl<'a> Printer<'a> {
                 self.step();
                 self.hole(Piece::Cond).text(") && (abort(), 0));");
             }
-            Stmt::Memory(_) => unreachable!("`Loops` makes no template of such a summary"),
             Stmt::Comment(text) => {
                 self.line(&format!("/* {text} */"));
             }

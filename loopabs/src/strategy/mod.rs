@@ -9,7 +9,6 @@ mod naive;
 mod output;
 mod phases;
 
-use std::collections::BTreeSet;
 use std::fmt;
 
 use cfa::SiteKind;
@@ -35,7 +34,7 @@ pub enum Strategy {
     /// Nondeterministic values for which the condition does not hold.
     Havoc,
     /// Memory abstraction: any iteration, with a frame and an invariant that are guessed and
-    /// asserted; see [`crate::Loops::guess_memory`] and [`crate::Loops::with_memory`].
+    /// asserted; see [`crate::Augmented::with_guesses`] and [`crate::Loops::with_memory`].
     Memory,
 }
 
@@ -100,7 +99,7 @@ impl Strategy {
             Strategy::Constant => extrapolation::apply(site),
             Strategy::Naive => naive::apply(site),
             Strategy::Havoc => havoc::apply(site),
-            Strategy::Memory => memory::apply(site, &BTreeSet::new()),
+            Strategy::Memory => Err("memory abstraction has no summary".to_owned()),
         }
     }
 }

@@ -112,7 +112,7 @@ impl LoopAbstraction {
             this.phase = Phase::Exact;
         }
         if !this.gives_up() && (this.phase == Phase::Plain || !this.none_left()) {
-            this.attempt = Some(this.next()?);
+            this.attempt = this.next()?;
         }
         Ok(this)
     }
@@ -178,7 +178,8 @@ impl LoopAbstraction {
         let after = if self.phase == Phase::Exact { Phase::Abstractions } else { Phase::Plain };
         let before = std::mem::replace(&mut self.phase, after);
         if before == Phase::Abstractions && self.wants_memory() {
-            self.with_memory();
+            let both = BTreeSet::from([Strategy::Base, Strategy::Memory]);
+            (self.phase, self.allowed) = (Phase::Memory, vec![both; self.allowed.len()]);
         }
         if matches!(before, Phase::Abstractions | Phase::Memory)
             && self.phase == Phase::Plain
@@ -186,29 +187,6 @@ impl LoopAbstraction {
         {
             self.task.note(format!("loops were not abstracted by invariants: {problem}"));
         }
-    }
-
-    /// Enters the phase of memory abstraction if that applies to some loop. Loops with a closed form
-    /// get that instead.
-    fn with_memory(&mut self) {
-        self.guess();
-        let enabled = &self.task.config.loop_strategies;
-        let of_site = |site: usize| {
-            let applies =
-                |it: &Strategy| enabled.contains(it) && self.loops.summary(site, *it).is_ok();
-            let best = [Strategy::Constant, Strategy::Memory].into_iter().find(applies);
-            BTreeSet::from_iter(best.into_iter().chain([Strategy::Base]))
-        };
-        self.allowed = (0..self.allowed.len()).map(of_site).collect();
-        if self.allowed.iter().any(|allowed| allowed.contains(&Strategy::Memory)) {
-            self.phase = Phase::Memory;
-        }
-    }
-
-    /// Computes the summaries of memory abstraction without the guesses that have been refuted.
-    fn guess(&mut self) {
-        let program = &self.task.program;
-        self.loops.guess_memory(program, &program.targets(&self.property), &self.refuted);
     }
 
     /// Generates invariants and enters their phase if there are any.
@@ -263,21 +241,21 @@ impl LoopAbstraction {
         self.allowed = (0..program.loop_sites.sites.len()).map(of_site).collect();
     }
 
-    /// The next run of the wrapped analysis.
-    fn next(&mut self) -> Result<Attempt, Error> {
+    /// The next run of the wrapped analysis; `None` if this phase has none.
+    fn next(&mut self) -> Result<Option<Attempt>, Error> {
         self.attempts += 1;
         let refines = matches!(self.task.config.algorithm, Technique::Cegar | Technique::Cpa);
         let attempt = match self.phase {
             Phase::Plain => {
                 let chosen = Some(vec![Strategy::Base; self.allowed.len()]);
-                return Ok(Attempt { analysis: build(&self.task)?, grafted: None, chosen });
+                return Ok(Some(Attempt { analysis: build(&self.task)?, grafted: None, chosen }));
             }
             Phase::Exact => self.fixed(Technique::Cpa, |site, s| self.is_exact(site, s)),
-            Phase::Memory => self.fixed(self.task.config.algorithm, |_, s| s != Strategy::Base),
+            Phase::Memory => return self.with_guesses(),
             _ if refines && self.purpose == Purpose::Analysis => self.augmented(),
             _ => self.fixed(self.task.config.algorithm, |_, _| true),
         };
-        attempt.or_else(|problem| {
+        attempt.map(Some).or_else(|problem| {
             self.task.note(format!("loops were not abstracted: {problem}"));
             self.phase = Phase::Plain;
             self.next()
@@ -307,12 +285,23 @@ impl LoopAbstraction {
         let cfa = Arc::new(Augmented::fixed(&self.task.program, &self.loops, |site| chosen[site]));
         let mut task = self.task_on(&cfa.program);
         task.config.algorithm = technique;
+        Ok(Attempt { analysis: build(&task)?, grafted: Some(cfa), chosen: Some(chosen) })
+    }
+
+    /// An analysis of the program in which the loops that may have one get a guessed contract.
+    fn with_guesses(&self) -> Result<Option<Attempt>, Error> {
+        let chosen = Vec::from_iter(self.allowed.iter().filter_map(BTreeSet::last).copied());
+        let wanted = |site: usize| chosen[site] == Strategy::Memory;
+        let Some(cfa) = Augmented::with_guesses(&self.task.program, wanted, &self.refuted) else {
+            return Ok(None);
+        };
+        let task = self.task_on(&cfa.program);
         // With havocked pointers, an execution that refutes a guess may make invalid accesses.
-        let analysis = match (self.phase, technique) {
-            (Phase::Memory, Technique::Bmc) => Box::new(bmc(&task)?.of_abstraction()),
+        let analysis = match task.config.algorithm {
+            Technique::Bmc => Box::new(bmc(&task)?.of_abstraction()),
             _ => build(&task)?,
         };
-        Ok(Attempt { analysis, grafted: Some(cfa), chosen: Some(chosen) })
+        Ok(Some(Attempt { analysis, grafted: Some(cfa.into()), chosen: Some(chosen) }))
     }
 
     /// Runs an attempt. Returns `None` if it failed and the next one should be tried.
@@ -333,7 +322,6 @@ impl LoopAbstraction {
                 if let Some(guess) = grafted.refuted_at(run.end(&grafted.program))
                     && self.refuted.insert(guess)
                 {
-                    self.guess();
                     return Ok(None);
                 }
                 let (pivot, Task { program, targets, .. }) = (pivot(grafted, run), &self.task);
@@ -371,10 +359,15 @@ impl Engine for LoopAbstraction {
             if self.gives_up() {
                 return stopped(Stop::GaveUp("no abstraction of the loops suffices".into()));
             }
-            let mut attempt = match self.attempt.take().map_or_else(|| self.next(), Ok) {
-                Ok(attempt) => attempt,
-                Err(error) => return stopped(Stop::Internal(error.to_string())),
-            };
+            let mut attempt =
+                match self.attempt.take().map_or_else(|| self.next(), |kept| Ok(Some(kept))) {
+                    Ok(Some(attempt)) => attempt,
+                    Ok(None) => {
+                        self.advance(cx);
+                        continue;
+                    }
+                    Err(error) => return stopped(Stop::Internal(error.to_string())),
+                };
             if let Some(result) = self.try_attempt(cx, &mut attempt).transpose() {
                 let outcome = result.unwrap_or_else(stopped);
                 let is_proved = *outcome.verdict() == Verdict::True;

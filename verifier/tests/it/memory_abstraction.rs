@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Memory abstraction in the CFA: it proves safe programs under the default checks, and none of
-//! their unsafe variants.
+//! Memory abstraction in the `-la` presets: it proves safe programs, and none of their unsafe variants.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use cfa::{Category, MachineModel, Options, Property};
 use cpa_core::{Cx, Verdict};
-use loopabs::{Augmented, Loops, Purpose, Strategy};
+use loopabs::Augmented;
 
 use crate::{HEADER, analysis, config, load_with};
 
@@ -17,8 +16,8 @@ void free(void *);
 ";
 
 /// Analyses only the memory abstraction of a program.
-fn verdict(text: &str, machine: MachineModel) -> Verdict {
-    let faults = Category::DEFAULT.into_iter().flat_map(Category::faults).collect();
+fn verdict(text: &str, machine: MachineModel, checks: &[Category]) -> Verdict {
+    let faults = checks.iter().copied().flat_map(Category::faults).collect();
     let property = Property { faults, ..Property::default_errors() };
     let options = Options {
         machine,
@@ -28,11 +27,12 @@ fn verdict(text: &str, machine: MachineModel) -> Verdict {
     };
     let program = load_with(&format!("{HEADER}{PRELUDE}{text}"), &options);
     let targets = program.targets(&property);
-    let mut loops = Loops::new(&program, &targets, Purpose::Analysis);
-    loops.guess_memory(&program, &targets, &BTreeSet::new());
-    let grafted = Augmented::fixed(&program, &loops, |_| Strategy::Memory).program;
+    let grafted = Augmented::with_guesses(&program, |_| true, &BTreeSet::new()).unwrap().program;
     assert_eq!(cfa::verify::verify(&grafted), Ok(()));
-    assert!(grafted.loops.heads.is_empty());
+    assert_eq!(
+        grafted.loops.heads.len() + program.loop_sites.sites.len(),
+        program.loops.heads.len()
+    );
 
     let config = config("bmc-la", &[("loopabs.strategies", "m"), ("loopabs.fallback", "false")]);
     let mut analysis = analysis(Arc::new(program), targets, &config).unwrap();
@@ -41,10 +41,18 @@ fn verdict(text: &str, machine: MachineModel) -> Verdict {
 
 /// Checks a program that is safe with `safe` in place of `$`, and unsafe with each of `bugs`.
 fn check(text: &str, safe: &str, bugs: &[&str]) {
-    for machine in [MachineModel::ILP32, MachineModel::LP64] {
-        assert_eq!(verdict(&text.replace('$', safe), machine), Verdict::True, "{safe}");
-        for bug in bugs {
-            assert_ne!(verdict(&text.replace('$', bug), machine), Verdict::True, "{bug}");
+    let mut runs = vec![
+        (MachineModel::ILP32, &Category::DEFAULT[..]),
+        (MachineModel::LP64, &Category::DEFAULT),
+    ];
+    if text.contains("reach_error") {
+        runs.push((MachineModel::LP64, &[]));
+    }
+    for (machine, checks) in runs {
+        let verdict = |part| verdict(&text.replace('$', part), machine, checks);
+        assert_eq!(verdict(safe), Verdict::True, "{safe}");
+        for &bug in bugs {
+            assert_ne!(verdict(bug), Verdict::True, "{bug}");
         }
     }
 }
@@ -72,28 +80,24 @@ fn a_loop_writes_through_a_parameter() {
 }
 
 #[test]
-fn memory_outside_of_a_sweep_keeps_its_contents() {
-    let text = "int a[1000];
-        int main(void) { for (int i = 10; i < 990; i++) a[i]++; if ($) reach_error(); }";
-    check(text, "a[9] || a[990]", &["a[10]", "a[500]", "a[989]"]);
-    let text = "int a[1000];
+fn a_written_array_gets_any_contents() {
+    let text = "struct { int a[1000], n; } s; int b[10], c[1000]; void *memcpy(void *, const void *, __typeof__(sizeof 0));
+        int main(void) { for (int i = 10; i < 990; i++) s.a[i] = 1; if ($) reach_error(); }";
+    check(
+        text,
+        "s.n || b[0]",
+        &["s.a[10]", "s.a[500]", "s.a[989]", "((int *)memcpy(c, s.a, 4000))[500]"],
+    );
+    let text = "int a[1000], b[10];
         int main(void) { int *p = a + 990; do *--p = 1; while (p != a + 10); if ($) reach_error(); }";
-    check(text, "a[9] || a[990] || !a[10]", &["a[11]", "a[989]"]);
+    check(text, "b[0]", &["a[11]", "a[989]"]);
 }
 
 #[test]
 fn an_iteration_sees_the_stores_of_earlier_ones() {
-    let text = "int a[1000];
-        int main(void) { for (int i = 0; i < 999; i++) { if (a[$] == 700) reach_error(); a[i] = i; } }";
-    check(text, "i + 1", &["i / 2 + 350", "i ? i - 1 : 0"]);
-}
-
-#[test]
-fn havocked_memory_keeps_the_values_that_are_read_or_written() {
-    let text = "unsigned a[64], b[10];
-        int main(void) { for (unsigned i = 0; i < 1000; i++) a[i * i % 64] = i;
-          if (a[1] < 10) b[a[1]] = 1; a[2] = 5; if ($) reach_error(); }";
-    check(text, "a[2] != 5", &["a[4] != 0", "a[2] == 5"]);
+    let text = "int a[1000], b[1000];
+        int main(void) { for (int i = 0; i < 999; i++) { if ($ == 700) reach_error(); a[i] = i; } }";
+    check(text, "b[i]", &["a[i / 2 + 350]", "a[i ? i - 1 : 0]"]);
 }
 
 #[test]
@@ -101,10 +105,6 @@ fn pointers_may_alias() {
     let text = "void run(unsigned *n, unsigned *m) { for (int i = 0; i < 100; i++) { ++*n; ++*m; } }
         int main(void) { unsigned x = 0, y = 0; run(&x, $); if (x != 100) reach_error(); return y; }";
     check(text, "&y", &["&x", "__VERIFIER_nondet_int() ? &x : &y"]);
-    let text = "int a[200];
-        void fill(int *to, int *n) { for (int i = 0; i < *n; i++) to[i] = 150; }
-        int main(void) { a[50] = a[150] = 100; fill(a, a + $); if (a[120]) reach_error(); }";
-    check(text, "150", &["50"]);
 }
 
 #[test]
@@ -114,14 +114,6 @@ fn a_heap_block_of_any_size_is_copied() {
           char *a = malloc(n), *b = malloc(n); if (!a || !b) return 0; $; }";
     let bugs = ["copy(a, b, n + (n > 99))", "if (n > 99) free(b); copy(a, b, n)"];
     check(text, "copy(a, b, n); free(a); free(b)", &bugs);
-}
-
-#[test]
-fn a_pointer_that_the_loop_does_not_use_may_be_null() {
-    let text = "void run(unsigned *p, int n) { for (int i = 0; i < n; i++) if (p) ++*p; }
-        int main(void) { unsigned x = 0; int has = __VERIFIER_nondet_int();
-          run(has ? &x : 0, 100); if ($) reach_error(); }";
-    check(text, "x > 100", &["x == 100", "!has"]);
 }
 
 #[test]
@@ -156,18 +148,10 @@ fn a_sum_of_narrower_values_is_bounded() {
 }
 
 #[test]
-fn a_sentinel_ends_a_search() {
-    let text = "char s[100];
-        int main(void) { for (int i = 0; i < $; i++) s[i] = 'a';
-          char *p = s; while (*p) p++; }";
-    check(text, "99", &["100"]);
-}
-
-#[test]
 fn loops_are_nested() {
     let text = "int a[100][50];
-        int main(void) { for (int i = 0; i < 100; i++) for (int j = 0; j < 50; j++) a[i][j] = 1; $; }";
-    check(text, "", &["if (a[70][30]) reach_error()"]);
+        int main(void) { for (int i = 0; i < 100; i++) for (int j = 0; j < 50; j++) a[i][j] = 1; if ($) reach_error(); }";
+    check(text, "0", &["a[70][30]"]);
     let text = "int a[5000];
         int main(void) { for (int i = 0; i < 100; i++) for (int j = 0; j < $; j++) a[50 * i + j] = 1; }";
     check(text, "50", &["51"]);
@@ -182,14 +166,22 @@ fn a_callee_writes() {
 
 #[test]
 fn a_loop_is_entered_twice() {
-    let text = "int a[300]; void fill(int *p) { for (int i = 0; i < 100; i++) p[i] = 1; }
-        int main(void) { fill(a); fill(a + 100); if ($) reach_error(); }";
-    check(text, "a[200]", &["a[50]", "a[150]"]);
+    let text =
+        "int a[100], b[100], c[1]; void fill(int *p) { for (int i = 0; i < 100; i++) p[i] = 1; }
+        int main(void) { fill(a); fill(b); if ($) reach_error(); }";
+    check(text, "c[0]", &["a[50]", "b[50]"]);
 }
 
 #[test]
-fn a_pointer_changes_its_object() {
-    let text = "char a[10], b[$];
-        int main(void) { char *p = a; for (int i = 0; i < 1000; i++) { p[9] = 1; if (i == 700) p = b; } }";
-    check(text, "10", &["9"]);
+fn nothing_that_a_loop_writes_is_missed() {
+    let text = "int x, y, *q = &x, *all[2] = {&x, &x}; void fill(int *);
+        int count(void) { static int n; return ++n; }
+        int *pick(int i) { return i == 700 ? &y : &x; }
+        int main(void) { int *p = &x, *none = 0;
+          for (int i = 0; i < 1000; i++) { int own[2] = {i, i}; x = own[i & 1]; if (i == 700) { $; } }
+          *p = *q = *all[0] = 1; if (none) *none = 1;
+          if (y || count() == 2) reach_error(); }";
+    let bugs =
+        ["p = &y", "q = &y", "none = &y", "all[i & 1] = &y", "*pick(i) = 1", "count()", "fill(&y)"];
+    check(text, "", &bugs);
 }

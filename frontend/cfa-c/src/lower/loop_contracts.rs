@@ -151,9 +151,13 @@ impl Lower<'_> {
         }
     }
 
+    fn may_cut_loops(&self) -> bool {
+        self.options.has_contracts || self.sites.wanted()
+    }
+
     /// Records the type of a new variable.
     pub(super) fn note_variable(&mut self, var: VarId, ty: &Type) {
-        if self.options.has_contracts
+        if self.may_cut_loops()
             && !self.vars[var.index()].temporary
             && let Some(restriction) = restriction(ty)
         {
@@ -163,7 +167,7 @@ impl Lower<'_> {
 
     /// Records the type of an lvalue that has just been written.
     pub(super) fn note_store(&mut self, lvalue: &Lvalue) {
-        if self.options.has_contracts
+        if self.may_cut_loops()
             && self.is_evaluated()
             && matches!(lvalue.place, Place::Memory(_))
             && let Some(restriction) = restriction(&lvalue.ty)
@@ -175,7 +179,7 @@ impl Lower<'_> {
 
     /// Records an array that is converted to a pointer. One with a single element may be flexible.
     pub(super) fn note_array(&mut self, address: ExprId, ty: &Type) {
-        if (self.options.has_contracts || self.sites.wanted())
+        if self.may_cut_loops()
             && matches!(ty, Type::Array(_, Some(2..)))
             && let Some((size, _)) = size_align(ty, self.records, self.machine)
         {

@@ -34,7 +34,7 @@ use crate::{Annotations, NeedsExternalsInMemory, Sites, addresses, callbacks};
 
 /// What the front end knows about handlers. Each variable that they may share with other code must
 /// be an object, so that its accesses are loads and stores.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub struct Interrupts {
     /// The interrupt handlers.
     pub handlers: Vec<(FuncId, Handler)>,

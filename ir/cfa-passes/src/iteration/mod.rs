@@ -16,7 +16,10 @@
 //! ```
 //!
 //! The loop is the natural loop of its head, so what precedes a `break` or `return` is no part of it.
+//! For loop abstraction, `guessed` marks the same places, with guesses in place of clauses.
 
+mod guessed;
+mod lazy_havoc;
 mod targets;
 mod writes;
 
@@ -27,6 +30,8 @@ use cfa::{FuncId, Mark, Module, NodeId, Op, Role, Scope, VarId};
 use indexmap::IndexSet;
 use rustc_hash::{FxHashMap, FxHashSet};
 
+pub(crate) use self::guessed::permits_guesses;
+pub use self::guessed::{GuessedLoop, Places, Quantity, abstract_loops};
 pub use self::targets::{Contents, Target};
 use self::writes::Width;
 pub use self::writes::{Access, Base, Hints, Pointer, Restricted, Write, Writes, Written};
@@ -41,7 +46,7 @@ const MAX_ELEMENTS: usize = 8;
 const OUTSIDE_ENCLOSING_FRAME: &str = "write that needs an assigns clause in a loop contract";
 
 /// The loops that have contracts, and what the source says about their writes.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub struct LoopContracts {
     /// The loops. One precedes those that are nested in it.
     pub loops: Vec<LoopContract>,
@@ -52,7 +57,7 @@ pub struct LoopContracts {
 }
 
 /// A loop with a contract. Its places, as in the comment of this module, are indices of skip edges.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub struct LoopContract {
     /// Where the targets are computed.
     pub entry: usize,
@@ -70,6 +75,8 @@ pub struct LoopContract {
     pub own: Range<usize>,
     /// Whether it has no clause `assigns`, so that its targets are guessed.
     pub is_inferred: bool,
+    /// Whether the whole contract is a guess, so that its frame may contain any object.
+    pub is_guessed: bool,
     /// The variables that its clauses list.
     pub variables: Vec<VarId>,
     /// The memory that they list. The front end checks it against the enclosing frame.
@@ -109,14 +116,10 @@ impl Plans {
         if contracts.loops.is_empty() {
             return Self(Vec::new());
         }
-        let mut writes = Writes::new(module, &contracts.hints);
-        let (leaving, mut entering) =
-            (module.graph.leaving(), vec![Vec::new(); module.graph.len()]);
-        for (at, edge) in module.graph.edges.iter().enumerate() {
-            entering[edge.dst.index()].push(at);
-        }
+        let mut writes = Writes::new(module, &module.graph, &contracts.hints);
+        let (leaving, entering) = (module.graph.leaving(), entering(module));
         let plan = |contract: &LoopContract| {
-            let graph = NaturalLoop::of(module, contract, &leaving, &entering);
+            let graph = NaturalLoop::of(module, contract.first, &leaving, &entering);
             let running = writes.callees(&graph.repeating).chain([module.func_of(contract.begin)]);
             let running = FxHashSet::<FuncId>::from_iter(running);
             let has_long_jump =
@@ -161,15 +164,18 @@ impl Plans {
     }
 }
 
+/// The indices of the edges that enter each node.
+fn entering(module: &Module) -> Vec<Vec<usize>> {
+    let mut entering = vec![Vec::new(); module.graph.len()];
+    for (at, edge) in module.graph.edges.iter().enumerate() {
+        entering[edge.dst.index()].push(at);
+    }
+    entering
+}
+
 impl NaturalLoop {
-    fn of(
-        module: &Module,
-        contract: &LoopContract,
-        leaving: &Adjacency,
-        entering: &[Vec<usize>],
-    ) -> Self {
+    fn of(module: &Module, first: usize, leaving: &Adjacency, entering: &[Vec<usize>]) -> Self {
         let edges = &module.graph.edges;
-        let first = contract.first;
         let head = edges[first].dst;
         let back = Vec::from_iter(entering[head.index()].iter().copied().filter(|&at| at != first));
         let (mut nodes, mut repeating) = (IndexSet::from([head]), Vec::new());
@@ -234,7 +240,9 @@ fn frame(
             Written::Memory(Some(access)) => {
                 let is_wanted = match access.pointer.base {
                     Base::Object(object) => {
-                        contract.is_inferred && may_be_target(module.objects[object.index()].role)
+                        contract.is_guessed
+                            || contract.is_inferred
+                                && may_be_target(module.objects[object.index()].role)
                     }
                     _ if contract.is_inferred => true,
                     Base::Value(address) => {

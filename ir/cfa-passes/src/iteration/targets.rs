@@ -39,7 +39,7 @@ impl Target {
     }
 }
 
-fn input() -> HavocOrigin {
+pub(super) fn input() -> HavocOrigin {
     HavocOrigin::Nondet { function: "havoc".into() }
 }
 
@@ -73,7 +73,7 @@ impl Builder<'_> {
         Target { start, size, contents }
     }
 
-    fn value_of(&mut self, base: &Base) -> ExprId {
+    pub(super) fn value_of(&mut self, base: &Base) -> ExprId {
         match base {
             Base::Object(object) => self.module.address(*object),
             Base::Value(value) => *value,
@@ -103,6 +103,14 @@ impl Builder<'_> {
     fn saved(&mut self, value: ExprId) -> ExprId {
         let var = self.temporary(self.module.exprs.ty(value));
         self.emit(Op::Assign { var, value });
+        self.module.read(var)
+    }
+
+    /// The integer at an address if `cond` holds, and otherwise 0.
+    pub(super) fn load_if(&mut self, cond: ExprId, addr: ExprId, ty: IntTy) -> ExprId {
+        let (var, value) = (self.temporary(ty), self.module.exprs.constant(ty, 0));
+        self.emit(Op::Assign { var, value });
+        self.when(cond, |code| code.emit(Op::Load { var, addr, region: RegionId::SHARED }));
         self.module.read(var)
     }
 
@@ -178,10 +186,7 @@ impl Builder<'_> {
         let mut bytes = Vec::new();
         for &Target { start: addr, ref contents, .. } in targets {
             if let Contents::Scalar(ty, Some(Restricted::Boolean)) = *contents {
-                let (var, value) = (self.temporary(ty), self.module.exprs.constant(ty, 0));
-                self.emit(Op::Assign { var, value });
-                self.when(addr, |code| code.emit(Op::Load { var, addr, region: RegionId::SHARED }));
-                bytes.push(self.module.read(var));
+                bytes.push(self.load_if(addr, addr, ty));
             }
         }
         bytes

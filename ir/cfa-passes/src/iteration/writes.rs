@@ -11,6 +11,7 @@
 use std::ops::Range;
 use std::rc::Rc;
 
+use cfa::builder::RawGraph;
 use cfa::objects::PointerExpr;
 use cfa::{
     ExprId, ExprKind, Exprs, FuncId, HavocOrigin, IntTy, Module, ObjectId, ObjectOp, Op, Scope,
@@ -33,7 +34,7 @@ pub enum Restricted {
 }
 
 /// What the source says about memory. It makes guesses more precise, and may be empty.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub struct Hints {
     /// The address and the size in bytes of each array that is converted to a pointer.
     pub arrays: Vec<(ExprId, u64)>,
@@ -106,6 +107,7 @@ pub struct Write {
 /// The analysis of the loops of a module.
 pub struct Writes<'m> {
     module: &'m Module,
+    graph: &'m RawGraph,
     hints: &'m Hints,
     mod_ref: ModRef,
     /// The indices of the edges of each function.
@@ -166,11 +168,11 @@ impl Access {
 }
 
 impl<'m> Writes<'m> {
-    /// Prepares the analysis, in time linear in the size of the module.
-    pub fn new(module: &'m Module, hints: &'m Hints) -> Self {
+    /// Prepares the analysis of a `graph` over the entities of a module, in linear time.
+    pub fn new(module: &'m Module, graph: &'m RawGraph, hints: &'m Hints) -> Self {
         let (mut bodies, mut operations) = (vec![Vec::new(); module.funcs.len()], Vec::new());
-        for (at, edge) in module.graph.edges.iter().enumerate() {
-            let func = module.func_of(at);
+        for (at, edge) in graph.edges.iter().enumerate() {
+            let func = graph.func(edge.src);
             bodies[func.index()].push(at);
             if !module.is_model(func) || matches!(edge.op, Op::Call { .. }) {
                 operations.push((func, &edge.op));
@@ -184,6 +186,7 @@ impl<'m> Writes<'m> {
         let mod_ref = ModRef::from_operations(module.funcs.len(), &module.exprs, operations);
         Self {
             module,
+            graph,
             hints,
             mod_ref,
             bodies,
@@ -201,11 +204,16 @@ impl<'m> Writes<'m> {
 
     /// The functions that some edges may call, directly or not.
     pub fn callees(&self, edges: &[usize]) -> impl Iterator<Item = FuncId> + use<> {
-        let direct = edges.iter().filter_map(|&at| match self.module.graph.edges[at].op {
+        let direct = edges.iter().filter_map(|&at| match self.graph.edges[at].op {
             Op::Call { callee, .. } => Some(callee),
             _ => None,
         });
         self.mod_ref.call_graph().reachable(direct).into_iter()
+    }
+
+    /// The edges of those functions.
+    pub(super) fn called_edges(&self, edges: &[usize]) -> Vec<usize> {
+        self.callees(edges).flat_map(|func| &self.bodies[func.index()]).copied().collect()
     }
 
     /// The writes of the loop with these edges, in which the variables with the indices `own` are
@@ -215,7 +223,7 @@ impl<'m> Writes<'m> {
         let is_named = |var: &VarId| !module.vars[var.index()].temporary;
         let mut writes = Vec::new();
         for &edge in edges {
-            let op = &module.graph.edges[edge].op;
+            let op = &self.graph.edges[edge].op;
             if let Some(var) =
                 op.written().filter(|var| is_named(var) && self.is_older(&code, *var))
             {
@@ -239,7 +247,7 @@ impl<'m> Writes<'m> {
     /// A guess at the objects of the pointer that an `edge` of that loop assigns or stores.
     pub fn objects(&self, edges: &[usize], own: Range<usize>, edge: usize) -> Option<Vec<Base>> {
         let code = self.code(edges, Owner::Loop(own));
-        let pointers = match self.module.graph.edges[edge].op {
+        let pointers = match self.graph.edges[edge].op {
             Op::Assign { value, .. } | Op::Store { value, .. } => self.pointers_of(&code, value),
             Op::Load { addr, .. } => loaded(self.pointers_of(&code, addr)),
             _ => return None,
@@ -251,7 +259,7 @@ impl<'m> Writes<'m> {
         let module = self.module;
         let mut code =
             Code { definitions: FxHashMap::default(), objects: FxHashSet::default(), owner };
-        for op in edges.iter().map(|&at| &module.graph.edges[at].op) {
+        for op in edges.iter().map(|&at| &self.graph.edges[at].op) {
             if let Some(&ObjectOp::StorageLive(object)) = op.as_object() {
                 code.objects.insert(object);
             }
@@ -288,8 +296,7 @@ impl<'m> Writes<'m> {
 
     /// The memory that an edge writes, itself or by its callee.
     fn accesses(&mut self, code: &Code<'_>, edge: usize) -> Vec<Option<Access>> {
-        let module = self.module;
-        let mut op = &module.graph.edges[edge].op;
+        let (module, mut op) = (self.module, &self.graph.edges[edge].op);
         while let Some(ObjectOp::When(_, inner) | ObjectOp::UnlessSameObject(_, inner)) =
             op.as_object()
         {

@@ -35,7 +35,7 @@ use crate::copies::Expansions;
 pub const UNSPECIFIED_ORDER: &str = "unspecified order of evaluation";
 
 /// The evaluations whose order C leaves unspecified.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub struct Sequencing {
     /// The operands, in the order in which their evaluation ends.
     pub pairs: Vec<Unsequenced>,
@@ -58,6 +58,7 @@ pub struct Sequencing {
 }
 
 /// Two unsequenced evaluations, at least one of which contains a call.
+#[derive(Clone)]
 pub struct Unsequenced {
     /// The start of the first evaluation.
     pub node: NodeId,
@@ -72,6 +73,7 @@ pub struct Unsequenced {
 }
 
 /// The evaluation of one operand, or of all that precede another.
+#[derive(Clone)]
 pub struct Operand {
     /// The indices of its edges.
     pub edges: Range<usize>,

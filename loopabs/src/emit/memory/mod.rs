@@ -23,7 +23,7 @@ use crate::context::Site;
 use crate::effects::Facts;
 use crate::emit::{self, Piece, Printer, Template, check_function};
 use crate::strategy::memory::Claim;
-use crate::strategy::memory::invariant::{Count, Invariant};
+use crate::strategy::memory::invariant::Invariant;
 use crate::strategy::memory::iteration::Iteration;
 
 /// The built-in functions that emitted code may use.
@@ -50,9 +50,7 @@ pub(crate) fn templates(facts: &Facts<'_>, builtins: Builtins) -> Vec<Result<Tem
     }
     let invariants = cpa_core::Invariants::new();
     let hints = Hints { arrays: program.loop_sites.arrays.clone(), ..Hints::default() };
-    let module = writes::with_all_stores(program);
-    let mut frames = module.as_ref().map(|module| Frames::new(program, module, &hints));
-    let is_pointer = program.derivation.module.pointer_variables();
+    let mut frames = Frames::new(program, &hints);
     let template = |statement: &LoopSite| {
         let frames = frames.as_mut().ok_or("the program has been transformed")?;
         let site = Site::of_statement(facts, statement, &invariants)?;
@@ -66,7 +64,7 @@ pub(crate) fn templates(facts: &Facts<'_>, builtins: Builtins) -> Vec<Result<Tem
             return Err("the file has cleanup functions".to_owned());
         }
         let unit = model.unit(file, ast);
-        print(&site, unit, &frames.of(&site, unit)?, &is_pointer, builtins)
+        print(&site, unit, &frames.of(&site, unit)?, builtins)
     };
     program.loop_sites.sites.iter().map(template).collect()
 }
@@ -75,7 +73,6 @@ fn print(
     site: &Site<'_>,
     unit: UnitModel<'_>,
     frame: &Frame<'_>,
-    is_pointer: &[bool],
     builtins: Builtins,
 ) -> Result<Template, String> {
     // Nested loops need different names, since an inner store is checked against all frames.
@@ -87,25 +84,22 @@ fn print(
     let (builder, refuted) = (Builder::new(site), BTreeSet::new());
     let iteration = Iteration::of(&builder);
     let invariant = Invariant::new(&builder, &iteration, &refuted);
-    let counter = builder.auxiliary("count");
     let mut code = Code {
         site,
         builder: &builder,
         iteration: &iteration,
         invariant: &invariant,
-        count: Count { before: builder.read(counter, COUNT), is_next: false },
-        is_pointer,
         printer: Printer::open(site),
         check: check_function(site.program, site.statement.span),
         prefix: &prefix,
         builtins,
-        auxiliaries: BTreeMap::from([(counter, format!("{prefix}count"))]),
+        auxiliaries: BTreeMap::from([(invariant.counter, format!("{prefix}count"))]),
         entry: Vec::new(),
         later: Vec::new(),
         asserted: Vec::new(),
         ranges: BTreeMap::new(),
     };
-    let mut conjuncts = invariant.conjuncts(code.count);
+    let mut conjuncts = invariant.conjuncts();
     // The havoc of a pointer accounts for its guesses, and that of a variable for its step.
     conjuncts.retain(|&(claim, _)| match claim {
         Claim::Step(var) | Claim::Rises(var) | Claim::Falls(var) if code.pointer(var).is_some() => {
@@ -133,10 +127,6 @@ struct Code<'a> {
     builder: &'a Builder<'a>,
     iteration: &'a Iteration<'a>,
     invariant: &'a Invariant<'a>,
-    /// The number of complete iterations.
-    count: Count<'a>,
-    /// Whether each variable of the module is a pointer.
-    is_pointer: &'a [bool],
     printer: Printer<'a>,
     /// The function that checks obligations.
     check: String,
@@ -318,12 +308,12 @@ impl<'a> Code<'a> {
     fn havoc_variable(&mut self, var: VarId) -> Result<(), String> {
         if let Ok(name) = self.site.integer(var)
             && self.invariant.steps.contains_key(&var)
-            && let Some(value) = self.integer(self.invariant.induction(var, self.count))
+            && let Some(value) = self.integer(self.invariant.induction(var))
         {
             self.define(name, &value);
         } else if let Some((owner, _)) = self.site.owner_of_var(var)
             && owner.parts.is_none()
-            && self.is_pointer.get(var.index()) == Some(&false)
+            && !self.iteration.is_pointer(var)
         {
             // No function yields any value of a type such as `__int128`.
             let (start, size) = (format!("&{}", owner.name), format!("sizeof {}", owner.name));

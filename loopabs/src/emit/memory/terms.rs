@@ -7,7 +7,7 @@
 use std::collections::BTreeMap;
 
 use cfa::names::Name;
-use cfa::{IntTy, ObjectId, Op, ScalarType, VarId};
+use cfa::{ObjectId, ScalarType, VarId};
 use cfa_passes::iteration::Base;
 
 use super::{Builtins, Code, SIZE};
@@ -53,14 +53,11 @@ impl<'a> Code<'a> {
         if let Some(object) = object_of(var) {
             return self.address(object);
         }
-        if let Some((index, cell)) = self.cell(var) {
-            let mut accesses = self.iteration.accesses.iter();
-            let first = accesses.find(|access| access.cell == Some(index))?;
-            return match *self.site.facts.op(first.edge) {
-                Op::Load { var, .. } if self.is_pointer.get(var.index()) == Some(&true) => {
-                    self.contents(cell, "char *")
-                }
-                _ => None,
+        if let Some(cell) = self.cell(var) {
+            return if self.iteration.is_pointer(var) {
+                self.contents(cell, "char *")
+            } else {
+                None
             };
         }
         match self.site.owner_at(var) {
@@ -69,8 +66,8 @@ impl<'a> Code<'a> {
         }
     }
 
-    pub(super) fn cell(&self, var: VarId) -> Option<(usize, &'a Cell<'a>)> {
-        self.iteration.cells.iter().enumerate().find(|(_, cell)| cell.var == var)
+    pub(super) fn cell(&self, var: VarId) -> Option<&'a Cell<'a>> {
+        self.iteration.cells.iter().find(|cell| cell.var == var)
     }
 
     /// The contents of a cell. Its offset must be a constant: an index may be invalid before the loop.
@@ -82,11 +79,8 @@ impl<'a> Code<'a> {
 
     /// An address as its only pointer and a signed number of bytes.
     fn split(&self, address: Term<'a>) -> Option<(String, Term<'a>)> {
-        let pointers = address.vars().into_iter().filter_map(|var| Some((var, self.pointer(var)?)));
-        let [(base, pointer)] = Vec::from_iter(pointers).try_into().ok()?;
-        let zero = self.builder.constant(self.site.program.machine.size_type(), 0);
-        let offset = address.substitute(&|var| (var == base).then_some(zero));
-        Some((pointer, offset.cast(IntTy { signed: true, ..offset.ty() })))
+        let (base, offset) = self.iteration.split(address)?;
+        Some((self.pointer(base)?, offset))
     }
 
     /// A term that is an address, as a `char *`.
@@ -118,7 +112,7 @@ impl<'a> Code<'a> {
         match (self.pointer(var), self.builtins, self.cell(var)) {
             (Some(pointer), Builtins::Cbmc, _) => Some(self.builtin("POINTER_OFFSET", &pointer)),
             (Some(pointer), Builtins::Competition, _) => Some(format!("(({SIZE}){pointer})")),
-            (None, _, Some((_, cell))) => self.contents(cell, cell.ty.c_name()),
+            (None, _, Some(cell)) => self.contents(cell, cell.ty.c_name()),
             (None, _, None) => {
                 let part = self.site.lvalue(var)?;
                 matches!(part.ty, ScalarType::Int(_) | ScalarType::Bool).then(|| part.text.clone())

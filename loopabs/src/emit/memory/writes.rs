@@ -10,6 +10,7 @@ use c_sema::UnitModel;
 use c_sema::model::DeclarationKind;
 use c_sema::types::Type;
 use c_syntax::ast::{Expr, ExprRef, Range};
+use cfa::builder::RawGraph;
 use cfa::{Module, NodeId, Op, Program, Span, VarId};
 use cfa_passes::iteration::{Base, Hints, Pointer, Write, Writes, Written};
 
@@ -63,28 +64,22 @@ pub(super) struct Store {
 /// The frames of the loops of a program.
 pub(super) struct Frames<'p> {
     module: &'p Module,
+    /// Its graph with the stores that no load observes.
+    graph: &'p RawGraph,
     writes: Writes<'p>,
     /// The names of the functions that the user's files define.
     defined: BTreeSet<&'p str>,
 }
 
-/// The module of a program with the stores that no load observes. `None` if the program has been
-/// rewritten, so that its module does not describe it exactly.
-pub(super) fn with_all_stores(program: &Program) -> Option<Module> {
-    if !program.is_exact {
-        return None;
-    }
-    let cfa::Derivation { module, replay_graph, .. } = &*program.derivation;
-    Some(Module { graph: replay_graph.clone(), ..module.clone() })
-}
-
 impl<'p> Frames<'p> {
-    /// `module` is the [`with_all_stores`] of the program.
-    pub(super) fn new(program: &'p Program, module: &'p Module, hints: &'p Hints) -> Self {
+    /// `None` if the program has been rewritten, so that its module does not describe it exactly.
+    pub(super) fn new(program: &'p Program, hints: &'p Hints) -> Option<Self> {
+        let cfa::Derivation { module, replay_graph: graph, .. } = &*program.derivation;
         let own =
             program.funcs.iter().filter(|func| func.body.is_some() && program.is_users(func.span));
         let defined = own.map(|func| &*func.name).collect();
-        Self { module, writes: Writes::new(module, hints).with_simple_bases(), defined }
+        let writes = Writes::new(module, graph, hints).with_simple_bases();
+        program.is_exact.then_some(Self { module, graph, writes, defined })
     }
 
     /// Fails with the reason if the loop makes a write that can be neither havocked nor checked.
@@ -93,19 +88,19 @@ impl<'p> Frames<'p> {
         site: &Site<'_>,
         unit: UnitModel<'a>,
     ) -> Result<Frame<'a>, String> {
-        let (program, module, ast) = (site.program, self.module, unit.ast());
+        let (program, module, graph, ast) = (site.program, self.module, self.graph, unit.ast());
         let Span { file, start, end } = site.statement.span;
         let clauses = clauses_at(site.file(), site.statement.span).expect("it is a precondition");
         // The statement without the first clause of a `for`.
         let range = (u32::try_from(clauses.init.end).map_or(start, |init| init.max(start)), end);
         let exprs = Vec::from_iter(exprs_within(unit, range));
         let is_in_loop = |at: &usize| {
-            let cfa::Edge { src, span, .. } = module.graph.edges[*at];
+            let cfa::Edge { src, span, .. } = graph.edges[*at];
             let node = program.derivation.nodes[src.index()];
             node.is_some_and(|node| site.graph.nodes.contains(&node))
                 || span.file == file && contains(range, (span.start, span.end))
         };
-        let edges = Vec::from_iter((0..module.graph.edges.len()).filter(is_in_loop));
+        let edges = Vec::from_iter((0..graph.edges.len()).filter(is_in_loop));
         self.check_loop(site, unit, &exprs, &edges)?;
         self.check_callees(site)?;
 
@@ -114,7 +109,7 @@ impl<'p> Frames<'p> {
             if let Some(callee) = callee.filter(|callee| !module.is_model(*callee)) {
                 return Err(may_write(&program.func(callee).name));
             }
-            let span = module.graph.edges[edge].span;
+            let span = graph.edges[edge].span;
             let is_at =
                 |at: &&ExprRef| span.file == file && ast.expr_range(**at) == (span.start, span.end);
             let is_cause = |expr: &&Expr<'_>| callee.is_none() || matches!(expr, Expr::Call(..));
@@ -126,7 +121,7 @@ impl<'p> Frames<'p> {
                 if unit.referent(target).is_none_or(|found| contains(range, (found.at, found.at))) {
                     return Err(out_of_scope(name));
                 }
-                let var = module.graph.edges[edge].op.written();
+                let var = graph.edges[edge].op.written();
                 let new = PointerVariable { span, var, objects: None };
                 let pointer = frame.pointers.entry(name).or_insert(new);
                 if let Some(Expr::Assign(None, ..)) = expr {
@@ -187,7 +182,7 @@ impl<'p> Frames<'p> {
             }
         }
         for &at in edges {
-            if let Op::Unsupported { construct } = &self.module.graph.edges[at].op {
+            if let Op::Unsupported { construct } = &self.graph.edges[at].op {
                 return Err(format!("the loop contains an unsupported construct: {construct}"));
             }
         }

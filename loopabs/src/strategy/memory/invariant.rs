@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use cfa::{BinOp, CmpOp, ExprId, ExprKind, IntTy, Scope, UnOp, VarId};
+use cfa::{BinOp, CmpOp, ExprId, ExprKind, IntTy, UnOp, VarId};
 
 use super::Claim;
 use super::iteration::{Alternative, Branch, Change, Iteration};
@@ -21,25 +21,12 @@ pub(crate) struct Carried<'b> {
     pub(crate) saved: VarId,
 }
 
-/// A number of complete iterations.
-#[derive(Clone, Copy)]
-pub(crate) struct Count<'b> {
-    pub(crate) before: Term<'b>,
-    /// Whether the iteration that follows those is included.
-    pub(crate) is_next: bool,
-}
-
-impl<'b> Count<'b> {
-    /// The product, multiplied out so that the solver need not derive the distributive law.
-    pub(crate) fn times(self, factor: i128, ty: IntTy) -> Term<'b> {
-        self.before.cast(ty) * factor + if self.is_next { factor } else { 0 }
-    }
-}
-
 /// The templates, without the claims that have been refuted.
 pub(crate) struct Invariant<'b> {
     builder: &'b Builder<'b>,
-    iteration: &'b Iteration<'b>,
+    pub(super) iteration: &'b Iteration<'b>,
+    /// The auxiliary variable k.
+    pub(crate) counter: VarId,
     pub(crate) carried: BTreeMap<VarId, Carried<'b>>,
     refuted: &'b BTreeSet<Claim>,
     /// What each iteration adds to the induction variables.
@@ -53,12 +40,7 @@ impl<'b> Invariant<'b> {
         refuted: &'b BTreeSet<Claim>,
     ) -> Self {
         let site = builder.site;
-        let is_carried = |&&id: &&VarId| {
-            let var = site.program.var(id);
-            site.outlives_iteration(id)
-                || var.ghost && (var.scope == Scope::Global || site.facts.is_live(id, site.graph))
-        };
-        let variables = site.effects.vars.iter().filter(is_carried);
+        let variables = site.effects.vars.iter().filter(|var| site.outlives_iteration(**var));
         let variables = variables.map(|&var| (var, site.program.var(var).ty));
         let (mut carried, mut steps) = (BTreeMap::new(), BTreeMap::new());
         for (var, ty) in variables.chain(iteration.cells.iter().map(|cell| (cell.var, cell.ty))) {
@@ -73,7 +55,11 @@ impl<'b> Invariant<'b> {
                 steps.insert(var, low);
             }
         }
-        Self { builder, iteration, carried, refuted, steps }
+        Self { builder, iteration, counter: builder.auxiliary("count"), carried, refuted, steps }
+    }
+
+    fn count(&self) -> Term<'b> {
+        self.builder.read(self.counter, COUNT)
     }
 
     /// The value that a term has in the first iteration.
@@ -82,9 +68,9 @@ impl<'b> Invariant<'b> {
     }
 
     /// The value of an induction variable.
-    pub(crate) fn induction(&self, var: VarId, count: Count<'b>) -> Term<'b> {
+    pub(crate) fn induction(&self, var: VarId) -> Term<'b> {
         let first = self.carried[&var].first;
-        first + count.times(self.steps[&var], first.ty())
+        first + self.count().cast(first.ty()) * self.steps[&var]
     }
 
     /// What each iteration adds to a term, if that is a constant.
@@ -117,21 +103,21 @@ impl<'b> Invariant<'b> {
     }
 
     /// The conjuncts of J.
-    pub(crate) fn conjuncts(&self, count: Count<'b>) -> Vec<(Claim, Term<'b>)> {
+    pub(crate) fn conjuncts(&self) -> Vec<(Claim, Term<'b>)> {
         let zero = self.builder.constant(COUNT, 0);
-        let mut all = vec![(Claim::Counts, count.times(1, COUNT).compare(CmpOp::Ne, zero))];
+        let mut all = vec![(Claim::Counts, self.count().compare(CmpOp::Ne, zero))];
         for (&var, carried) in &self.carried {
             if self.steps.contains_key(&var) {
-                let holds = carried.current.compare(CmpOp::Eq, self.induction(var, count));
+                let holds = carried.current.compare(CmpOp::Eq, self.induction(var));
                 all.push((Claim::Step(var), holds));
             } else {
-                all.extend(self.of_variable(var, count));
+                all.extend(self.of_variable(var));
             }
         }
         all.extend(self.proportions());
-        let mut bounds = self.bounds(Alternative::Leaves, count);
+        let mut bounds = self.bounds(Alternative::Leaves);
         if bounds.is_empty() {
-            bounds = self.bounds(Alternative::Fails, count);
+            bounds = self.bounds(Alternative::Fails);
         }
         all.extend(bounds);
         for branch in &self.iteration.branches {
@@ -174,25 +160,22 @@ impl<'b> Invariant<'b> {
                         || !matches!(branch.cond.kind(), ExprKind::Cmp(CmpOp::Ne, ..)))
             }),
             Claim::Counts
-            | Claim::Accessed(_)
             | Claim::Drift(_)
             | Claim::Values(_)
             | Claim::Proportion(..)
-            | Claim::Condition(_)
-            | Claim::Frame(_) => false,
+            | Claim::Condition(_) => false,
         }
     }
 
     /// Guesses about a variable that is no induction variable.
-    fn of_variable(&self, var: VarId, count: Count<'b>) -> Vec<(Claim, Term<'b>)> {
+    fn of_variable(&self, var: VarId) -> Vec<(Claim, Term<'b>)> {
         let Carried { current, first, .. } = self.carried[&var];
         let changes = self.iteration.changes.get(&var).map_or(&[][..], Vec::as_slice);
         let mut found = Vec::new();
 
-        let is_ghost = self.builder.site.program.vars.get(var.index()).is_some_and(|it| it.ghost);
         let assigned = changes.iter().map(|change| change.new);
         let fixed = Vec::from_iter(assigned.filter(|new| self.iteration.is_invariant(*new)));
-        if is_ghost || (!fixed.is_empty() && fixed.len() == changes.len()) {
+        if !fixed.is_empty() && fixed.len() == changes.len() {
             let is = |value: Term<'b>| current.compare(CmpOp::Eq, value);
             let others = fixed.into_iter().map(|value| is(self.first(value)));
             return vec![(Claim::Values(var), others.fold(is(first), Term::or))];
@@ -204,11 +187,8 @@ impl<'b> Invariant<'b> {
             let low: i128 = increments.iter().map(|(low, _)| *low.min(&0)).sum();
             let high: i128 = increments.iter().map(|(_, high)| *high.max(&0)).sum();
             (may_fall, may_rise) = (low < 0, high > 0);
-            let excess = current.cast(COUNT) - first.cast(COUNT) - count.times(low, COUNT);
-            found.push((
-                Claim::Drift(var),
-                excess.compare(CmpOp::Le, count.times(high - low, COUNT)),
-            ));
+            let excess = current.cast(COUNT) - first.cast(COUNT) - self.count() * low;
+            found.push((Claim::Drift(var), excess.compare(CmpOp::Le, self.count() * (high - low))));
         }
         if self.is_tested(var) {
             if may_rise {
@@ -259,14 +239,14 @@ impl<'b> Invariant<'b> {
     }
 
     /// Bounds on k from the comparisons of induction variables that all iterations have passed.
-    fn bounds(&self, alternative: Alternative, count: Count<'b>) -> Vec<(Claim, Term<'b>)> {
+    fn bounds(&self, alternative: Alternative) -> Vec<(Claim, Term<'b>)> {
         let mut found = Vec::new();
         for branch in &self.iteration.branches {
             if branch.alternative != alternative || !self.iteration.is_certain(branch.edge) {
                 continue;
             }
             let Some(last) = self.last_passing(branch.cond) else { continue };
-            let (passes, completed) = (self.first(branch.cond), count.times(1, COUNT));
+            let (passes, completed) = (self.first(branch.cond), self.count());
             let bound = passes.and((completed - 1).compare(CmpOp::Le, last));
             found.push((Claim::Bound(branch.edge), bound));
             // A loop that searches for a sentinel ends before it comes to the end of its array.

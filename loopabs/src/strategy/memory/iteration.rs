@@ -11,27 +11,15 @@ use cfa::{EdgeId, ExprId, ExprKind, IntTy, NodeId, ObjectId, Op, RegionId, VarId
 
 use crate::builder::{Builder, Term};
 use crate::context::{Site, repeats};
-use crate::loops::Purpose;
 
 /// Further cells are treated like any other memory.
 const MAX_CELLS: usize = 16;
 /// Deeper expressions are replaced by unknown values.
 const MAX_DEPTH: u32 = 12;
-/// For emission, the variables that stand for the addresses of objects are numbered from here.
+/// The variables that stand for the addresses of objects are numbered from here.
 const FIRST_OBJECT: usize = 1 << 29;
 /// The variables that stand for unknown values are numbered from here.
 const FIRST_UNKNOWN: usize = 1 << 30;
-
-/// A load or a store, in the terms of the loop head.
-#[derive(Clone, Copy)]
-pub(crate) struct Access<'b> {
-    pub(crate) edge: EdgeId,
-    pub(crate) addr: Term<'b>,
-    pub(crate) region: RegionId,
-    pub(crate) bits: u32,
-    /// The index of its cell.
-    pub(crate) cell: Option<usize>,
-}
 
 /// Memory at a loop-invariant address.
 pub(crate) struct Cell<'b> {
@@ -39,7 +27,9 @@ pub(crate) struct Cell<'b> {
     pub(crate) var: VarId,
     pub(crate) ty: IntTy,
     pub(crate) addr: Term<'b>,
-    pub(crate) region: RegionId,
+    region: RegionId,
+    /// Whether its first access loads a pointer.
+    is_pointer: bool,
 }
 
 /// An assignment to a variable or a cell.
@@ -74,12 +64,7 @@ type Values<'b> = BTreeMap<VarId, Term<'b>>;
 /// What one iteration does, outside of its callees.
 pub(crate) struct Iteration<'b> {
     builder: &'b Builder<'b>,
-    /// The regions that the loop or its callees write. None for emission: without the client of a
-    /// library, they say little about the cells that change.
-    pub(crate) written: BTreeSet<RegionId>,
     pub(crate) cells: Vec<Cell<'b>>,
-    /// The accesses outside of nested loops.
-    pub(crate) accesses: Vec<Access<'b>>,
     /// Outside of nested loops, the address of each store and the first argument of each call.
     pub(crate) destinations: Vec<(EdgeId, Term<'b>)>,
     pub(crate) branches: Vec<Branch<'b>>,
@@ -95,16 +80,10 @@ impl<'b> Iteration<'b> {
     pub(crate) fn of(builder: &'b Builder<'b>) -> Self {
         let site = builder.site;
         let (program, head) = (site.program, site.graph.head);
-        let stores = match site.facts.purpose {
-            Purpose::Analysis => site.effects.stores.iter(),
-            Purpose::Emission => [].iter(),
-        };
         let repeating = reaching(site, head);
         let mut this = Self {
             builder,
-            written: stores.filter_map(|edge| program.edge(*edge).op.accessed()).collect(),
             cells: Vec::new(),
-            accesses: Vec::new(),
             destinations: Vec::new(),
             branches: Vec::new(),
             changes: BTreeMap::new(),
@@ -149,13 +128,26 @@ impl<'b> Iteration<'b> {
         term.is_total() && term.vars().iter().all(|var| var.index() < FIRST_UNKNOWN)
     }
 
-    /// Whether a term has the same value in all iterations.
+    /// Whether a term has the same value in all iterations, if its cells keep theirs.
     pub(crate) fn is_invariant(&self, term: Term<'_>) -> bool {
-        let varies = |var: &VarId| {
-            self.builder.site.effects.vars.contains(var)
-                || self.cells.iter().any(|it| it.var == *var && self.written.contains(&it.region))
-        };
+        let varies = |var: &VarId| self.builder.site.effects.vars.contains(var);
         self.is_known(term) && !term.vars().iter().any(varies)
+    }
+
+    /// Whether a variable of a term is a pointer.
+    pub(crate) fn is_pointer(&self, var: VarId) -> bool {
+        object_of(var).is_some()
+            || self.cells.iter().any(|cell| cell.var == var && cell.is_pointer)
+            || self.builder.site.facts.is_pointer(var)
+    }
+
+    /// An address as its only pointer and a signed number of bytes.
+    pub(crate) fn split(&self, address: Term<'b>) -> Option<(VarId, Term<'b>)> {
+        let pointers = address.vars().into_iter().filter(|var| self.is_pointer(*var));
+        let [base] = Vec::from_iter(pointers).try_into().ok()?;
+        let zero = self.builder.constant(self.builder.site.program.machine.size_type(), 0);
+        let offset = address.substitute(&|var| (var == base).then_some(zero));
+        Some((base, offset.cast(IntTy { signed: true, ..offset.ty() })))
     }
 
     fn unknown(&mut self, ty: IntTy) -> Term<'b> {
@@ -176,12 +168,9 @@ impl<'b> Iteration<'b> {
         if value.depth() > MAX_DEPTH { self.unknown(value.ty()) } else { value }
     }
 
-    /// An expression of the program. For emission its addresses are no numbers; see [`object_of`].
+    /// An expression of the program. Its addresses are no numbers; see [`object_of`].
     fn import(&self, expr: ExprId) -> Term<'b> {
         let (builder, program) = (self.builder, self.builder.site.program);
-        if builder.site.facts.purpose == Purpose::Analysis {
-            return builder.copy(expr);
-        }
         let (mut addresses, mut parts) = (BTreeMap::new(), vec![expr]);
         while let Some(part) = parts.pop() {
             parts.extend(program.exprs.operands(part));
@@ -210,22 +199,23 @@ impl<'b> Iteration<'b> {
             let destination = self.evaluate(values, first);
             self.destinations.push((edge, destination));
         }
+        let is_tracked = !is_nested && !program.is_shadow(op);
         match *op {
             Op::Assign { var, value } => {
                 let value = self.evaluate(values, value);
                 self.assign(values, var, value);
             }
-            Op::Load { var, addr, region } if !is_nested => {
+            Op::Load { var, addr, region } if is_tracked => {
                 let (ty, addr) = (program.var(var).ty, self.evaluate(values, addr));
-                let value = match self.access(edge, addr, region, ty) {
+                let value = match self.cell(addr, region, ty, self.is_pointer(var)) {
                     Some((cell, cell_ty)) => self.value(values, cell, cell_ty).cast(ty),
                     None => self.unknown(ty),
                 };
                 self.assign(values, var, value);
             }
-            Op::Store { addr, value, region } if !is_nested => {
+            Op::Store { addr, value, region } if is_tracked => {
                 let (addr, value) = (self.evaluate(values, addr), self.evaluate(values, value));
-                if let Some((cell, cell_ty)) = self.access(edge, addr, region, value.ty()) {
+                if let Some((cell, cell_ty)) = self.cell(addr, region, value.ty(), false) {
                     self.assign(values, cell, value.cast(cell_ty));
                 }
             }
@@ -238,22 +228,27 @@ impl<'b> Iteration<'b> {
         }
     }
 
-    /// Records an access; returns the variable and the type of its cell.
-    fn access(
+    /// The variable and the type of the cell of an access.
+    fn cell(
         &mut self,
-        edge: EdgeId,
         addr: Term<'b>,
         region: RegionId,
         ty: IntTy,
+        is_pointer: bool,
     ) -> Option<(VarId, IntTy)> {
         let is_same =
             |it: &Cell<'_>| (it.addr.id, it.region, it.ty.bits) == (addr.id, region, ty.bits);
         let mut cell = self.cells.iter().position(is_same);
         if cell.is_none() && self.cells.len() < MAX_CELLS && self.is_invariant(addr) {
             cell = Some(self.cells.len());
-            self.cells.push(Cell { var: self.builder.auxiliary("cell"), ty, addr, region });
+            self.cells.push(Cell {
+                var: self.builder.auxiliary("cell"),
+                ty,
+                addr,
+                region,
+                is_pointer,
+            });
         }
-        self.accesses.push(Access { edge, addr, region, bits: ty.bits, cell });
         cell.map(|index| (self.cells[index].var, self.cells[index].ty))
     }
 

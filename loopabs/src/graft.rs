@@ -6,19 +6,15 @@
 //! copy of that subgraph with its boundary locations bound to locations of the summary. A jump out
 //! of the loop resolves in the enclosing instance.
 
-mod lazy_havoc;
-mod memory;
-
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
 use cfa::{
-    EdgeId, ExprId, HavocOrigin, IntTy, LoopGraph, LoopSite, NodeId, Op, Program, Rewriter, Scope,
-    Var, VarId,
+    ExprId, HavocOrigin, IntTy, LoopGraph, LoopSite, NodeId, Op, Program, Rewriter, Scope, Var,
+    VarId,
 };
 
-use self::lazy_havoc::LazyHavoc;
-use crate::augment::{Augmented, Choice, ChoiceId, Guess};
+use crate::augment::{Augmented, Choice, ChoiceId};
 use crate::loops::Loops;
 use crate::modified::Storage;
 use crate::strategy::Strategy;
@@ -37,12 +33,6 @@ pub(crate) struct Tag {
     pub(crate) approximation: Option<(usize, Strategy)>,
 }
 
-impl Tag {
-    fn summary(approximation: Option<(usize, Strategy)>) -> Self {
-        Self { role: Role::Summary, approximation }
-    }
-}
-
 /// What an edge is for. The indices refer to [`Choice::strategies`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Role {
@@ -54,8 +44,8 @@ pub(crate) enum Role {
     Select(ChoiceId, usize),
     Enter(ChoiceId, usize),
     Decline,
-    /// Leads to the location where a proof obligation has failed, which may be that of a guess.
-    Violation(Option<Guess>),
+    /// Leads to the location where a proof obligation has failed.
+    Violation,
 }
 
 /// Rewrites the program; `plan` lists the applicable strategies to offer at each loop.
@@ -81,21 +71,12 @@ pub(crate) fn graft(
         worklist: VecDeque::new(),
         choices: Vec::new(),
         replacements: Vec::new(),
-        lazy_havoc: LazyHavoc::new(program.machine.size_type()),
     };
-    for plan in plans.values().filter(|plan| plan.strategies.contains(&Strategy::Memory)) {
-        let summary = loops.summary(plan.site, Strategy::Memory).expect("planned strategies apply");
-        grafter.declare_ranges(plan.site, &summary.stmts);
-    }
-    let start = grafter.start();
     for node in program.boundaries() {
         grafter.resolve(0, node);
     }
     let limit = (program.edges.len() * MAX_GROWTH).max(MIN_EDGE_LIMIT);
-    while let Some((instance, original, mut copy)) = grafter.worklist.pop_front() {
-        if original == start {
-            copy = grafter.initialise_ranges(original, copy);
-        }
+    while let Some((instance, original, copy)) = grafter.worklist.pop_front() {
         let within = grafter.instances[instance].within;
         let approximation = within.and_then(|cx| cx.approximation);
         if let Some(plan) = plans.get(&original)
@@ -104,18 +85,16 @@ pub(crate) fn graft(
         {
             let statement = &program.loop_sites.sites[plan.site];
             let graph = statement.graph.as_ref().expect("planned loops have a subgraph");
-            let (site, replacement) = (plan.site, grafter.replacements.len());
-            let cx =
-                Context { site, replacement, statement, graph, parent: instance, approximation };
+            let replacement = grafter.replacements.len();
+            let cx = Context { replacement, statement, graph, parent: instance, approximation };
             grafter.replace(cx, plan, copy);
             continue;
         }
         for &id in &program.node(original).leaving {
             let edge = program.edge(id);
-            let src = grafter.prepare(within, id, copy);
             let dst = grafter.resolve(instance, edge.dst);
             grafter.out.edge(
-                src,
+                copy,
                 dst,
                 edge.op.clone(),
                 edge.span,
@@ -124,18 +103,21 @@ pub(crate) fn graft(
         }
     }
     let (mut program, tags) = grafter.out.finish();
-    for (&edge, _) in tags.iter().filter(|(_, tag)| matches!(tag.role, Role::Violation(_))) {
+    for (&edge, _) in tags.iter().filter(|(_, tag)| tag.role == Role::Violation) {
         let cfa::Edge { dst, span, .. } = *program.edge(edge);
         program.marks.push((cfa::Mark::Obligation, dst, span));
     }
-    Augmented { program: Arc::new(program), choices: grafter.choices, tags }
+    Augmented {
+        program: Arc::new(program),
+        choices: grafter.choices,
+        tags,
+        guesses: BTreeMap::new(),
+    }
 }
 
 /// The loop that is being replaced.
 #[derive(Clone, Copy)]
 struct Context<'p> {
-    /// Its index in [`cfa::LoopSites::sites`].
-    site: usize,
     /// An index into [`Grafter::replacements`].
     replacement: usize,
     statement: &'p LoopSite,
@@ -143,15 +125,6 @@ struct Context<'p> {
     /// The instance that contains the loop.
     parent: usize,
     approximation: Option<(usize, Strategy)>,
-}
-
-/// The state of one summary at one copy of its loop.
-#[derive(Default)]
-struct Replacement<'p> {
-    /// The variables of the result for the auxiliary variables of the summary.
-    auxiliaries: BTreeMap<VarId, VarId>,
-    /// The statements that precede edges of the loop.
-    before: Vec<(EdgeId, &'p Summary, &'p Stmt)>,
 }
 
 /// A copy of a part of a loop, or of the whole program.
@@ -169,8 +142,8 @@ struct Grafter<'p> {
     /// Locations whose edges are still to be copied: instance, original, copy.
     worklist: VecDeque<(usize, NodeId, NodeId)>,
     choices: Vec<Choice>,
-    replacements: Vec<Replacement<'p>>,
-    lazy_havoc: LazyHavoc,
+    /// For each copy of a summary, the variables of the result for its auxiliary variables.
+    replacements: Vec<BTreeMap<VarId, VarId>>,
 }
 
 impl<'p> Grafter<'p> {
@@ -217,7 +190,7 @@ impl<'p> Grafter<'p> {
                 self.loops.summary(plan.site, strategy).expect("planned strategies apply");
             let own = (summary.fidelity == Fidelity::Over).then_some((plan.site, strategy));
             let replacement = self.replacements.len();
-            self.replacements.push(Replacement::default());
+            self.replacements.push(BTreeMap::new());
             let inner = Context { replacement, approximation: cx.approximation.or(own), ..cx };
             let mut entry = at;
             if index + 1 < plan.strategies.len() {
@@ -240,28 +213,16 @@ impl<'p> Grafter<'p> {
     }
 
     /// Lowers statements starting at `at`; returns the location after them.
-    fn block(
-        &mut self,
-        cx: Context<'p>,
-        summary: &'p Summary,
-        stmts: &'p [Stmt],
-        at: NodeId,
-    ) -> NodeId {
+    fn block(&mut self, cx: Context<'p>, summary: &Summary, stmts: &[Stmt], at: NodeId) -> NodeId {
         stmts.iter().fold(at, |at, stmt| self.stmt(cx, summary, stmt, at))
     }
 
-    fn stmt(
-        &mut self,
-        cx: Context<'p>,
-        summary: &'p Summary,
-        stmt: &'p Stmt,
-        at: NodeId,
-    ) -> NodeId {
+    fn stmt(&mut self, cx: Context<'p>, summary: &Summary, stmt: &Stmt, at: NodeId) -> NodeId {
         match stmt {
             Stmt::Havoc(target) => self.havoc(cx, &target.storage, at),
             Stmt::Let(auxiliary, ty, value) => {
                 let (var, _) = self.variable(cx, &summary.names[auxiliary].text, *ty, false);
-                self.replacements[cx.replacement].auxiliaries.insert(*auxiliary, var);
+                self.replacements[cx.replacement].insert(*auxiliary, var);
                 let op = value.map_or(nondet(var), |value| Op::Assign {
                     var,
                     value: self.expr(cx, summary, value),
@@ -276,8 +237,13 @@ impl<'p> Grafter<'p> {
                 let [yes, no] = self.branch(cx, summary, *guard, at);
                 if *truth { yes } else { no }
             }
-            Stmt::Assert(guard) => self.assert(cx, summary, *guard, None, at),
-            Stmt::Memory(stmt) => self.memory_stmt(cx, summary, stmt, at),
+            Stmt::Assert(guard) => {
+                let [holds, fails] = self.branch(cx, summary, *guard, at);
+                // An edge other than a skip keeps its tag when the graph is contracted.
+                let (var, _) = self.variable(cx, "__violation", IntTy::INT, true);
+                self.append(cx, fails, nondet(var), Role::Violation);
+                holds
+            }
             Stmt::Iteration(then) => {
                 let [test, exit] = [(); 2].map(|()| self.out.node(cx.statement.func));
                 self.instantiate(cx, at, cx.graph.body, Some((cx.graph.test, test)), exit);
@@ -311,22 +277,6 @@ impl<'p> Grafter<'p> {
         }
     }
 
-    /// Lowers a proof obligation; returns the location where it holds.
-    fn assert(
-        &mut self,
-        cx: Context<'p>,
-        summary: &Summary,
-        guard: Guard,
-        guess: Option<Guess>,
-        at: NodeId,
-    ) -> NodeId {
-        let [holds, fails] = self.branch(cx, summary, guard, at);
-        // An edge other than a skip keeps its tag when the graph is contracted.
-        let (var, _) = self.variable(cx, "__violation", IntTy::INT, true);
-        self.append(cx, fails, nondet(var), Role::Violation(guess));
-        holds
-    }
-
     /// Evaluates a guard; returns the locations where it is true and where it is false.
     fn branch(
         &mut self,
@@ -350,7 +300,7 @@ impl<'p> Grafter<'p> {
 
     fn havoc(&mut self, cx: Context<'p>, storage: &Storage, at: NodeId) -> NodeId {
         match storage {
-            Storage::Var(var) => self.append(cx, at, nondet(self.renamed(cx, *var)), Role::Summary),
+            Storage::Var(var) => self.append(cx, at, nondet(*var), Role::Summary),
             Storage::Bool(var) => {
                 let (input, value) = self.variable(cx, "__havoc", IntTy::INT, true);
                 let at = self.append(cx, at, nondet(input), Role::Summary);
@@ -375,11 +325,7 @@ impl<'p> Grafter<'p> {
 
     fn expr(&mut self, cx: Context<'p>, summary: &Summary, id: ExprId) -> ExprId {
         let replacement = &self.replacements[cx.replacement];
-        self.out.exprs().import(&summary.exprs, id, &|var| replacement.renamed(var))
-    }
-
-    fn renamed(&self, cx: Context<'p>, var: VarId) -> VarId {
-        self.replacements[cx.replacement].renamed(var)
+        self.out.exprs().import(&summary.exprs, id, &|var| *replacement.get(&var).unwrap_or(&var))
     }
 
     /// A new local variable and the expression that reads it.
@@ -404,13 +350,6 @@ impl<'p> Grafter<'p> {
 
     fn jump(&mut self, cx: Context<'p>, from: NodeId, to: NodeId) {
         self.out.edge(from, to, Op::Skip, cx.statement.span, cx.tag(Role::Summary));
-    }
-}
-
-impl Replacement<'_> {
-    /// The variable of the result for one of the summary.
-    fn renamed(&self, var: VarId) -> VarId {
-        self.auxiliaries.get(&var).copied().unwrap_or(var)
     }
 }
 

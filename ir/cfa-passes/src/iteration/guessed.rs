@@ -1,0 +1,280 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Gives loops contracts with guessed invariants and inferred frames, and runs the passes again.
+//!
+//! This does what the front end does for a contract in the source. The invariant J(k) need hold only
+//! after k > 0 iterations: `ENTRY; k = 0; if (*) { HAVOC; k = *; assume(J(k)); } BEGIN`, and
+//! `STEP: k++; assert(J(k)); STOP`. A write outside the frame is unsupported.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
+
+use cfa::objects::{PointerExpr, Query};
+use cfa::{
+    BinOp, ExprId, ExprKind, Exprs, Fault, HavocOrigin, IntTy, LoopSites, Mark, Module, NodeId,
+    ObjectId, ObjectOp, Op, Program, Scope, VarId,
+};
+
+use super::targets::input;
+use super::{Base, LoopContract, NaturalLoop, Writes, entering, lazy_havoc};
+use crate::builder::Builder;
+use crate::{FrameState, FrameTest, Frames, Lowered, Permit, Sites, frames};
+
+const COUNT: IntTy = IntTy { bits: 64, signed: false };
+
+/// A loop with a guess at its invariant.
+pub struct GuessedLoop {
+    /// Its head in the module.
+    pub head: NodeId,
+    /// The indices of the variables that are declared in it.
+    pub own: Range<usize>,
+    /// The conjuncts of the invariant, in `exprs`.
+    pub invariant: Vec<ExprId>,
+    /// Their expressions.
+    pub exprs: Exprs,
+    /// What their variables stand for. For a pointer, that is its offset.
+    pub quantities: BTreeMap<VarId, Quantity>,
+}
+
+/// A value at the head of a loop. Memory that cannot be read counts as 0.
+pub enum Quantity {
+    /// The number of complete iterations, modulo 2^64.
+    Count,
+    /// An integer variable.
+    Variable(VarId),
+    /// The integer at a distance in bytes from a pointer.
+    Cell(Base, i64, IntTy),
+    /// A pointer.
+    Pointer(Base),
+    /// The value that one of the others has when the loop is entered.
+    First(Box<Quantity>),
+}
+
+/// What has been added to the module for a loop.
+pub struct Places {
+    /// The variable k. An execution is one of the original until such a variable is havocked.
+    pub counter: VarId,
+    /// For each conjunct, the node at which its assertion has failed. It has [`Mark::Obligation`].
+    pub failures: Vec<NodeId>,
+}
+
+/// Whether loops may get guessed contracts. They would neither fit into the frames of other contracts
+/// nor describe the state of these checks, and their own state is initialised after any constructors.
+pub(crate) fn permits_guesses(Lowered { module, annotations, options, .. }: &Lowered) -> bool {
+    use Fault::{MemoryLeak, UnfreedMemory, UninitializedRead, UnwindingBound};
+    let stateful = [MemoryLeak, UnfreedMemory, UninitializedRead, UnwindingBound];
+    let is_call = |at: usize| matches!(module.graph.edges[at].op, Op::Call { .. });
+    annotations.frames.is_none()
+        && !stateful.iter().any(|fault| options.faults.contains(fault))
+        && !module.startup_edges().into_iter().any(is_call)
+}
+
+/// The program with one arbitrary iteration in place of each of the `loops`, of which one precedes those
+/// that are nested in it. If it reaches no target, obligation or unsupported construct, neither does the
+/// original. `None` if the passes fail.
+pub fn abstract_loops(
+    mut lowered: Lowered,
+    loops: &[GuessedLoop],
+) -> Option<(Program, Vec<Places>)> {
+    let Lowered { module, annotations, sites, .. } = &mut lowered;
+    let (leaving, entering) = (module.graph.leaving(), entering(module));
+    let writes = Writes::new(module, &module.graph, &annotations.loop_contracts.hints);
+    let (mut contracts, mut tested) = (Vec::new(), BTreeSet::new());
+    for GuessedLoop { head, own, .. } in loops {
+        let first = *entering[head.index()].first()?;
+        let edges = NaturalLoop::of(module, first, &leaving, &entering).repeating;
+        let called = writes.called_edges(&edges);
+        let written = |&at: &usize| module.graph.edges[at].op.written();
+        let is_global = |var: &VarId| module.vars[var.index()].scope == Scope::Global;
+        let outlives = |var: &VarId| is_global(var) || !own.contains(&var.index());
+        let mut variables = Vec::from_iter(edges.iter().filter_map(written).filter(outlives));
+        variables.extend(called.iter().filter_map(written).filter(is_global));
+        let (own, is_inferred, is_guessed) = (own.clone(), true, true);
+        contracts.push(LoopContract {
+            first,
+            own,
+            is_inferred,
+            is_guessed,
+            variables,
+            ..LoopContract::default()
+        });
+        tested.extend(without_own_stores(module, [edges, called].concat()));
+    }
+
+    let (first_generated, mut tests) = (module.graph.edges.len(), Vec::new());
+    for at in tested {
+        if let Op::Call { callee, .. } = module.graph.edges[at].op
+            && annotations.stubs.iter().any(|stub| stub.func == callee)
+        {
+            module.graph.edges[at].op =
+                Op::Unsupported { construct: "code without a body in a loop".into() };
+        } else if let Some(needed) = needed_permit(module, at) {
+            Builder::before(module, at, |code| tests.push(code.require_permit(needed)));
+        }
+    }
+    let insert = |(guess, contract)| insert_contract(module, guess, contract, sites);
+    let places = loops.iter().zip(&mut contracts).map(insert).collect();
+    let (word, value) = (module.machine.size_type(), module.word(0));
+    let vars @ [begin, is_in_loop, is_inferred] =
+        [(); 3].map(|()| module.ghost("(frame)", word, Scope::Global));
+    Builder::at_startup(module, vars.map(|var| Op::Assign { var, value }).into());
+    let state = FrameState { begin, is_in_loop, is_inferred };
+    annotations.frames = Some(Frames { state, frames: Vec::new(), tests });
+    annotations.loop_contracts.loops = contracts;
+    frames::instrument(module, annotations, sites);
+    // A dereference of an unknown pointer would need another lowering.
+    for edge in &mut module.graph.edges[first_generated..] {
+        if let Op::Havoc { origin: HavocOrigin::Unmodelled { .. }, .. } = edge.op {
+            edge.op = Op::Unsupported { construct: "havoc of a pointer without an object".into() };
+        }
+    }
+    lazy_havoc::apply(module);
+
+    let mut program = lowered.into_program(|_, _| LoopSites::default()).ok()?;
+    // A failing check of the new code would end executions of the original.
+    for (guard, _) in program.derivation.guards.iter().filter(|(_, at)| *at >= first_generated) {
+        program.marks.extend(guard.target.map(|target| (Mark::Obligation, target, guard.span)));
+    }
+    Some((program, places))
+}
+
+/// Some edges, without the stores that name an object whose lifetime starts at one of them.
+fn without_own_stores(module: &Module, mut edges: Vec<usize>) -> Vec<usize> {
+    let started = |&at: &usize| match module.graph.edges[at].op.as_object() {
+        Some(&ObjectOp::StorageLive(object)) => Some(object),
+        _ => None,
+    };
+    let own: BTreeSet<ObjectId> = edges.iter().filter_map(started).collect();
+    edges.retain(|&at| {
+        let (Op::Store { mut addr, .. } | Op::Zero { mut addr, .. }) = module.graph.edges[at].op
+        else {
+            return true;
+        };
+        while let ExprKind::Pointer(PointerExpr::Offset { base, .. }) = module.exprs.get(addr).kind
+        {
+            addr = base;
+        }
+        module.exprs.as_address(addr).is_none_or(|(object, _)| !own.contains(&object))
+    });
+    edges
+}
+
+/// What the current frame must permit for an edge.
+fn needed_permit(module: &mut Module, at: usize) -> Option<Permit> {
+    let op = &module.graph.edges[at].op;
+    let (start, size) = match (op, op.as_object()) {
+        (&Op::Store { addr, value, .. }, _) => {
+            (addr, Some(module.word((module.exprs.ty(value).bits / 8).into())))
+        }
+        (&Op::Zero { addr: to, size, .. }, _)
+        | (_, Some(&(ObjectOp::Copy { to, size, .. } | ObjectOp::Fill { to, size, .. }))) => {
+            (to, Some(size))
+        }
+        (&Op::Free { addr }, _) | (_, Some(&ObjectOp::Close(addr))) => (addr, None),
+        _ => return None,
+    };
+    Some(Permit { start, size })
+}
+
+/// Inserts the code for the invariant of a loop, and records its places in the contract.
+fn insert_contract(
+    module: &mut Module,
+    guess: &GuessedLoop,
+    contract: &mut LoopContract,
+    sites: &mut Sites,
+) -> Places {
+    let (func, span) = (module.graph.func(guess.head), module.graph.edges[contract.first].span);
+    let counter = module.temporary("count", COUNT, Scope::Local(func));
+    let (count, mut saved) = (module.read(counter), BTreeMap::new());
+    Builder::after(module, contract.first, |code| {
+        contract.entry = code.marker();
+        for (&var, quantity) in &guess.quantities {
+            if let Quantity::First(_) = quantity {
+                saved.insert(var, code.measure(quantity, count));
+            }
+        }
+        let value = code.module.exprs.constant(COUNT, 0);
+        code.emit(Op::Assign { var: counter, value });
+        let is_later = code.havoc(input(), IntTy::INT);
+        code.when(is_later, |code| {
+            contract.havoc = code.marker();
+            code.havoc_variable(counter, None);
+            for holds in code.invariant(guess, &saved, count) {
+                let blocked = code.fresh();
+                code.branch(holds, blocked);
+            }
+        });
+        contract.begin = code.marker();
+    });
+    contract.first = module.graph.edges.len() - 1;
+
+    let (step, one) = (module.graph.node(func, false), module.exprs.constant(COUNT, 1));
+    let (value, mut failures) = (module.exprs.binary(BinOp::Add, count, one), Vec::new());
+    let mut code = Builder::new(module, step, span);
+    contract.step = code.marker();
+    code.emit(Op::Assign { var: counter, value });
+    for holds in code.invariant(guess, &saved, count) {
+        let failure = code.module.graph.node(func, true);
+        code.branch(holds, failure);
+        sites.marks.push((Mark::Obligation, failure, span));
+        failures.push(failure);
+    }
+    contract.stop = code.marker();
+    Places { counter, failures }
+}
+
+impl Builder<'_> {
+    /// Emits a skip edge, and returns its index.
+    fn marker(&mut self) -> usize {
+        self.emit(Op::Skip);
+        self.module.graph.edges.len() - 1
+    }
+
+    /// Refuses a write without an object, or outside the current frame.
+    fn require_permit(&mut self, needed: Permit) -> FrameTest {
+        let (var, value) = (self.temporary(IntTy::INT), self.module.exprs.truth_const(true));
+        self.emit(Op::Assign { var, value });
+        let (edge, object) =
+            (self.module.graph.edges.len() - 1, self.query(Query::Object, needed.start));
+        let (is_outside, has_none) = (self.module.read(var), self.module.exprs.not(object));
+        let is_refused = self.module.exprs.or(is_outside, has_none);
+        self.unsupported_if(is_refused, "write outside the inferred frame of a loop");
+        FrameTest { edge, needed }
+    }
+
+    /// A new variable with the current value of a quantity.
+    fn measure(&mut self, quantity: &Quantity, count: ExprId) -> VarId {
+        let value = match *quantity {
+            Quantity::First(ref quantity) => return self.measure(quantity, count),
+            Quantity::Count => count,
+            Quantity::Variable(var) => self.module.read(var),
+            Quantity::Cell(ref base, offset, ty) => {
+                let (base, bytes) = (self.value_of(base), self.module.word((ty.bits / 8).into()));
+                let address = self.module.exprs.displace(base, offset.into());
+                let is_readable = self.query(Query::Accessible { bytes, write: false }, address);
+                self.load_if(is_readable, address, ty)
+            }
+            Quantity::Pointer(ref base) => {
+                let pointer = self.value_of(base);
+                self.query(Query::Offset, pointer)
+            }
+        };
+        let var = self.temporary(self.module.exprs.ty(value));
+        self.emit(Op::Assign { var, value });
+        var
+    }
+
+    /// The conjuncts of an invariant, given the variables for the first values.
+    fn invariant(
+        &mut self,
+        guess: &GuessedLoop,
+        saved: &BTreeMap<VarId, VarId>,
+        count: ExprId,
+    ) -> Vec<ExprId> {
+        let mut images = saved.clone();
+        for (&var, quantity) in &guess.quantities {
+            images.entry(var).or_insert_with(|| self.measure(quantity, count));
+        }
+        let import = |&holds| self.module.exprs.import(&guess.exprs, holds, &|var| images[&var]);
+        guess.invariant.iter().map(import).collect()
+    }
+}

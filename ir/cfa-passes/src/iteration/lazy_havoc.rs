@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Over-approximates the havoc of a range of memory without a loop.
+//!
+//! A havoc only records its range, which is *stale* from then on. Each load from stale memory
+//! yields any value, so a counterexample may be spurious.
+
+use cfa::objects::Query;
+use cfa::{BinOp, CmpOp, ExprId, Module, ObjectOp, Op, Role, Scope, VarId};
+
+use crate::builder::Builder;
+
+/// The start and the end of the hull of all ranges that one havoc has covered.
+type Hull = [VarId; 2];
+
+/// Rewrites the copies from an object of [`Role::HavocSource`], and all that reads memory.
+pub(super) fn apply(module: &mut Module) {
+    let (word, edges) = (module.machine.size_type(), 0..module.graph.edges.len());
+    let mut hulls = Vec::new();
+    for at in edges.clone() {
+        let is_source = |var: VarId| module.vars[var.index()].role == Role::HavocSource;
+        let op = &module.graph.edges[at].op;
+        if op.written().is_some_and(is_source) {
+            module.graph.edges[at].op = Op::Skip;
+        } else if let Some(&ObjectOp::Copy { to, from, size, .. }) = op.as_object()
+            && module.exprs.converted_var(from).is_some_and(is_source)
+        {
+            let hull = [(); 2].map(|()| module.ghost("(stale)", word, Scope::Global));
+            Builder::replace(module, at, |code| code.extend_hull(hull, to, size));
+            hulls.push(hull);
+        }
+    }
+    if hulls.is_empty() {
+        return;
+    }
+    let empty = [word.max(), 0].map(|end| module.word(end));
+    let ends = hulls.iter().flat_map(|hull| hull.iter().zip(empty));
+    Builder::at_startup(module, ends.map(|(&var, value)| Op::Assign { var, value }).collect());
+    let is_pointer = module.pointer_variables();
+    for at in edges {
+        let op = &module.graph.edges[at].op;
+        let (pointer, size, integer) = match (op, op.as_object()) {
+            (&Op::Load { var, addr, .. }, _) => {
+                let size = module.word((module.vars[var.index()].ty.bits / 8).into());
+                (addr, size, (!is_pointer[var.index()]).then_some(var))
+            }
+            (_, Some(&ObjectOp::Copy { from, size, .. })) => (from, size, None),
+            _ => continue,
+        };
+        let mut is_stale = pointer;
+        Builder::before(module, at, |code| is_stale = code.overlaps(&hulls, pointer, size));
+        Builder::after(module, at, |code| match integer {
+            Some(var) => code.when(is_stale, |code| code.havoc_variable(var, None)),
+            None => code.unsupported_if(is_stale, "pointer or copy from a havocked range"),
+        });
+    }
+}
+
+impl Builder<'_> {
+    /// The start and the end of a range in the reference placement.
+    fn bounds(&mut self, pointer: ExprId, size: ExprId) -> [ExprId; 2] {
+        let [object, offset] =
+            [Query::Object, Query::Offset].map(|query| self.query(query, pointer));
+        let start = self.module.exprs.binary(BinOp::Add, object, offset);
+        [start, self.module.exprs.binary(BinOp::Add, start, size)]
+    }
+
+    fn extend_hull(&mut self, hull: Hull, pointer: ExprId, size: ExprId) {
+        let ([low, high], [start, end]) =
+            (hull.map(|var| self.module.read(var)), self.bounds(pointer, size));
+        let exprs = &mut self.module.exprs;
+        let (is_lower, is_higher) =
+            (exprs.cmp(CmpOp::Lt, start, low), exprs.cmp(CmpOp::Lt, high, end));
+        let joined = [exprs.ite(is_lower, start, low), exprs.ite(is_higher, end, high)];
+        hull.into_iter().zip(joined).for_each(|(var, value)| self.emit(Op::Assign { var, value }));
+    }
+
+    fn overlaps(&mut self, hulls: &[Hull], pointer: ExprId, size: ExprId) -> ExprId {
+        let ([start, end], mut any) =
+            (self.bounds(pointer, size), self.module.exprs.truth_const(false));
+        for hull in hulls {
+            let ([low, high], exprs) =
+                (hull.map(|var| self.module.read(var)), &mut self.module.exprs);
+            let (begins, ends) =
+                (exprs.cmp(CmpOp::Lt, start, high), exprs.cmp(CmpOp::Lt, low, end));
+            let overlaps = exprs.and(begins, ends);
+            any = exprs.or(any, overlaps);
+        }
+        self.hidden(any)
+    }
+}
