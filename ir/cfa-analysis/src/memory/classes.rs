@@ -29,6 +29,8 @@ pub(super) struct Value {
     /// Whether it may be the sum of such an integer and a number. Unlike a pointer, that may leave
     /// its object without undefined behaviour.
     pub(super) displaced: bool,
+    /// Whether it may be computed from such an integer and a number, even if it is a pointer again.
+    pub(super) was_displaced: bool,
     /// Whether it may be a pointer that the environment supplied.
     pub(super) unknown: bool,
     /// Whether it may be a pointer that is made from a computed number without any provenance.
@@ -167,6 +169,7 @@ impl Classes {
             number: a.number || b.number,
             exposed: a.exposed || b.exposed,
             displaced: a.displaced || b.displaced,
+            was_displaced: a.was_displaced || b.was_displaced,
             unknown: a.unknown || b.unknown,
             forged: a.forged || b.forged,
         }

@@ -151,7 +151,7 @@ pub(super) fn dependences(
     }
     if finder.reveals_placement() {
         for id in std::mem::take(&mut finder.seen) {
-            if finder.found.value(id).exposed && finder.may_be_outside(id) {
+            if finder.found.value(id).was_displaced && finder.may_be_outside(id) {
                 finder.result.straying.insert(id);
             }
         }
