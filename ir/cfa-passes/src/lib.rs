@@ -246,6 +246,15 @@ fn flatten(
     if module.machine.big_endian {
         byte_order::reverse(&mut module, first_generated, &partition, &expansions);
     }
+    let mut straying = Vec::new();
+    if !options.faults.contains(&Fault::UnknownPointer) && !partition.placement.straying.is_empty()
+    {
+        let written = reachable.iter().filter(|&&at| at < first_generated);
+        let operations = written.map(|&at| (at, &module.graph.edges[at].op));
+        let operations = operations.chain(block_ops.iter().map(|(at, edge)| (*at, &edge.op)));
+        let (dependences, stubs) = (&partition.placement, &annotations.stubs);
+        straying = placement::straying_accesses(&module, dependences, stubs, operations);
+    }
     stubs::define(&mut module, &annotations.stubs, annotations.frame_state, &partition);
     let mut valid = FxHashSet::from_iter(first_generated..module.graph.edges.len());
     let mut replay_graph = module.graph.clone();
@@ -253,17 +262,7 @@ fn flatten(
         replay_graph.edges[*at] = edge.clone();
     }
 
-    if !options.faults.contains(&Fault::UnknownPointer) && !partition.placement.straying.is_empty()
-    {
-        let written = reachable.iter().filter(|at| !valid.contains(at));
-        let accesses = written.map(|&at| (at, replay_graph.edges[at].op.clone()));
-        placement::refuse_straying_accesses(
-            &mut module,
-            &partition.placement,
-            &annotations.stubs,
-            accesses,
-        );
-    }
+    placement::refuse_if_outside(&mut module, &straying);
     placement::over_approximate(&mut module, &mut partition.placement, &reachable);
     let mut dead_stores = regions::assign(&mut module, &partition);
     let scratch =

@@ -11,42 +11,51 @@ use crate::Stub;
 use crate::builder::Builder;
 use crate::havoc::{Rewrite, rewrite_with_havocs};
 
-/// Makes an access unsupported if its address has passed through an integer and has left its object.
+/// The accesses whose address has passed through an integer and may have left its object, each as the
+/// index of its edge and that address. A call of code that is not analysed accesses all its arguments.
 ///
 /// A program that has computed `d = (uintptr_t)&b - (uintptr_t)&a` may reach `b` through
 /// `(uintptr_t)&a + d`. Regions would take that for an access to `a`, and only the memory checks
-/// would notice. A call of code that is not analysed accesses all its arguments. `accesses`
-/// are operations with the indices of their edges.
-pub(crate) fn refuse_straying_accesses(
-    module: &mut Module,
+/// would notice.
+pub(crate) fn straying_accesses<'o>(
+    module: &Module,
     dependences: &Dependences,
     stubs: &[Stub],
-    accesses: impl IntoIterator<Item = (usize, Op)>,
-) {
-    for (at, op) in accesses {
-        let addresses = match (&op, op.as_object()) {
+    operations: impl Iterator<Item = (usize, &'o Op)>,
+) -> Vec<(usize, ExprId)> {
+    let mut found = Vec::new();
+    for (at, op) in operations {
+        let addresses = match (op, op.as_object()) {
             (&Op::Load { addr, .. } | &Op::Store { addr, .. }, _) => vec![addr],
-            (Op::Call { callee, args, .. }, _) if stubs.iter().any(|stub| stub.func == *callee) => {
-                args.clone()
-            }
             (_, Some(&ObjectOp::Copy { to, from, .. })) => vec![to, from],
             (_, Some(&ObjectOp::Fill { to, .. })) => vec![to],
+            (Op::Call { callee, args, .. }, _) => {
+                let Some(stub) = stubs.iter().find(|stub| stub.func == *callee) else { continue };
+                // Constant arguments are part of the stub.
+                let given = stub.arguments.iter().map(|argument| argument.pointer);
+                let constants = given.filter(|&pointer| module.exprs.vars(pointer).is_empty());
+                constants.chain(args.iter().copied()).collect()
+            }
             _ => continue,
         };
-        for address in addresses.into_iter().filter(|id| dependences.straying.contains(id)) {
-            Builder::before(module, at, |code| {
-                let offset = code.query(Query::Offset, address);
-                let size = code.query(Query::Size, address);
-                let exprs = &mut code.module.exprs;
-                let is_outside = exprs.cmp(CmpOp::Le, size, offset);
-                let has_object = exprs.truth(size);
-                let strays = exprs.and(has_object, is_outside);
-                code.unsupported_if(
-                    strays,
-                    "an access through an integer that has left its object",
-                );
-            });
-        }
+        let straying = addresses.into_iter().filter(|id| dependences.straying.contains(id));
+        found.extend(straying.map(|address| (at, address)));
+    }
+    found
+}
+
+/// Makes each of the [`straying_accesses`] unsupported if its address has left its object.
+pub(crate) fn refuse_if_outside(module: &mut Module, accesses: &[(usize, ExprId)]) {
+    for &(at, address) in accesses {
+        Builder::before(module, at, |code| {
+            let offset = code.query(Query::Offset, address);
+            let size = code.query(Query::Size, address);
+            let exprs = &mut code.module.exprs;
+            let is_outside = exprs.cmp(CmpOp::Le, size, offset);
+            let has_object = exprs.truth(size);
+            let strays = exprs.and(has_object, is_outside);
+            code.unsupported_if(strays, "an access through an integer that has left its object");
+        });
     }
 }
 

@@ -1,5 +1,6 @@
 // expect: UNKNOWN
 // run: --checks assertions
+// output: an access through an integer that has left its object
 // `address` is compared as an integer, although it is also used as a pointer.
 #include <assert.h>
 #include <stdint.h>

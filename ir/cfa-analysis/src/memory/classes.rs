@@ -30,6 +30,7 @@ pub(super) struct Value {
     /// its object without undefined behaviour.
     pub(super) displaced: bool,
     /// Whether it may be computed from such an integer and a number, even if it is a pointer again.
+    /// The exclusive or of two addresses, as in a linked list, stays within their common class.
     pub(super) was_displaced: bool,
     /// Whether it may be a pointer that the environment supplied.
     pub(super) unknown: bool,

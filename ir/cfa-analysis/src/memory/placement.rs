@@ -150,7 +150,8 @@ pub(super) fn dependences(
         finder.edge(edge);
     }
     if finder.reveals_placement() {
-        for id in std::mem::take(&mut finder.seen) {
+        let escaping = input.environment.escaping.iter().map(|escape| escape.pointer);
+        for id in std::mem::take(&mut finder.seen).into_iter().chain(escaping) {
             if finder.found.value(id).was_displaced && finder.may_be_outside(id) {
                 finder.result.straying.insert(id);
             }

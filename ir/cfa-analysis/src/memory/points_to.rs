@@ -551,7 +551,7 @@ impl<'p> PointsTo<'p> {
         let mut result = self.classes.join(a, b);
         result.input = a.input || b.input;
         result.displaced |= result.exposed && matches!(op, BinOp::Add | BinOp::Sub);
-        result.was_displaced |= result.exposed && (!both || a.number || b.number);
+        result.was_displaced |= result.exposed && (op != BinOp::BitXor || constant.is_some());
         result.number = match (a.class, b.class) {
             (Some(_), None) => a.number,
             (None, Some(_)) => b.number,
