@@ -24,6 +24,8 @@ use crate::model::{
 use crate::qualifiers::Qualification;
 use crate::types::{FunctionType, Type};
 
+const COMPLETED_LATER: Type = Type::Unknown("array whose length is declared only later");
+
 /// A lexical scope.
 #[derive(Default)]
 pub(crate) struct Scope<'a> {
@@ -174,8 +176,14 @@ impl<'t, 'a> Analyser<'t, 'a> {
     /// The type of an object according to its declarations up to the current item.
     pub(crate) fn type_so_far(&self, last: DeclarationId) -> Type {
         let model = self.model();
-        let visible = model.history(last).find(|&id| model.declaration(id).item <= self.item);
-        let id = visible.unwrap_or(last);
+        let mut visible = model.history(last).filter(|&id| model.declaration(id).item <= self.item);
+        let id = visible.next().unwrap_or(last);
+        // A declaration in a block has taken the length from the last one at file scope.
+        if !model.declaration(id).has_file_scope()
+            && visible.next().is_some_and(|outer| self.incomplete.contains_key(&outer))
+        {
+            return COMPLETED_LATER;
+        }
         self.incomplete.get(&id).unwrap_or(&model.declaration(id).ty).clone()
     }
 
@@ -346,6 +354,13 @@ impl<'t, 'a> Analyser<'t, 'a> {
             && self.is_inferred(spec)
         {
             qualification = self.model().qualification(init).rvalue().with(qualification.top());
+            if let c_syntax::ast::Expr::Unary(_, operand) = *self.ast.expr(init)
+                && let Some(id) = self.model().resolve(operand)
+                && matches!(self.model().declaration(id).ty, Type::Array(_, Some(_)))
+                && !matches!(self.type_so_far(id), Type::Array(_, Some(_)))
+            {
+                ty = COMPLETED_LATER;
+            }
         }
         let mut declaration =
             Declaration { storage, initialiser, ..self.named(name, at, kind, ty, qualification) };

@@ -176,6 +176,16 @@ impl UnitModel<'_> {
         while let Some(at) = open.pop() {
             match *self.ast.expr(at) {
                 Expr::Cast(_, operand) | Expr::Unary(_, operand) => open.push(operand),
+                Expr::Cond(..) => return true,
+                // clang takes the value of a `const` variable from its initialiser.
+                Expr::Ident(_)
+                    if self.options.dialect.compiler == cfa::Compiler::Clang
+                        && self.referent(at).is_some_and(|variable| {
+                            variable.initialiser.is_some() && variable.qualification.top().constant
+                        }) =>
+                {
+                    return true;
+                }
                 Expr::Comma(ref parts) if parts.iter().all(|&part| self.truth(part).is_some()) => {
                     return true;
                 }
@@ -187,6 +197,9 @@ impl UnitModel<'_> {
                         Binary::Or if has(true) => return true,
                         Binary::Add | Binary::Mul => {}
                         _ if text(left) == text(right) => return true,
+                        Binary::Sub | Binary::BitXor | Binary::And | Binary::Or => {}
+                        // The range of a type may decide it, as in `c < 256` or `v % 1`.
+                        _ if has(true) || has(false) => return true,
                         _ => {}
                     }
                     open.extend([left, right]);
