@@ -80,7 +80,7 @@ pub use objects::{Module, ObjectOp, PointerExpr, removed_by_passes};
 pub use program::{Allocation, MAX_ARGC, Options, Program, Source, UndefinedFunctions, Unwinding};
 pub use property::{Property, PropertyError};
 pub use reachability::reachable;
-pub use rewrite::Rewriter;
+pub use rewrite::{Cell, Rewriter};
 pub use roles::{Contract, FunctionRole, Role};
 pub use scc::{components, on_cycles};
 pub use sites::{

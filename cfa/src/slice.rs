@@ -63,7 +63,9 @@ impl Program {
     /// The slice for some targets.
     pub fn slice(&self, targets: &BTreeSet<NodeId>) -> Slice {
         let leading = self.leading_to(targets);
-        let mut program = Program { is_exact: false, ..self.clone() };
+        // The summary of a loop of the slice would omit effects that the loop has in the module.
+        let loop_sites = crate::LoopSites::default();
+        let mut program = Program { is_exact: false, loop_sites, ..self.clone() };
         program.bypass_foreign_tests();
         let mut taken = self.taken();
         taken.retain(|&id| leading.contains(&self.edge(id).src));

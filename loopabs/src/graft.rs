@@ -54,6 +54,12 @@ pub(crate) fn graft(
     loops: &Loops,
     plan: impl Fn(usize) -> Vec<Strategy>,
 ) -> Augmented {
+    if program.loop_sites.sites.is_empty() {
+        let tag = Tag { role: Role::Copy, approximation: None };
+        let tags = program.edge_ids().map(|edge| (edge, tag)).collect();
+        let program = Arc::new(program.clone());
+        return Augmented { program, choices: Vec::new(), tags, guesses: BTreeMap::new() };
+    }
     let planned = |(site, statement): (usize, &LoopSite)| {
         let (head, strategies) = (statement.graph.as_ref()?.head, plan(site));
         strategies
@@ -90,17 +96,9 @@ pub(crate) fn graft(
             grafter.replace(cx, plan, copy);
             continue;
         }
-        for &id in &program.node(original).leaving {
-            let edge = program.edge(id);
-            let dst = grafter.resolve(instance, edge.dst);
-            grafter.out.edge(
-                copy,
-                dst,
-                edge.op.clone(),
-                edge.span,
-                Tag { role: Role::Copy, approximation },
-            );
-        }
+        let successors = grafter.out.successors(original).into_iter();
+        let images = successors.map(|next| (next, grafter.resolve(instance, next))).collect();
+        grafter.out.copy_edges(original, copy, &images, Tag { role: Role::Copy, approximation });
     }
     let (mut program, tags) = grafter.out.finish();
     for (&edge, _) in tags.iter().filter(|(_, tag)| tag.role == Role::Violation) {
@@ -307,13 +305,13 @@ impl<'p> Grafter<'p> {
                 let value = self.out.exprs().truth(value);
                 self.assign(cx, at, *var, value)
             }
-            Storage::Memory(cells) => cells.iter().fold(at, |at, cell| {
+            Storage::Memory(cells) => cells.iter().fold(at, |at, &(cell, bits)| {
                 let (input, value) =
-                    self.variable(cx, "__havoc", IntTy { bits: cell.bits, signed: false }, true);
+                    self.variable(cx, "__havoc", IntTy { bits, signed: false }, true);
                 let at = self.append(cx, at, nondet(input), Role::Summary);
-                let addr =
-                    self.out.exprs().constant(self.program.machine.size_type(), cell.addr.into());
-                self.append(cx, at, Op::Store { addr, value, region: cell.region }, Role::Summary)
+                let next = self.out.node(cx.statement.func);
+                self.out.store([at, next], cell, value, cx.statement.span, cx.tag(Role::Summary));
+                next
             }),
         }
     }

@@ -6,7 +6,7 @@
 
 use std::collections::BTreeSet;
 
-use cfa::{EdgeId, Op, Part, RegionId, ScalarType, Scope, VarId, Visible};
+use cfa::{Cell, EdgeId, Op, Part, ScalarType, Scope, VarId, Visible};
 
 use crate::context::Site;
 
@@ -23,16 +23,8 @@ pub(crate) enum Storage {
     Var(VarId),
     /// A variable of type `_Bool`.
     Bool(VarId),
-    /// Cells of one object. Cells that the CFA never reads are omitted.
-    Memory(Vec<Cell>),
-}
-
-/// The target of a store.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(crate) struct Cell {
-    pub(crate) addr: u64,
-    pub(crate) bits: u32,
-    pub(crate) region: RegionId,
+    /// Cells of one object, each with its width in bits. Cells that the CFA never reads are omitted.
+    Memory(Vec<(Cell, u32)>),
 }
 
 impl Site<'_> {
@@ -159,7 +151,8 @@ impl Site<'_> {
             {
                 written.push((offset, bits));
                 if !program.loop_sites.dead_stores.contains_key(&edge) {
-                    cells.insert(Cell { addr: object.addr + offset, bits, region });
+                    cells
+                        .insert((Cell { object: cfa::ObjectId::new(index), offset, region }, bits));
                 }
             }
         }

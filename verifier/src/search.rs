@@ -183,7 +183,7 @@ impl<'a> Run<'a> {
         checks: &mut Vec<&Check>,
     ) -> Result<Outcome, Error> {
         // Loop abstraction works on the unsliced program.
-        let slices_help = self.schedule.stages.iter().any(|stage| !stage.config.loop_abstraction);
+        let slices_help = self.schedule.stages.iter().all(|stage| !stage.config.loop_abstraction);
         let mut may_slice = slices_help;
         loop {
             if let Some(outcome) = self.drop_obstructed(cx, checks)?

@@ -61,21 +61,26 @@ fn figure_4_the_augmented_automaton() {
 
 #[test]
 fn abstract_interpretation_analyses_the_abstracted_program() {
-    let verdict = |error: &str| {
-        let program = load(&format!(
-            "{HEADER} int a[2]; int main(void) {{ int i = 0; a[1] = 1;
-            while (i < 10) i++; if ({error}) reach_error(); return 0; }}"
-        ));
-        let property = Property::default_errors();
-        let loops = Loops::new(&program, &program.targets(&property), Purpose::Emission);
+    let proves = |statement: &str| {
+        let text = format!(
+            "{HEADER} int a[2], b[2]; int main(void) {{ int i = 0, *p = a; a[1] = 1;
+            while (i != 10) {{ i = 10; b[0] = 5; }} {statement}; return 0; }}"
+        );
+        let property = Property::of(&cfa::Category::DEFAULT);
+        let faults = property.faults.clone();
+        let program = load_with(&text, &Options { loop_sites: true, faults, ..Options::default() });
+        let loops = Loops::new(&program, &program.targets(&property), Purpose::Analysis);
         let program = Augmented::fixed(&program, &loops, |_| Strategy::Havoc).program;
+        assert!(program.loops.loops.is_empty());
         let targets = program.targets(&property);
         let mut analysis = analysis(program, targets, &config("absint", &[])).unwrap();
-        analysis.run(&mut Cx::unlimited()).verdict().clone()
+        *analysis.run(&mut Cx::unlimited()).verdict() == Verdict::True
     };
-    assert_eq!(verdict("i < 10"), Verdict::True);
-    assert!(matches!(verdict("i > 10"), Verdict::Unknown(_)), "only the loop excludes it");
-    assert!(matches!(verdict("a[1] == 1"), Verdict::Unknown(_)));
+    // The module keeps the contents of memory, the objects of pointers, and the checks.
+    assert!(proves("if (a[1] != 1) reach_error(); p[i - 9] = b[0]"));
+    assert!(!proves("p[i - 8] = 0"));
+    assert!(!proves("if (b[0] != 0) reach_error()"));
+    assert!(!proves("if (b[0] != 5) reach_error()"), "only the loop excludes it");
 }
 
 #[test]
