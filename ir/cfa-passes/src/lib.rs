@@ -32,7 +32,7 @@
 //! | `literals` | lets pointers into literals that may overlap compare equal |
 //! | `linker_symbols` | makes the uses of undefined objects unsupported that only a linker gives a meaning |
 //! | `nans` | makes the observed bits of NaNs nondeterministic |
-//! | `checks` | adds shadow state, and expands checks into branches. The program keeps the module before it |
+//! | [`cfa_shadow`], `guards` | add shadow state, and expand checks into branches. The program keeps the module before them |
 //! | `addresses` | places objects, and turns pointers into integers |
 
 mod addresses;
@@ -41,10 +41,10 @@ mod assertions;
 mod builder;
 mod byte_order;
 mod callbacks;
-mod checks;
 mod copies;
 mod firmware;
 mod frames;
+mod guards;
 mod havoc;
 pub mod iteration;
 mod lifetimes;
@@ -76,9 +76,9 @@ use rustc_hash::{FxHashMap, FxHashSet};
 pub use assertions::Failure;
 pub use callbacks::{Callbacks, OpaqueCall};
 pub use cfa_analysis::memory::Assumption;
+pub use cfa_shadow::{Local, Scopes};
 pub use firmware::Interrupts;
 pub use frames::{Frame, FrameKind, FrameState, FrameTest, Frames, Permit};
-pub use lifetimes::{Local, Scopes};
 pub use linker_symbols::describe_undefined;
 pub use literals::{Literal, OVERLAP_OF_LITERALS};
 pub use long_jumps::{JumpCall, LongJumps};
@@ -151,7 +151,7 @@ struct Flattened {
     sites: Sites,
     /// See [`cfa::Derivation::replay_graph`].
     replay_graph: RawGraph,
-    /// The module before the pass `checks`, with its copies and fills as single operations.
+    /// The module before shadow state is added, with its copies and fills as single operations.
     uninstrumented: Module,
     /// See [`cfa::Program::as_pointer`].
     pointers: Vec<Option<PointerExpr>>,
@@ -211,7 +211,7 @@ fn run(
         options,
     )?);
     if tracks_lifetimes {
-        let escaping = checks::lifetimes::escaping_objects(&module, &annotations, options)?;
+        let escaping = lifetimes::escaping_objects(&module, &annotations, options)?;
         if !escaping.is_empty() {
             let images = lifetimes::allocate_dynamically(&mut module, &escaping);
             annotations.substitute(&images);
@@ -291,9 +291,10 @@ fn flatten(
         let edge = &mut uninstrumented.graph.edges[at];
         *edge = cfa::Edge { src: edge.src, ..original };
     }
-    let mut instrumentation = checks::instrument(
+    let Annotations { scopes, lvalues, prechecked, .. } = annotations;
+    let mut instrumentation = cfa_shadow::instrument(
         &mut module,
-        annotations,
+        cfa_shadow::Annotations { scopes, lvalues, prechecked },
         options,
         &mut partition,
         &valid,
@@ -301,7 +302,7 @@ fn flatten(
     );
     // Only with addresses as numbers is it evident which guards always fail.
     let addresses::Flat { images, pointers } = addresses::flatten(&mut module);
-    let mut guards = checks::expansion::expand(&mut module);
+    let mut guards = guards::expand(&mut module);
     addresses::normalise_branches(&mut module);
     for (guard, edge) in &mut guards {
         guard.operands.exprs_mut().into_iter().for_each(|expr| *expr = images[expr.index()]);

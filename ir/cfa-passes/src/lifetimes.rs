@@ -4,50 +4,33 @@
 //! A local whose address cannot outlive its block keeps one address for all its lifetimes and needs no
 //! guard. Any other is allocated anew for each lifetime.
 
-use std::collections::BTreeMap;
-
 use cfa::ir::ShortList;
 use cfa::{
-    AllocKind, ExprId, FuncId, Module, NodeId, ObjectId, ObjectOp, Op, RegionId, Scope, Span, VarId,
+    AllocKind, ExprId, FuncId, Module, ObjectId, ObjectOp, Op, Options, RegionId, Scope, Span,
+    VarId,
 };
-use rustc_hash::{FxHashMap, FxHashSet};
+use cfa_shadow::{Local, Scopes};
+use rustc_hash::FxHashMap;
 
 use crate::builder::Builder;
+use crate::survey::Survey;
+use crate::{Annotations, NeedsExternalsInMemory, copies};
 
-/// An object with automatic storage duration.
-#[derive(Clone, Copy, Debug)]
-pub struct Local {
-    /// Its function.
-    pub func: FuncId,
-    /// The source offset of its declaration.
-    pub declared_at: u32,
-    /// Its block; `None` if it lives until the function returns.
-    pub block: Option<Span>,
-    /// Whether it is declared in a statement expression, whose value may point to it.
-    pub in_expression: bool,
-}
-
-impl Local {
-    /// Whether its block contains a source offset.
-    pub(crate) fn encloses(&self, offset: Option<u32>) -> bool {
-        self.block
-            .is_none_or(|block| offset.is_some_and(|at| (block.start..block.end).contains(&at)))
+/// The declared locals whose addresses may outlive them, in ascending order.
+pub(crate) fn escaping_objects(
+    module: &Module,
+    annotations: &Annotations,
+    options: &Options,
+) -> Result<Vec<ObjectId>, NeedsExternalsInMemory> {
+    if annotations.scopes.locals.is_empty() {
+        return Ok(Vec::new());
     }
-}
-
-/// The scopes of the locals of a module.
-#[derive(Clone, Default)]
-pub struct Scopes {
-    /// The local objects, by the expression for their address.
-    pub locals: BTreeMap<ExprId, Local>,
-    /// The source offsets at which local variables are declared.
-    pub declared_at: FxHashMap<VarId, u32>,
-    /// The variables of inner blocks, with their blocks.
-    pub block_variables: Vec<(VarId, Span)>,
-    /// The nodes at which the bodies of functions end. Exit handlers may follow that of `main`.
-    pub returns: FxHashSet<NodeId>,
-    /// Whether code may run after `main`.
-    pub has_exit_handlers: bool,
+    let Survey { mut module, partition, .. } = Survey::new(module, annotations, options)?;
+    if !cfa_shadow::needs_instrumentation(&module, &partition, options) {
+        return Ok(Vec::new());
+    }
+    copies::expand_prefixes(&mut module, &partition.regions);
+    Ok(cfa_shadow::escaping_objects(&mut module, &annotations.scopes, &partition))
 }
 
 /// Inserts an [`ObjectOp::StorageDead`] wherever control leaves the block of a local object, other

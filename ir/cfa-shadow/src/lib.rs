@@ -2,17 +2,17 @@
 //! Run-time checks of memory: shadow state and guards.
 //!
 //! The shadow state of pointers is added on demand (`shadow`). Each [`Check`] and each access becomes
-//! conditions on that state (`memory`, `pointers`, `definedness`, `leaks`), which `expansion` turns
+//! conditions on that state (`memory`, `pointers`, `definedness`, `leaks`), which `cfa-passes` turns
 //! into branches. A new check is a variant of [`Check`] and a function here; no engine knows it.
 //! Shadow state also tells the bytes of addresses from the integers beside them (`address_bits`).
 
 mod address_bits;
 mod definedness;
-pub(crate) mod expansion;
 mod leaks;
-pub(crate) mod lifetimes;
+mod lifetimes;
 mod memory;
 mod pointers;
+mod scopes;
 mod shadow;
 
 use std::collections::BTreeMap;
@@ -21,24 +21,37 @@ use cfa::builder::Adjacency;
 use cfa::ir::Offsets;
 use cfa::objects::Check;
 use cfa::{
-    ExprId, Fault, Faults, IntTy, Module, NodeId, ObjectOp, Op, Operands, Region, RegionId, Scope,
-    Span, VarId,
+    ExprId, Fault, Faults, FuncId, IntTy, Module, NodeId, ObjectOp, Op, Operands, Region, RegionId,
+    Scope, Span, VarId,
 };
 use cfa_analysis::memory::{Partition, Pointer, Provenance, Tainted};
 use fixedbitset::FixedBitSet;
 use rustc_hash::{FxHashMap, FxHashSet};
 
+pub use self::lifetimes::escaping_objects;
+pub use self::scopes::{Local, Scopes};
 use self::shadow::Shadows;
-use crate::Annotations;
+
+/// What the instrumentation must know about the source of a module.
+#[derive(Clone, Copy)]
+pub struct Annotations<'a> {
+    /// The blocks of the locals.
+    pub scopes: &'a Scopes,
+    /// The lvalues that have each address: their ends by file and start.
+    pub lvalues: &'a FxHashMap<ExprId, BTreeMap<(u32, u32), u32>>,
+    /// The library models whose accesses are covered by checks at their calls.
+    pub prechecked: &'a FxHashSet<FuncId>,
+}
 
 /// What the instrumentation produces besides the edges.
 #[derive(Default)]
-pub(crate) struct Instrumentation {
+pub struct Instrumentation {
     /// The edge to which each inserted edge belongs.
-    pub(crate) origins: FxHashMap<usize, usize>,
+    pub origins: FxHashMap<usize, usize>,
     /// The ghost variable that counts the live heap objects.
-    pub(crate) heap_counter: Option<VarId>,
-    pub(crate) assumptions: Vec<String>,
+    pub heap_counter: Option<VarId>,
+    /// What the checks assume.
+    pub assumptions: Vec<String>,
 }
 
 /// The operations to insert around an edge.
@@ -51,7 +64,7 @@ struct Insertions {
 /// Collects operations to insert around edges, which keep their indices meanwhile.
 struct Instrumenter<'m> {
     module: &'m mut Module,
-    annotations: &'m Annotations,
+    annotations: Annotations<'m>,
     faults: &'m Faults,
     partition: &'m mut Partition,
     /// The edges whose accesses are valid by construction.
@@ -92,16 +105,21 @@ fn needs_shadows(op: &Op) -> bool {
     )
 }
 
-fn needs_instrumentation(module: &Module, partition: &Partition, options: &cfa::Options) -> bool {
+/// Whether [`instrument`] may change a module.
+pub fn needs_instrumentation(
+    module: &Module,
+    partition: &Partition,
+    options: &cfa::Options,
+) -> bool {
     options.faults.contains(&Fault::UnknownPointer) && !partition.of_edges.is_empty()
         || partition.placement.needs_shadows()
         || module.graph.edges.iter().any(|edge| needs_shadows(&edge.op))
 }
 
 /// Adds shadow state and guards to a module with regions. The accesses on `valid` edges get no guards.
-pub(crate) fn instrument(
+pub fn instrument(
     module: &mut Module,
-    annotations: &Annotations,
+    annotations: Annotations<'_>,
     options: &cfa::Options,
     partition: &mut Partition,
     valid: &FxHashSet<usize>,

@@ -1,35 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The escape analysis that decides which lifetimes are tracked, and the tables that record their ends.
 
-use cfa::{AllocKind, ExprId, FuncId, Module, ObjectId, ObjectOp, Op, Options, Scope, VarId};
+use cfa::{AllocKind, ExprId, FuncId, Module, ObjectId, ObjectOp, Op, Scope, VarId};
 use cfa_analysis::CallGraph;
-use cfa_analysis::memory::{Provenance, Tag};
+use cfa_analysis::memory::{Partition, Provenance, Tag};
 use itertools::Itertools;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::shadow::Field;
-use super::{Instrumenter, needs_instrumentation};
-use crate::survey::Survey;
-use crate::{Annotations, Local, NeedsExternalsInMemory, Scopes, copies};
+use super::{Instrumenter, Local, Scopes};
 
-/// The declared locals whose addresses may outlive them, in ascending order.
-pub(crate) fn escaping_objects(
-    module: &Module,
-    annotations: &Annotations,
-    options: &Options,
-) -> Result<Vec<ObjectId>, NeedsExternalsInMemory> {
-    if annotations.scopes.locals.is_empty() {
-        return Ok(Vec::new());
-    }
-    let Survey { mut module, partition, .. } = Survey::new(module, annotations, options)?;
-    if !needs_instrumentation(&module, &partition, options) {
-        return Ok(Vec::new());
-    }
-    copies::expand_prefixes(&mut module, &partition.regions);
+/// The declared locals whose addresses may outlive them, in ascending order. The module has the
+/// regions of `partition`, and its copies are expanded.
+pub fn escaping_objects(
+    module: &mut Module,
+    scopes: &Scopes,
+    partition: &Partition,
+) -> Vec<ObjectId> {
     let (edges, startup) = (module.reachable_edges(), module.startup_edges().into_iter().collect());
-    let provenance = Provenance::new(&module, partition.regions.len(), &edges, &startup);
-    let escaping = escaping(&mut module, &annotations.scopes, &provenance, &edges, &startup);
-    Ok(escaping.iter().filter_map(|&at| provenance.objects[at].declared).sorted().collect())
+    let provenance = Provenance::new(module, partition.regions.len(), &edges, &startup);
+    let escaping = escaping(module, scopes, &provenance, &edges, &startup);
+    escaping.iter().filter_map(|&at| provenance.objects[at].declared).sorted().collect()
 }
 
 /// The abstract objects of the locals whose address reaches a variable or object that may outlive them.
@@ -137,7 +128,7 @@ impl Instrumenter<'_> {
         {
             return Vec::new();
         }
-        let escaping = escaping(module, &annotations.scopes, provenance, edges, startup);
+        let escaping = escaping(module, annotations.scopes, provenance, edges, startup);
         let escapes =
             |at: &usize| provenance.sites.get(at).is_some_and(|site| escaping.contains(site));
         let sites = Vec::from_iter(edges.iter().copied().filter(escapes));

@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The blocks in which the locals of a module are declared.
+
+use std::collections::BTreeMap;
+
+use cfa::{ExprId, FuncId, NodeId, Span, VarId};
+use rustc_hash::{FxHashMap, FxHashSet};
+
+/// An object with automatic storage duration.
+#[derive(Clone, Copy, Debug)]
+pub struct Local {
+    /// Its function.
+    pub func: FuncId,
+    /// The source offset of its declaration.
+    pub declared_at: u32,
+    /// Its block; `None` if it lives until the function returns.
+    pub block: Option<Span>,
+    /// Whether it is declared in a statement expression, whose value may point to it.
+    pub in_expression: bool,
+}
+
+impl Local {
+    /// Whether its block contains a source offset.
+    pub fn encloses(&self, offset: Option<u32>) -> bool {
+        self.block
+            .is_none_or(|block| offset.is_some_and(|at| (block.start..block.end).contains(&at)))
+    }
+}
+
+/// The scopes of the locals of a module.
+#[derive(Clone, Default)]
+pub struct Scopes {
+    /// The local objects, by the expression for their address.
+    pub locals: BTreeMap<ExprId, Local>,
+    /// The source offsets at which local variables are declared.
+    pub declared_at: FxHashMap<VarId, u32>,
+    /// The variables of inner blocks, with their blocks.
+    pub block_variables: Vec<(VarId, Span)>,
+    /// The nodes at which the bodies of functions end. Exit handlers may follow that of `main`.
+    pub returns: FxHashSet<NodeId>,
+    /// Whether code may run after `main`.
+    pub has_exit_handlers: bool,
+}
