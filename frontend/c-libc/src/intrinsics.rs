@@ -16,11 +16,13 @@
 //! | `__copy(to, from, n)`, `__fill(to, byte, n)` | the operations of the IR; the ranges must be checked |
 //! | `__new_stream()` | a pointer to a new `FILE` |
 //! | `__new_object(size, align)` | a pointer to a new object that lives until the process ends; its contents are inputs |
+//! | `__arriving_signal()` | the number of a signal from outside, which is an input |
 //! | `__touch(buffer, size)` | nothing; a test harness reads the buffer, so that a sanitizer checks it |
 //! | `__unsupported("what")` | an unsupported edge |
 
 use c_expand::Val;
 use c_sema::types::Type;
+use cfa::firmware::External;
 use cfa::objects::CopyShape;
 use cfa::{AllocKind, Choice, HavocOrigin, IntTy, ObjectOp};
 
@@ -48,6 +50,10 @@ pub fn intrinsic(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
             let passes = out.havoc(HavocOrigin::Unmodelled { what: text()?.into() }, &Type::Bool);
             let passes = out.condition(passes);
             only_if(out, passes);
+        }
+        "__arriving_signal" => {
+            let origin = HavocOrigin::External(External::SignalNumber);
+            return Some(out.havoc(origin, &Type::Int(IntTy { bits: 8, signed: false })));
         }
         "__copy" | "__fill" => {
             let values = <[Val; 3]>::try_from(out.values(&[])).ok()?;

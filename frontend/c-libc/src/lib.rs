@@ -57,6 +57,7 @@ mod printf;
 mod results;
 mod scanf;
 mod selection;
+mod signals;
 mod sscanf;
 mod startup;
 mod streams;

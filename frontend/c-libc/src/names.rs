@@ -84,6 +84,7 @@ pub fn needs_glibc(name: &str) -> bool {
     static NAMES: Names = LazyLock::new(|| {
         names(
             "signal raise sigaction sigprocmask sigemptyset sigfillset sigaddset sigdelset sigismember
+             kill killpg pause sigsuspend pthread_sigmask sigblock sigsetmask siginterrupt
              getopt getopt_long getline getdelim getwchar getwc fgetwc fgetws strerror
              setenv unsetenv putenv towlower towupper iswalnum iswalpha iswblank iswcntrl iswgraph
              iswlower iswprint iswpunct iswspace iswupper",
@@ -154,6 +155,12 @@ pub const DELIVER_SIGNAL: &str = "__deliver_signal";
 
 /// The model that runs the handler of `SIGABRT`, before `abort` ends the process.
 pub const HANDLE_ABORT: &str = "__handle_abort";
+
+/// The model that stores the set of blocked signals in the buffer of `sigsetjmp`.
+pub const SAVE_SIGNAL_MASK: &str = "__save_signal_mask";
+
+/// The model that restores that set, before `longjmp` jumps.
+pub const RESTORE_SIGNAL_MASK: &str = "__restore_signal_mask";
 
 /// The model that closes the descriptor of a stream.
 pub const CLOSE_DESCRIPTOR: &str = "__close_descriptor_of";
@@ -235,9 +242,8 @@ pub fn assumption(name: &str) -> Option<&'static str> {
             "a message of 'strerror' is any text that is no longer than glibc's messages in the \
              locale"
         }
-        "signal" | "sigaction" | "sigprocmask" | "raise" => {
-            "no signal is ignored or blocked at the start"
-        }
+        "signal" | "sigaction" | "sigprocmask" | "pthread_sigmask" | "sigblock" | "sigsetmask"
+        | "raise" | "kill" | "killpg" => "no signal is ignored or blocked at the start",
         "qsort" => "the comparator of 'qsort' defines a total order",
         "fesetround" => {
             "operators on constants round to nearest and all others in the current mode, as with gcc -O0"

@@ -22,7 +22,9 @@ use rustc_hash::FxHashSet;
 use crate::declared::{self, STRUCTURES, integer_name};
 use crate::format::literal_format;
 use crate::usage::{Usage, usages};
-use crate::{environment, getopt, heap, math, member_in, names, printf, scanf, sscanf, streams};
+use crate::{
+    environment, getopt, heap, math, member_in, names, printf, scanf, signals, sscanf, streams,
+};
 
 /// The name of the source file that holds the definitions.
 pub(crate) const FILE: &str = "<library>";
@@ -201,7 +203,7 @@ pub fn reads_inputs(function: &str) -> bool {
 }
 
 /// The definitions of some names, and of all that they call.
-fn closure<'k>(
+pub(crate) fn closure<'k>(
     known: &'k BTreeMap<&'k str, Vec<&'k str>>,
     mut todo: Vec<&'k str>,
 ) -> BTreeMap<&'k str, &'k [&'k str]> {
@@ -386,6 +388,10 @@ pub fn source(
             called.extend(needed);
         }
     }
+    // Even if their results are discarded, these tell by `errno` why they have failed.
+    if called.contains(names::ERRNO_LOCATION) {
+        called.extend(["write", "close"].into_iter().filter(|name| mentions(asts, &[name])));
+    }
     let mut todo: Vec<&str> = called.into_iter().filter(|name| !symbols.defines(name)).collect();
     let helpers =
         if todo.contains(&"sscanf") { parsing_helpers(asts, model.machine()) } else { Vec::new() };
@@ -406,6 +412,7 @@ pub fn source(
         });
         todo.extend(Vec::from_iter(extents));
     }
+    signals::adapt(asts, model.machine(), &mut known, &mut todo);
     let mut chosen = closure(&known, todo.clone());
     // A discarded `close` needs no model of its own, but may take the descriptor of a stream.
     let has_descriptors = chosen.contains_key("__open_descriptors")

@@ -188,13 +188,15 @@ fn run(
     let mut assumptions = Vec::from_iter(strings);
     assertions::keep_continuations(&mut module, &annotations.failures, &sites);
     callbacks::keep(&mut module, &annotations.callbacks, annotations.environment(options));
-    assumptions.extend(long_jumps::expand(&mut module, &annotations, options));
+    let jumps = long_jumps::expand(&mut module, &annotations, options);
+    assumptions.extend(jumps.iter().flat_map(|jumps| jumps.assumptions.clone()));
     overflows::continue_if_certain(&mut module);
     // Loop sites require each loop to be contained in its source statement.
     if !options.loop_sites {
         tail_recursion::eliminate(&mut module);
     }
-    let preemption = firmware::add_handlers(&mut module, &mut annotations, &mut sites, options);
+    let preemption =
+        firmware::add_handlers(&mut module, &mut annotations, &mut sites, jumps.as_ref(), options);
     addresses::place(&mut module);
     let asks_liveness = |edge: &cfa::Edge| {
         matches!(edge.op.as_object(), Some(ObjectOp::Query { query: Query::Accessible { .. }, .. }))
@@ -202,7 +204,8 @@ fn run(
     let tracks_lifetimes = options.faults.contains(&Fault::UseAfterScope)
         || module.graph.edges.iter().any(asks_liveness);
     if tracks_lifetimes {
-        lifetimes::mark_ends(&mut module, &annotations.scopes);
+        let edges = 0..module.graph.edges.len();
+        lifetimes::mark_ends(&mut module, &annotations.scopes, edges);
     }
     assumptions.extend(firmware::interleave(
         &mut module,
@@ -210,7 +213,9 @@ fn run(
         preemption.as_ref(),
         options,
     )?);
+    let landings = preemption.map_or(Vec::new(), |preemption| preemption.unwind(&mut module));
     if tracks_lifetimes {
+        lifetimes::mark_ends(&mut module, &annotations.scopes, landings);
         let escaping = lifetimes::escaping_objects(&module, &annotations, options)?;
         if !escaping.is_empty() {
             let images = lifetimes::allocate_dynamically(&mut module, &escaping);

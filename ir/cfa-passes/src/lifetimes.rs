@@ -33,16 +33,20 @@ pub(crate) fn escaping_objects(
     Ok(cfa_shadow::escaping_objects(&mut module, &annotations.scopes, &partition))
 }
 
-/// Inserts an [`ObjectOp::StorageDead`] wherever control leaves the block of a local object, other
-/// than by a return.
-pub(crate) fn mark_ends(module: &mut Module, scopes: &Scopes) {
+/// Inserts an [`ObjectOp::StorageDead`] after each of the `candidates` among the edges that leaves
+/// the block of a local object, other than by a return.
+pub(crate) fn mark_ends(
+    module: &mut Module,
+    scopes: &Scopes,
+    candidates: impl IntoIterator<Item = usize>,
+) {
     let mut of_function: FxHashMap<FuncId, Vec<(ExprId, Local)>> = FxHashMap::default();
     for (&address, &local) in &scopes.locals {
         of_function.entry(local.func).or_default().push((address, local));
     }
     let (leaving, edges, mut ends) = (module.graph.leaving(), &module.graph.edges, Vec::new());
-    for (at, edge) in edges.iter().enumerate() {
-        let func = module.func_of(at);
+    for at in candidates {
+        let (edge, func) = (&edges[at], module.func_of(at));
         let Some(locals) = of_function.get(&func) else { continue };
         let ends_main = scopes.returns.contains(&edge.dst)
             && module.funcs[func.index()].body.is_some_and(|body| body.exit != edge.dst);

@@ -5,6 +5,9 @@
 //! with the number of the call. `longjmp` loads both and starts to unwind: each function returns at
 //! once, until the activation with that number continues after that call. If the entry function is
 //! passed, the buffer was not set or its function has returned.
+//!
+//! A signal handler may jump too. Once the pass `firmware` has decided where handlers run,
+//! [`Expansion::leave_handlers`] lets the interrupted code unwind from there.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -23,6 +26,7 @@ use crate::builder::Builder;
 const ACTIVATION: IntTy = IntTy { bits: 64, signed: false };
 /// The type of the numbers of calls, which start at 1.
 const CALL: IntTy = IntTy { bits: 32, signed: false };
+const FLAG: IntTy = IntTy { bits: 8, signed: false };
 
 /// The calls of `setjmp` and `longjmp` in a module. Each is a skip edge.
 #[derive(Clone, Default)]
@@ -65,15 +69,53 @@ struct Landing {
     activation: VarId,
 }
 
-/// Expands the calls. Returns what that assumes.
+/// The code that stands for the calls of `setjmp` and `longjmp`.
+pub(crate) struct Expansion {
+    exits: Exits,
+    /// The edges of the calls after which a jump goes on.
+    calls: BTreeSet<usize>,
+    /// The edges that write the number of activations, which the program cannot observe.
+    pub(crate) numbering: FxHashSet<usize>,
+    /// The edges after which a local variable has another value if a jump lands in its function.
+    pub(crate) local_writes: FxHashSet<usize>,
+    pub(crate) assumptions: Vec<String>,
+}
+
+impl Expansion {
+    /// The variable that is not 0 while a jump is in progress.
+    pub(crate) fn in_progress(&self) -> VarId {
+        self.exits.unwinding.origin
+    }
+
+    /// The functions that call `setjmp`.
+    pub(crate) fn targets(&self) -> impl Iterator<Item = FuncId> {
+        self.exits.landings.keys().copied()
+    }
+
+    /// Continues the jumps out of a function that runs handlers, in all that call it.
+    ///
+    /// Returns the new edges by which jumps land.
+    pub(crate) fn leave_handlers(&self, module: &mut Module, dispatcher: FuncId) -> Vec<usize> {
+        let first = module.graph.edges.len();
+        for &call in unwinding_calls(module, [dispatcher]).difference(&self.calls) {
+            self.exits.unwind_after(module, call);
+        }
+        let landings =
+            FxHashSet::from_iter(self.exits.landings.values().flatten().map(|it| it.node));
+        let added = first..module.graph.edges.len();
+        added.filter(|&at| landings.contains(&module.graph.edges[at].dst)).collect()
+    }
+}
+
+/// Expands the calls, if there are any.
 pub(crate) fn expand(
     module: &mut Module,
     annotations: &Annotations,
     options: &Options,
-) -> Vec<String> {
+) -> Option<Expansion> {
     let LongJumps { targets, jumps, volatile } = &annotations.long_jumps;
     if jumps.is_empty() && targets.is_empty() {
-        return Vec::new();
+        return None;
     }
     let int = module.machine.int();
     let mut global = |name, ty| {
@@ -95,26 +137,42 @@ pub(crate) fn expand(
         target: global("(longjmp target)", CALL),
         value: global("(longjmp value)", int),
     };
-    let calls = unwinding_calls(module, jumps);
+    let calls = unwinding_calls(module, jumps.iter().map(|jump| module.func_of(jump.edge)));
     let assumptions = assumptions(annotations, &calls);
 
     let mut activations = BTreeMap::new();
     let mut landings: BTreeMap<FuncId, Vec<Landing>> = BTreeMap::new();
-    let changed = Vec::from_iter(targets.iter().map(|it| writes_after(module, it.edge, volatile)));
+    let (mut numbering, mut local_writes) = (FxHashSet::default(), FxHashSet::default());
+    let changed = Vec::from_iter(targets.iter().map(|target| writes_after(module, target.edge)));
     for ((number, target), changed) in (1..).zip(targets).zip(changed) {
         let func = module.func_of(target.edge);
-        let activation = *activations
-            .entry(func)
-            .or_insert_with(|| number_activations(module, annotations, func, counter));
-        let node = set_jump(module, &unwinding, target, number, activation, changed);
+        let activation = *activations.entry(func).or_insert_with(|| {
+            let var = number_activations(module, func, counter, &mut numbering);
+            local_writes.extend(end_activation_of_main(module, annotations, func, var));
+            var
+        });
+        let mut flags = Vec::new();
+        for (var, writes) in changed {
+            if volatile.contains(&var) {
+                local_writes.extend(writes);
+                continue;
+            }
+            let flag = module.temporary("changed", FLAG, Scope::Local(func));
+            local_writes.extend(writes.into_iter().map(|at| assign_after(module, at, flag, 1)));
+            flags.push((var, flag));
+        }
+        let node = set_jump(module, &unwinding, target, number, activation, &flags);
         landings.entry(func).or_default().push(Landing { number, node, activation });
     }
+    let calls_main =
+        |edge: &cfa::Edge| matches!(edge.op, Op::Call { callee, .. } if callee == module.main);
     let origins = Vec::from_iter(jumps.iter().map(|jump| module.graph.edges[jump.edge].span));
     let exits = Exits {
         unwinding,
         landings,
         origins,
-        is_checked: options.faults.contains(&Fault::Precondition),
+        is_checked: options.faults.contains(&Fault::Precondition)
+            && !module.graph.edges.iter().any(calls_main),
     };
     for (number, jump) in (1..).zip(jumps) {
         Builder::after(module, jump.edge, |code| {
@@ -122,25 +180,21 @@ pub(crate) fn expand(
             exits.unwind(code);
         });
     }
-    for call in calls {
-        Builder::after(module, call, |code| {
-            let origin = code.module.read(exits.unwinding.origin);
-            code.when(origin, |code| exits.unwind(code));
-        });
+    for &call in &calls {
+        exits.unwind_after(module, call);
     }
-    assumptions
+    Some(Expansion { exits, calls, numbering, local_writes, assumptions })
 }
 
-/// The edges of the calls that a jump may leave.
-fn unwinding_calls(module: &Module, jumps: &[JumpCall<ExprId>]) -> BTreeSet<usize> {
+/// The edges of the calls that a jump out of one of the `origins` may leave.
+fn unwinding_calls(module: &Module, origins: impl IntoIterator<Item = FuncId>) -> BTreeSet<usize> {
     let callee = |at: usize| match module.graph.edges[at].op {
         Op::Call { callee, .. } => Some((at, callee)),
         _ => None,
     };
     let calls = Vec::from_iter((0..module.graph.edges.len()).filter_map(callee));
     let reversed = calls.iter().map(|&(at, callee)| (callee, module.func_of(at)));
-    let left = CallGraph::from_calls(module.funcs.len(), reversed)
-        .reachable(jumps.iter().map(|jump| module.func_of(jump.edge)));
+    let left = CallGraph::from_calls(module.funcs.len(), reversed).reachable(origins);
     calls.into_iter().filter(|(_, callee)| left.contains(callee)).map(|(at, _)| at).collect()
 }
 
@@ -160,12 +214,8 @@ fn assumptions(annotations: &Annotations, calls: &BTreeSet<usize>) -> Vec<String
     found
 }
 
-/// The edges that write each local variable after a call of `setjmp`, unless it is volatile.
-fn writes_after(
-    module: &Module,
-    call: usize,
-    volatile: &FxHashSet<VarId>,
-) -> BTreeMap<VarId, Vec<usize>> {
+/// The edges that write each local variable after a call of `setjmp`.
+fn writes_after(module: &Module, call: usize) -> BTreeMap<VarId, Vec<usize>> {
     let (leaving, edges) = (module.graph.leaving(), &module.graph.edges);
     let (mut open, mut seen) = (vec![edges[call].dst], FxHashSet::default());
     let mut found: BTreeMap<VarId, Vec<usize>> = BTreeMap::new();
@@ -179,7 +229,6 @@ fn writes_after(
                 && let data = &module.vars[var.index()]
                 && data.scope != Scope::Global
                 && !data.temporary
-                && !volatile.contains(&var)
             {
                 found.entry(var).or_default().push(at);
             }
@@ -191,6 +240,13 @@ fn writes_after(
 fn assign(code: &mut Builder<'_>, var: VarId, value: i128) {
     let value = code.module.exprs.constant(code.module.vars[var.index()].ty, value);
     code.emit(Op::Assign { var, value });
+}
+
+/// Inserts an assignment after an edge, and returns the index of its own edge.
+fn assign_after(module: &mut Module, at: usize, var: VarId, value: i128) -> usize {
+    let assignment = module.graph.edges.len();
+    Builder::after(module, at, |code| assign(code, var, value));
+    assignment
 }
 
 /// Inserts code at the entry of a function.
@@ -206,70 +262,76 @@ fn at_entry(module: &mut Module, func: FuncId, build: impl FnOnce(&mut Builder<'
     code.flow_to(body);
 }
 
-/// Adds a local variable with the number of the activation.
+/// Adds a local variable with the number of the activation. The edges for that go to `numbering`.
 fn number_activations(
     module: &mut Module,
-    annotations: &Annotations,
     func: FuncId,
     counter: VarId,
+    numbering: &mut FxHashSet<usize>,
 ) -> VarId {
     let var = module.temporary("activation", ACTIVATION, Scope::Local(func));
+    let first = module.graph.edges.len();
     at_entry(module, func, |code| {
         let (count, one) = (code.module.read(counter), code.module.exprs.constant(ACTIVATION, 1));
         let value = code.module.exprs.binary(BinOp::Add, count, one);
         code.emit(Op::Assign { var: counter, value });
         code.emit(Op::Assign { var, value: count });
     });
-    // The exit handlers, which are called at the end of `main`, must not jump into it.
+    numbering.extend(first..module.graph.edges.len());
+    var
+}
+
+/// Keeps the exit handlers, which are called at the end of `main`, from jumping into it. Returns the
+/// edges that end its `activation`.
+fn end_activation_of_main(
+    module: &mut Module,
+    annotations: &Annotations,
+    func: FuncId,
+    activation: VarId,
+) -> Vec<usize> {
+    let mut ends = Vec::new();
     if func == module.main && annotations.scopes.has_exit_handlers {
         for at in 0..module.graph.edges.len() {
             if module.func_of(at) == func
                 && annotations.scopes.returns.contains(&module.graph.edges[at].dst)
             {
-                Builder::after(module, at, |code| assign(code, var, -1));
+                ends.push(assign_after(module, at, activation, -1));
             }
         }
     }
-    var
+    ends
 }
 
-/// The addresses in a `jmp_buf` of the numbers of the activation and of the call.
+/// The addresses in a `jmp_buf` of the numbers of the activation and of the call. The models of
+/// `<signal.h>` use the bytes that follow.
 fn fields(module: &mut Module, buffer: ExprId) -> [ExprId; 2] {
     [buffer, module.exprs.displace(buffer, (ACTIVATION.bits / 8).into())]
 }
 
-/// Expands a call of `setjmp`, and returns the node at which a jump to it lands. The variables that
-/// have `changed` since the call are indeterminate there.
+/// Expands a call of `setjmp`, and returns the node at which a jump to it lands. Each variable in
+/// `flags` is indeterminate there if its flag says that it has changed since the call.
 fn set_jump(
     module: &mut Module,
     unwinding: &Unwinding,
     call: &JumpCall<VarId>,
     number: i128,
     activation: VarId,
-    changed: BTreeMap<VarId, Vec<usize>>,
+    flags: &[(VarId, VarId)],
 ) -> NodeId {
     let func = module.func_of(call.edge);
-    let mut flags = Vec::new();
-    for (var, writes) in changed {
-        let flag =
-            module.temporary("changed", IntTy { bits: 8, signed: false }, Scope::Local(func));
-        writes.into_iter().for_each(|at| Builder::after(module, at, |code| assign(code, flag, 1)));
-        flags.push((var, flag));
-    }
     at_entry(module, func, |code| flags.iter().for_each(|&(_, flag)| assign(code, flag, 0)));
     let cfa::Edge { dst: after, span, .. } = module.graph.edges[call.edge];
     Builder::after(module, call.edge, |code| {
+        flags.iter().for_each(|&(_, flag)| assign(code, flag, 0));
         let values = [code.module.read(activation), code.module.exprs.constant(CALL, number)];
         for (addr, value) in fields(code.module, call.buffer).into_iter().zip(values) {
             code.emit(Op::Store { addr, value, region: RegionId::SHARED });
         }
-        flags.iter().for_each(|&(_, flag)| assign(code, flag, 0));
         assign(code, call.value, 0);
     });
     let landing = module.graph.node(func, false);
     let mut code = Builder::new(module, landing, span);
-    assign(&mut code, unwinding.origin, 0);
-    for (var, flag) in flags {
+    for &(var, flag) in flags {
         let has_changed = code.module.read(flag);
         code.when(has_changed, |code| {
             code.emit(Op::Havoc { var, origin: HavocOrigin::Uninitialised })
@@ -277,6 +339,7 @@ fn set_jump(
     }
     let value = code.module.read(unwinding.value);
     code.emit(Op::Assign { var: call.value, value });
+    assign(&mut code, unwinding.origin, 0);
     code.flow_to(after);
     landing
 }
@@ -284,17 +347,18 @@ fn set_jump(
 impl Unwinding {
     /// Starts the jump of the call of `longjmp` with this number.
     fn start(&self, code: &mut Builder<'_>, call: &JumpCall<ExprId>, number: i128) {
-        let addresses = fields(code.module, call.buffer);
-        for (var, addr) in [self.activation, self.target].into_iter().zip(addresses) {
-            let value = code.load(addr, code.module.vars[var.index()].ty, RegionId::SHARED);
-            code.emit(Op::Assign { var, value });
-        }
+        let [activation, target] = fields(code.module, call.buffer);
+        let activation = code.load(activation, ACTIVATION, RegionId::SHARED);
+        let target = code.load(target, CALL, RegionId::SHARED);
+        // From here on no handler runs, which could start a jump of its own.
+        assign(code, self.origin, number);
+        code.emit(Op::Assign { var: self.activation, value: activation });
+        code.emit(Op::Assign { var: self.target, value: target });
         let exprs = &mut code.module.exprs;
         let one = exprs.constant(exprs.ty(call.value), 1);
         let is_valid = exprs.truth(call.value);
         let value = exprs.ite(is_valid, call.value, one);
         code.emit(Op::Assign { var: self.value, value });
-        assign(code, self.origin, number);
     }
 }
 
@@ -304,11 +368,20 @@ struct Exits {
     landings: BTreeMap<FuncId, Vec<Landing>>,
     /// The calls of `longjmp`.
     origins: Vec<Span>,
-    /// Whether a jump without a target is a fault.
+    /// Whether a jump without a target is a fault. In a program that calls its entry function,
+    /// the target may still be further up.
     is_checked: bool,
 }
 
 impl Exits {
+    /// Continues a jump that has left the call on an edge.
+    fn unwind_after(&self, module: &mut Module, call: usize) {
+        Builder::after(module, call, |code| {
+            let origin = code.module.read(self.unwinding.origin);
+            code.when(origin, |code| self.unwind(code));
+        });
+    }
+
     /// Continues a jump: it lands in the current function or leaves it. What follows is unreachable.
     fn unwind(&self, code: &mut Builder<'_>) {
         let func = code.module.graph.func(code.current);
@@ -335,13 +408,9 @@ impl Exits {
         code.current = code.fresh();
     }
 
-    /// Ends a jump that has found no target. In a program that calls its entry function, it may
-    /// still be further up.
+    /// Ends a jump that has found no target.
     fn reject(&self, code: &mut Builder<'_>) {
-        let main = code.module.main;
-        let calls_main =
-            |edge: &cfa::Edge| matches!(edge.op, Op::Call { callee, .. } if callee == main);
-        if self.is_checked && !code.module.graph.edges.iter().any(calls_main) {
+        if self.is_checked {
             for (number, &span) in (1..).zip(&self.origins) {
                 let origin = code.module.read(self.unwinding.origin);
                 let cond = code.module.exprs.equals(origin, number);

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 
 use cfa::firmware::External;
-use cfa::{Op, Program, Span, Step};
+use cfa::{HavocOrigin, Op, Program, Span, Step};
 use cpa_core::Counterexample;
 
 use crate::inputs::{Input, Origin, decimal, inputs};
@@ -43,7 +43,8 @@ pub(crate) fn quoted(sources: &SourceMap<'_>, span: Span) -> String {
     }
 }
 
-/// For each step of a dispatcher that reads an input, the source after which it interrupts.
+/// For each input of a dispatcher or of a call that waits for a signal, the source after which the
+/// handler runs.
 pub(crate) fn interrupted(program: &Program, run: &Counterexample) -> BTreeMap<usize, Span> {
     let (mut found, mut calls) = (BTreeMap::new(), Vec::new());
     for (index, step) in run.steps.iter().enumerate() {
@@ -51,7 +52,10 @@ pub(crate) fn interrupted(program: &Program, run: &Counterexample) -> BTreeMap<u
         match (step, &edge.op) {
             (Step::Enter(_), _) => calls.push(edge.span),
             (Step::Leave(_), _) => _ = calls.pop(),
-            (_, Op::Havoc { .. }) if program.is_dispatcher(program.node(edge.src).func) => {
+            (_, Op::Havoc { origin, .. })
+                if program.is_dispatcher(program.node(edge.src).func)
+                    || *origin == HavocOrigin::External(External::SignalNumber) =>
+            {
                 let call = calls.iter().rfind(|&&span| program.is_users(span));
                 found.extend(call.map(|&span| (index, span)));
             }

@@ -1,6 +1,5 @@
-// expect: UNKNOWN
+// expect: TRUE
 // run: --64 --preset bmc-incremental
-// output: 'kill' of the C library
 #include <signal.h>
 void reach_error(void);
 int main(void) {

@@ -1,5 +1,4 @@
-// expect: UNKNOWN
-// output: 'longjmp' in an interrupt or signal handler
+// expect: FALSE
 #include <assert.h>
 #include <setjmp.h>
 #include <signal.h>

@@ -1,5 +1,4 @@
-// expect: UNKNOWN
-// output: 'siglongjmp' that restores the signal mask
+// expect: TRUE
 #include <assert.h>
 #include <setjmp.h>
 #include <signal.h>
@@ -9,7 +8,7 @@ int main(void) {
   sigfillset(&set);
   if (sigsetjmp(start, 1)) {
     sigprocmask(SIG_BLOCK, 0, &set);
-    assert(sigismember(&set, SIGINT));
+    assert(!sigismember(&set, SIGINT));
     return 0;
   }
   sigprocmask(SIG_BLOCK, &set, 0);

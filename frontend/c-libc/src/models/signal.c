@@ -45,10 +45,22 @@ static unsigned long long *__handled_signals(void) {
   return &handled;
 }
 
-// The signal that was raised while it was blocked, or 0.
-static int *__pending_signal(void) {
-  static int pending;
+// The signals that the program has sent to itself and that are not yet delivered.
+static unsigned long long *__pending_signals(void) {
+  static unsigned long long pending;
   return &pending;
+}
+
+// How many more times a real-time signal is pending. The others are not counted.
+static unsigned *__queued_signals(int number) {
+  static unsigned counts[64];
+  return &counts[number & 63];
+}
+
+// The signals for which `siginterrupt` has turned off the restarting of system calls.
+static unsigned long long *__interrupting_signals(void) {
+  static unsigned long long interrupting;
+  return &interrupting;
 }
 
 static unsigned long long __signal_bit(int number) { return 1ULL << (number - 1); }
@@ -73,6 +85,9 @@ static void __write_signals(void *set, unsigned long long signals) {
 
 // SIGKILL and SIGSTOP cannot be blocked.
 static unsigned long long __blockable(unsigned long long signals) { return signals & ~0x40100ULL; }
+
+// The default action is to do nothing for SIGCHLD, SIGCONT, SIGURG and SIGWINCH.
+static int __is_ignored_by_default(int number) { return number == 17 || number == 18 || number == 23 || number == 28; }
 
 int sigemptyset(void *set) {
   __write_signals(set, 0);
@@ -112,15 +127,17 @@ static void __set_action(int number, void *handler, int flags, unsigned long lon
   *__plain_handler(number) = 0;
   *__detailed_handler(number) = 0;
   *__is_ignored(number) = handler == (void *)1;
-  if (handler == (void *)1) {
-    if (*__pending_signal() == number) *__pending_signal() = 0;
-  } else if (flags & 4) {
-    *__detailed_handler(number) = handler;
+  if (handler && handler != (void *)1) {
+    if (flags & 4) *__detailed_handler(number) = handler;
+    else *__plain_handler(number) = handler;
+    *__handled_signals() |= __signal_bit(number);
   } else {
-    *__plain_handler(number) = handler;
+    *__handled_signals() &= ~__signal_bit(number);
+    if (handler || __is_ignored_by_default(number)) {
+      *__pending_signals() &= ~__signal_bit(number);
+      *__queued_signals(number) = 0;
+    }
   }
-  if (handler && handler != (void *)1) *__handled_signals() |= __signal_bit(number);
-  else *__handled_signals() &= ~__signal_bit(number);
   *__signal_flags(number) = flags;
   *__handler_mask(number) = __blockable(mask);
 }
@@ -133,11 +150,30 @@ void *signal(int number, void *handler) {
   }
   __begin_atomic();
   void *old = __disposition(number);
+  int restarts = *__interrupting_signals() & __signal_bit(number) ? 0 : 0x10000000;
   // SA_RESETHAND and SA_NODEFER, or else SA_RESTART.
   if (__has_label("signal", "__sysv_signal")) __set_action(number, handler, (int)0xc0000000, 0);
-  else __set_action(number, handler, 0x10000000, __signal_bit(number));
+  else __set_action(number, handler, restarts, __signal_bit(number));
   __end_atomic();
   return old;
+}
+
+int siginterrupt(int number, int interrupts) {
+  if (!__is_signal(number)) return -1;
+  if (number == 9 || number == 19) {
+    __set_errno(22);
+    return -1;
+  }
+  __begin_atomic();
+  if (interrupts) {
+    *__interrupting_signals() |= __signal_bit(number);
+    *__signal_flags(number) &= ~0x10000000; // SA_RESTART
+  } else {
+    *__interrupting_signals() &= ~__signal_bit(number);
+    *__signal_flags(number) |= 0x10000000;
+  }
+  __end_atomic();
+  return 0;
 }
 
 // The structure has a handler, a set of 128 bytes, and flags. glibc may add SA_RESTORER to those.
@@ -174,80 +210,196 @@ static void __call_detailed(void *handler, int number) {
   ((void (*)(int, void *, void *))handler)(number, info, context);
 }
 
-// Runs the handler of a signal, if it has one, as SA_NODEFER and SA_RESETHAND say.
-static int __handle_signal(int number) {
-  __begin_atomic();
+static int __has_handler(int number) { return *__plain_handler(number) || *__detailed_handler(number); }
+
+// Ends the atomic operation of its caller, and runs the handler of a signal as SA_NODEFER and
+// SA_RESETHAND say. It runs with the signals in `mask` blocked too. If it leaves by `longjmp`, all
+// stay blocked.
+static void __run_handler(int number, unsigned long long mask) {
   void *plain = *__plain_handler(number), *detailed = *__detailed_handler(number);
   unsigned flags = *__signal_flags(number);
   unsigned long long blocked = *__blocked_signals();
-  if (!plain && !detailed) {
-    __end_atomic();
-    return 0;
-  }
-  *__blocked_signals() |= *__handler_mask(number) | (flags & 0x40000000 ? 0 : __signal_bit(number));
+  *__blocked_signals() = mask | *__handler_mask(number) | (flags & 0x40000000 ? 0 : __signal_bit(number));
   if (flags & 0x80000000) *__plain_handler(number) = 0, *__detailed_handler(number) = 0;
   __end_atomic();
   if (plain) ((void (*)(int))plain)(number);
   else __call_detailed(detailed, number);
   *__blocked_signals() = blocked;
-  return 1;
 }
 
-// By default a signal ends the process, unless it is SIGCHLD, SIGURG or SIGWINCH, or one of those
-// from SIGCONT to SIGTTOU.
-static void __take_signal(int number) {
-  if (__handle_signal(number) || *__is_ignored(number)) return;
-  if ((number < 17 || number > 23) && number != 28) _Exit(128 + number);
+// Ends the atomic operation of its caller, and delivers one of the pending signals that are not in
+// `mask`; POSIX does not say which. Returns whether a handler has run. The signals from SIGSTOP to
+// SIGTTOU only stop the process for a while.
+static int __take_signal(unsigned long long mask) {
+  unsigned long long candidates = *__pending_signals() & ~mask;
+  int number = 1;
+  while (number < 64 && !(candidates & __signal_bit(number) && (candidates >> number == 0 || !__choose_implementation())))
+    number++;
+  if (*__queued_signals(number)) --*__queued_signals(number);
+  else *__pending_signals() &= ~__signal_bit(number);
+  return __act_on_signal(number, mask);
 }
 
-static void __take_pending_signal(void) {
-  for (int number; (number = *__pending_signal()) != 0;) {
-    if (*__blocked_signals() & __signal_bit(number)) return;
-    *__pending_signal() = 0;
-    __take_signal(number);
+// The same for a given signal.
+static int __act_on_signal(int number, unsigned long long mask) {
+  if (__has_handler(number)) {
+    __run_handler(number, mask);
+    return 1;
+  }
+  if (!*__is_ignored(number) && !__is_ignored_by_default(number) && (number < 19 || number > 22)) _Exit(128 + number);
+  __end_atomic();
+  return 0;
+}
+
+static void __take_pending_signals(void) {
+  while (*__pending_signals() & ~*__blocked_signals()) {
+    __begin_atomic();
+    __take_signal(*__blocked_signals());
   }
 }
 
-void __deliver_signal(int number) {
+// Runs the handler of a signal from outside that is not in `mask`. Pending signals come first.
+static void __receive_signal(int number, unsigned long long mask) {
   __VERIFIER_assume(number >= 1 && number <= 64);
-  unsigned long long possible = *__handled_signals() & ~*__blocked_signals();
+  __begin_atomic();
+  unsigned long long possible = *__handled_signals() & ~mask;
   __VERIFIER_assume(possible != 0 && (possible & __signal_bit(number)) != 0);
-  __VERIFIER_assume(__handle_signal(number));
-  __take_pending_signal();
+  __VERIFIER_assume(__has_handler(number) && (*__pending_signals() & ~mask) == 0);
+  __run_handler(number, mask);
+  __take_pending_signals();
 }
+
+void __deliver_signal(int number) { __receive_signal(number, *__blocked_signals()); }
 
 // `abort` overrides the blocking of SIGABRT (POSIX.1-2024).
 void __handle_abort(void) {
-  if (*__handled_signals() & __signal_bit(6)) __handle_signal(6);
+  if (!(*__handled_signals() & __signal_bit(6))) return;
+  __begin_atomic();
+  if (__has_handler(6)) __run_handler(6, *__blocked_signals());
+  else __end_atomic();
 }
 
 int raise(int number) {
   if (number == 0) return 0;
   if (!__is_signal(number)) return -1;
-  if (!(*__blocked_signals() & __signal_bit(number))) {
-    __take_signal(number);
-  } else if (*__pending_signal() == 0) {
-    *__pending_signal() = number;
-  } else if (*__pending_signal() != number || number > 31) {
-    __unsupported("more than one pending signal");
+  __begin_atomic();
+  if (*__blocked_signals() & __signal_bit(number)) {
+    if (number > 31 && *__pending_signals() & __signal_bit(number)) ++*__queued_signals(number);
+    *__pending_signals() |= __signal_bit(number);
+    __end_atomic();
+  } else {
+    __act_on_signal(number, *__blocked_signals());
+    __take_pending_signals();
   }
-  __take_pending_signal();
+  return 0;
+}
+
+// The number of the process is an input. Linux has at most 2^22 of them.
+int getpid(void) {
+  static int process;
+  if (process == 0) __sync_bool_compare_and_swap(&process, 0, 1 + __VERIFIER_nondet_uint() % 4194304);
+  return process;
+}
+
+// A number below -1 is a group of processes, 0 is the group of the caller, and -1 is all others.
+int kill(int process, int number) {
+  int is_own = process == 0 || (process > 0 && process == getpid());
+  if (process < -1) {
+    __over_approximate("whether the process belongs to the group that it sends a signal to");
+    is_own = __VERIFIER_nondet_bool();
+  }
+  if (is_own && (number == 32 || number == 33)) {
+    __over_approximate("whether the process survives a signal that the C library reserves");
+    return 0;
+  }
+  if (is_own) return raise(number);
+  if (__VERIFIER_nondet_bool()) {
+    __set_errno(3); // ESRCH
+  } else if (number < 0 || number > 64) {
+    __set_errno(22);
+  } else if (__VERIFIER_nondet_bool()) {
+    __set_errno(1); // EPERM
+  } else {
+    return 0;
+  }
+  return -1;
+}
+
+int killpg(int group, int number) {
+  if (group >= 0) return kill(-group, number);
+  __set_errno(22);
+  return -1;
+}
+
+// Waits until a handler has run for a signal from outside that is not in `mask`.
+static void __await_signal(unsigned long long mask) {
+  if (*__handled_signals() & ~mask) __receive_signal(__arriving_signal(), mask);
+  else __over_approximate("whether code that is not analysed handles a signal");
+}
+
+int pause(void) {
+  __await_signal(*__blocked_signals());
+  __set_errno(4); // EINTR
+  return -1;
+}
+
+// Once a handler has run, further pending signals may wait for the old mask to let them through.
+int sigsuspend(const void *set) {
+  unsigned long long mask = __blockable(__read_signals(set));
+  int is_interrupted = 0;
+  __begin_atomic();
+  while (*__pending_signals() & ~mask && !(is_interrupted && __choose_implementation())) {
+    is_interrupted |= __take_signal(mask);
+    __begin_atomic();
+  }
+  __end_atomic();
+  if (is_interrupted) __take_pending_signals();
+  else __await_signal(mask);
+  __set_errno(4); // EINTR
+  return -1;
+}
+
+// Blocks, unblocks or sets signals as `how` is 0, 1 or 2. Returns those that were blocked.
+static unsigned long long __change_mask(int how, unsigned long long signals) {
+  unsigned long long blocked = *__blocked_signals(), given = __blockable(signals) & ~0x180000000ULL;
+  *__blocked_signals() = how == 0 ? blocked | given : how == 1 ? blocked & ~given : given;
+  return blocked;
+}
+
+int pthread_sigmask(int how, const void *set, void *old) {
+  if (set && (how < 0 || how > 2)) return 22;
+  __begin_atomic();
+  unsigned long long blocked = set ? __change_mask(how, __read_signals(set)) : *__blocked_signals();
+  if (old) __write_signals(old, blocked);
+  __end_atomic();
+  __take_pending_signals();
   return 0;
 }
 
 int sigprocmask(int how, const void *set, void *old) {
-  if (set && (how < 0 || how > 2)) {
-    __set_errno(22);
-    return -1;
-  }
+  if (pthread_sigmask(how, set, old) == 0) return 0;
+  __set_errno(22);
+  return -1;
+}
+
+int sigblock(int signals) { return __change_mask(0, (unsigned)signals); }
+
+int sigsetmask(int signals) {
+  int blocked = __change_mask(2, (unsigned)signals);
+  __take_pending_signals();
+  return blocked;
+}
+
+// The first 12 bytes of a `jmp_buf` tell where to jump. Whether it has a mask follows, and that mask.
+void __save_signal_mask(void *buffer, int saves) {
   __begin_atomic();
-  unsigned long long blocked = *__blocked_signals();
-  if (set) {
-    unsigned long long given = __blockable(__read_signals(set)) & ~0x180000000ULL;
-    *__blocked_signals() = how == 0 ? blocked | given : how == 1 ? blocked & ~given : given;
-  }
-  if (old) __write_signals(old, blocked);
+  ((int *)buffer)[3] = saves;
+  if (saves) __write_signals((char *)buffer + 16, *__blocked_signals());
   __end_atomic();
-  __take_pending_signal();
-  return 0;
+}
+
+void __restore_signal_mask(const void *buffer) {
+  if (!((const int *)buffer)[3]) return;
+  *__blocked_signals() = __read_signals((const char *)buffer + 16);
+  __take_pending_signals();
 }

@@ -318,7 +318,16 @@ impl<'a> Lower<'a> {
         let values = self.values(call, &params).into_iter();
         let values = Vec::from_iter(values.map(|value| self.integer(value, call.range).0));
         self.call_site(call.name, call.range);
-        let (edge, buffer) = (self.graph.edges.len(), values[0]);
+        let buffer = values[0];
+        let mut arguments = vec![Val::Int(buffer, params[0].clone())];
+        if is_target {
+            // In glibc the function `setjmp` saves the mask. The macro calls `_setjmp`.
+            let by_default = self.exprs.constant(self.machine.int(), (name == "setjmp").into());
+            arguments.push(Val::Int(*values.get(1).unwrap_or(&by_default), int.clone()));
+        }
+        let helper = if is_jump { names::RESTORE_SIGNAL_MASK } else { names::SAVE_SIGNAL_MASK };
+        self.call_if_linked(helper, arguments, call.range);
+        let edge = self.graph.edges.len();
         self.emit(Op::Skip, call.range);
         if is_jump {
             self.annotations.long_jumps.jumps.push(JumpCall { edge, buffer, value: values[1] });
@@ -327,13 +336,6 @@ impl<'a> Lower<'a> {
         }
         let value = self.typed_temporary(&int);
         self.annotations.long_jumps.targets.push(JumpCall { edge, buffer, value });
-        let saves_mask = values.get(1).is_some_and(|&it| self.exprs.as_const(it) != Some(0));
-        if saves_mask && self.library_function("sigprocmask").is_some() {
-            let has_jumped = self.exprs.var(value, self.machine.int());
-            let after = c_expand::Emitter::enter_if(&mut self.emitter(call.range), has_jumped);
-            self.unsupported("'siglongjmp' that restores the signal mask", call.range);
-            self.flow_to(after, call.range);
-        }
         Some(self.read(value, &int))
     }
 

@@ -108,6 +108,11 @@ fn model(file: &Path, variant: &str) -> Program {
         {
             *origin = HavocOrigin::Nondet { function: what.clone() };
         }
+        if let Op::Havoc { origin, .. } = &mut edge.op
+            && *origin == HavocOrigin::External(cfa::firmware::External::SignalNumber)
+        {
+            *origin = HavocOrigin::Nondet { function: "signal".into() };
+        }
     }
     program
 }

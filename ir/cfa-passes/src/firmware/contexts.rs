@@ -29,7 +29,7 @@ pub(super) struct Context {
 /// A function that runs handlers.
 #[derive(Clone, Copy)]
 pub(super) struct Dispatcher {
-    func: FuncId,
+    pub(super) func: FuncId,
     /// Whether one of its handlers is not masked.
     pub(super) is_active: ExprId,
 }

@@ -49,9 +49,10 @@ pub(super) struct RegisterBit {
 pub(super) struct Masks {
     /// That of the processor: PRIMASK, or the inverse of the bit I of SREG or MIE of `mstatus`.
     pub(super) processor: Option<VarId>,
-    /// The number of unfinished atomic operations, which not even an NMI can divide.
-    operations: Option<VarId>,
-    /// Those for all maskable handlers, among them the two above.
+    /// Those that hold back even an NMI: the number of unfinished atomic operations, and whether a
+    /// `longjmp` is in progress.
+    operations: Vec<VarId>,
+    /// Those for all maskable handlers, among them the ones above.
     global: Vec<VarId>,
     /// Whether some handler is not maskable.
     has_unmaskable: bool,
@@ -61,11 +62,13 @@ pub(super) struct Masks {
 }
 
 impl Masks {
-    /// Creates the variables, and updates them at the calls of the functions that mask.
+    /// Creates the variables, and updates them at the calls of the functions that mask. `jump`
+    /// is the variable that is not 0 during a `longjmp`.
     pub(super) fn new(
         module: &mut Module,
         interrupts: &Interrupts,
         sites: &Sites,
+        jump: Option<VarId>,
         firmware: &Firmware,
     ) -> Self {
         let (mut processor, mut register_bits) = (interrupts.mask, Vec::new());
@@ -94,8 +97,9 @@ impl Masks {
             brackets.begins.push(begin);
             brackets.ends.push(end);
         }
-        let operations = brackets.count(module, "(atomic operations)", &mut updates);
-        global.extend(operations);
+        let unfinished = brackets.count(module, "(atomic operations)", &mut updates);
+        let operations = Vec::from_iter(unfinished.into_iter().chain(jump));
+        global.extend(&operations);
         let named = firmware.critical_sections.iter().map(|pair| [&*pair.mask, &*pair.unmask]);
         let sections = Brackets::of_calls(sites, named.chain([COMPETITION_SECTION]));
         global.extend(sections.count(module, "(critical sections)", &mut updates));
@@ -125,7 +129,7 @@ impl Masks {
 
     /// Whether no atomic operation is unfinished.
     pub(super) fn is_between_operations(&self, module: &mut Module) -> ExprId {
-        are_zero(module, self.operations.as_slice())
+        are_zero(module, &self.operations)
     }
 
     /// Whether an operation leaves all handlers masked.
@@ -133,7 +137,7 @@ impl Masks {
         let Op::Assign { var, value } = *op else { return false };
         let is_increment =
             matches!(module.exprs.get(value).kind, cfa::ExprKind::Binary(BinOp::Add, ..));
-        let for_all = if self.has_unmaskable { self.operations.as_slice() } else { &self.global };
+        let for_all = if self.has_unmaskable { &self.operations } else { &self.global };
         for_all.contains(&var) && (is_increment || module.exprs.as_truth(value) == Some(true))
     }
 

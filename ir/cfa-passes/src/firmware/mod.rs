@@ -13,10 +13,12 @@
 //! | `survey` | the regions that each edge accesses |
 //! | `devices` | accesses to device memory |
 //! | `preemption` | the calls of the dispatchers; accesses that are not atomic |
+//! | `jumps` | the steps whose effects outlast a `longjmp` out of a signal handler |
 //! | `unmodelled` | vector tables, priorities that the program sets, and the start of SysTick |
 
 mod contexts;
 mod devices;
+mod jumps;
 mod masks;
 mod preemption;
 mod unmodelled;
@@ -30,6 +32,7 @@ use itertools::Itertools;
 use self::contexts::Context;
 use self::masks::Masks;
 use crate::builder::Builder;
+use crate::long_jumps::Expansion;
 use crate::{Annotations, NeedsExternalsInMemory, Sites, addresses, callbacks};
 
 /// What the front end knows about handlers. Each variable that they may share with other code must
@@ -51,19 +54,33 @@ pub struct Interrupts {
 }
 
 /// The state between the two parts of the transformation.
-pub(crate) struct Preemption {
+pub(crate) struct Preemption<'j> {
     masks: Masks,
     /// The program itself, and then the handlers in ascending order of urgency.
     contexts: Vec<Context>,
+    /// The jumps of the program, if one of them may leave a signal handler.
+    jumps: Option<&'j Expansion>,
+}
+
+impl Preemption<'_> {
+    /// Lets jumps out of signal handlers go on in the interrupted code, after [`interleave`]. Returns
+    /// the edges by which they land.
+    pub(crate) fn unwind(&self, module: &mut Module) -> Vec<usize> {
+        match (self.jumps, self.contexts[0].dispatcher) {
+            (Some(jumps), Some(dispatcher)) => jumps.leave_handlers(module, dispatcher.func),
+            _ => Vec::new(),
+        }
+    }
 }
 
 /// Adds the masks, the dispatchers and the copies of functions. It precedes the placement of objects.
-pub(crate) fn add_handlers(
+pub(crate) fn add_handlers<'j>(
     module: &mut Module,
     annotations: &mut Annotations,
     sites: &mut Sites,
+    jumps: Option<&'j Expansion>,
     options: &Options,
-) -> Option<Preemption> {
+) -> Option<Preemption<'j>> {
     if let Some(code) = unmodelled::unknown_code(module, &annotations.interrupts, sites) {
         let at = module.graph.edges.len();
         refuse(module, &code.description, code.span);
@@ -81,12 +98,16 @@ pub(crate) fn add_handlers(
         refuse(module, "loop abstraction in a program with interrupt or signal handlers", place);
         return None;
     }
-    let roots = handlers.iter().map(|(func, _)| func).chain(signals).copied();
-    let in_handlers = contexts::call_graph(module).reachable(roots);
-    let mut jumps = annotations.long_jumps.jumps.iter();
-    if let Some(jump) = jumps.find(|jump| in_handlers.contains(&module.func_of(jump.edge))) {
-        let span = module.graph.edges[jump.edge].span;
-        refuse(module, "'longjmp' in an interrupt or signal handler", span);
+    let graph = contexts::call_graph(module);
+    let first_jump = |functions: BTreeSet<FuncId>| {
+        let mut edges = annotations.long_jumps.jumps.iter().map(|jump| jump.edge);
+        edges.find(|&at| functions.contains(&module.func_of(at)))
+    };
+    let leaves_handler = first_jump(graph.reachable(*signals)).is_some();
+    // The processor would stay at the priority of the handler.
+    if let Some(at) = first_jump(graph.reachable(handlers.iter().map(|(func, _)| *func))) {
+        let span = module.graph.edges[at].span;
+        refuse(module, "'longjmp' in an interrupt handler", span);
         return None;
     }
     let priorities = BTreeSet::from_iter(handlers.iter().map(|(_, handler)| handler.urgency()));
@@ -95,16 +116,22 @@ pub(crate) fn add_handlers(
         return None;
     }
     unmodelled::wait_for_systick(module, &annotations.interrupts);
-    let masks = Masks::new(module, &annotations.interrupts, sites, &options.firmware);
+    let masks = Masks::new(
+        module,
+        &annotations.interrupts,
+        sites,
+        jumps.map(Expansion::in_progress),
+        &options.firmware,
+    );
     let contexts = contexts::separate(module, annotations, sites, &masks);
-    Some(Preemption { masks, contexts })
+    Some(Preemption { masks, contexts, jumps: if leaves_handler { jumps } else { None } })
 }
 
 /// Redirects the accesses to device memory, and calls the dispatchers. Returns what is assumed.
 pub(crate) fn interleave(
     module: &mut Module,
     annotations: &mut Annotations,
-    preemption: Option<&Preemption>,
+    preemption: Option<&Preemption<'_>>,
     options: &Options,
 ) -> Result<Vec<String>, NeedsExternalsInMemory> {
     let mut assumptions = Vec::from_iter(about_devices(&options.firmware));
@@ -130,11 +157,18 @@ pub(crate) fn interleave(
         let bits = preemption.map_or(&[][..], |preemption| &preemption.masks.register_bits);
         devices::redirect(module, annotations, bits, options)?;
     }
-    if let Some(Preemption { masks, contexts }) = preemption {
-        preemption::insert(module, annotations, masks, contexts, options)?;
+    if let Some(preemption @ Preemption { masks, contexts, .. }) = preemption {
+        preemption::insert(module, annotations, preemption, options)?;
         let initially = masks.initialise(module, &contexts[0]);
         assumptions.extend(about_handlers(module, &annotations.interrupts, &options.firmware));
         assumptions.extend(initially);
+        if preemption.jumps.is_some() {
+            assumptions.push(
+                "when a signal handler calls 'longjmp', the interrupted code has made its writes as \
+                 written, even to objects that are not volatile, and the C library stays usable"
+                    .into(),
+            );
+        }
     }
     Ok(assumptions)
 }

@@ -4,15 +4,17 @@
 //! An access that is wider than the processor's word is a sequence of such steps.
 
 use cfa::firmware::External;
-use cfa::objects::CopyShape;
+use cfa::objects::{Check, CopyShape};
 use cfa::{
-    AllocKind, Architecture, BinOp, CmpOp, Construct, ExprId, FuncId, IntTy, Module, ObjectId,
-    ObjectOp, Op, Options, RegionId, Scope, UnOp, VarId,
+    AllocKind, Architecture, BinOp, CmpOp, Construct, ExprId, Fault, FuncId, IntTy, Module,
+    ObjectId, ObjectOp, Op, Options, RegionId, Scope, UnOp, VarId,
 };
 use cfa_analysis::Effects;
 use rustc_hash::{FxHashMap, FxHashSet};
 
+use super::Preemption;
 use super::contexts::{Context, Dispatcher};
+use super::jumps::Survivors;
 use super::masks::Masks;
 use crate::builder::Builder;
 use crate::survey::Survey;
@@ -29,13 +31,25 @@ pub(super) fn atomic_bits(module: &Module) -> u32 {
 pub(super) fn insert(
     module: &mut Module,
     annotations: &mut Annotations,
-    masks: &Masks,
-    contexts: &[Context],
+    Preemption { masks, contexts, jumps }: &Preemption<'_>,
     options: &Options,
 ) -> Result<(), NeedsExternalsInMemory> {
     let survey = Survey::new(module, annotations, options)?;
-    let conflicts = Conflicts::new(&survey, annotations, masks, contexts);
-    for at in survey.select(module, annotations, |at| conflicts.has_conflict(at)) {
+    let conflicts = Conflicts::new(&survey, annotations, masks, contexts, options);
+    let survivors = jumps.map(|jumps| Survivors::new(&survey, jumps));
+    let is_point = |at| {
+        let is_numbering = jumps.is_some_and(|jumps| jumps.numbering.contains(&at));
+        let survives = |survivors| conflicts.outlasts_jump(survivors, at);
+        !is_numbering && (conflicts.has_conflict(at) || survivors.as_ref().is_some_and(survives))
+    };
+    // What was checked at the call of a function may no longer hold after a conflict.
+    for at in survey.module.reachable_edges() {
+        let func = survey.module.func_of(at);
+        if annotations.prechecked.contains(&func) && conflicts.has_conflict(at) {
+            annotations.prechecked.remove(&func);
+        }
+    }
+    for at in survey.select(module, annotations, is_point) {
         let func = module.func_of(at);
         let dispatcher = contexts[conflicts.context_of[&func]].dispatcher;
         let dispatcher = dispatcher.expect("only code that can be interrupted has conflicts");
@@ -43,8 +57,6 @@ pub(super) fn insert(
         if !module.is_model(func) {
             split(module, at, dispatcher);
         }
-        // What was checked at its call may no longer hold.
-        annotations.prechecked.remove(&func);
     }
     if let Some(mask) = masks.set_in_handlers(module) {
         let is_in_handler = |func| conflicts.context_of.get(&func).is_some_and(|&index| index > 0);
@@ -62,6 +74,8 @@ struct Conflicts<'s> {
     handlers: Vec<Effects>,
     /// For each context, whether those may access an object that is not static and not their own.
     see_lifetimes: Vec<bool>,
+    /// For each context, whether those may end the process and all memory must be freed by then.
+    see_allocations: Vec<bool>,
     /// The effects of the stubs, each of which is one step.
     stubs: FxHashMap<FuncId, Effects>,
     /// The functions whose return ends the lifetime of an object.
@@ -74,6 +88,7 @@ impl<'s> Conflicts<'s> {
         annotations: &Annotations,
         masks: &'s Masks,
         contexts: &[Context],
+        options: &Options,
     ) -> Self {
         let (module, mut context_of) = (&survey.module, FxHashMap::default());
         for (index, context) in contexts.iter().enumerate() {
@@ -85,6 +100,7 @@ impl<'s> Conflicts<'s> {
             context_of,
             handlers: vec![Effects::default(); contexts.len()],
             see_lifetimes: Vec::new(),
+            see_allocations: vec![false; contexts.len()],
             stubs: annotations.stubs.iter().map(|stub| (stub.func, Effects::default())).collect(),
             has_objects: annotations.scopes.locals.values().map(|local| local.func).collect(),
         };
@@ -93,9 +109,14 @@ impl<'s> Conflicts<'s> {
             let context = this.context_of.get(&func).copied().unwrap_or(0);
             this.handlers[..context].iter_mut().for_each(|handlers| handlers.add(&effects));
             this.stubs.entry(func).and_modify(|stub| stub.add(&effects));
-            if matches!(module.graph.edges[at].op, Op::Alloc { kind, .. } if kind != AllocKind::Heap)
-            {
+            let op = &module.graph.edges[at].op;
+            if matches!(*op, Op::Alloc { kind, .. } if kind != AllocKind::Heap) {
                 this.has_objects.insert(func);
+            }
+            if matches!(op.as_object(), Some(ObjectOp::Check(Check::NoLeaks(_))))
+                && options.faults.contains(&Fault::UnfreedMemory)
+            {
+                this.see_allocations[..context].fill(true);
             }
         }
         for handlers in &mut this.handlers[..contexts.len() - 1] {
@@ -139,6 +160,23 @@ impl<'s> Conflicts<'s> {
             })
     }
 
+    /// The effects of an edge, with those of the stub that it calls.
+    fn step(&self, at: usize) -> Effects {
+        let mut effects = self.effects(at);
+        if let Op::Call { callee, .. } = self.survey.module.graph.edges[at].op {
+            self.stubs.get(&callee).into_iter().for_each(|stub| effects.add(stub));
+        }
+        effects
+    }
+
+    /// Whether a signal handler may follow an edge, and its jump would not undo the effect of that.
+    fn outlasts_jump(&self, survivors: &Survivors<'_>, at: usize) -> bool {
+        let module = &self.survey.module;
+        self.context_of.get(&module.func_of(at)) == Some(&0)
+            && !self.masks.is_set_by(module, &module.graph.edges[at].op)
+            && survivors.include(at, &self.step(at))
+    }
+
     fn has_conflict(&self, at: usize) -> bool {
         let module = &self.survey.module;
         let Some(&context) = self.context_of.get(&module.func_of(at)) else { return false };
@@ -146,12 +184,9 @@ impl<'s> Conflicts<'s> {
         if self.masks.is_set_by(module, op) {
             return false;
         }
-        let mut own = self.effects(at);
+        let own = self.step(at);
         let ends_lifetime = match (op, op.as_object()) {
-            (Op::Call { callee, .. }, _) => {
-                self.stubs.get(callee).into_iter().for_each(|stub| own.add(stub));
-                self.has_objects.contains(callee)
-            }
+            (Op::Call { callee, .. }, _) => self.has_objects.contains(callee),
             (_, Some(ObjectOp::StorageDead(_))) => true,
             _ => own.frees,
         };
@@ -159,6 +194,8 @@ impl<'s> Conflicts<'s> {
         overwrites(&own, handlers)
             || overwrites(handlers, &own)
             || ends_lifetime && self.see_lifetimes[context]
+            || matches!(op, Op::Alloc { kind: AllocKind::Heap, .. })
+                && self.see_allocations[context]
             || handlers.frees && own.loads.iter().chain(&own.stores).any(is_dynamic)
     }
 }

@@ -1,0 +1,17 @@
+// expect: TRUE
+// The mask is not restored, so there is no second jump.
+#include <assert.h>
+#include <setjmp.h>
+#include <signal.h>
+
+static sigjmp_buf start;
+static void restart(int number) { siglongjmp(start, 1); }
+
+static volatile int jumps;
+
+int main(void) {
+  if (sigsetjmp(start, 0))
+    jumps++;
+  signal(SIGINT, restart);
+  assert(jumps <= 1);
+}

@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Adapts the models of `<signal.h>` to what a program does with signals.
+
+use std::collections::BTreeMap;
+
+use c_syntax::ast::Ast;
+use cfa::MachineModel;
+
+use crate::names;
+use crate::selection::{closure, mentions};
+
+/// The spellings of `setjmp` that may save the set of blocked signals.
+const SAVING: [&str; 3] = ["setjmp", "sigsetjmp", "__sigsetjmp"];
+
+/// Changes the `definitions` of the models, and the names of those that are `needed`.
+pub(crate) fn adapt<'t>(
+    asts: &[Ast<'_>],
+    machine: MachineModel,
+    definitions: &mut BTreeMap<&'t str, Vec<&'t str>>,
+    needed: &mut Vec<&'t str>,
+) {
+    let linked = closure(definitions, needed.clone());
+    let (has_mask, sends) =
+        (linked.contains_key("__blocked_signals"), linked.contains_key("raise"));
+    if has_mask && machine.has_glibc() && mentions(asts, &SAVING) {
+        needed.extend([names::SAVE_SIGNAL_MASK, names::RESTORE_SIGNAL_MASK]);
+    }
+    // Only a signal that the program sends can be pending. Without one, a handler that changes the
+    // mask need not look recursive.
+    if !sends {
+        let nothing = "static void __take_pending_signals(void) { return; }";
+        definitions.insert("__take_pending_signals", vec![nothing]);
+    }
+}
