@@ -326,7 +326,7 @@ impl<'a> Tracer<'a> {
             }
             (Step::Leave(_), Op::Call { callee, .. }) if !program.is_dispatcher(*callee) => {
                 shown.kind = StepKind::Return;
-                Some("the handler returns".into())
+                Some("the handler ends".into())
             }
             _ => None,
         };

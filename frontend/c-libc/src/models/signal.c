@@ -51,7 +51,7 @@ static unsigned long long *__pending_signals(void) {
   return &pending;
 }
 
-// How many more times a real-time signal is pending. The others are not counted.
+// How many more times a pending signal has been sent. Only real-time signals are counted.
 static unsigned *__queued_signals(int number) {
   static unsigned counts[64];
   return &counts[number & 63];
@@ -133,10 +133,7 @@ static void __set_action(int number, void *handler, int flags, unsigned long lon
     *__handled_signals() |= __signal_bit(number);
   } else {
     *__handled_signals() &= ~__signal_bit(number);
-    if (handler || __is_ignored_by_default(number)) {
-      *__pending_signals() &= ~__signal_bit(number);
-      *__queued_signals(number) = 0;
-    }
+    if (handler || __is_ignored_by_default(number)) *__pending_signals() &= ~__signal_bit(number);
   }
   *__signal_flags(number) = flags;
   *__handler_mask(number) = __blockable(mask);
@@ -284,7 +281,8 @@ int raise(int number) {
   if (!__is_signal(number)) return -1;
   __begin_atomic();
   if (*__blocked_signals() & __signal_bit(number)) {
-    if (number > 31 && *__pending_signals() & __signal_bit(number)) ++*__queued_signals(number);
+    if (!(*__pending_signals() & __signal_bit(number))) *__queued_signals(number) = 0;
+    else if (number > 31) ++*__queued_signals(number);
     *__pending_signals() |= __signal_bit(number);
     __end_atomic();
   } else {
@@ -294,11 +292,20 @@ int raise(int number) {
   return 0;
 }
 
-// The number of the process is an input. Linux has at most 2^22 of them.
-int getpid(void) {
+// The number of this process, or 0 if the program has not yet asked for it.
+static int *__own_process(void) {
   static int process;
-  if (process == 0) __sync_bool_compare_and_swap(&process, 0, 1 + __VERIFIER_nondet_uint() % 4194304);
-  return process;
+  return &process;
+}
+
+// The result is an input. Linux has fewer than 2^22 processes.
+int getpid(void) {
+  if (*__own_process() == 0) {
+    int process = __VERIFIER_nondet_int() & 0x3fffff;
+    // A handler may have asked meanwhile.
+    __sync_bool_compare_and_swap(__own_process(), 0, process ? process : 1);
+  }
+  return *__own_process();
 }
 
 // A number below -1 is a group of processes, 0 is the group of the caller, and -1 is all others.
