@@ -311,9 +311,14 @@ pub(crate) struct InputArgs {
     #[arg(long, value_name = "COMPILER", help_heading = "Compiling")]
     pub(crate) cc: Option<String>,
     /// Take compilers and flags from compile_commands.json, or from that file in a build directory.
-    /// The named files and directories select its entries; by default, all C files.
+    /// The program consists of the named files, and of those that they and the entry function need.
+    /// If directories are named, only they are searched for these.
     #[arg(long, short = 'p', value_name = "PATH", help_heading = "Compiling")]
     pub(crate) compile_commands: Option<PathBuf>,
+    /// A file or directory of the compilation database that is no part of the program; may be
+    /// repeated.
+    #[arg(long, value_name = "PATH", requires = "compile_commands", help_heading = "Compiling")]
+    pub(crate) leave_out: Vec<PathBuf>,
     /// Assume that a flag in the compilation database has no effect.
     #[arg(
         long,

@@ -92,6 +92,12 @@ impl Compiler {
         standard.chain(self.target.iter().cloned()).collect()
     }
 
+    /// Whether tentative definitions are common symbols, which the linker merges.
+    pub(crate) fn has_common_symbols(&self) -> bool {
+        let last = self.target.iter().rfind(|&flag| flag == "-fcommon" || flag == "-fno-common");
+        last.is_some_and(|flag| flag == "-fcommon")
+    }
+
     /// The options of the preprocessor that decide where `#include <...>` finds a header.
     pub(crate) fn search_options(&self) -> Vec<String> {
         let (mut found, mut words) = (Vec::new(), self.preprocessor.iter());

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Reads the program and the property.
 
+mod build;
 mod database;
 pub(crate) mod firmware;
 pub(crate) mod flags;
 mod float_pragmas;
 mod ignored;
+mod line_directives;
 mod optimize;
 mod precompiled;
 mod probe;
@@ -19,7 +21,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
-use c_sema::substitution::{Decisions, Substitutions};
+use c_sema::substitution::{Decisions, Selector, Substitutions};
 use c_syntax::ast::Ast;
 use c_syntax::check_pragmas::CheckPragmas;
 use c_syntax::error::ParseError;
@@ -34,6 +36,7 @@ use report::summary::Summary;
 use report::verdict::VerdictLine;
 use verifier::Config;
 
+use self::units::Preprocessed;
 pub(crate) use self::units::{REPLACES, Unit};
 use crate::args::{InputArgs, Undefined};
 use crate::{Failure, VERSION};
@@ -101,16 +104,14 @@ impl Input {
     ) -> Result<Self, String> {
         let mut remarks = Remarks::default();
         let named_files = [paths, &args.stub].concat();
-        let mut units = units::select(&named_files, args, &mut remarks)?;
+        let Preprocessed { units, texts, target, entry } = match &args.compile_commands {
+            Some(path) => build::read(path, &named_files, args, config, purpose, &mut remarks)?,
+            None => units::read_all(&named_files, args, config, &mut remarks)?,
+        };
         let wrapv = units[0].compiler.wrapv;
         if wrapv && args.spec.is_some() {
             return Err("-fwrapv cannot be used with --spec; use --checks, or -fno-wrapv".into());
         }
-        let texts = units.iter().map(|unit| unit.read(args.preprocess));
-        let mut texts = texts.collect::<Result<Vec<_>, _>>()?;
-        let preprocesses = texts.iter().any(|text| text.is_preprocessed);
-        let target = target::decide(&mut units, args, preprocesses, &mut remarks)?;
-        units::preprocess(&units, &mut texts, config.cores)?;
         let dialect =
             target.dialect.unwrap_or_else(|| target::default_dialect(args.std.as_deref()));
         if dialect.standard < 199_901 {
@@ -124,7 +125,7 @@ impl Input {
             links_as_goto_cc: args.link_as_goto_cc,
             machine: target.machine,
             dialect,
-            entry: args.entry_function.as_ref().unwrap_or(&config.entry_function).clone(),
+            entry,
             undefined_functions: match args.undefined_functions {
                 None if args.spec.is_some() => UndefinedFunctions::Competition,
                 None | Some(Undefined::Havoc) => UndefinedFunctions::Havoc,
@@ -277,7 +278,12 @@ impl Input {
         mut then: impl FnMut(Parsed<'_>) -> Result<T, Failure>,
     ) -> Result<T, Failure> {
         let mut attempt = |skipped: &[Skipped]| {
-            let asts = cfa_c::parse(sources, options, skipped)?;
+            let mut asts = cfa_c::parse(sources, options, skipped)?;
+            for (ast, unit) in asts.iter_mut().zip(&self.units) {
+                if unit.compiler.has_common_symbols() {
+                    c_sema::symbols::make_common(ast);
+                }
+            }
             let contracts = self.contracts.decide(sources, &asts, options)?;
             self.contract_notes.get_or_init(|| contracts.notes.clone());
             let (asts, sources, options) =
@@ -414,16 +420,25 @@ fn uses_program_memory(tokens: &[Token<'_>]) -> bool {
 
 /// The functions that options name, and what the models of the C library and harnesses refer to.
 fn roots<'a>(args: &'a InputArgs, options: &'a Options) -> Vec<&'a str> {
-    let replaced = args.replace_function.iter().flat_map(|(old, new)| [old, new]);
-    let contracts = args.enforce_contract.iter().chain(&args.replace_call_with_contract);
     let mut names = vec![&*options.entry, "size_t"];
-    names.extend(args.remove_function_body.iter().chain(replaced).map(|it| &*it.name));
-    names.extend(contracts.flat_map(|it| [&*it.function, &*it.contract]));
-    names.extend(options.firmware.handlers.iter().map(|handler| &*handler.name));
-    let masks = options.firmware.critical_sections.iter().chain(&options.firmware.mask_functions);
-    names.extend(masks.flat_map(|it| [&*it.mask, &*it.unmask]));
+    names.extend(functions_in_options(args));
     names.extend(c_libc::imports().chain(c_libc::imported_types()).map(|name| -> &str { name }));
     names
+}
+
+/// The functions that options other than `--function` name.
+fn functions_in_options(args: &InputArgs) -> impl Iterator<Item = &str> {
+    let contracts = args.enforce_contract.iter().chain(&args.replace_call_with_contract);
+    selectors(args)
+        .map(|selector| &*selector.name)
+        .chain(contracts.flat_map(|used| [&*used.function, &*used.contract]))
+        .chain(args.firmware.functions())
+}
+
+/// The functions that are removed or replaced, and their replacements.
+fn selectors(args: &InputArgs) -> impl Iterator<Item = &Selector> {
+    let replaced = args.replace_function.iter().flat_map(|(old, new)| [old, new]);
+    args.remove_function_body.iter().chain(replaced)
 }
 
 /// [`cfa_c::load`] or [`cfa_c::load_reachable`].

@@ -1,15 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 //! JSON compilation databases (<https://clang.llvm.org/docs/JSONCompilationDatabase.html>).
 
+use std::collections::{BTreeSet, HashMap};
 use std::path::{Path, PathBuf};
 
 use serde::Deserialize;
 
 use super::precompiled::{self, Header};
-use super::{Remarks, Unit, flags, read};
+use super::{Unit, flags, read};
 use crate::compiler::Compiler;
 
-const REGENERATE: &str = "generate the database anew (CMake: -DCMAKE_EXPORT_COMPILE_COMMANDS=ON)";
+pub(super) const REGENERATE: &str =
+    "generate the database anew (CMake: -DCMAKE_EXPORT_COMPILE_COMMANDS=ON)";
 const LAUNCHERS: [&str; 4] = ["ccache", "sccache", "distcc", "icecc"];
 
 #[derive(Deserialize)]
@@ -18,6 +20,43 @@ struct Entry {
     file: PathBuf,
     command: Option<String>,
     arguments: Option<Vec<String>>,
+}
+
+/// The compilation of one file.
+#[derive(Clone)]
+pub(super) struct Command {
+    pub(super) unit: Unit,
+    /// Whether the file is compiled as C, rather than as C++ or assembly.
+    pub(super) is_c: bool,
+    /// The programs and libraries for which it is compiled, as far as the database tells.
+    pub(super) products: BTreeSet<Product>,
+    /// What is assumed of a program that contains the unit.
+    pub(super) assumptions: BTreeSet<String>,
+    /// The error for a program that contains the unit, if the command is not supported.
+    pub(super) refusal: Option<String>,
+}
+
+/// A program or library, identified by its file or by the directory of its object files.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) struct Product(PathBuf);
+
+impl Product {
+    /// What the output of a command belongs to. CMake writes `NAME.dir/a.c.o`, and Meson
+    /// `NAME.p/a.c.o`. A command such as `cc -o NAME a.c b.c` writes the product itself.
+    fn of(output: &Path, directory: &Path) -> Option<Self> {
+        let has_ending = |path: &Path, endings: &[&str]| {
+            path.extension().is_some_and(|own| endings.iter().any(|ending| own == *ending))
+        };
+        if output == Path::new("/dev/null") {
+            return None;
+        }
+        let product = if output.extension().is_none() || has_ending(output, &["so", "exe", "elf"]) {
+            output
+        } else {
+            output.ancestors().find(|folder| has_ending(folder, &["dir", "p"]))?
+        };
+        Some(Self(directory.join(product)))
+    }
 }
 
 /// A path relative to the working directory if it lies below it, as code scanning services expect.
@@ -34,78 +73,55 @@ pub(super) fn resolve(path: &Path) -> PathBuf {
     }
 }
 
-fn canonical(path: &Path) -> PathBuf {
+pub(super) fn canonical(path: &Path) -> PathBuf {
     path.canonicalize().unwrap_or_else(|_| path.into())
 }
 
-/// The units for the selected files and directories; all C files if nothing is selected. A file
-/// without an entry, such as a harness, is compiled like the first one that has an entry.
-pub(super) fn units(
-    path: &Path,
-    selection: &[PathBuf],
-    ignored: &[String],
-    remarks: &mut Remarks,
-) -> Result<Vec<Unit>, String> {
-    let path = if path.is_dir() { path.join("compile_commands.json") } else { path.into() };
+/// The commands of the database in a file, in their order and without repetitions. The flags that
+/// are `ignored` are dropped.
+pub(super) fn commands(path: &Path, ignored: &[String]) -> Result<Vec<Command>, String> {
     let name = path.display();
-    let text = read(&path).map_err(|error| format!("{error}; {REGENERATE}"))?;
+    let text = read(path).map_err(|error| format!("{error}; {REGENERATE}"))?;
     let mut entries: Vec<Entry> =
         serde_json::from_str(&text).map_err(|error| format!("{name}: {error}; {REGENERATE}"))?;
     for entry in &mut entries {
-        entry.directory = canonical(&path).with_file_name("").join(&entry.directory);
+        entry.directory = canonical(path).with_file_name("").join(&entry.directory);
         entry.file = entry.directory.join(&entry.file);
     }
     let mut headers = Vec::new();
     entries.retain(|entry| {
         let (_, arguments) = entry.command().unwrap_or_default();
         let header = Header::built_by(&arguments, &entry.directory, &entry.file);
-        let is_unit = header.is_none();
+        // Some recorders also list the call of clang's front end by its driver.
+        let is_unit = header.is_none() && arguments.first().is_none_or(|first| first != "-cc1");
         headers.extend(header);
         is_unit
     });
-    let (mut units, mut unlisted) = (Vec::<Unit>::new(), Vec::new());
-    let everything = selection.is_empty().then(|| PathBuf::from("/"));
-    for selected in selection.iter().chain(&everything) {
-        let prefix = canonical(selected);
-        let matching = Vec::from_iter(
-            entries.iter().filter(|entry| canonical(&entry.file).starts_with(&prefix)),
-        );
-        if matching.is_empty() {
-            unlisted.push(selected);
-        }
-        for entry in matching {
-            let file = resolve(&entry.file).display().to_string();
-            if selected.is_dir() && entry.file.extension().is_none_or(|ending| ending != "c") {
-                remarks.notes.insert(format!("{file} is left out: it is not a C file"));
-                continue;
-            }
-            let unit = entry.unit(&headers, ignored, remarks);
-            match units.iter().find(|known| known.path == Path::new(&file)) {
-                None => units.push(unit.map_err(|error| format!("{name}: {file}: {error}"))?),
-                Some(known) if unit.is_ok_and(|unit| unit.compiler == known.compiler) => {}
-                Some(_) => {
-                    remarks.assumptions.insert(format!(
-                        "{file} is compiled by the first of its commands in {name}"
-                    ));
-                }
+    let mut commands = Vec::<Command>::new();
+    let mut by_file = HashMap::<PathBuf, Vec<usize>>::new();
+    for entry in &entries {
+        let mut command = entry.interpret(&headers, ignored);
+        let file = command.unit.path.display();
+        command.refusal = command.refusal.map(|error| format!("{name}: {file}: {error}"));
+        let earlier = by_file.entry(command.unit.path.clone()).or_default();
+        match earlier.iter().find(|&&index| commands[index].compiles_like(&command)) {
+            Some(&index) => commands[index].products.append(&mut command.products),
+            None => {
+                earlier.push(commands.len());
+                commands.push(command);
             }
         }
     }
-    let Some(first) = units.first().cloned() else {
-        return Err(format!(
-            "{name} lists none of the selected C files; also name the files or directories to \
-             verify, or {REGENERATE}"
-        ));
-    };
-    for path in unlisted {
-        let (file, model) = (path.display(), first.path.display());
-        if path.is_dir() {
-            return Err(format!("{name} lists no file in {file}; name its files, or {REGENERATE}"));
-        }
-        remarks.notes.insert(format!("{file} is not in {name}; it is compiled like {model}"));
-        units.push(Unit { path: path.clone(), ..first.clone() });
+    Ok(commands)
+}
+
+impl Command {
+    fn compiles_like(&self, other: &Self) -> bool {
+        self.unit.compiler == other.unit.compiler
+            && self.is_c == other.is_c
+            && self.assumptions == other.assumptions
+            && self.refusal == other.refusal
     }
-    Ok(units)
 }
 
 impl Entry {
@@ -129,34 +145,46 @@ impl Entry {
         Ok((executable, arguments))
     }
 
-    fn unit(
-        &self,
-        headers: &[Header],
-        ignored: &[String],
-        remarks: &mut Remarks,
-    ) -> Result<Unit, String> {
-        if !self.file.exists() || !self.directory.exists() {
-            return Err(format!(
-                "the file or its build directory does not exist; build the project, or {REGENERATE}"
-            ));
-        }
-        let (executable, arguments) = self.command()?;
+    fn interpret(&self, headers: &[Header], ignored: &[String]) -> Command {
+        let (path, directory) = (resolve(&self.file), self.directory.clone());
+        let mut command = Command {
+            unit: Unit { path, compiler: Compiler::default(), directory },
+            is_c: self.file.extension().is_some_and(|ending| ending == "c" || ending == "i"),
+            products: BTreeSet::new(),
+            assumptions: BTreeSet::new(),
+            refusal: None,
+        };
+        let (executable, arguments) = match self.command() {
+            Ok(words) => words,
+            Err(error) => return Command { refusal: Some(error), ..command },
+        };
         let mut arguments = precompiled::with_sources(&arguments, &self.directory, headers);
+        let last_value = |option| precompiled::values_of(option, &arguments).last();
+        command.is_c = match last_value("-x") {
+            Some("none") | None => command.is_c && !executable.ends_with("++"),
+            Some(language) => language == "c",
+        };
+        let output = last_value("-o").map(Path::new);
+        command.products.extend(output.and_then(|output| Product::of(output, &self.directory)));
         for flag in arguments.extract_if(.., |flag| ignored.contains(flag)) {
-            remarks.assumptions.insert(format!("the program behaves the same without {flag}"));
+            command.assumptions.insert(format!("the program behaves the same without {flag}"));
         }
-        remarks.assumptions.extend(flags::about_optimisation(&arguments));
-        let mut compiler = Compiler::default();
-        flags::interpret(&mut compiler, &arguments, &self.directory).map_err(|flag| {
-            format!(
+        command.assumptions.extend(flags::about_optimisation(&arguments));
+        // The other flags still tell what the file defines, and so whether it is needed.
+        let compiler = &mut command.unit.compiler;
+        while let Err(flag) = flags::interpret(compiler, &arguments, &self.directory) {
+            command.refusal.get_or_insert(format!(
                 "{flag} is not supported and may change the meaning of the program; if it does \
                  not, pass --ignore-flag={flag}"
-            )
-        })?;
+            ));
+            let Some(position) = arguments.iter().position(|word| *word == flag) else { break };
+            arguments.remove(position);
+            *compiler = Compiler::default();
+        }
         compiler.executable = Some(match executable.contains('/') {
             true => self.directory.join(executable).display().to_string(),
             false => executable,
         });
-        Ok(Unit { path: resolve(&self.file), compiler })
+        command
     }
 }

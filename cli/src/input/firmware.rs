@@ -35,6 +35,13 @@ pub(crate) struct FirmwareArgs {
 }
 
 impl FirmwareArgs {
+    /// The functions that the options name.
+    pub(crate) fn functions(&self) -> impl Iterator<Item = &str> {
+        let masks = self.critical_section.iter().chain(&self.interrupt_mask);
+        let handlers = self.interrupt.iter().map(|handler| &*handler.name);
+        handlers.chain(masks.flat_map(|pair| [&*pair.mask, &*pair.unmask]))
+    }
+
     /// The hardware, or why it does not fit the target.
     pub(crate) fn resolve(&self, machine: MachineModel) -> Result<Firmware, String> {
         let mut ranges = self.device_memory.iter();

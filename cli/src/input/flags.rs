@@ -73,16 +73,17 @@ impl clap::FromArgMatches for PreprocessorArgs {
 const WITH_VALUE: &str =
     "-D -U -I -include -imacros -isystem -iquote -idirafter -isysroot --sysroot";
 /// Options without effect on the program whose value follows.
-const SKIPPED_WITH_VALUE: &str = "-o -MF -MT -MQ -MJ -L -l -T -Xassembler --param";
+const SKIPPED_WITH_VALUE: &str = "-o -MF -MT -MQ -MJ -L -l -T -Xassembler --param -z \
+    -dumpbase -dumpbase-ext -dumpdir --serialize-diagnostics";
 /// Options that affect the program only through predefined macros and the search for headers.
 /// Here and below, `*` matches any suffix, and `-fx` and `-mx` stand for their negations too.
 const PREDEFINING: &str = "-pthread -nostdinc -undef -trigraphs -fpic -fPIC -fpie -fPIE \
     -ffreestanding -fhosted -fexceptions -fstack-protector* -fcf-protection* -ffile-prefix-map=* \
-    -fmacro-prefix-map=*";
+    -fmacro-prefix-map=* -fsanitize=* -fhardened -fno-canonical-system-headers -no-canonical-prefixes";
 /// Options that select the target and its ABI. The probe measures what they do.
 const MEASURED: &str = "-m* --target=* -fsigned-char -funsigned-char -fsigned-bitfields \
     -funsigned-bitfields -fshort-enums -fshort-wchar -fpack-struct* -fzero-init-padding-bits=* \
-    --specs=* -specs=*";
+    --specs=* -specs=* -fcommon";
 /// Options among the other patterns that change the meaning of a program in a way that is not modelled.
 const REFUSED: &str = "-Ofast -mdaz-ftz -mpc32 -mpc64 -mrecip* -mlow-precision-* -mllvm -mfp16-format=* \
     -fmerge-all-constants";
@@ -96,13 +97,25 @@ const NEUTRAL: &str = "-- -c -S -o* -g* -M* -W* -w -L* -l* -O* -pedantic* -pipe 
     -fstrict-aliasing -fdelete-null-pointer-checks -fbuiltin* -finline* -funroll-* -ftree-* -fplt \
     -falign-* -funwind-tables -fasynchronous-unwind-tables -fstack-clash-protection -fstack-usage \
     -fsemantic-interposition -fdebug-* -fprofile-* -ftest-coverage -fanalyzer -fident \
-    -foptimize-sibling-calls -fno-common -fno-fast-math -ffp-contract=* -nostartfiles -nodefaultlibs \
+    -foptimize-sibling-calls -fno-fast-math -ffp-contract=* -nostartfiles -nodefaultlibs \
     -T* -fjump-tables -fmerge-* -fsplit-wide-types -fmove-loop-invariants -freorder-* -fgcse* \
     -fdefer-pop -fstrict-volatile-bitfields -fcallgraph-info* -fcyclomatic-complexity -save-temps* \
     -fpch-* -fipa-* -fsched* -fpeel-loops -funswitch-loops -fsplit-loops -fcrossjumping -fivopts \
     -fif-conversion* -fexpensive-optimizations -ftracer -fprefetch-loop-arrays -frename-registers \
     -ftoplevel-reorder -fpeephole* -fvect-cost-model* -fno-trapv -fno-unsafe-math-optimizations \
-    -fno-finite-math-only -fno-associative-math -fno-reciprocal-math -fno-cx-limited-range";
+    -fno-finite-math-only -fno-associative-math -fno-reciprocal-math -fno-cx-limited-range \
+    -s -p -v -H -static-* -fuse-ld=* -fuse-linker-plugin -fsanitize-* -fcoverage-* -frandom-seed=* \
+    -frecord-* -fdump-* -fopt-info* -ftime-* -fverbose-asm -fvar-tracking* -fdwarf2-cfi-asm \
+    -feliminate-unused-debug-* -fstandalone-debug -flimit-debug-info -faddrsig -fintegrated-as \
+    -ferror-limit=* -fansi-escape-codes -fcaret-diagnostics -fshow-* -ftrack-macro-expansion* \
+    -fmacro-backtrace-limit=* -fpermissive -fvisibility-inlines-hidden -ftls-model=* -fstack-check* \
+    -fzero-call-used-regs=* -ftrivial-auto-var-init=* -fstrict-flex-arrays* -fconserve-stack \
+    -fzero-initialized-in-bss -fkeep-inline-functions -fkeep-static-* -fpatchable-function-entry=* \
+    -faggressive-loop-optimizations -fisolate-erroneous-paths-* -fvectorize -fslp-vectorize -floop-* \
+    -fgraphite* -fweb -fforce-addr -fstrength-reduce -fcaller-saves -fpartial-inlining \
+    -fthread-jumps -fshrink-wrap* -fexcess-precision=standard -fexcess-precision=fast \
+    -finput-charset=UTF-8 -finput-charset=utf-8 -fexec-charset=UTF-8 -fexec-charset=utf-8 \
+    -fno-openmp -fno-rounding-math -fno-signaling-nans -fno-gnu89-inline -fno-ms-extensions";
 
 /// What is assumed because `-O` is not passed on. With it, glibc's headers replace modelled functions
 /// by their internals.
@@ -136,6 +149,7 @@ pub(super) fn is_refused(flag: &str) -> bool {
 /// Whether an option is known to keep the meaning of a preprocessed program.
 pub(super) fn is_harmless(flag: &str) -> bool {
     !is_refused(flag) && (matches_any(NEUTRAL, flag) || matches_any(PREDEFINING, flag))
+        || flag == "-fno-common"
 }
 
 /// Adds the arguments of a compiler that runs in a directory. Fails with the first option
@@ -147,6 +161,7 @@ pub(super) fn interpret(
 ) -> Result<(), String> {
     let mut words = arguments.iter().flat_map(|word| match word.strip_prefix("-Wp,") {
         Some(list) => list.split(',').collect(),
+        None if word == "-Xpreprocessor" => Vec::new(),
         None => vec![word.as_str()],
     });
     while let Some(flag) = words.next() {
@@ -172,9 +187,11 @@ pub(super) fn interpret(
             "-target" => compiler.target.push(format!("--target={}", words.next().ok_or(flag)?)),
             "-ansi" => compiler.standard = Some("c90".into()),
             "-x" if words.next() == Some("c") => {}
-            _ if flag.starts_with("-std=") => {
-                compiler.standard = flag.strip_prefix("-std=").map(Into::into)
+            "--std" => compiler.standard = Some(words.next().ok_or(flag)?.into()),
+            _ if let Some(("-std" | "--std", standard)) = flag.split_once('=') => {
+                compiler.standard = Some(standard.into())
             }
+            "-fmath-errno" | "-ftrapping-math" | "-fsigned-zeros" => {}
             "-Xlinker" if words.next().is_some_and(redefines_symbol) => return Err(flag.into()),
             "-Xlinker" => {}
             _ if flag.starts_with("-Wl,") && flag.split(',').any(redefines_symbol) => {

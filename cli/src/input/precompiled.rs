@@ -22,7 +22,7 @@ impl Header {
 }
 
 /// The values of an option, which are attached or follow.
-fn values_of<'w>(option: &str, words: &'w [String]) -> impl Iterator<Item = &'w str> {
+pub(super) fn values_of<'w>(option: &str, words: &'w [String]) -> impl Iterator<Item = &'w str> {
     words.iter().enumerate().filter_map(move |(at, word)| match word.strip_prefix(option)? {
         "" => words.get(at + 1).map(String::as_str),
         attached => Some(attached),

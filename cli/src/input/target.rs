@@ -31,6 +31,7 @@ pub(super) fn decide(
     units: &mut [Unit],
     args: &InputArgs,
     preprocesses: bool,
+    Measurements(known): &mut Measurements,
     remarks: &mut Remarks,
 ) -> Result<Target, String> {
     let is_named = units.iter().any(|unit| unit.compiler.executable.is_some());
@@ -48,8 +49,8 @@ pub(super) fn decide(
         }
         return Ok(Target { machine, dialect: None });
     }
-    let (mut known, mut first) = (Vec::<Measurement>::new(), None);
-    for Unit { path, compiler } in units {
+    let mut first = None;
+    for Unit { path, compiler, .. } in units {
         let asked = Compiler { preprocessor: compiler.search_options(), ..compiler.clone() };
         let index = known.iter().position(|it| it.asked == asked).unwrap_or(known.len());
         if index == known.len() {
@@ -108,6 +109,10 @@ fn select_triple(units: &mut [Unit], triple: &str, is_needed: bool) -> Result<()
     Ok(())
 }
 
+/// The compilers that have been measured, so that none is asked twice.
+#[derive(Default)]
+pub(super) struct Measurements(Vec<Measurement>);
+
 /// What the probe has found out about a compiler.
 struct Measurement {
     asked: Compiler,
@@ -151,6 +156,7 @@ fn stated(args: &InputArgs, compiler: &Compiler) -> Result<MachineModel, String>
             "-fsigned-char" | "-fno-unsigned-char" => machine.unsigned_char = false,
             "-funsigned-bitfields" | "-fno-signed-bitfields" => machine.unsigned_bit_fields = true,
             "-fsigned-bitfields" | "-fno-unsigned-bitfields" => machine.unsigned_bit_fields = false,
+            "-fcommon" | "-fno-common" => {}
             "-fshort-enums" => machine.short_enums = true,
             "-fno-short-enums" => machine.short_enums = false,
             "-fshort-wchar" => machine.wchar = IntTy { bits: 16, signed: false },

@@ -3,7 +3,10 @@
 
 use std::path::{Path, PathBuf};
 
-use super::{Remarks, database, flags, read};
+use verifier::Config;
+
+use super::target::{self, Measurements, Target};
+use super::{Remarks, flags, line_directives, read};
 use crate::args::{InputArgs, Preprocess};
 use crate::compiler::Compiler;
 
@@ -15,39 +18,61 @@ pub(crate) const REPLACES: &str = "/* cpa-verify: replaces this file */";
 pub(crate) struct Unit {
     pub(crate) path: PathBuf,
     pub(crate) compiler: Compiler,
+    /// The directory in which a build compiles it; empty without a compilation database.
+    pub(super) directory: PathBuf,
 }
 
-/// At least one unit; all agree on `-fwrapv`. The command line overrides a database.
-pub(super) fn select(
+/// The text of a unit.
+#[derive(Default)]
+pub(super) struct Text {
+    pub(super) text: String,
+    /// Whether it is read through the preprocessor.
+    pub(super) is_preprocessed: bool,
+}
+
+/// The units of a program in link order, with their texts.
+pub(super) struct Preprocessed {
+    /// At least one; all agree on `-fwrapv`.
+    pub(super) units: Vec<Unit>,
+    pub(super) texts: Vec<Text>,
+    pub(super) target: Target,
+    /// The name of the entry function.
+    pub(super) entry: String,
+}
+
+/// Reads the program that consists of exactly these files.
+pub(super) fn read_all(
     paths: &[PathBuf],
     args: &InputArgs,
+    config: &Config,
     remarks: &mut Remarks,
-) -> Result<Vec<Unit>, String> {
-    let plain = |path: &PathBuf| Unit { path: path.clone(), compiler: Compiler::default() };
-    let mut units = match &args.compile_commands {
-        Some(path) => database::units(path, paths, &args.ignore_flag, remarks)?,
-        None => paths.iter().map(plain).collect(),
-    };
-    replace_included(&mut units);
-    let groups = [
-        ("m", &args.machine_flags),
-        ("f", &args.flags),
-        ("O", &args.optimisation),
-        ("W", &args.warnings),
-    ];
-    let given = groups
-        .iter()
-        .flat_map(|(letter, values)| values.iter().map(move |it| format!("-{letter}{it}")));
-    let given = Vec::from_iter(given);
-    remarks.assumptions.extend(flags::about_optimisation(&given));
-    for Unit { compiler, .. } in &mut units {
-        compiler.executable = args.cc.clone().or(compiler.executable.take());
-        compiler.standard = args.std.clone().or(compiler.standard.take());
-        compiler.preprocessor.extend_from_slice(&args.preprocessor.0);
-        flags::interpret(compiler, &given, Path::new("")).map_err(|flag| {
-            format!("{flag} is not supported and may change the meaning of the program")
-        })?;
+) -> Result<Preprocessed, String> {
+    let mut units = Vec::new();
+    for path in with_replacements(paths) {
+        let mut unit = Unit { path, compiler: Compiler::default(), directory: PathBuf::new() };
+        unit.apply_command_line(args, remarks)?;
+        units.push(unit);
     }
+    require_agreement(&units)?;
+    let texts = units.iter().map(|unit| unit.read(args.preprocess));
+    let mut texts = texts.collect::<Result<Vec<_>, _>>()?;
+    let preprocesses = texts.iter().any(|text| text.is_preprocessed);
+    let target =
+        target::decide(&mut units, args, preprocesses, &mut Measurements::default(), remarks)?;
+    let outputs = c_syntax::parallel::map(config.cores, units.len(), |index| {
+        texts[index].is_preprocessed.then(|| units[index].preprocess())
+    });
+    for (text, output) in texts.iter_mut().zip(outputs) {
+        if let Some(output) = output {
+            text.text = output?;
+        }
+    }
+    let entry = args.entry_function.as_ref().unwrap_or(&config.entry_function).clone();
+    Ok(Preprocessed { units, texts, target, entry })
+}
+
+/// Fails unless there is a unit, and all agree on `-fwrapv`.
+pub(super) fn require_agreement(units: &[Unit]) -> Result<(), String> {
     let first = units.first().ok_or("there is no input file")?;
     if let Some(other) = units.iter().find(|unit| unit.compiler.wrapv != first.compiler.wrapv) {
         let [ours, theirs] =
@@ -58,62 +83,71 @@ pub(super) fn select(
              apply it to all files"
         ));
     }
-    Ok(units)
-}
-
-/// Gives each harness that includes a unit with [`REPLACES`] the position and the options of that
-/// unit.
-fn replace_included(units: &mut Vec<Unit>) {
-    let included = |path: &Path| {
-        let text = read(path).ok()?;
-        let line = text.split_once(REPLACES)?.0.lines().next_back()?;
-        path.with_file_name(line.split('"').nth(1)?).canonicalize().ok()
-    };
-    if units.len() == 1 {
-        return;
-    }
-    for harness in Vec::from_iter(units.iter().map(|unit| unit.path.clone())) {
-        let Some(file) = included(&harness) else { continue };
-        let is_replaced = |unit: &Unit| {
-            unit.path != harness && unit.path.canonicalize().is_ok_and(|path| path == file)
-        };
-        if units.iter().any(is_replaced) {
-            units.retain(|unit| unit.path != harness);
-            let replaced = units.iter_mut().filter(|unit| is_replaced(unit));
-            replaced.for_each(|unit| unit.path = harness.clone());
-        }
-    }
-}
-
-/// The text of a unit.
-pub(super) struct Text {
-    pub(super) text: String,
-    /// Whether it is read through the preprocessor.
-    pub(super) is_preprocessed: bool,
-}
-
-/// Replaces the texts that need it by the output of the preprocessor, in parallel.
-pub(super) fn preprocess(units: &[Unit], texts: &mut [Text], cores: u32) -> Result<(), String> {
-    let outputs = c_syntax::parallel::map(cores, units.len(), |index| {
-        let Unit { path, compiler } = &units[index];
-        texts[index].is_preprocessed.then(|| compiler.preprocess(path))
-    });
-    for (text, output) in texts.iter_mut().zip(outputs) {
-        if let Some(output) = output {
-            text.text = c_syntax::expand_embedded_data(output?);
-        }
-    }
     Ok(())
 }
 
+/// The canonical path of the file that a harness includes with [`REPLACES`].
+pub(super) fn replaced_by(harness: &Path) -> Option<PathBuf> {
+    let text = read(harness).ok()?;
+    let line = text.split_once(REPLACES)?.0.lines().next_back()?;
+    harness.with_file_name(line.split('"').nth(1)?).canonicalize().ok()
+}
+
+/// The files, with each harness in the position of the file that it replaces.
+pub(super) fn with_replacements(paths: &[PathBuf]) -> Vec<PathBuf> {
+    let mut result = paths.to_vec();
+    if paths.len() == 1 {
+        return result;
+    }
+    for harness in paths {
+        let Some(file) = replaced_by(harness) else { continue };
+        let is_replaced =
+            |path: &PathBuf| path != harness && path.canonicalize().is_ok_and(|path| path == file);
+        if result.iter().any(is_replaced) {
+            result.retain(|path| path != harness);
+            for path in result.iter_mut().filter(|path| is_replaced(path)) {
+                path.clone_from(harness);
+            }
+        }
+    }
+    result
+}
+
 impl Unit {
-    /// The text of the file.
+    /// Adds the options of the command line, which override those of a database.
+    pub(super) fn apply_command_line(
+        &mut self,
+        args: &InputArgs,
+        remarks: &mut Remarks,
+    ) -> Result<(), String> {
+        let groups = [
+            ("m", &args.machine_flags),
+            ("f", &args.flags),
+            ("O", &args.optimisation),
+            ("W", &args.warnings),
+        ];
+        let mut given = Vec::new();
+        for (letter, values) in groups {
+            given.extend(values.iter().map(|value| format!("-{letter}{value}")));
+        }
+        remarks.assumptions.extend(flags::about_optimisation(&given));
+        let compiler = &mut self.compiler;
+        compiler.executable = args.cc.clone().or(compiler.executable.take());
+        compiler.standard = args.std.clone().or(compiler.standard.take());
+        compiler.preprocessor.extend_from_slice(&args.preprocessor.0);
+        flags::interpret(compiler, &given, Path::new("")).map_err(|flag| {
+            format!("{flag} is not supported and may change the meaning of the program")
+        })
+    }
+
+    /// The text of the file, and whether it must be replaced by that of [`Unit::preprocess`].
     pub(super) fn read(&self, when: Preprocess) -> Result<Text, String> {
         let text = c_syntax::expand_embedded_data(read(&self.path)?);
-        let has_options = !self.compiler.preprocessor.is_empty()
-            && self.path.extension().is_none_or(|ending| ending != "i");
+        let is_source = self.path.extension().is_none_or(|ending| ending != "i");
+        let has_options = is_source && !self.compiler.preprocessor.is_empty();
+        let is_built = is_source && !self.directory.as_os_str().is_empty();
         let is_preprocessed = match when {
-            Preprocess::Auto => has_options || c_syntax::needs_preprocessor(&text),
+            Preprocess::Auto => has_options || is_built || c_syntax::needs_preprocessor(&text),
             Preprocess::Always => true,
             Preprocess::Never if has_options => {
                 return Err("options such as -I and -D contradict --preprocess never".into());
@@ -121,5 +155,11 @@ impl Unit {
             Preprocess::Never => false,
         };
         Ok(Text { text, is_preprocessed })
+    }
+
+    /// The output of the preprocessor.
+    pub(super) fn preprocess(&self) -> Result<String, String> {
+        let output = self.compiler.preprocess(&self.path)?;
+        Ok(c_syntax::expand_embedded_data(line_directives::resolve_paths(output, &self.directory)))
     }
 }

@@ -81,6 +81,11 @@ fn the_program_of_the_architecture() {
 }
 
 #[test]
+fn programs_of_a_build() {
+    check(include_str!("builds.md"));
+}
+
+#[test]
 fn builds_tasks_and_line_markers() {
     check(include_str!("projects.md"));
 }

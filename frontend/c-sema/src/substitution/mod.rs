@@ -40,14 +40,19 @@ impl From<&str> for Selector {
 
 impl Selector {
     fn covers(&self, source: &Source) -> bool {
-        self.path.as_ref().is_none_or(|path| lies_in(source, path))
+        self.covers_file(Path::new(&source.name))
+    }
+
+    /// Whether its path, if it has one, selects the unit in a file.
+    pub fn covers_file(&self, file: &Path) -> bool {
+        self.path.as_ref().is_none_or(|path| lies_in(file, path))
     }
 }
 
 /// Whether the path of a unit, or of a directory above it, ends with `path`.
-fn lies_in(source: &Source, path: &Path) -> bool {
+fn lies_in(unit: &Path, path: &Path) -> bool {
     let path = path.strip_prefix(".").unwrap_or(path);
-    Path::new(&source.name).ancestors().any(|ancestor| ancestor.ends_with(path))
+    unit.ancestors().any(|ancestor| ancestor.ends_with(path))
 }
 
 /// The requested changes of a program.
@@ -414,7 +419,8 @@ impl<'a> Editor<'a> {
         if stubs.is_empty() && !links_as_goto_cc {
             return unwanted;
         }
-        let is_stub = |unit: &Unit<'_>| stubs.iter().any(|path| lies_in(unit.source, path));
+        let is_stub =
+            |unit: &Unit<'_>| stubs.iter().any(|path| lies_in(Path::new(&unit.source.name), path));
         let (of_stubs, others): (Vec<_>, Vec<_>) = self.units.iter().partition(|it| is_stub(it));
         let (mut stubbed, mut defined) = (BTreeSet::new(), BTreeSet::new());
         for unit in of_stubs.into_iter().chain(others) {

@@ -5,11 +5,13 @@
 //! `unit` applies the rules of C17 within each translation unit. This module combines the units as
 //! an ELF link editor does (System V ABI, chapter 4, "Symbol Table"): a strong definition overrides
 //! common ones, these override weak ones, the first of several weak ones prevails, and two strong
-//! ones are an error. Tentative definitions are strong, as with gcc's default `-fno-common`.
+//! ones are an error. Tentative definitions are strong, as with gcc's default `-fno-common`,
+//! unless [`make_common`] has been applied.
 //!
 //! Only the user's units take part. An undefined symbol is not an error: a library model or the
-//! environment provides it.
+//! environment provides it. Which units of a build these are can be decided from their [`Interface`]s.
 
+mod interface;
 mod unit;
 
 use cfa::ir::{Linkage, Span};
@@ -21,6 +23,7 @@ use rustc_hash::{FxBuildHasher, FxHashMap, FxHashSet};
 use c_syntax::ast::{Ast, Expr, Item, Range, Stmt, Unary};
 use c_syntax::error::LoadError;
 
+pub use interface::{Binding, Interface, Reference, make_common};
 use unit::{Entry, Unit};
 
 /// The identity of an object or function with linkage.

@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Reads one program from a build, which may have many programs and libraries.
+//!
+//! A compilation database says how each file is compiled, but not what is linked with what. So the
+//! symbols of all files are read, and the program is put together as a linker does from archives.
+//!
+//! | Module | Role |
+//! |---|---|
+//! | `members` | preprocesses the files and reads their symbols |
+//! | `outline` | guesses at the symbols of a file that cannot be parsed |
+//! | `unlisted` | the flags for a file that is not in the database, such as a fuzz target |
+//! | `linker` | chooses the entry function and the files that it needs |
+//! | `account` | tells the user what was chosen and what was left out |
+
+mod account;
+mod linker;
+mod members;
+mod outline;
+mod unlisted;
+
+use std::path::{Path, PathBuf};
+
+use itertools::Itertools;
+use verifier::Config;
+
+use self::linker::{Linker, Request};
+use self::members::{Member, Reader};
+use super::database::{self, Command, REGENERATE, canonical, resolve};
+use super::units::{self, Preprocessed};
+use super::{Purpose, Remarks, target};
+use crate::args::InputArgs;
+
+/// Reads the program that consists of the `named` files and of what they and the entry function
+/// need from the database at `path`. Named directories limit the search to them.
+pub(super) fn read(
+    path: &Path,
+    named: &[PathBuf],
+    args: &InputArgs,
+    config: &Config,
+    purpose: Purpose,
+    remarks: &mut Remarks,
+) -> Result<Preprocessed, String> {
+    let path = if path.is_dir() { path.join("compile_commands.json") } else { path.into() };
+    let database = path.strip_prefix(".").unwrap_or(&path).display().to_string();
+    let mut commands = database::commands(&path, &args.ignore_flag)?;
+    let named = units::with_replacements(named);
+    let (directories, files): (Vec<_>, Vec<_>) = named.iter().partition(|path| path.is_dir());
+    for selected in directories.iter().copied().chain(&args.leave_out) {
+        if !commands.iter().any(|command| lies_in(command, selected)) {
+            return Err(format!(
+                "{database} lists no file in {}; correct the path, or {REGENERATE}",
+                selected.display()
+            ));
+        }
+    }
+    for file in &files {
+        replace_included(file, &mut commands);
+    }
+    let is_named = |command: &Command| files.iter().any(|file| lies_in(command, file));
+    // What is rewritten must not spread beyond what the user has named.
+    let searches_all =
+        directories.is_empty() && (purpose != Purpose::Rewriting || files.is_empty());
+    let is_searched = |command: &Command| {
+        (searches_all || directories.iter().any(|directory| lies_in(command, directory)))
+            && !args.leave_out.iter().any(|excluded| lies_in(command, excluded))
+    };
+    commands.retain(|command| is_named(command) || is_searched(command));
+    for command in &mut commands {
+        command.unit.apply_command_line(args, remarks)?;
+    }
+    let unlisted = files.iter().filter(|file| !commands.iter().any(|own| lies_in(own, file)));
+    let unlisted = Vec::from_iter(unlisted.unique());
+
+    let entry = args.entry_function.as_ref().unwrap_or(&config.entry_function);
+    let mut reader = Reader::new(args, entry, config.cores);
+    let mut members = reader.read(commands);
+    for member in &mut members {
+        member.is_named = is_named(&member.command);
+    }
+    let listed = members.len();
+    for file in unlisted {
+        let harness = unlisted::read(file, &members[..listed], &database, &mut reader, remarks)?;
+        members.push(harness);
+    }
+
+    let mut linker = Linker::new(&members, args);
+    let entry = linker.link(&Request {
+        entry,
+        accepts_fuzz_target: args.entry_function.is_none()
+            && entry == "main"
+            && purpose != Purpose::Rewriting,
+        needs_entry: args.entry_function.is_some()
+            || purpose != Purpose::Rewriting
+                && args.enforce_contract.is_empty()
+                && !args.list_contracts,
+        database: &database,
+    })?;
+    account::give(&linker, &database, remarks)?;
+
+    // The named files come first, as on the command line of a linker.
+    let position = |member: &Member| named.iter().position(|path| lies_in(&member.command, path));
+    let is_linked = Vec::from_iter(members.iter().map(|member| linker.contains(member)));
+    let linked = members.into_iter().zip(is_linked).filter(|(_, is_linked)| *is_linked);
+    let (mut units, mut texts) = (Vec::new(), Vec::new());
+    for (member, _) in linked.sorted_by_key(|(member, _)| position(member).unwrap_or(named.len())) {
+        remarks.assumptions.extend(member.command.assumptions);
+        units.push(member.command.unit);
+        texts.push(member.text);
+    }
+    units::require_agreement(&units)?;
+    let target = target::decide(&mut units, args, true, &mut reader.measurements, remarks)?;
+    Ok(Preprocessed { units, texts, target, entry })
+}
+
+/// Whether a command compiles this file, or a file in this directory.
+fn lies_in(command: &Command, path: &Path) -> bool {
+    let own = &command.unit.path;
+    // The first test also holds for a file that no longer exists.
+    own.starts_with(resolve(path)) || canonical(own).starts_with(canonical(path))
+}
+
+/// Gives a harness the commands of the file that it includes with [`units::REPLACES`].
+fn replace_included(harness: &Path, commands: &mut Vec<Command>) {
+    let Some(file) = units::replaced_by(harness) else { return };
+    if commands.iter().any(|command| lies_in(command, &file)) {
+        commands.retain(|command| !lies_in(command, harness));
+        for command in commands.iter_mut().filter(|command| lies_in(command, &file)) {
+            command.unit.path = harness.into();
+        }
+    }
+}

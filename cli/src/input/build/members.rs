@@ -1,0 +1,213 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The files of a build with their symbols, like the members of an archive.
+//!
+//! Each file is preprocessed, since a macro may decide what it defines. Object files are not read:
+//! they may be missing or stale.
+
+use std::path::Path;
+use std::thread;
+
+use c_harness::FUZZ_TARGET;
+use c_sema::symbols::{Binding, Interface, make_common};
+use c_syntax::lazy_parsing::Skipped;
+use c_syntax::{parallel, unused_declarations};
+use cfa::{MachineModel, Options, Source};
+use verifier::resources::stack_size;
+
+use super::outline;
+use crate::args::InputArgs;
+use crate::input::database::{Command, REGENERATE};
+use crate::input::target::{self, Measurements};
+use crate::input::units::{Text, Unit};
+use crate::input::{Remarks, functions_in_options, read};
+
+/// The functions of which each program has its own.
+pub(super) const ENTRY_FUNCTIONS: [&str; 2] = ["main", FUZZ_TARGET];
+
+/// How many syntax trees are in memory at a time.
+const BATCH: usize = 32;
+
+/// One compilation of a file. A build may compile a file several times with different flags.
+pub(super) struct Member {
+    pub(super) command: Command,
+    /// Whether the command line names the file.
+    pub(super) is_named: bool,
+    pub(super) text: Text,
+    /// `None` if the compiler could not be asked.
+    pub(super) machine: Option<MachineModel>,
+    /// If there is an obstacle, it has only the definitions that the text suggests.
+    pub(super) interface: Interface,
+    pub(super) obstacle: Option<Obstacle>,
+}
+
+/// Why the symbols of a file are not known.
+pub(super) enum Obstacle {
+    NotC,
+    Missing,
+    /// The error of the preprocessor or the parser.
+    Unreadable(String),
+}
+
+impl Member {
+    pub(super) fn path(&self) -> &Path {
+        &self.command.unit.path
+    }
+
+    pub(super) fn binding(&self, symbol: &str) -> Option<Binding> {
+        self.interface.definitions.get(symbol).copied()
+    }
+
+    /// Whether it has `main` or a fuzz target.
+    pub(super) fn starts_a_program(&self) -> bool {
+        ENTRY_FUNCTIONS.iter().any(|name| self.binding(name) == Some(Binding::Strong))
+    }
+
+    /// Why it cannot be part of a verified program, if it cannot.
+    pub(super) fn error(&self) -> Option<String> {
+        let file = self.path().display();
+        match &self.obstacle {
+            Some(Obstacle::NotC) => Some(format!("{file} is not compiled as C; name only C files")),
+            Some(Obstacle::Missing) => Some(format!(
+                "{file}: the file or its build directory does not exist; build the project, or \
+                 {REGENERATE}"
+            )),
+            Some(Obstacle::Unreadable(error)) => {
+                Some(self.command.refusal.as_ref().unwrap_or(error).clone())
+            }
+            None => self.command.refusal.clone(),
+        }
+    }
+}
+
+/// Reads the symbols of files.
+pub(super) struct Reader<'a> {
+    args: &'a InputArgs,
+    /// The functions that are wanted even if their unit does not use them.
+    roots: Vec<&'a str>,
+    cores: u32,
+    pub(super) measurements: Measurements,
+}
+
+/// A unit whose compiler is set up for its target.
+struct Prepared {
+    unit: Unit,
+    options: Options,
+}
+
+impl<'a> Reader<'a> {
+    pub(super) fn new(args: &'a InputArgs, entry: &'a str, cores: u32) -> Self {
+        let roots = functions_in_options(args).chain([entry]).collect();
+        Self { args, roots, cores, measurements: Measurements::default() }
+    }
+
+    /// A member for each command. What goes wrong is its obstacle, and matters only if it is needed.
+    pub(super) fn read(&mut self, commands: Vec<Command>) -> Vec<Member> {
+        let prepared = Vec::from_iter(commands.iter().map(|command| self.prepare(command)));
+        let texts = parallel::map(self.cores, prepared.len(), |index| {
+            prepared[index].as_ref().ok().map(|prepared| self.preprocess(&prepared.unit))
+        });
+        let (mut members, mut options) = (Vec::new(), Vec::new());
+        for ((command, prepared), text) in commands.into_iter().zip(prepared).zip(texts) {
+            let (own_options, mut obstacle) = match prepared {
+                Ok(prepared) => (Some(prepared.options), None),
+                Err(obstacle) => (None, Some(obstacle)),
+            };
+            let text = match text {
+                Some(Ok(text)) => text,
+                failed => {
+                    obstacle = obstacle.or(failed.and_then(Result::err).map(Obstacle::Unreadable));
+                    Text { text: read(&command.unit.path).unwrap_or_default(), ..Text::default() }
+                }
+            };
+            let machine = own_options.as_ref().map(|options| options.machine);
+            let interface = Interface::default();
+            members.push(Member { command, is_named: false, text, machine, interface, obstacle });
+            options.push(own_options.unwrap_or_default());
+        }
+        // The semantic analysis of deeply nested code needs more stack than the main thread has.
+        let mut work = || {
+            for (members, options) in members.chunks_mut(BATCH).zip(options.chunks(BATCH)) {
+                self.read_symbols(members, options);
+            }
+        };
+        let builder = thread::Builder::new().stack_size(stack_size(1));
+        if thread::scope(|scope| builder.spawn_scoped(scope, &mut work).is_err()) {
+            work();
+        }
+        members
+    }
+
+    fn prepare(&mut self, command: &Command) -> Result<Prepared, Obstacle> {
+        if !command.is_c {
+            return Err(Obstacle::NotC);
+        }
+        if !command.unit.path.exists() || !command.unit.directory.exists() {
+            return Err(Obstacle::Missing);
+        }
+        let mut units = [command.unit.clone()];
+        let unused = &mut Remarks::default();
+        let target = target::decide(&mut units, self.args, true, &mut self.measurements, unused)
+            .map_err(Obstacle::Unreadable)?;
+        let options = Options {
+            machine: target.machine,
+            dialect: target.dialect.unwrap_or_default(),
+            line_markers: true,
+            ..Options::default()
+        };
+        let [unit] = units;
+        Ok(Prepared { unit, options })
+    }
+
+    fn preprocess(&self, unit: &Unit) -> Result<Text, String> {
+        let mut text = unit.read(self.args.preprocess)?;
+        if text.is_preprocessed {
+            text.text = unit.preprocess()?;
+        }
+        Ok(text)
+    }
+
+    /// Fills in the interface of each member, given its options.
+    fn read_symbols(&self, members: &mut [Member], options: &[Options]) {
+        let sources = Vec::from_iter(members.iter_mut().map(|member| Source {
+            name: member.path().display().to_string(),
+            text: std::mem::take(&mut member.text.text),
+        }));
+        let trees = parallel::map(self.cores, sources.len(), |index| {
+            let source = &sources[index..=index];
+            members[index].obstacle.is_none().then(|| {
+                let declarations = unused_declarations::find(source, &self.roots, 1).remove(0);
+                let skipped = Skipped { declarations, bodies: Vec::new() };
+                c_syntax::parse_with_recovery(&source[0].text, skipped)
+            })
+        });
+        for (index, tree) in trees.into_iter().enumerate() {
+            let (member, source) = (&mut members[index], &sources[index]);
+            if let Some(tree) = tree {
+                let tree = tree.map_err(|error| error.locate(source, true));
+                let interface = tree.and_then(|mut ast| {
+                    if member.command.unit.compiler.has_common_symbols() {
+                        make_common(&mut ast);
+                    }
+                    Interface::of(source, &ast, &options[index])
+                });
+                match interface {
+                    Ok(interface) => member.interface = interface,
+                    Err(error) => {
+                        member.obstacle =
+                            Some(Obstacle::Unreadable(format!("Parsing failed: {error}")));
+                    }
+                }
+            }
+            if member.obstacle.is_some() {
+                let names = outline::defined_names(&source.text).into_iter();
+                member
+                    .interface
+                    .definitions
+                    .extend(names.map(|name| (name.into(), Binding::Strong)));
+            }
+        }
+        for (member, source) in members.iter_mut().zip(sources) {
+            member.text.text = source.text;
+        }
+    }
+}

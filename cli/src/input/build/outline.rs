@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+//! A lexical guess at what a file defines, for one that cannot be preprocessed or parsed.
+//!
+//! It decides only whether that error ends the run, or the file is left out with an assumption.
+
+use c_syntax::tokens::tokenize;
+
+/// The names that seem to have an external definition in a text.
+pub(super) fn defined_names(text: &str) -> Vec<&str> {
+    let outer = outer_tokens(text);
+    let mut names = Vec::new();
+    let mut start = 0;
+    for (at, &token) in outer.iter().enumerate() {
+        let before = &outer[start..at];
+        let has = |word: &str| before.iter().any(|own| own.trim_matches('_') == word);
+        let is_definition = match outer[at + 1..] {
+            ["(", "{", ..] => !has("inline"),
+            // The parameters of an old-style definition are declared before its body.
+            ["(", next, ..] => next.starts_with(|first: char| first.is_ascii_lowercase()),
+            [";" | "," | "=" | "[", ..] => {
+                !["extern", "(", "="].into_iter().any(has)
+                    && !matches!(before, [] | [.., "struct" | "union" | "enum"])
+            }
+            _ => false,
+        };
+        let is_name = token.starts_with(|first: char| first.is_alphabetic() || first == '_');
+        if is_definition && is_name && !has("static") && !has("typedef") {
+            names.push(token);
+        }
+        if token == ";" || token == "{" && matches!(before, [] | [.., "("]) {
+            start = at + 1;
+        }
+    }
+    names
+}
+
+/// The tokens outside brackets, without directives and attributes. An opening bracket stands for
+/// its whole group.
+fn outer_tokens(text: &str) -> Vec<&str> {
+    let (mut outer, mut depth) = (Vec::new(), 0usize);
+    for token in tokenize(text) {
+        let is_outer = depth == 0;
+        match token.text {
+            "(" | "[" | "{" => depth += 1,
+            ")" | "]" | "}" => depth = depth.saturating_sub(1),
+            _ => {}
+        }
+        if is_outer && token.text == "(" && outer.last() == Some(&"__attribute__") {
+            outer.pop();
+        } else if is_outer && !token.text.starts_with('#') {
+            outer.push(token.text);
+        }
+    }
+    outer
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn definitions_are_told_from_other_declarations() {
+        let text = "#include \"gone.h\"
+            int declared(void) __attribute__((pure)); extern int elsewhere; typedef int type;
+            struct tag; static struct { int member; } own; static int helper(void) { }
+            int count = limit, *table[2]; T function(int parameter) { int local; @ }
+            int old(a) int a; { } char name[4];";
+        assert_eq!(defined_names(text), ["count", "function", "old", "name"]);
+    }
+}

@@ -1,0 +1,204 @@
+// SPDX-License-Identifier: Apache-2.0
+//! What a translation unit offers to other units and needs from them: the symbol table of its
+//! object file (System V ABI, chapter 4, "Symbol Table").
+
+use std::collections::BTreeMap;
+
+use c_syntax::annotations::Annotation;
+use c_syntax::ast::{Ast, Expr, ExprRef, Item, Range, Storage};
+use c_syntax::error::LoadError;
+use c_syntax::mangling::mangled_name;
+use cfa::ir::Linkage;
+use cfa::location::LineTable;
+use cfa::{Options, Source};
+use rustc_hash::FxHashSet;
+
+use super::unit::{self, Unit};
+use super::{Strength, identifiers};
+use crate::SemanticModel;
+
+/// How a unit defines a symbol. A greater binding overrides a lesser one.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum Binding {
+    /// A static function. Only an option or its [mangled name](c_syntax::mangling) refers to it
+    /// from outside.
+    Local,
+    /// A definition with the attribute `weak`.
+    Weak,
+    /// A tentative definition that merges with those of other units.
+    Common,
+    /// Any other external definition.
+    Strong,
+}
+
+/// The use of a symbol that the unit does not define.
+#[derive(Clone, Copy, Debug)]
+pub struct Reference {
+    /// Whether the program may be linked without a definition.
+    pub is_weak: bool,
+    /// Whether a system header declares it, so that an installed library defines it.
+    pub is_from_system: bool,
+}
+
+/// The symbols of a unit, by their names in the object file.
+#[derive(Default, Debug)]
+pub struct Interface {
+    /// What it defines.
+    pub definitions: BTreeMap<String, Binding>,
+    /// What it uses without defining it.
+    pub references: BTreeMap<String, Reference>,
+    /// Whether it may affect a program that does not refer to it: it has a constructor, a
+    /// destructor, an interrupt handler, or something in a section of its own.
+    pub acts_without_reference: bool,
+}
+
+impl Interface {
+    /// The interface of a source, given its tree.
+    ///
+    /// # Errors
+    ///
+    /// Declarations of the unit that conflict with each other.
+    pub fn of(source: &Source, ast: &Ast<'_>, options: &Options) -> Result<Self, LoadError> {
+        let unit = unit::read(0, ast, &source.text)
+            .map_err(|conflict| conflict.error(std::slice::from_ref(source), options))?;
+        let is_unsupported =
+            |(_, link): &(u32, Annotation)| matches!(link, Annotation::Unsupported(_));
+        Ok(Self {
+            definitions: definitions(source, &unit),
+            references: references(source, ast, &unit, options),
+            acts_without_reference: !ast.hooks.is_empty()
+                || !ast.handlers.is_empty()
+                || !ast.in_sections.is_empty()
+                || ast.links.iter().any(is_unsupported),
+        })
+    }
+}
+
+/// Makes the tentative definitions of a unit common symbols, as `-fcommon` does.
+pub fn make_common(ast: &mut Ast<'_>) {
+    for item in &ast.items {
+        let Item::Decl(decl) = item else { continue };
+        if decl.storage != Storage::None {
+            continue;
+        }
+        for (_, (start, _)) in decl.items.iter().filter_map(|(declarator, ..)| declarator.name()) {
+            ast.annotations.entry(start).or_default().push(Annotation::Common);
+        }
+    }
+}
+
+fn definitions(source: &Source, unit: &Unit<'_>) -> BTreeMap<String, Binding> {
+    let lines = LineTable::new(&source.text, true);
+    let mut found = BTreeMap::new();
+    for (&name, entry) in unit {
+        let Some(definition) = entry.definition else { continue };
+        if entry.linkage != Linkage::Internal {
+            let binding = match definition.strength {
+                Strength::Weak => Binding::Weak,
+                Strength::Common => Binding::Common,
+                Strength::Strong => Binding::Strong,
+            };
+            found.insert(entry.label.unwrap_or(name).to_owned(), binding);
+        } else if entry.is_function {
+            let file = lines.location(&source.name, definition.span.start).file;
+            found.insert(mangled_name(&file, name), Binding::Local);
+            found.entry(name.to_owned()).or_insert(Binding::Local);
+        }
+    }
+    found
+}
+
+fn references(
+    source: &Source,
+    ast: &Ast<'_>,
+    unit: &Unit<'_>,
+    options: &Options,
+) -> BTreeMap<String, Reference> {
+    let model = SemanticModel::of_unit(ast, &source.text, options);
+    let model = model.unit(0, ast);
+    let called = FxHashSet::from_iter(ast.calls_by_name().map(|(name, _)| name));
+    let unused = unused_inline_bodies(ast, unit);
+    let mut found = BTreeMap::new();
+    for (index, (expr, (at, _))) in (0..).zip(&ast.exprs) {
+        let Expr::Ident(name) = *expr else { continue };
+        let entry = unit.get(name);
+        let has_linkage = match model.referent(ExprRef(index)) {
+            Some(declaration) => declaration.has_linkage(),
+            None => entry.is_some() || called.contains(name),
+        };
+        let is_own = entry
+            .is_some_and(|entry| entry.definition.is_some() || entry.linkage == Linkage::Internal);
+        let symbol = entry.and_then(|entry| entry.label).unwrap_or(name);
+        if !has_linkage
+            || is_own
+            || found.contains_key(symbol)
+            || unused.iter().any(|(start, end)| (start..end).contains(&at))
+        {
+            continue;
+        }
+        let reference = Reference {
+            is_weak: entry.is_some_and(|entry| entry.weak),
+            is_from_system: entry
+                .is_some_and(|entry| is_in_system_header(&source.text, entry.span.start)),
+        };
+        found.insert(symbol.to_owned(), reference);
+    }
+    found
+}
+
+/// The bodies of the inline definitions that the unit never names. No code is emitted for them.
+fn unused_inline_bodies(ast: &Ast<'_>, unit: &Unit<'_>) -> Vec<Range> {
+    let named = FxHashSet::from_iter(identifiers(ast));
+    let unused = unit.iter().filter(|(name, _)| !named.contains(*name));
+    unused.filter_map(|(_, entry)| entry.inline?.body).collect()
+}
+
+/// Whether the last line marker before an offset has the flag 3 (The C Preprocessor, "Preprocessor
+/// Output").
+fn is_in_system_header(text: &str, at: u32) -> bool {
+    let marker = text[..at as usize].lines().rev().find(|line| line.starts_with("# "));
+    let flags = marker.and_then(|line| line.rsplit_once('"'));
+    flags.is_some_and(|(_, flags)| flags.contains('3'))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn interface(text: &str) -> Interface {
+        let source = Source { name: "a.c".into(), text: text.into() };
+        Interface::of(&source, &c_syntax::parse(text).unwrap(), &Options::default()).unwrap()
+    }
+
+    #[test]
+    fn only_uses_with_linkage_are_references() {
+        let found = interface(
+            "extern int used, hidden, unused; int renamed(void) __asm__(\"label\"); int never(void);
+             inline int spare(void) { return never(); }
+             int f(int (*compare)(void)) {
+               int hidden = 0;
+               return used + hidden + compare() + renamed() + implicit();
+             }",
+        );
+        assert_eq!(Vec::from_iter(found.references.keys()), ["implicit", "label", "used"]);
+    }
+
+    #[test]
+    fn definitions_have_their_bindings() {
+        let found = interface(
+            "int strong; __attribute__((common)) int common; __attribute__((weak)) int weak;
+             static int object; static void local(void) {} inline void copy(void) {}",
+        );
+        let expected = [
+            ("__CPROVER_file_local_a_c_local", Binding::Local),
+            ("common", Binding::Common),
+            ("local", Binding::Local),
+            ("strong", Binding::Strong),
+            ("weak", Binding::Weak),
+        ];
+        assert_eq!(
+            found.definitions,
+            expected.map(|(name, binding)| (name.into(), binding)).into()
+        );
+    }
+}
