@@ -55,8 +55,8 @@ pub trait Emitter {
     fn size_of(&mut self, ty: &Type) -> Option<ExprId>;
     /// Whether the code belongs to a function body, and not to a static initialiser there.
     fn is_in_function(&self) -> bool;
-    /// Whether an address is null or that of a string literal or another constant object.
-    fn is_read_only(&self, address: ExprId) -> bool;
+    /// Records for the points-to analysis whether a value has pointer type.
+    fn note_type(&mut self, value: &Val);
     /// The constants that the temporaries of multiword values are bound to.
     fn constant_words(&mut self) -> &mut FxHashMap<ExprId, ExprId>;
     /// Whether the code belongs to a static initialiser, which cannot branch.

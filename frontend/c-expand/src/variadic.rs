@@ -8,7 +8,7 @@
 
 use c_sema::layout::size_align;
 use c_sema::types::{Type, int, promote};
-use cfa::{BinOp, CmpOp, ExprId, IntTy};
+use cfa::{CmpOp, ExprId, IntTy, NodeId, Op};
 
 use crate::copies::copy;
 use crate::places::{load, store_at};
@@ -31,25 +31,22 @@ const OTHER: i128 = 5;
 const RECORD: i128 = 6;
 /// An integer that is wider than `int`, but not 64 bits wide.
 const MEDIUM: i128 = 7;
-/// A flag: this or a later argument points to writable memory.
-const WRITABLE: i128 = 8;
+/// The factor of the class and size in the tag of a record.
+const RECORD_FACTOR: i128 = 16;
+
+/// Where execution continues if an argument does not have the expected type.
+#[derive(Clone, Copy)]
+pub struct Mismatch {
+    /// It has another type, or is missing.
+    pub wrong: NodeId,
+    /// Its type is not modelled.
+    pub unknown: NodeId,
+}
 
 /// Builds the argument array and returns its address.
 pub fn variable_arguments(out: &mut impl Emitter, values: Vec<Val>) -> ExprId {
     let machine = out.machine();
-    let mut cells = Vec::new();
-    for value in values {
-        let (kind, cell) = variable_argument(out, value);
-        let writable = kind == POINTER && !out.is_read_only(cell);
-        cells.push((kind, writable, cell));
-    }
-    let mut writable = false;
-    let mut kinds = Vec::new();
-    for (kind, own, _) in cells.iter().rev() {
-        writable |= own;
-        kinds.push(kind + if writable { WRITABLE } else { 0 });
-    }
-    kinds.reverse();
+    let cells = Vec::from_iter(values.into_iter().map(|value| variable_argument(out, value)));
     let count = 2 * cells.len() as u64 + 1;
     let ty = Type::Array(int(CELL.bits, CELL.signed).into(), Some(count));
     let Place::Memory(addr) = out.temporary_object("(arguments)", &ty) else {
@@ -57,7 +54,7 @@ pub fn variable_arguments(out: &mut impl Emitter, values: Vec<Val>) -> ExprId {
         return out.exprs().constant(machine.size_type(), 0);
     };
     let mut at = 0;
-    for (kind, (_, _, cell)) in kinds.into_iter().zip(cells) {
+    for (kind, cell) in cells {
         let kind = out.exprs().constant(CELL, kind);
         for value in [kind, cell] {
             let to = out.exprs().displace(addr, at);
@@ -120,16 +117,13 @@ fn record_tag(out: &mut impl Emitter, ty: &Type) -> i128 {
         Type::Vector(..) => 4,
         _ => 0,
     };
-    RECORD + 2 * WRITABLE * (class + 8 * extent.map_or(0, |(size, _)| i128::from(size)))
+    RECORD + RECORD_FACTOR * (class + 8 * extent.map_or(0, |(size, _)| i128::from(size)))
 }
 
-/// The tag of the next argument.
-fn kind_of_next(out: &mut impl Emitter, list: ExprId) -> ExprId {
-    let machine = out.machine();
-    let zero = out.exprs().constant(machine.size_type(), 0);
-    let none = out.exprs().cmp(CmpOp::Eq, list, zero);
+/// Makes it unsupported if a list is invalid.
+fn require_valid(out: &mut impl Emitter, list: ExprId) {
+    let none = out.exprs().equals(list, 0);
     out.refuse_if(none, "uninitialised variable argument list");
-    load(out, &Place::Memory(list), CELL, None)
 }
 
 /// `va_arg(list, ty)`. A bit-precise integer still has its padding bits.
@@ -152,9 +146,8 @@ pub fn next_argument(out: &mut impl Emitter, list: &Place, ty: &Type) -> Val {
     };
     let size_type = machine.size_type();
     let at = load(out, list, size_type, None);
-    let found = kind_of_next(out, at);
-    let mask = out.exprs().constant(CELL, CELL.wrap(!WRITABLE));
-    let found = out.exprs().binary(BinOp::BitAnd, found, mask);
+    require_valid(out, at);
+    let found = load(out, &Place::Memory(at), CELL, None);
     let expected = out.exprs().constant(CELL, kind);
     let other = out.exprs().cmp(CmpOp::Ne, found, expected);
     out.refuse_if(other, "variable argument of a mismatched type, or past the last one");
@@ -170,12 +163,68 @@ pub fn next_argument(out: &mut impl Emitter, list: &Place, ty: &Type) -> Val {
     Val::Int(out.exprs().cast(cell, storage), ty.clone())
 }
 
-/// Guards a `vprintf`-like call, which may write through a pointer argument with `%n`.
-pub fn printed_list(out: &mut impl Emitter, name: &str, list: ExprId) {
-    let kind = kind_of_next(out, list);
-    let mask = out.exprs().constant(CELL, WRITABLE);
-    let writable = out.exprs().binary(BinOp::BitAnd, kind, mask);
-    let zero = out.exprs().constant(CELL, 0);
-    let writable = out.exprs().cmp(CmpOp::Ne, writable, zero);
-    out.refuse_if(writable, &format!("call of '{name}' with a format that may contain %n"));
+/// Continues if the next arguments of a list have the class and width of `types`, as `printf` needs:
+/// a pointer and an integer of its width are interchangeable. The list is not advanced.
+pub fn expect_arguments(out: &mut impl Emitter, list: ExprId, types: &[Type], mismatch: Mismatch) {
+    let machine = out.machine();
+    if !types.is_empty() {
+        require_valid(out, list);
+    }
+    for (position, ty) in (0..).zip(types) {
+        let tags = match ty.storage(machine) {
+            None => vec![record_tag(out, ty)],
+            Some(_) if ty.is_float() => vec![DOUBLE],
+            Some(storage) if storage.bits == machine.pointer_bits => {
+                vec![POINTER, integer_tag(out, storage)]
+            }
+            Some(storage) => vec![integer_tag(out, storage)],
+        };
+        let address = out.exprs().displace(list, position * STEP);
+        let (found, fits) = (load(out, &Place::Memory(address), CELL, None), out.fresh());
+        for tag in tags {
+            let (is_equal, next) = (out.exprs().equals(found, tag), out.fresh());
+            out.branch(is_equal, fits, next);
+            out.resume(next);
+        }
+        let is_opaque = out.exprs().equals(found, OTHER);
+        out.branch(is_opaque, mismatch.unknown, mismatch.wrong);
+        out.resume(fits);
+    }
+}
+
+/// The argument that follows so many others in a list, after [`expect_arguments`]. It is opaque unless
+/// it is an integer or a pointer.
+pub fn argument_at(out: &mut impl Emitter, list: ExprId, position: usize, ty: &Type) -> Val {
+    let (Some(storage), false) = (ty.storage(out.machine()), ty.is_float()) else {
+        return Val::opaque(ty.clone());
+    };
+    let address = out.exprs().displace(list, position as i128 * STEP + STEP / 2);
+    let cell = load(out, &Place::Memory(address), CELL, None);
+    let value = Val::Int(out.exprs().cast(cell, storage), ty.clone());
+    out.note_type(&value);
+    value
+}
+
+/// Emits a loop that visits the pointers among the remaining arguments of a list.
+pub fn for_each_pointer<E: Emitter>(out: &mut E, list: ExprId, visit: impl FnOnce(&mut E, ExprId)) {
+    require_valid(out, list);
+    let (word, pointer) = (out.machine().size_type(), Type::Pointer(Type::Void.into()));
+    let var = out.integer_temporary(word);
+    let cursor = out.exprs().var(var, word);
+    out.emit(Op::Assign { var, value: list });
+    let [head, body, after] = [(); 3].map(|()| out.fresh());
+    out.flow_to(head);
+    let tag = load(out, &Place::Memory(cursor), CELL, None);
+    out.branch(tag, body, after);
+    out.resume(body);
+    let is_pointer = out.exprs().equals(tag, POINTER);
+    out.when(is_pointer, |out| {
+        let argument = argument_at(out, cursor, 0, &pointer);
+        let (argument, _) = out.integer(argument);
+        visit(out, argument);
+    });
+    let value = out.exprs().displace(cursor, STEP);
+    out.emit(Op::Assign { var, value });
+    out.flow_to(head);
+    out.resume(after);
 }

@@ -7,7 +7,7 @@ use c_syntax::ast::{Ast, ExprRef};
 use cfa::objects::{Check, Query};
 use cfa::{AllocKind, ExprId, Fault, HavocOrigin, IntTy, Operands, VarId};
 
-use crate::Usage;
+use crate::{Literal, PossibleFormats, Usage};
 
 /// A call of a function of the library.
 pub struct Call<'c> {
@@ -46,8 +46,8 @@ pub trait Caller: Emitter + Sized {
     fn is_linked(&self, model: &str) -> bool;
     /// Calls a model in C; `None` if it is not linked.
     fn call_model(&mut self, model: &str, values: Vec<Val>) -> Option<Val>;
-    /// Global variables of these types that start as 0. Calls of one function share them.
-    fn state(&mut self, types: Vec<IntTy>) -> Vec<VarId>;
+    /// Global variables of these types that start as 0. Calls with one `name` share them.
+    fn state(&mut self, name: &str, types: Vec<IntTy>) -> Vec<VarId>;
     /// Any value of a scalar type.
     fn havoc(&mut self, origin: HavocOrigin, ty: &Type) -> Val;
     /// Gives bytes any values; the range must be checked.
@@ -69,6 +69,14 @@ pub trait Caller: Emitter + Sized {
     fn unsequenced_writes(&mut self, emit: impl FnOnce(&mut Self));
     /// The length of the string literal at an address, if its characters have this many bits.
     fn literal_length(&self, address: ExprId, bits: u32) -> Option<usize>;
+    /// The address of a string literal; `None` if the address space is full.
+    fn literal_address(&mut self, literal: &Literal) -> Option<ExprId>;
+    /// See [`FormatFlow::possible_formats`](crate::FormatFlow::possible_formats).
+    fn possible_formats(&self, format: ExprRef) -> PossibleFormats;
+    /// See [`FormatFlow::is_indirect_format`](crate::FormatFlow::is_indirect_format).
+    fn is_indirect_format(&self, message: ExprRef) -> bool;
+    /// Invalidates each `va_list` among the arguments (C17 7.16p3).
+    fn forget_lists(&mut self, values: &[Val]);
 
     /// Whether the preconditions of this call are checked for a fault. Unlike
     /// [`Emitter::is_checked`], this may hold for a call in a model.

@@ -92,7 +92,7 @@ fn uninterpreted(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
     if signature.params.len() != call.args.len() {
         return None;
     }
-    let log = out.state(types.repeat(APPLICATIONS));
+    let log = out.state(call.name, types.repeat(APPLICATIONS));
     let mut row = vec![out.exprs().constant(types[0], 1)];
     for (value, ty) in out.values(&signature.params).into_iter().zip(&signature.params) {
         let value = out.scalar(value, ty);

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Format-string support shared by the `printf` and `scanf` families, and detection of `%n`.
+//! Format-string support shared by the `printf` and `scanf` families.
 
 use c_expand::Val;
 use c_sema::types::Type;
@@ -7,31 +7,17 @@ use c_syntax::ast::{Ast, Expr, ExprRef};
 use c_syntax::strings;
 use cfa::{Exprs, IntTy, MachineModel};
 
-/// Functions that take a format string, with its argument index.
-const FORMATTED: [(&str, usize); 17] = [
-    ("printf", 0),
-    ("fprintf", 1),
-    ("dprintf", 1),
-    ("vprintf", 0),
-    ("vfprintf", 1),
-    ("wprintf", 0),
-    ("fwprintf", 1),
-    ("syslog", 1),
-    ("warn", 0),
-    ("warnx", 0),
-    ("err", 1),
-    ("errx", 1),
-    ("error", 2),
-    ("error_at_line", 4),
-    ("sprintf", 1),
-    ("snprintf", 2),
-    ("swprintf", 2),
-];
-
-/// The index of a function's format argument, if any.
-pub fn format_of(name: &str) -> Option<usize> {
-    let found = FORMATTED.into_iter().find(|(known, _)| *known == cfa::plain_name(name));
-    found.map(|(_, at)| at)
+/// The index of the argument of a function that is a format of `printf`, if any.
+pub(crate) fn format_of(name: &str) -> Option<usize> {
+    Some(match cfa::plain_name(name) {
+        "printf" | "vprintf" | "wprintf" | "vwprintf" | "warn" | "warnx" | "vwarn" | "vwarnx" => 0,
+        "fprintf" | "vfprintf" | "fwprintf" | "vfwprintf" | "dprintf" | "vdprintf" | "sprintf"
+        | "vsprintf" | "asprintf" | "vasprintf" | "syslog" | "vsyslog" | "err" | "errx"
+        | "verr" | "verrx" => 1,
+        "snprintf" | "vsnprintf" | "swprintf" | "vswprintf" | "error" => 2,
+        "error_at_line" => 4,
+        _ => return None,
+    })
 }
 
 /// The bytes of a format argument, if it is a literal.
@@ -136,37 +122,18 @@ impl Size {
     }
 }
 
-/// Whether a call with its format at index `at` may write through `%n`: the format contains it,
-/// or is unknown and followed by a pointer argument.
-pub fn may_use_percent_n(
-    ast: &Ast<'_>,
-    exprs: &Exprs,
-    at: usize,
-    args: &[ExprRef],
-    values: &[Val],
-) -> bool {
-    let Some(format) = args.get(at) else { return false };
-    if let Expr::Str(literal) = ast.expr(*format)
-        && let Some((units, _)) = strings::string(literal, IntTy::INT)
-    {
-        // Zeros are the upper halves of wide characters that are spelled as bytes.
-        let text: String = units
-            .into_iter()
-            .filter(|unit| *unit != 0)
-            .map(|unit| char::from(unit as u8))
-            .collect();
-        let mut rest = text.as_str();
-        while let Some((_, specification)) = rest.split_once('%') {
-            let is_modifier = |c: char| c.is_ascii_digit() || "-+ #'I*$.hlqjzZtL".contains(c);
-            let mut conversion = specification.trim_start_matches(is_modifier).chars();
-            if conversion.next() == Some('n') {
-                return true;
-            }
-            rest = conversion.as_str();
+/// The characters that may stand between a `%` and its conversion.
+pub(crate) const MODIFIERS: &[u8] = b"0123456789-+ #'I*$.hlqjzZtL";
+
+/// Whether a format has the conversion `%n`, whatever else it has.
+pub(crate) fn contains_percent_n(format: &[u8]) -> bool {
+    let mut rest = format.iter();
+    while rest.any(|&c| c == b'%') {
+        if rest.find(|c| !MODIFIERS.contains(c)) == Some(&b'n') {
+            return true;
         }
-        return false;
     }
-    args.iter().zip(values).skip(at + 1).any(|(arg, value)| may_be_written(ast, exprs, *arg, value))
+    false
 }
 
 /// Whether an argument may give the callee access to writable memory.

@@ -28,6 +28,7 @@
 //! | `caller` | the interface to the lowering |
 //! | `heap`, `intrinsics` | `malloc` and its relatives; what models in C cannot express |
 //! | `printf`, `scanf`, `sscanf`, `format` | formatted output and input |
+//! | `format_flow`, `format_cases`, `translations` | formats that are not literals; `gettext` |
 //! | `math`, `builtins`, `bits`, `overflow`, `atomic` | `<math.h>`, `<stdbit.h>` and type-generic builtins |
 //! | `cprover`, `cprover_arrays` | CBMC's predicates, uninterpreted functions and functions on arrays |
 //! | `preconditions`, `format_checks`, `members` | checks of arguments |
@@ -41,7 +42,9 @@ mod cprover_arrays;
 mod declared;
 mod environment;
 mod format;
+mod format_cases;
 mod format_checks;
+mod format_flow;
 mod getopt;
 mod heap;
 mod intrinsics;
@@ -62,6 +65,7 @@ mod sscanf;
 mod startup;
 mod streams;
 mod stubs;
+mod translations;
 mod undefined;
 mod usage;
 
@@ -72,7 +76,8 @@ pub use caller::{Call, Caller};
 pub use cprover::{compare_structures, cprover};
 pub use declared::imported_types;
 pub use environment::{exposes_environment, uses_environment, variable};
-pub use format::{format_of, literal_format, may_be_written, may_use_percent_n};
+pub use format::{literal_format, may_be_written};
+pub use format_flow::{FormatFlow, Literal, PossibleFormats};
 pub use getopt::OPTION_INVARIANT;
 pub use heap::allocation;
 pub use intrinsics::intrinsic;
@@ -85,8 +90,8 @@ pub use preconditions::{check_preconditions, covers_accesses, has_preconditions,
 pub use printf::printing;
 pub use results::unspecified_result;
 pub use scanf::{places_read, reads_characters, restricts_characters};
+pub use selection::{any_order_variant, fits_declaration, modelled_functions, reads_inputs};
 pub use selection::{called_name, forget_inline_copies, imports, is_redirected, source};
-pub use selection::{fits_declaration, modelled_functions, reads_inputs};
 pub use startup::{EntryFunction, Step};
 pub use streams::may_serve_stream;
 pub use streams::{expect_open_stream, note_stream};
@@ -106,6 +111,7 @@ pub fn expand(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
         scanf::scanning,
         sscanf::parsing,
         printing,
+        translations::translation,
     ];
     models.into_iter().find_map(|model| model(out, call))
 }

@@ -42,7 +42,8 @@ pub(crate) fn check_room(out: &mut impl Caller, room: ExprId, bytes: ExprId, fau
 pub fn check_extent(out: &mut impl Caller, call: &Call<'_>, values: &[Val]) -> Option<()> {
     let name = plain_name(call.name);
     // The `swprintf` of Windows has no size parameter.
-    let is_unbounded = name == "sprintf" || name == "swprintf" && values[1].pointee().is_some();
+    let is_unbounded = matches!(name, "sprintf" | "vsprintf")
+        || name == "swprintf" && values[1].pointee().is_some();
     let helper = format!("{EXTENT}{name}");
     if !is_unbounded && !out.is_linked(&helper) {
         return None;

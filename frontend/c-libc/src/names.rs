@@ -28,7 +28,7 @@ pub fn is_side_effect_free(name: &str) -> bool {
             "printf fprintf dprintf vprintf vfprintf wprintf puts fputs putchar fputc putc fwrite write
              perror warn warnx syslog fflush fopen fclose close feof ferror clearerr fileno fseek ftell
              rewind clock sleep usleep strerror getpid getenv
-             fwprintf fputws fputwc putwc putwchar
+             fwprintf fputws fputwc putwc putwchar vdprintf vwprintf vfwprintf vsyslog vwarn vwarnx
              __builtin_prefetch __VERIFIER_atomic_begin __VERIFIER_atomic_end",
         )
     });

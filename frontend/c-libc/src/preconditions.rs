@@ -10,6 +10,7 @@ use cfa::objects::Check;
 use cfa::{BinOp, CmpOp, ExprId, Fault, IntTy, Op, Operands, plain_name};
 
 use crate::caller::fail;
+use crate::format::format_of;
 use crate::format_checks::check_format;
 use crate::members::check_room;
 use crate::names::CHARACTERS;
@@ -83,13 +84,14 @@ fn requirements(name: &str) -> Option<&'static [Requirement]> {
         "perror" | "system" | "openlog" => &[Optional(0, &String(0))],
         "setlocale" => &[Optional(1, &String(1))],
         "error_at_line" => &[Optional(2, &String(2))],
-        "snprintf" => &[Capacity],
+        "snprintf" | "vsnprintf" => &[Capacity],
         "swprintf" => &[WideCapacity],
         "read" | "pread" | "recv" | "recvfrom" => &[Writes(1, &[2])],
         "write" | "pwrite" | "send" | "bind" | "connect" => &[Reads(1, &[2])],
         "sendto" => &[Reads(1, &[2]), Optional(4, &Reads(4, &[5]))],
         "setsockopt" => &[Reads(3, &[4])],
         "fgetws" => &[Stream(2), WideLine],
+        "vfwprintf" => &[Stream(0)],
         "fputws" => &[WideString(0), Stream(1)],
         "fread" => &[Stream(3), Writes(0, &[1, 2])],
         "fwrite" => &[Stream(3), Reads(0, &[1, 2])],
@@ -149,8 +151,11 @@ pub fn check_preconditions(out: &mut impl Caller, call: &Call<'_>, values: &[Val
             fail(out, Fault::UncheckedCall);
         }
     }
-    if checks_memory && check_format(out, call, values).is_none() {
-        fail(out, Fault::UncheckedCall);
+    // The `swprintf` of Windows has no size parameter.
+    if call.name == "swprintf" && values.get(1).is_some_and(|value| value.pointee().is_some()) {
+        check_format(out, call, values, 1);
+    } else if let Some(at) = format_of(call.name) {
+        check_format(out, call, values, at);
     }
 }
 

@@ -1,17 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The `printf` family (C17 7.21.6), with a literal format, which is interpreted piece by piece.
+//! The output of the `printf` family (C17 7.21.6). A literal format is interpreted piece by piece.
 //!
 //! Conversions that are not modelled, such as those of floating-point numbers, write any string.
-//! Output to a stream is only counted, and only if the program uses the count.
+//! Output to a stream is only counted, and only if the program uses the count. Output to a buffer is
+//! also interpreted for each literal that a format may be (`format_cases`).
 
 use c_expand::Val;
+use c_expand::variadic::{self, Mismatch};
 use c_sema::types::{Type, int};
-use cfa::{BinOp, CmpOp, ExprId, Fault, IntTy};
+use cfa::{BinOp, CmpOp, ExprId, Fault, IntTy, MachineModel, Op};
 
 use crate::caller::only_if;
 use crate::format::{Count, Size, Specification, format_of, literal_format, wide_format};
+use crate::format_cases::{Format, Translations, by_cases};
+use crate::format_checks;
 use crate::members::check_room;
-use crate::{Call, Caller, Usage, check_preconditions, expect_open_stream};
+use crate::preconditions::word_argument;
+use crate::{Call, Caller, Literal, Usage, check_extent, check_preconditions, expect_open_stream};
+
+/// The output of a format that may be more literals than this is any string.
+const MAX_CASES: usize = 48;
 
 /// The functions whose formats are interpreted.
 pub(crate) const PRINTING: [&str; 6] =
@@ -21,6 +29,8 @@ pub(crate) const PRINTING: [&str; 6] =
 #[derive(Clone, PartialEq, Eq, Debug)]
 enum Directive {
     Character(u8),
+    /// Several characters, which are copied from a string.
+    Characters(Vec<u8>),
     /// A conversion.
     Argument(Argument),
 }
@@ -124,13 +134,33 @@ fn is_universal(directive: &Directive) -> bool {
     has_kind && width < 256
 }
 
+/// Parses a format; `None` if the library of the target may interpret it in another way.
+fn interpreted(format: &[u8], is_wide: bool, machine: MachineModel) -> Option<Vec<Directive>> {
+    let pieces = pieces(format, is_wide)?;
+    (machine.has_glibc() || pieces.iter().all(is_universal)).then_some(pieces)
+}
+
+/// The number of arguments that some directives consume.
+fn count_arguments(pieces: &[Directive]) -> usize {
+    pieces.iter().filter(|piece| matches!(piece, Directive::Argument(_))).count()
+}
+
+/// Whether a function has no buffer to print to.
+fn prints_to_stream(name: &str) -> bool {
+    matches!(name, "printf" | "fprintf" | "dprintf")
+}
+
 /// Expands a call of `printf` or a relative; `None` for other functions and formats.
 pub fn printing(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
+    print_literal(out, call).or_else(|| print_by_cases(out, call))
+}
+
+/// Expands a call whose format is a literal and whose arguments follow it.
+fn print_literal(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
     let Call { args, .. } = *call;
     let name = cfa::plain_name(call.name);
     let at = format_of(name).filter(|_| PRINTING.contains(&name))?;
-    let is_wide = name == "swprintf";
-    let to_stream = !matches!(name, "sprintf" | "snprintf" | "swprintf");
+    let (is_wide, to_stream) = (name == "swprintf", prints_to_stream(name));
     if !out.is_linked(if to_stream { "__output" } else { name }) {
         return None;
     }
@@ -138,24 +168,118 @@ pub fn printing(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
         true => wide_format(call.ast, *args.get(at)?, out.machine())?,
         false => literal_format(call.ast, *args.get(at)?)?,
     };
-    let pieces = pieces(&format, is_wide)?;
-    if !out.machine().has_glibc() && !pieces.iter().all(is_universal) {
-        return None;
-    }
-    let arguments = pieces.iter().filter(|piece| matches!(piece, Directive::Argument(_))).count();
+    let pieces = interpreted(&format, is_wide, out.machine())?;
     let is_exact = !pieces
         .iter()
         .any(|piece| matches!(piece, Directive::Argument(Argument { kind: Conversion::Any, .. })));
-    if args.len() < at + 1 + arguments
+    if args.len() < at + 1 + count_arguments(&pieces)
         || (to_stream && (call.usage == Usage::Discarded || !is_exact))
     {
         return None;
     }
-    let mut values = out.values_except(&[at]);
+    let values = out.values_except(&[at]);
     out.call_site(name);
     check_preconditions(out, call, &values);
     expect_open_stream(out, call, &values);
-    let arguments = values.split_off(at + 1);
+    print_pieces(out, call, &values, pieces, &values[at + 1..])
+}
+
+/// Expands a call that prints to a buffer by cases on its format. The model in C over-approximates the
+/// output of the formats that have no case.
+fn print_by_cases(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
+    let name = cfa::plain_name(call.name);
+    if !matches!(name, "sprintf" | "snprintf" | "vsprintf" | "vsnprintf") || !out.is_linked(name) {
+        return None;
+    }
+    let (at, declared) = (format_of(name)?, call.declared.as_ref()?);
+    let takes_list = declared.params.last() == Some(&Type::VaList);
+    let possible = out.possible_formats(*call.args.get(at)?);
+    let machine = out.machine();
+    let classify = |literal: &Literal| {
+        let units = literal.units.iter().take_while(|&&unit| unit != 0);
+        let text = Vec::from_iter(units.map(|&unit| unit as u8));
+        let pieces = interpreted(&text, false, machine)?;
+        let arguments = format_checks::arguments(&text, machine)?;
+        let has_arguments = takes_list || call.args.len() > at + arguments.len();
+        (has_arguments && literal.character.bits == 8).then(|| (join_characters(pieces), arguments))
+    };
+    if possible.literals.len() > MAX_CASES
+        || possible.literals.iter().all(|literal| classify(literal).is_none())
+        || call.args.len() < declared.params.len()
+        || !out.is_in_function()
+    {
+        return None;
+    }
+    let values = out.values(&declared.params);
+    out.call_site(name);
+    check_preconditions(out, call, &values);
+    let format = Format { pointer: word_argument(out, &values, at), possible };
+    let (ty, any_output, after) = (Type::int(machine), out.fresh(), out.fresh());
+    let var = out.temporary(&ty);
+    by_cases(out, &format, Translations::OtherCase, classify, |out, case| {
+        match (case, &values[at + 1..]) {
+            (Some((pieces, arguments)), &[Val::Int(list, Type::VaList)]) => {
+                let types = Vec::from_iter(arguments.iter().map(|argument| argument.ty(machine)));
+                let mismatch = Mismatch { wrong: any_output, unknown: any_output };
+                variadic::expect_arguments(out, list, &types, mismatch);
+                let read = |(at, ty)| variadic::argument_at(out, list, at, ty);
+                let arguments = Vec::from_iter(types.iter().enumerate().map(read));
+                let count = print_pieces(out, call, &values, pieces, &arguments);
+                finish_case(out, var, count, after);
+            }
+            (Some((pieces, _)), arguments) if !takes_list => {
+                let count = print_pieces(out, call, &values, pieces, arguments);
+                finish_case(out, var, count, after);
+            }
+            _ => out.flow_to(any_output),
+        }
+        // Each case has jumped.
+        let nowhere = out.fresh();
+        out.resume(nowhere);
+    });
+    out.resume(any_output);
+    check_extent(out, call, &values);
+    let count = out.call_model(name, values.clone());
+    finish_case(out, var, count, after);
+    out.forget_lists(&values);
+    Some(Val::Int(out.exprs().var(var, machine.int()), ty))
+}
+
+/// Stores the result of a case in `var`, and continues at `after`.
+fn finish_case(out: &mut impl Caller, var: cfa::VarId, count: Option<Val>, after: cfa::NodeId) {
+    if let Some(count) = count {
+        let value = out.scalar(count, &Type::int(out.machine()));
+        out.emit(Op::Assign { var, value });
+    }
+    out.flow_to(after);
+}
+
+/// Joins adjacent characters, which keeps the code of a case short.
+fn join_characters(pieces: Vec<Directive>) -> Vec<Directive> {
+    let mut joined = Vec::new();
+    for piece in pieces {
+        match (joined.last_mut(), piece) {
+            (Some(Directive::Characters(text)), Directive::Character(next)) => text.push(next),
+            (Some(last @ &mut Directive::Character(first)), Directive::Character(next)) => {
+                *last = Directive::Characters(vec![first, next]);
+            }
+            (_, piece) => joined.push(piece),
+        }
+    }
+    joined
+}
+
+/// Prints the directives of a format with their `arguments`, and returns the result of the call.
+/// `values` are all arguments of the call.
+fn print_pieces(
+    out: &mut impl Caller,
+    call: &Call<'_>,
+    values: &[Val],
+    pieces: Vec<Directive>,
+    arguments: &[Val],
+) -> Option<Val> {
+    let name = cfa::plain_name(call.name);
+    let (is_wide, to_stream) = (name == "swprintf", prints_to_stream(name));
     let (size_type, pointer) = (
         Type::Int(out.machine().size_type()),
         Type::Pointer(int(if is_wide { 32 } else { 8 }, true).into()),
@@ -163,17 +287,17 @@ pub fn printing(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
     let to =
         if to_stream { out.constant(0, pointer) } else { out.convert(values[0].clone(), &pointer) };
     let size = match name {
-        "sprintf" => out.constant(out.machine().size_type().max(), size_type.clone()),
-        "snprintf" | "swprintf" => out.convert(values[1].clone(), &size_type),
+        "sprintf" | "vsprintf" => out.constant(out.machine().size_type().max(), size_type.clone()),
+        "snprintf" | "vsnprintf" | "swprintf" => out.convert(values[1].clone(), &size_type),
         _ => out.constant(0, size_type.clone()),
     };
     let room = match (name, &to) {
-        ("sprintf", &Val::Int(to, _)) => out.room_in_member(args[0], to),
+        ("sprintf" | "vsprintf", &Val::Int(to, _)) => out.room_in_member(call.args[0], to),
         _ => None,
     };
     let target = Buffer { to, size, is_wide };
     let mut end = out.constant(0, size_type.clone());
-    let mut arguments = arguments.into_iter();
+    let mut arguments = arguments.iter().cloned();
     for piece in pieces {
         end = match piece {
             Directive::Character(_) if to_stream => {
@@ -184,6 +308,7 @@ pub fn printing(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
                 let character = out.constant(i128::from(c as i8), int(8, true));
                 print(out, "__print_character", &target, end, vec![character])
             }
+            Directive::Characters(text) => print_characters(out, &target, end, &text),
             Directive::Argument(argument) => {
                 let value = arguments.next().expect("they were counted");
                 print_argument(out, &target, end, argument, value)
@@ -225,6 +350,19 @@ fn print(out: &mut impl Caller, function: &str, target: &Buffer, end: Val, more:
     let character = if target.is_wide { "wchar_t" } else { "char" };
     out.call_model(&format!("{function}_{character}"), values)
         .unwrap_or_else(|| out.unsupported(format!("call of '{function}'")))
+}
+
+/// Appends some characters to the output; returns the new length.
+fn print_characters(out: &mut impl Caller, target: &Buffer, start: Val, text: &[u8]) -> Val {
+    let character = IntTy { bits: 8, signed: true };
+    let units = text.iter().map(|&byte| character.wrap(byte.into())).collect();
+    let Some(from) = out.literal_address(&Literal { file: 0, units, character, is_copied: false })
+    else {
+        return out.unsupported("object exceeding the address space".into());
+    };
+    let from = Val::Int(from, Type::Pointer(Type::Int(character).into()));
+    let count = out.constant(text.len() as i128, Type::Int(out.machine().size_type()));
+    print(out, "__print_characters", target, start, vec![from, count])
 }
 
 /// Formats an argument; returns the new output length.

@@ -21,6 +21,8 @@ use rustc_hash::FxHashSet;
 
 use crate::declared::{self, STRUCTURES, integer_name};
 use crate::format::literal_format;
+use crate::locale::changes_locale;
+use crate::translations::{TRANSLATE, message_arguments};
 use crate::usage::{Usage, usages};
 use crate::{
     environment, getopt, heap, math, member_in, names, printf, scanf, signals, sscanf, streams,
@@ -35,7 +37,7 @@ const HIDDEN: &str = "__hidden_";
 /// The prefix of the helpers in `models/extents.c`.
 pub(crate) const EXTENT: &str = "__extent_";
 
-const TEXTS: [&str; 24] = [
+const TEXTS: [&str; 25] = [
     include_str!("models/builtins.c"),
     include_str!("models/complex.c"),
     include_str!("models/ctype.c"),
@@ -47,6 +49,7 @@ const TEXTS: [&str; 24] = [
     include_str!("models/fenv.c"),
     include_str!("models/getopt.c"),
     include_str!("models/inet.c"),
+    include_str!("models/libintl.c"),
     include_str!("models/math.c"),
     include_str!("models/numbers.c"),
     include_str!("models/signal.c"),
@@ -76,6 +79,8 @@ const NEEDS: &[(&str, &[&str])] = &[
     ("fscanf", &["__scan_word", "__scan_text"]),
     ("sprintf", &PRINTING),
     ("snprintf", &PRINTING),
+    ("vsprintf", &PRINTING),
+    ("vsnprintf", &PRINTING),
     ("swprintf", &WIDE_PRINTING),
     ("__errno_location", &["__errno_any", "__errno_set"]),
     ("atexit", &["__run_exit_handlers"]),
@@ -88,8 +93,9 @@ const NEEDS: &[(&str, &[&str])] = &[
 ];
 
 /// The helpers that implement `printf` conversions.
-const PRINTING: [&str; 9] = [
+const PRINTING: [&str; 10] = [
     "__print_character_char",
+    "__print_characters_char",
     "__print_blanks_char",
     "__print_text_char",
     "__print_any_char",
@@ -213,6 +219,7 @@ pub(crate) fn closure<'k>(
             && chosen.insert(name, texts).is_none()
         {
             todo.extend(texts.iter().flat_map(|text| callees(text)));
+            todo.extend(known.get_key_value(&*any_order_variant(name)).map(|(name, _)| *name));
             // The open descriptors must follow each `close`, even one whose result is discarded. In a
             // test harness, the system's would hit a descriptor of the same number.
             if *name == "__open_descriptors" {
@@ -313,6 +320,11 @@ pub fn fits_declaration(model: &FunctionType, declared: &FunctionType) -> bool {
     params && (declared.ret == Type::Void || alike((&declared.ret, &model.ret)))
 }
 
+/// The model that stands for one which calls a comparator, if that has side effects.
+pub fn any_order_variant(model: &str) -> String {
+    format!("__any_order_{}", model.trim_start_matches('_'))
+}
+
 /// The name by which a program refers to a model.
 pub fn called_name(name: &str) -> &str {
     match name {
@@ -324,8 +336,10 @@ pub fn called_name(name: &str) -> &str {
         "__number_char" => "strtol",
         "__number_wchar_t" => "wcstol",
         "__scan_text" => "scanf",
+        "__translate" => "gettext",
+        "__any_order_bsearch" => "bsearch",
         _ if name.starts_with("__match_integer_") => "sscanf",
-        _ if name.starts_with("__qsort_") => "qsort",
+        _ if name.starts_with("__qsort_") || name.starts_with("__any_order_qsort") => "qsort",
         _ => name.strip_prefix(HIDDEN).or(name.strip_prefix(EXTENT)).unwrap_or(name),
     }
 }
@@ -396,6 +410,10 @@ pub fn source(
     let helpers =
         if todo.contains(&"sscanf") { parsing_helpers(asts, model.machine()) } else { Vec::new() };
     todo.extend(helpers.iter().map(String::as_str));
+    if todo.iter().any(|name| message_arguments(name).is_some()) && asts.iter().any(changes_locale)
+    {
+        todo.push(TRANSLATE);
+    }
     let mut generated =
         if todo.contains(&"getenv") { environment::readers(asts) } else { Vec::new() };
     if todo.contains(&"getopt") {

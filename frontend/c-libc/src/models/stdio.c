@@ -257,6 +257,11 @@ size_t __print_character_CHAR(CHAR *text, size_t size, size_t at, CHAR c) {
   return at + 1;
 }
 
+size_t __print_characters_char(char *text, size_t size, size_t at, const char *from, size_t count) {
+  for (size_t i = 0; i < count && at + i + 1 < size; i++) text[at + i] = from[i];
+  return at + count;
+}
+
 // Pads a field of `length` characters to `width`.
 size_t __print_blanks_CHAR(CHAR *text, size_t size, size_t at, size_t width, size_t length) {
   for (; length < width; length++) at = __print_character_CHAR(text, size, at, ' ');
@@ -343,3 +348,7 @@ int snprintf(char *text, size_t size, const char *format, ...) {
   }
   return __unmodelled_int();
 }
+
+int vsprintf(char *text, const char *format, __builtin_va_list arguments) { return sprintf(text, format); }
+
+int vsnprintf(char *text, size_t size, const char *format, __builtin_va_list arguments) { return snprintf(text, size, format); }

@@ -161,6 +161,59 @@ void __qsort_BYTES(void *base, size_t count, int (*compare)(const void *, const 
   }
 }
 
+// Stands for `qsort` if the comparator has side effects: any sequence of comparisons and exchanges.
+void __any_order_qsort(void *base, size_t count, size_t size, int (*compare)(const void *, const void *)) {
+  if (count < 2) return;
+  __over_approximate("the sequence in which 'qsort' calls a comparator that has side effects");
+  while (__unmodelled_int()) {
+    size_t i = __unmodelled_size_t(), j = __unmodelled_size_t();
+    if (i >= count || j >= count) continue;
+    char *left = (char *)base + i * size;
+    char *right = (char *)base + j * size;
+    if (__unmodelled_int()) {
+      compare(left, right);
+      continue;
+    }
+    for (size_t k = 0; k < size; k++) {
+      char byte = left[k];
+      left[k] = right[k];
+      right[k] = byte;
+    }
+  }
+}
+
+// The same for elements of the size of an integer type.
+void __any_order_qsort_BYTES(void *base, size_t count, int (*compare)(const void *, const void *)) {
+  uintBITS_t *a = base;
+  if (count < 2) return;
+  __over_approximate("the sequence in which 'qsort' calls a comparator that has side effects");
+  while (__unmodelled_int()) {
+    size_t i = __unmodelled_size_t(), j = __unmodelled_size_t();
+    if (i >= count || j >= count) continue;
+    if (__unmodelled_int()) {
+      compare(a + i, a + j);
+      continue;
+    }
+    uintBITS_t element = a[i];
+    a[i] = a[j];
+    a[j] = element;
+  }
+}
+
+// Stands for `bsearch` if the comparator has side effects: any sequence of comparisons.
+void *__any_order_bsearch(const void *key, const void *base, size_t count, size_t size, int (*compare)(const void *, const void *)) {
+  if (count == 0) return 0;
+  __over_approximate("the sequence in which 'bsearch' calls a comparator that has side effects");
+  void *found = 0;
+  while (__unmodelled_int()) {
+    size_t i = __unmodelled_size_t();
+    if (i >= count) continue;
+    void *element = (char *)base + i * size;
+    if (compare(key, element) == 0 && __unmodelled_int()) found = element;
+  }
+  return found;
+}
+
 // Finds any one of the elements that equal the key.
 void *bsearch(const void *key, const void *base, size_t count, size_t size, int (*compare)(const void *, const void *)) {
   const char *first = base;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The lowering as a [`Caller`], for the expansion of library calls.
 
-use c_libc::Caller;
+use c_libc::{Caller, Literal, PossibleFormats};
 use c_sema::types::Type;
 use c_syntax::ast::ExprRef;
 use cfa::objects::{Check, Query};
@@ -39,6 +39,8 @@ impl<'a> Caller for Construct<'_, 'a, Call<'_, 'a>> {
     forward! {
         fn implementation_choice(subject: &str, ty: &Type) -> ExprId = implementation_choice;
         fn call_model(model: &str, values: Vec<Val>) -> Option<Val> = call_if_linked;
+        fn state(name: &str, types: Vec<IntTy>) -> Vec<VarId> = state_of;
+        fn forget_lists(values: &[Val]) = forget_lists;
         fn check(check: Check) = check_for_library;
         fn query(query: Query, pointer: ExprId) -> ExprId = query;
         fn havoc(origin: HavocOrigin, ty: &Type) -> Val = havoc;
@@ -64,10 +66,6 @@ impl<'a> Caller for Construct<'_, 'a, Call<'_, 'a>> {
         lower.memory.alignments.extend(align.map(|bytes| (lower.graph.edges.len(), bytes)));
         lower.alloc(var, size, kind, self.range);
         lower.exprs.var(var, word)
-    }
-
-    fn state(&mut self, types: Vec<IntTy>) -> Vec<VarId> {
-        self.lower.state_of(self.syntax.name, types, self.range)
     }
 
     fn bit_width(&mut self, member: ExprRef) -> Option<u32> {
@@ -127,6 +125,21 @@ impl<'a> Caller for Construct<'_, 'a, Call<'_, 'a>> {
         let mut texts = self.lower.memory.texts.iter();
         let (_, units, _) = texts.find(|(start, _, ty)| *start == address && ty.bits == bits)?;
         units.iter().position(|&unit| unit == 0)
+    }
+
+    fn literal_address(&mut self, literal: &Literal) -> Option<ExprId> {
+        let current = std::mem::replace(&mut self.lower.file, literal.file);
+        let object = self.lower.string_object(literal.units.clone(), literal.character);
+        self.lower.file = current;
+        if let Place::Memory(address) = object.place { Some(address) } else { None }
+    }
+
+    fn possible_formats(&self, format: ExprRef) -> PossibleFormats {
+        self.lower.formats.possible_formats(self.lower.file, format)
+    }
+
+    fn is_indirect_format(&self, message: ExprRef) -> bool {
+        self.lower.formats.is_indirect_format(self.lower.file, message)
     }
 
     fn is_selected(&self, fault: Fault) -> bool {

@@ -7,8 +7,7 @@ use c_sema::types::Type;
 use c_syntax::annotations::Annotation;
 use c_syntax::ast::{Binary, Range};
 use cfa::{
-    ExprId, ExprKind, Exprs, Fault, HavocOrigin, IntTy, NodeId, Op, Operands, Options, Scope, Var,
-    VarId,
+    ExprId, Exprs, Fault, HavocOrigin, IntTy, NodeId, Op, Operands, Options, Scope, Var, VarId,
 };
 use rustc_hash::FxHashMap;
 
@@ -88,12 +87,8 @@ impl<Syntax> Emitter for Construct<'_, '_, Syntax> {
         !self.lower.before_start && !self.lower.at_file_scope()
     }
 
-    fn is_read_only(&self, mut address: ExprId) -> bool {
-        if let ExprKind::Cast(pointer) = self.lower.exprs.get(address).kind {
-            address = pointer;
-        }
-        self.lower.exprs.as_const(address) == Some(0)
-            || self.lower.declared_object(address).is_some_and(|one| one.constant && one.size > 0)
+    fn note_type(&mut self, value: &Val) {
+        self.lower.memory.note_type(value);
     }
 
     fn constant_words(&mut self) -> &mut FxHashMap<ExprId, ExprId> {

@@ -29,7 +29,7 @@ impl<'a> Lower<'a> {
         if let Some(suffix) = name.strip_prefix("__unmodelled_") {
             let caller = self.cx.name.clone();
             return Some(match c_libc::called_name(&caller) {
-                "qsort" | "bsearch" => self.choice_of_sorting(range),
+                "qsort" | "bsearch" if suffix == "bool" => self.choice_of_sorting(range),
                 "__accepts_binary_prefix" => self.unmodelled("strtol", &Type::Bool, range),
                 function => self.unmodelled(function, &nondet_type(suffix, self.machine)?, range),
             });

@@ -2,8 +2,8 @@
 //! Calls of the C library: dispatch to the models, results that C specifies only in part, `div`,
 //! the tables of `<ctype.h>`, and exit handlers.
 
+use c_libc::Usage;
 use c_libc::names::{self, ERRNO_LOCATION, NORETURN};
-use c_libc::{Usage, format_of};
 use cfa::Choice;
 use cfa::ids::{ExprId, FuncId, NodeId};
 use cfa::ir::{HavocOrigin, Op, Scope as VarScope};
@@ -148,21 +148,6 @@ impl<'a> Lower<'a> {
             return value;
         }
         let values = self.values(call, &params);
-        // The position of the format differs between systems; it is the last named parameter.
-        if format_of(&name).is_some()
-            && c_libc::may_use_percent_n(
-                self.ast(),
-                &self.exprs,
-                params.len() - 1,
-                call.args,
-                &values,
-            )
-        {
-            return self.unsupported_value(
-                format!("call of '{name}' with a format that may contain %n"),
-                call.range,
-            );
-        }
         // The program may have set the variable through `environ`.
         if self.libc.exposes_environment && matches!(&*name, "getopt" | "getopt_long") {
             let is_set = self.constant(1, Type::Bool);

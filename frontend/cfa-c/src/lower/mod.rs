@@ -228,6 +228,7 @@ struct Lower<'a> {
     applications: FxHashMap<(String, Vec<cfa::IntTy>), Vec<VarId>>,
     open_contracts: contracts::OpenContracts,
     libc: libc::Libc,
+    formats: c_libc::FormatFlow<'a>,
     options: &'a Options,
     /// The representation of plain `char`.
     plain_char: cfa::ir::IntTy,
@@ -320,6 +321,7 @@ pub(crate) fn lower<'a>(
         applications: FxHashMap::default(),
         open_contracts: contracts::OpenContracts::default(),
         libc: libc::Libc::new(asts),
+        formats: c_libc::FormatFlow::new(&asts[..library], symbols, model),
         options,
         plain_char: options.machine.plain_char(),
         sites: loop_sites::Sites::new(options.loop_sites),

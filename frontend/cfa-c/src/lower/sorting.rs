@@ -6,7 +6,7 @@ use cfa::ir::{HavocOrigin, IntTy, Op};
 
 use crate::ast::Range;
 use crate::types::Type;
-use c_libc::called_name;
+use c_libc::{any_order_variant, called_name};
 
 use super::call::Call;
 use super::{Lower, Val};
@@ -35,9 +35,17 @@ impl<'a> Lower<'a> {
         if called != func {
             values.remove(2);
         }
+        let any_order = any_order_variant(&self.funcs[called.index()].name);
+        let Some(any_order) = self.library_function(&any_order) else {
+            return Some(self.unsupported_value(format!("call of '{name}'"), range));
+        };
+        // A pass chooses between the two models, so the points-to analysis must see both.
+        let zero = self.exprs.constant(IntTy::INT, 0);
+        let never = self.saved(zero, range);
+        self.when(never, range, |lower| drop(lower.call_values(any_order, values.clone(), range)));
         let sorts = &mut self.annotations.sequencing.sorts;
-        if sorts.iter().all(|(known, _)| *known != called) {
-            sorts.push((called, called_name(name).into()));
+        if !sorts.contains(&(called, any_order)) {
+            sorts.push((called, any_order));
         }
         Some(self.call_values(called, values, range))
     }

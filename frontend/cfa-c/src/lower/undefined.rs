@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Calls of functions that have neither a body nor a model, and what is assumed about them.
 
+use c_libc::may_be_written;
 use c_libc::names::{self, is_side_effect_free};
-use c_libc::{format_of, may_be_written, may_use_percent_n};
 use cfa::ids::{ExprId, FuncId};
 use cfa::ir::{HavocOrigin, Op};
 use cfa::{Construct, UndefinedFunctions};
@@ -33,23 +33,7 @@ impl<'a> Lower<'a> {
         let in_library = names::is_function(name);
         let ret =
             func.map_or(Type::int(self.machine), |func| self.signatures[func.index()].ret.clone());
-        let list = values.last().and_then(|value| match value {
-            Val::Int(list, Type::VaList)
-                if is_side_effect_free(name) && format_of(name).is_some() =>
-            {
-                Some(*list)
-            }
-            _ => None,
-        });
-        let side_effect_free = list.is_some()
-            || (is_side_effect_free(name)
-                && !format_of(name).is_some_and(|at| {
-                    may_use_percent_n(self.ast(), &self.exprs, at, args, values)
-                }));
-        if let Some(list) = list {
-            c_expand::variadic::printed_list(&mut self.emitter(range), name, list);
-        }
-        self.forget_lists(values, range);
+        let side_effect_free = is_side_effect_free(name);
         let mut may_write = args
             .iter()
             .zip(values)
@@ -79,6 +63,7 @@ impl<'a> Lower<'a> {
             let (mut out, description) = self.library_call(call);
             c_libc::check_skipped_call(&mut out, &description, values, has_memory_checks);
         }
+        self.forget_lists(values, range);
         if !side_effect_free {
             self.call_if_linked("__descriptors_any", Vec::new(), range);
         }

@@ -471,6 +471,18 @@ impl DependenceFinder<'_, '_, '_> {
     }
 
     fn equality(&mut self, id: ExprId, left: ExprId, right: ExprId) -> Option<Dependence> {
+        // A local ghost variable is compared only to learn which object a valid pointer has.
+        let module = self.input.module;
+        let is_local_ghost = |&id: &ExprId| match module.exprs.get(id).kind {
+            ExprKind::Var(var) => {
+                let var = &module.vars[var.index()];
+                var.ghost && var.scope != cfa::Scope::Global
+            }
+            _ => false,
+        };
+        if [left, right].iter().any(is_local_ghost) {
+            return None;
+        }
         let (a, b) = match (self.found.pointed(left), self.found.pointed(right)) {
             (Some(a), Some(b)) => (a, b),
             (Some(_), None) => return self.equality_with_number(id, left, right),

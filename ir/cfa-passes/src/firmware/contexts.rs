@@ -365,7 +365,7 @@ impl Renaming {
         extend(&mut sites.marks, |(mark, at, span)| Some((*mark, node(at)?, *span)));
         extend(prechecked, func);
         extend(&mut sequencing.exiting, func);
-        extend(&mut sequencing.sorts, |(sort, name)| Some((func(sort)?, name.clone())));
+        extend(&mut sequencing.sorts, |(sort, any)| Some((func(sort)?, func(any)?)));
         extend(&mut sequencing.argument_arrays, |array| self.objects.get(array).copied());
         let groups = sequencing.pairs.iter().map(|pair| pair.group + 1).max().unwrap_or(0);
         extend(&mut sequencing.pairs, |pair| {

@@ -1,26 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The sequence in which `qsort` and `bsearch` compare is unspecified, so a comparator that writes,
-//! prints, terminates or reaches an error is unsupported.
+//! The sequence in which `qsort` and `bsearch` compare is unspecified. If a comparator may write, print,
+//! terminate or reach an error, a model that compares in any order replaces the exact one.
 
-use cfa::{FuncId, NodeId, Op, Scope};
+use cfa::{Construct, FuncId, NodeId, Op, Scope};
 
 use super::Orders;
 
 impl Orders<'_> {
-    /// Marks calls with impure comparators as unsupported.
-    pub(super) fn reject_impure_comparators(&mut self) {
-        for (sort, name) in &self.sequencing.sorts {
-            let comparators = self.mod_ref.call_graph().callees(*sort);
-            if comparators.iter().all(|&comparator| self.only_compares(comparator)) {
-                continue;
-            }
-            let graph = &mut self.module.graph;
-            for at in 0..graph.edges.len() {
-                let cfa::Edge { src, span, ref op, .. } = graph.edges[at];
-                if matches!(op, Op::Call { callee, .. } if callee == sort) {
-                    let what = format!("'{name}' with a comparator that has side effects");
-                    let op = Op::Unsupported { construct: what.into() };
-                    graph.edges[at].src = graph.chain(src, vec![op], span);
+    /// Keeps one of the two models at each call. No execution makes the lowering's call of the second.
+    pub(super) fn choose_sorting_models(&mut self) {
+        for &(exact, any_order) in &self.sequencing.sorts {
+            let comparators = self.mod_ref.call_graph().callees(exact);
+            let is_pure = comparators.iter().all(|&comparator| self.only_compares(comparator));
+            for edge in &mut self.module.graph.edges {
+                match &mut edge.op {
+                    Op::Call { callee, .. } if *callee == any_order => edge.op = Op::Skip,
+                    Op::Call { callee, .. } if *callee == exact && !is_pure => *callee = any_order,
+                    _ => {}
                 }
             }
         }
@@ -47,8 +43,14 @@ impl Orders<'_> {
             name.starts_with("__VERIFIER_nondet") && module.is_model(module.graph.func(node))
         };
         let mut calls = self.sites.calls.iter().filter(|(_, node, _)| is_inside(*node));
+        // A call through an invalid pointer is undefined, so it has no effect that could be missed.
+        let is_unsupported = |edge: &cfa::Edge| {
+            matches!(&edge.op, Op::Unsupported { construct } if *construct != Construct::InvalidCallee)
+                && is_inside(edge.src)
+        };
+        let is_opaque = effects.unsupported && module.graph.edges.iter().any(is_unsupported);
         !writes
-            && !effects.unsupported
+            && !is_opaque
             && calls.all(|(name, node, _)| returns(name) || is_model_input(name, *node))
             && !self.sites.marks.iter().any(|(_, node, _)| is_inside(*node))
             && !self.sites.labels.iter().any(|(_, node)| is_inside(*node))

@@ -39,8 +39,8 @@ pub const UNSPECIFIED_ORDER: &str = "unspecified order of evaluation";
 pub struct Sequencing {
     /// The operands, in the order in which their evaluation ends.
     pub pairs: Vec<Unsequenced>,
-    /// The models of `qsort` and `bsearch` that are called, with their names.
-    pub sorts: Vec<(FuncId, Arc<str>)>,
+    /// The models of `qsort` and `bsearch` that are called, each with its variant for any order.
+    pub sorts: Vec<(FuncId, FuncId)>,
     /// The functions that end the process, if what follows is checked.
     pub exiting: BTreeSet<FuncId>,
     /// The names of the functions with a body that do not return.
@@ -169,7 +169,7 @@ pub(crate) fn resolve(
         !pair.right.edges.is_empty()
             && !pass.operand(&pair.left).called.callees.is_disjoint(&sequencing.exiting)
     });
-    pass.reject_impure_comparators();
+    pass.choose_sorting_models();
     // A group is complete at its last operand, after any nested groups.
     let mut groups: IndexMap<usize, (usize, Vec<&Unsequenced>)> = IndexMap::new();
     for (position, pair) in sequencing.pairs.iter().enumerate() {

@@ -1,0 +1,16 @@
+// expect: FALSE
+// output: invalid argument of a library function
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+static void report(const char *format, ...) {
+  va_list rest;
+  va_start(rest, format);
+  vfprintf(stderr, format, rest);
+  va_end(rest);
+}
+int main(int argc, char **argv) {
+  report("%s\n", "start");
+  if (argc == 3) report("%s\n", argc);
+}

@@ -1,0 +1,148 @@
+// SPDX-License-Identifier: Apache-2.0
+//! A case split on the literals that a format may be.
+//!
+//! If `format_flow` finds three literals, and the first two take the same arguments, the code is
+//!
+//! ```c
+//! if (format == "no %s" || format == "bad %s") { /* as for "%s" */ }
+//! else if (format == "line %d") { /* as for "%d" */ }
+//! else { /* for any format */ }
+//! ```
+//!
+//! Each test is exact, so a literal that the analysis has missed costs only precision. The pointer is
+//! compared through a ghost variable: what matters is which literal it is derived from, and not
+//! whether literals share their storage.
+
+use c_sema::types::Type;
+use cfa::{CmpOp, ExprId, NodeId};
+
+use crate::Caller;
+use crate::format_flow::{Literal, PossibleFormats};
+use crate::translations::LastTranslation;
+
+/// A longer copy of a literal is not recognised, since its characters are compared one by one.
+const MAX_COPIED: usize = 128;
+
+/// A format argument.
+pub(crate) struct Format {
+    /// Its value, unless it is a literal that needs no storage.
+    pub(crate) pointer: Option<ExprId>,
+    pub(crate) possible: PossibleFormats,
+}
+
+/// What the translation of a literal has in common with it.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Translations {
+    /// All that matters, so it belongs to the case of the literal.
+    SameCase,
+    /// Too little, so it is like any other string.
+    OtherCase,
+}
+
+/// The literals that are treated alike.
+struct Case<'l, Key> {
+    key: Key,
+    literals: Vec<&'l Literal>,
+}
+
+/// Runs `emit` on one branch for each key that `classify` gives to a literal. Unless these cover all
+/// executions, it also runs with `None` on a branch for all other formats.
+pub(crate) fn by_cases<C: Caller, Key: PartialEq>(
+    out: &mut C,
+    Format { pointer, possible }: &Format,
+    translations: Translations,
+    classify: impl Fn(&Literal) -> Option<Key>,
+    mut emit: impl FnMut(&mut C, Option<Key>),
+) {
+    let is_translated = !possible.messages.is_empty() && LastTranslation::is_needed(out);
+    let mut is_complete =
+        possible.is_complete && !(is_translated && translations == Translations::OtherCase);
+    let mut cases: Vec<Case<'_, Key>> = Vec::new();
+    for literal in &possible.literals {
+        let Some(key) = classify(literal) else {
+            is_complete = false;
+            continue;
+        };
+        match cases.iter_mut().find(|case| case.key == key) {
+            Some(case) => case.literals.push(literal),
+            None => cases.push(Case { key, literals: vec![literal] }),
+        }
+    }
+    if is_complete && cases.len() == 1 {
+        return emit(out, cases.pop().map(|case| case.key));
+    }
+    let (Some(pointer), false) = (*pointer, cases.is_empty()) else { return emit(out, None) };
+    // If the tests recognise all literals, the last case needs none.
+    is_complete &= !is_translated && !possible.literals.iter().any(|literal| literal.is_copied);
+    let otherwise = if is_complete { cases.pop().map(|case| case.key) } else { None };
+
+    let entries = Vec::from_iter(cases.iter().map(|_| out.fresh()));
+    let mut targets = Vec::new();
+    for (case, &entry) in cases.iter().zip(&entries) {
+        targets.extend(case.literals.iter().map(|&literal| (literal, entry)));
+    }
+    let (copied, addressed): (Vec<_>, Vec<_>) =
+        targets.into_iter().partition(|(literal, _)| literal.is_copied);
+    let identity = in_ghost(out, pointer);
+    jump_by_address(out, identity, &addressed);
+    if is_translated && translations == Translations::SameCase {
+        let last = LastTranslation::of(out);
+        let (translation, message) = last.values(out);
+        let is_last = out.exprs().cmp(CmpOp::Eq, identity, translation);
+        out.when(is_last, |out| {
+            let message = in_ghost(out, message);
+            jump_by_address(out, message, &addressed);
+        });
+    }
+    for (literal, entry) in copied {
+        jump_if_copy(out, pointer, literal, entry);
+    }
+
+    let after = out.fresh();
+    emit(out, otherwise);
+    out.flow_to(after);
+    for (case, entry) in cases.into_iter().zip(entries) {
+        out.resume(entry);
+        emit(out, Some(case.key));
+        out.flow_to(after);
+    }
+}
+
+/// Saves a pointer in a ghost variable.
+fn in_ghost(out: &mut impl Caller, pointer: ExprId) -> ExprId {
+    let word = out.machine().size_type();
+    let var = out.integer_temporary(word);
+    out.variable(var).ghost = true;
+    out.emit(cfa::Op::Assign { var, value: pointer });
+    out.exprs().var(var, word)
+}
+
+/// Jumps to the node of the literal that `pointer` points to, and continues if there is none.
+fn jump_by_address(out: &mut impl Caller, pointer: ExprId, targets: &[(&Literal, NodeId)]) {
+    for &(literal, target) in targets {
+        let Some(address) = out.literal_address(literal) else { continue };
+        let (is_equal, next) = (out.exprs().cmp(CmpOp::Eq, pointer, address), out.fresh());
+        out.branch(is_equal, target, next);
+        out.resume(next);
+    }
+}
+
+/// Jumps to `target` if the string at `pointer` equals a literal, and otherwise continues.
+fn jump_if_copy(out: &mut impl Caller, pointer: ExprId, literal: &Literal, target: NodeId) {
+    let length = literal.units.iter().take_while(|&&unit| unit != 0).count();
+    if length > MAX_COPIED {
+        return;
+    }
+    let (ty, differs) = (literal.character, out.fresh());
+    for (index, &unit) in (0..).zip(literal.units[..length].iter().chain(&[0])) {
+        let address = out.exprs().displace(pointer, index * i128::from(ty.bits / 8));
+        let character = out.read(address, &Type::Int(ty));
+        let character = out.words(character)[0];
+        out.check(cfa::objects::Check::Initialised(character));
+        let (is_equal, next) = (out.exprs().equals(character, ty.wrap(unit)), out.fresh());
+        out.branch(is_equal, next, differs);
+        out.resume(next);
+    }
+    out.flow_to(target);
+    out.resume(differs);
+}
