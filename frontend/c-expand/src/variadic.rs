@@ -1,14 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Variadic functions (C11 7.16).
 //!
-//! The caller stores the variadic arguments in an array, each as a 64-bit type tag and a 64-bit
-//! value, and passes its address in a hidden parameter. A `va_list` is the address of the next
-//! argument, or 0 if invalid. A `va_arg` with a mismatched tag or past the end reaches an
-//! unsupported edge.
+//! The caller stores the variadic arguments in an array, each as a 64-bit type tag and a value in
+//! a cell of 64 bits, and passes its address in a hidden parameter. A narrow pointer fills only the
+//! start of its cell, since it would become a number if it were extended.
+//!
+//! A `va_list` is the address of the next argument, or 0 if invalid. A `va_arg` with a mismatched tag
+//! or past the end reaches an unsupported edge.
 
 use c_sema::layout::size_align;
 use c_sema::types::{Type, int, promote};
-use cfa::{CmpOp, ExprId, IntTy, NodeId, Op};
+use cfa::{CmpOp, ExprId, IntTy, MachineModel, NodeId, Op};
 
 use crate::copies::copy;
 use crate::places::{load, store_at};
@@ -72,7 +74,7 @@ fn variable_argument(out: &mut impl Emitter, value: Val) -> (i128, ExprId) {
     let machine = out.machine();
     let double = Type::double(machine);
     match value {
-        Val::Int(expr, Type::Pointer(_)) => (POINTER, out.exprs().cast(expr, CELL)),
+        Val::Int(expr, Type::Pointer(_)) => (POINTER, expr),
         Val::Int(expr, ty @ Type::Float(..)) => {
             let bits = out.scalar(Val::Int(expr, ty), &double);
             (DOUBLE, out.exprs().cast(bits, CELL))
@@ -81,21 +83,27 @@ fn variable_argument(out: &mut impl Emitter, value: Val) -> (i128, ExprId) {
             let expr = out.promoted(Val::Int(expr, ty));
             let promoted = out.exprs().ty(expr);
             let kind = integer_tag(out, promoted);
+            let stored = stored_type(promoted, machine);
             // The upper half is never read.
             let unsigned = IntTy { signed: false, ..promoted };
             let expr = out.exprs().cast(expr, unsigned);
-            (kind, out.exprs().cast(expr, CELL))
+            (kind, out.exprs().cast(expr, stored))
         }
         Val::Aggregate(from, ty) => {
             let place = out.temporary_object("(value)", &ty);
             copy(out, &place, &from, &ty);
             match place {
-                Place::Memory(address) => (record_tag(out, &ty), out.exprs().cast(address, CELL)),
+                Place::Memory(address) => (record_tag(out, &ty), address),
                 _ => (OTHER, out.exprs().constant(CELL, 0)),
             }
         }
         _ => (OTHER, out.exprs().constant(CELL, 0)),
     }
+}
+
+/// The type with which an integer is stored. One with the width of a pointer may be read as a pointer.
+fn stored_type(promoted: IntTy, machine: MachineModel) -> IntTy {
+    if promoted.bits == machine.pointer_bits { machine.size_type() } else { CELL }
 }
 
 fn integer_tag(out: &mut impl Emitter, ty: IntTy) -> i128 {
@@ -152,12 +160,17 @@ pub fn next_argument(out: &mut impl Emitter, list: &Place, ty: &Type) -> Val {
     let other = out.exprs().cmp(CmpOp::Ne, found, expected);
     out.refuse_if(other, "variable argument of a mismatched type, or past the last one");
     let cell = out.exprs().displace(at, STEP / 2);
+    let stored = match ty.storage(machine) {
+        Some(_) if ty.is_float() => CELL,
+        Some(storage) => stored_type(promote(storage, machine), machine),
+        None => size_type,
+    };
     let cell =
-        load(out, &Place::Memory(cell), CELL, ty.format().filter(|format| format.bits() == CELL));
+        load(out, &Place::Memory(cell), stored, ty.format().filter(|format| format.bits() == CELL));
     let value = out.exprs().displace(at, STEP);
     store_at(out, list, value);
     if matches!(ty, Type::Record(_)) || ty.is_multiword() {
-        return Val::Aggregate(Place::Memory(out.exprs().cast(cell, size_type)), ty.clone());
+        return Val::Aggregate(Place::Memory(cell), ty.clone());
     }
     let storage = ty.storage(machine).expect("one of the types above");
     Val::Int(out.exprs().cast(cell, storage), ty.clone())
@@ -199,7 +212,8 @@ pub fn argument_at(out: &mut impl Emitter, list: ExprId, position: usize, ty: &T
         return Val::opaque(ty.clone());
     };
     let address = out.exprs().displace(list, position as i128 * STEP + STEP / 2);
-    let cell = load(out, &Place::Memory(address), CELL, None);
+    let stored = stored_type(storage, out.machine());
+    let cell = load(out, &Place::Memory(address), stored, None);
     let value = Val::Int(out.exprs().cast(cell, storage), ty.clone());
     out.note_type(&value);
     value

@@ -21,6 +21,8 @@ use crate::format_flow::Literal;
 use crate::preconditions::{check_string, scan_string, word_argument};
 use crate::{Call, Caller};
 
+const OPAQUE_TARGET: &str = "a format that may have '%n', with an argument that is not modelled";
+
 /// How a format uses an argument.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Argument {
@@ -128,11 +130,13 @@ pub(crate) fn check_format(out: &mut impl Caller, call: &Call<'_>, values: &[Val
     };
     let checks_memory = out.is_selected(Fault::OutOfBoundsRead);
     let printing = Printing { call, values, at, source, checks_memory };
-    if !out.is_in_function() || !(checks_memory || printing.may_store(out)) {
-        return;
-    }
     let format =
         Format { pointer: word_argument(out, values, at), possible: out.possible_formats(format) };
+    let stores = |literal| contains_percent_n(&printing.text(literal));
+    let has_effect = printing.may_store(out) || format.possible.literals.iter().any(stores);
+    if !out.is_in_function() || !(checks_memory || has_effect) {
+        return;
+    }
     match format.pointer {
         Some(pointer) if !format.possible.is_complete => {
             let may_be_null = matches!(
@@ -195,13 +199,17 @@ impl Printing<'_> {
         });
     }
 
-    fn demands(&self, literal: &Literal, machine: MachineModel) -> Demands {
+    /// The characters of a format. Those that are no bytes are replaced.
+    fn text(&self, literal: &Literal) -> Vec<u8> {
         // Wide characters may be spelled as bytes, whose upper halves are zeros.
         let skips_zeros = self.is_wide() && literal.character.bits == 8;
         let units = literal.units.iter().filter(|&&unit| unit != 0 || !skips_zeros);
-        let text: Vec<u8> = (units.take_while(|&&unit| unit != 0))
-            .map(|&unit| u8::try_from(unit).unwrap_or(b'?'))
-            .collect();
+        let units = units.take_while(|&&unit| unit != 0);
+        units.map(|&unit| u8::try_from(unit).unwrap_or(b'?')).collect()
+    }
+
+    fn demands(&self, literal: &Literal, machine: MachineModel) -> Demands {
+        let text = self.text(literal);
         let has_percent_n = contains_percent_n(&text);
         if !self.checks_memory && !has_percent_n {
             return Demands::Known(Vec::new());
@@ -267,16 +275,20 @@ impl Printing<'_> {
         values: &[Val],
         args: &[ExprRef],
     ) -> Option<()> {
-        let mut is_checked = Some(());
+        let (word, mut is_checked) = (out.machine().size_type(), Some(()));
         for (at, &argument) in arguments.iter().enumerate() {
             let result = match (argument, values.get(at)) {
-                (Argument::Count(bits), Some(&Val::Int(pointer, Type::Pointer(_)))) => {
+                (
+                    Argument::Count(bits),
+                    Some(&Val::Int(pointer, Type::Pointer(_) | Type::Int(_))),
+                ) if out.exprs().ty(pointer).bits == word.bits => {
+                    let pointer = out.exprs().cast(pointer, word);
                     let count = out.unmodelled("the count that '%n' stores", &int(bits, true));
                     out.unsequenced_writes(|out| out.write(pointer, &int(bits, true), count));
                     Some(())
                 }
-                (Argument::Count(_), Some(Val::Int(..) | Val::Opaque(..))) => {
-                    out.refuse("'%n' with an argument that is not known to be a pointer");
+                (Argument::Count(_), Some(Val::Opaque(..))) => {
+                    out.refuse(OPAQUE_TARGET);
                     Some(())
                 }
                 _ if !self.checks_memory => Some(()),
@@ -408,7 +420,7 @@ impl Printing<'_> {
                 for value in self.writable_arguments(out) {
                     match *value {
                         Val::Int(pointer, _) => store_any_count(out, pointer),
-                        _ => out.refuse("'%n' with an argument that is not known to be a pointer"),
+                        _ => out.refuse(OPAQUE_TARGET),
                     }
                 }
             }

@@ -22,7 +22,7 @@ use rustc_hash::FxHashSet;
 use crate::declared::{self, STRUCTURES, integer_name};
 use crate::format::literal_format;
 use crate::locale::changes_locale;
-use crate::translations::{TRANSLATE, message_arguments};
+use crate::translations::{TRANSLATE, TRANSLATING, message_arguments};
 use crate::usage::{Usage, usages};
 use crate::{
     environment, getopt, heap, math, member_in, names, printf, scanf, signals, sscanf, streams,
@@ -198,6 +198,7 @@ pub fn modelled_functions() -> BTreeSet<String> {
         .filter(|name| !name.starts_with("__") && names::is_function(name));
     let in_place = names::DIVISIONS.into_iter().chain(heap::FUNCTIONS.map(|(name, _)| name));
     let in_place = in_place.chain(ending).chain(["sscanf", names::ERRNO_LOCATION]);
+    let in_place = in_place.chain(TRANSLATING.map(|(name, _)| name));
     in_c.chain(others).chain(in_place).map(str::to_owned).chain(math::functions()).collect()
 }
 

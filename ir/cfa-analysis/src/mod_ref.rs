@@ -144,6 +144,13 @@ impl ModRef {
         effects
     }
 
+    /// The effects of the bodies of some functions, which are the callees of the result.
+    pub fn of_bodies(&self, funcs: impl IntoIterator<Item = FuncId>) -> Effects {
+        let (mut effects, callees) = (Effects::default(), BTreeSet::from_iter(funcs));
+        callees.iter().for_each(|func| effects.add(&self.direct[func.index()]));
+        Effects { callees, ..effects }
+    }
+
     /// Some effects together with those of their transitive callees.
     pub fn with_callees(&self, direct: &Effects) -> Effects {
         let mut effects = self.of_calls(direct.callees.iter().copied());

@@ -1,5 +1,5 @@
-// expect: UNKNOWN
-// output: arguments cannot be checked
+// expect: FALSE
+// output: null pointer dereference
 #include <stdio.h>
 int main(void) {
   char format[] = "%s";

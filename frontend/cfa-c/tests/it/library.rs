@@ -47,6 +47,16 @@ fn addresses_are_passed_as_numbers_too() {
     }
 }
 
+/// Whether a program has the stores of `%n`. Nothing in it may be unsupported.
+fn stores_count(text: &str) -> bool {
+    let program = load(text);
+    assert_eq!(unsupported(&program), [""; 0], "{text}");
+    program.edges.iter().any(|edge| match &edge.op {
+        Op::Havoc { origin: HavocOrigin::Unmodelled { what }, .. } => what.contains("'%n'"),
+        _ => false,
+    })
+}
+
 #[test]
 fn formats_that_store_numbers() {
     let with = |call: &str| {
@@ -55,7 +65,7 @@ fn formats_that_store_numbers() {
             int sprintf(char *, const char *, ...); int snprintf(char *, unsigned, const char *, ...);
             int main(void) {{ int n = 0; const char *f = \"%n\"; void *to; {call}; return n; }}"
         );
-        unsupported(&load(&text)).len()
+        stores_count(&text)
     };
     for call in [
         "sprintf(to, \"%d%n\", 1, &n)",
@@ -63,20 +73,22 @@ fn formats_that_store_numbers() {
         "printf(\"%d%n\", 1, &n)",
         "printf(\"%-5hhn\", &n)",
         "printf(f, &n)",
+        "printf(f, (long)&n)",
+        "printf(to, &n)",
         "fprintf(to, f, 1, &n)",
     ] {
-        assert_eq!(with(call), 1, "{call}");
+        assert!(with(call), "{call}");
     }
     for call in [
         "sprintf(to, \"%d\", n)",
         "printf(\"%d %i and\", n, n)",
-        "printf(f, n)",
+        "printf(to, n)",
         "printf(\"%p\", &n)",
         "fprintf(to, \"%s\", f)",
         "printf(f)",
         "printf(\"100%%n\", &n)",
     ] {
-        assert_eq!(with(call), 0, "{call}");
+        assert!(!with(call), "{call}");
     }
 }
 
@@ -84,13 +96,14 @@ fn formats_that_store_numbers() {
 /// characters.
 #[test]
 fn functions_that_differ_between_systems() {
-    let with = |text: &str| unsupported(&load(text)).len();
     let windows = "int swprintf(unsigned short *, const unsigned short *, ...); int main(void) { unsigned short b[9];";
-    assert_eq!(with(&format!("{windows} return swprintf(b, \"%\\000d\\000\", 5); }}")), 0);
-    assert_eq!(with(&format!("{windows} int n; return swprintf(b, \"%\\000n\\000\", &n); }}")), 1);
+    assert!(!stores_count(&format!("{windows} return swprintf(b, \"%\\000d\\000\", 5); }}")));
+    assert!(stores_count(&format!(
+        "{windows} int n; return swprintf(b, \"%\\000n\\000\", &n); }}"
+    )));
     let standard = "int swprintf(int *, unsigned, const int *, ...); int main(void) { int b[9];";
-    assert_eq!(with(&format!("{standard} return swprintf(b, 9, (int *)\"%d\", 5); }}")), 0);
-    assert_eq!(with(&format!("{standard} int n; return swprintf(b, 9, (int *)0, &n); }}")), 1);
+    assert!(!stores_count(&format!("{standard} return swprintf(b, 9, (int *)\"%d\", 5); }}")));
+    assert!(stores_count(&format!("{standard} int n; return swprintf(b, 9, (int *)0, &n); }}")));
 }
 
 /// Unmodelled output of `sprintf` cannot support a counterexample.
@@ -260,7 +273,8 @@ fn user_definitions_override_models() {
     assert_eq!(program.assumptions.len(), 1, "{:?}", program.assumptions);
 }
 
-/// The order of comparisons is unspecified, so comparators must be side-effect-free.
+/// The order of comparisons is unspecified, so only a side-effect-free comparator gets the exact model.
+/// Other functions of the same type do not matter.
 #[test]
 fn comparators_with_side_effects() {
     for (compare, count) in [
@@ -268,18 +282,24 @@ fn comparators_with_side_effects() {
         ("calls++; return *(int *)a - *(int *)b;", 1),
         ("if (a == b) reach_error(); return 0;", 1),
         ("*(int *)a = 0; return 0;", 1),
+        ("return pure(a, b);", 0),
+        ("return impure(a, b);", 1),
     ] {
         let text = format!(
             "typedef unsigned long U; void reach_error(void); int calls;
             void qsort(void *, U, U, int (*)(const void *, const void *));
+            int equal(const void *a, const void *b) {{ return 0; }}
+            int count(const void *a, const void *b) {{ return calls++; }}
+            int (*pure)(const void *, const void *) = equal, (*impure)(const void *, const void *) = count;
             int compare(const void *a, const void *b) {{ {compare} }}
             int main(void) {{ int x[3] = {{3, 1, 2}}; qsort(x, 3, sizeof *x, compare); return x[0]; }}"
         );
         let program = crate::try_load(&text, cfa::MachineModel::LP64).unwrap();
-        let refused = unsupported(&program)
-            .into_iter()
-            .filter(|what| what.starts_with("'qsort' with a comparator"));
-        assert_eq!(refused.count(), count, "{compare}");
+        let in_any_order = program.edges.iter().filter(|edge| match edge.op {
+            Op::Call { callee, .. } => &*program.func(callee).name == "__any_order_qsort_4",
+            _ => false,
+        });
+        assert_eq!(in_any_order.count(), count, "{compare}");
     }
 }
 

@@ -98,7 +98,7 @@ fn names_of_the_compiler() {
     let text = "int main(int x) { __builtin_printf(\"%d\", x); __builtin_puts(\"x\"); __CPROVER_assume(x > 3); reach_error(); }";
     assert_eq!(found(text), (vec![], true));
     let text = "int main(int x) { __builtin_printf(\"%n\", &x); if (x) reach_error(); }";
-    assert_eq!(found(text).0.len(), 1);
+    assert_eq!(found(text), (vec![], true));
 }
 
 #[test]

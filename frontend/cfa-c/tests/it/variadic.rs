@@ -53,7 +53,9 @@ fn matching_arguments() {
     for body in [
         "return print(\"x\")",
         "return print(\"x\", 1, \"s\", 2.0)",
-        "return print(text, k, (char *)0)",
+        "text[0] = 0; return print(text, k, (char *)0)",
+        "return print(\"x\", &k)",
+        "return print(\"x\", 1, text)",
     ] {
         assert_eq!(run(body), "returned", "{body}");
     }
@@ -82,10 +84,6 @@ fn mismatched_arguments() {
         assert_eq!(run(body), "uninitialised variable argument list", "{body}");
     }
     assert_eq!(run("return narrow(1, 1)"), "variable argument of an unsupported type");
-    let counts = "call of 'vprintf' with a format that may contain %n";
-    for body in ["return print(\"x\", &k)", "return print(\"x\", 1, text)"] {
-        assert_eq!(run(body), counts, "{body}");
-    }
     assert_eq!(run("return asks(1, 1)"), "call of 'unknown', which has no body");
     assert_eq!(run("return size(1)"), "size of a variable argument list");
     assert_eq!(run("return moved(1, 1)"), "conversion of a variable argument list");

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "observe.h"
+#include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
@@ -12,6 +13,16 @@ static size_t room;
 
 #define FORMAT(...) SEE(sprintf, buffer, __VA_ARGS__), see_bytes(buffer, 32), SEE(printf, __VA_ARGS__)
 #define TWICE for (int i = 0; i < 2; i++)
+
+// Prints to `buffer`, without a limit if `size` is negative.
+static void print_list(int size, const char *format, ...) {
+  va_list rest;
+  va_start(rest, format);
+  if (size < 0) SEE(vsprintf, buffer, format, rest);
+  else SEE(vsnprintf, buffer, size, format, rest);
+  va_end(rest);
+  see_bytes(buffer, 16);
+}
 
 static void cases(void) {
   CASE see(!stdin), see(!stdout), see(!stderr), see(stdout == stderr);
@@ -31,6 +42,9 @@ static void cases(void) {
   CASE FORMAT("%g", 1.0);
   CASE FORMAT("%*d", 1, 7);
   CASE SEE(snprintf, buffer, 2, "%*d", 3, 7), see_bytes(buffer, 3);
+  CASE for (int n = -1; n < 12; n++) print_list(n, "no. %d of %s", -7, "x"), print_list(n, "%3c%lx%%", 'a', 255L);
+  CASE print_list(-1, "%*d", 1, 7);
+  CASE TWICE SEE(sprintf, buffer, i ? "at %d" : "%3x", 42), see_bytes(buffer, 8);
   wchar_t wide[3] = {1, 1, 1};
   CASE SEE(swprintf, wide, 2, L"a"), see(wide[0]), see(wide[1]);
   CASE SEE(swprintf, wide, 2, L"abc"), see(wide[0]), see(wide[1]);

@@ -6,6 +6,7 @@
 //! [`Provenance`] finds the individual objects of each pointer by inclusion.
 
 mod bases;
+mod callbacks;
 mod classes;
 mod members;
 mod padding;
@@ -20,6 +21,7 @@ mod worklist;
 
 use cfa::{ExprId, Module, ObjectId};
 
+pub use callbacks::nodes_called_by;
 pub use placement::{Assumption, Dependence, Dependences, Observation};
 pub use provenance::{AbstractObject, Offset, Pointer, Provenance, Source, Tag};
 pub use reach::{Reach, Targets, reachable_objects};

@@ -2,28 +2,43 @@
 //! The sequence in which `qsort` and `bsearch` compare is unspecified. If a comparator may write, print,
 //! terminate or reach an error, a model that compares in any order replaces the exact one.
 
-use cfa::{Construct, FuncId, NodeId, Op, Scope};
+use cfa::builder::Adjacency;
+use cfa::{Construct, NodeId, Op, Scope};
+use cfa_analysis::memory::{Provenance, nodes_called_by};
+use rustc_hash::FxHashSet;
 
 use super::Orders;
 
 impl Orders<'_> {
     /// Keeps one of the two models at each call. No execution makes the lowering's call of the second.
     pub(super) fn choose_sorting_models(&mut self) {
-        for &(exact, any_order) in &self.sequencing.sorts {
-            let comparators = self.mod_ref.call_graph().callees(exact);
-            let is_pure = comparators.iter().all(|&comparator| self.only_compares(comparator));
-            for edge in &mut self.module.graph.edges {
-                match &mut edge.op {
-                    Op::Call { callee, .. } if *callee == any_order => edge.op = Op::Skip,
-                    Op::Call { callee, .. } if *callee == exact && !is_pure => *callee = any_order,
-                    _ => {}
+        let sorts = &self.sequencing.sorts;
+        if sorts.is_empty() {
+            return;
+        }
+        let (edges, leaving) = (self.module.reachable_edges(), self.module.graph.leaving());
+        let startup = self.module.startup_edges().into_iter().collect();
+        let provenance = Provenance::new(self.module, self.regions.len(), &edges, &startup);
+        for at in edges {
+            let Op::Call { callee, args, result } = self.module.graph.edges[at].op.clone() else {
+                continue;
+            };
+            if sorts.iter().any(|&(_, any_order)| any_order == callee) {
+                self.module.graph.edges[at].op = Op::Skip;
+            } else if let Some(&(exact, any_order)) = sorts.iter().find(|sort| sort.0 == callee) {
+                let comparator = *args.last().expect("each model takes it last");
+                let nodes = nodes_called_by(self.module, &leaving, &provenance, exact, comparator);
+                if !self.only_compares(&nodes, &leaving) {
+                    self.module.graph.edges[at].op = Op::Call { callee: any_order, args, result };
                 }
             }
         }
     }
 
-    fn only_compares(&self, comparator: FuncId) -> bool {
-        let (module, effects) = (&*self.module, self.mod_ref.of_calls([comparator]));
+    /// Whether the code at some nodes has no side effect.
+    fn only_compares(&self, nodes: &FxHashSet<NodeId>, leaving: &Adjacency) -> bool {
+        let module = &*self.module;
+        let effects = self.mod_ref.of_bodies(nodes.iter().map(|&node| module.graph.func(node)));
         let is_own = |scope| matches!(scope, Scope::Local(func) if effects.callees.contains(&func));
         let writes = !effects.writes.is_empty()
             || effects.frees
@@ -32,7 +47,6 @@ impl Orders<'_> {
                 .stores
                 .iter()
                 .all(|&id| self.has_only(id, |_, object| is_own(object.scope)));
-        let is_inside = |node: NodeId| effects.callees.contains(&module.graph.func(node));
         let returns = |name: &str| {
             let mut namesakes = module.funcs.iter().filter(|func| *func.name == *name).peekable();
             namesakes.peek().is_some()
@@ -42,17 +56,16 @@ impl Orders<'_> {
         let is_model_input = |name: &str, node| {
             name.starts_with("__VERIFIER_nondet") && module.is_model(module.graph.func(node))
         };
-        let mut calls = self.sites.calls.iter().filter(|(_, node, _)| is_inside(*node));
         // A call through an invalid pointer is undefined, so it has no effect that could be missed.
-        let is_unsupported = |edge: &cfa::Edge| {
-            matches!(&edge.op, Op::Unsupported { construct } if *construct != Construct::InvalidCallee)
-                && is_inside(edge.src)
+        let is_unsupported = |&at: &u32| match &module.graph.edges[at as usize].op {
+            Op::Unsupported { construct } => *construct != Construct::InvalidCallee,
+            _ => false,
         };
-        let is_opaque = effects.unsupported && module.graph.edges.iter().any(is_unsupported);
+        let mut calls = self.sites.calls.iter().filter(|(_, node, _)| nodes.contains(node));
         !writes
-            && !is_opaque
+            && !nodes.iter().flat_map(|node| leaving.of(node.index())).any(is_unsupported)
             && calls.all(|(name, node, _)| returns(name) || is_model_input(name, *node))
-            && !self.sites.marks.iter().any(|(_, node, _)| is_inside(*node))
-            && !self.sites.labels.iter().any(|(_, node)| is_inside(*node))
+            && !self.sites.marks.iter().any(|(_, node, _)| nodes.contains(node))
+            && !self.sites.labels.iter().any(|(_, node)| nodes.contains(node))
     }
 }
