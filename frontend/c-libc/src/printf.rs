@@ -18,8 +18,9 @@ use crate::members::check_room;
 use crate::preconditions::word_argument;
 use crate::{Call, Caller, Literal, Usage, check_extent, check_preconditions, expect_open_stream};
 
-/// The output of a format that may be more literals than this is any string.
-const MAX_CASES: usize = 48;
+/// The output of a format that may be more literals than this is any string. Abstract
+/// interpretation of a helper takes a time that is quadratic in its cases.
+const MAX_CASES: usize = 16;
 
 /// The functions whose formats are interpreted.
 pub(crate) const PRINTING: [&str; 6] =

@@ -1,8 +1,8 @@
 // expect: UNKNOWN
-// run: --verbose
-// output: arguments cannot be checked
-// output: proved [division-by-zero] `1 / other[0]`
-// no-output: proved [division-by-zero] `1 / count`
+// run: --preset memory --verbose
+// output: unknown [unchecked-call] `vfprintf
+// no-output: unknown [division-by-zero] `1 / other[0]`
+// output: unknown [division-by-zero] `1 / count`
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>

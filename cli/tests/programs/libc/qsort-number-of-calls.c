@@ -1,5 +1,6 @@
 // expect: UNKNOWN
-// output: a comparator that has side effects
+// run: --preset memory
+// output: unknown [assertion] `assert(calls == 1)`: the analysis gave up
 // The library decides how often it compares.
 #include <stdlib.h>
 #include <assert.h>

@@ -1,6 +1,6 @@
 // expect: UNKNOWN
 // run: --64 --preset bmc-incremental
-// output: call of 'printf'
+// output: the count that '%n' stores
 #include <stdio.h>
 void reach_error(void);
 int main(void) {

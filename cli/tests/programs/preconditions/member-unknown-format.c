@@ -3,6 +3,6 @@
 #include <stdio.h>
 struct { char name[4]; char rest[64]; } u;
 int main(void) {
-  const char *format = "hello";
+  char format[] = {104, 101, 108, 108, 111, 0};
   sprintf(u.name, format);
 }
