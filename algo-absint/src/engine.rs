@@ -29,6 +29,9 @@ pub struct PassResult {
     pub feasible: Feasible,
     /// The guards that are not proved, by their targets.
     pub alarms: BTreeMap<NodeId, Alarm>,
+    /// The accesses at which a thread may cause a fault that has no guard, because the points-to sets
+    /// exclude it. Empty unless the program may start one.
+    pub doubtful_accesses: rustc_hash::FxHashSet<cfa::Span>,
     /// Conditions that hold at the loop heads, if this pass was to [export](Wanted::invariants) them.
     pub invariants: Invariants,
     /// The states at the [wanted line](Wanted::line), each as a list of facts in terms of the source.
@@ -113,8 +116,16 @@ impl<D: Interpretable> AbstractInterpreter<D> {
         let alarms = analyser.findings.alarms(&analyser.functions.cfg).into_iter();
         let alarms = alarms.map(|(node, alarm)| (node, alarm.clone())).collect();
         let feasible = analyser.feasible();
-        let result =
-            Arc::new(PassResult { domain: D::NAME, passes, feasible, alarms, invariants, states });
+        let doubtful_accesses = analyser.findings.doubtful_accesses(&analyser.functions.cfg);
+        let result = Arc::new(PassResult {
+            domain: D::NAME,
+            passes,
+            feasible,
+            alarms,
+            doubtful_accesses,
+            invariants,
+            states,
+        });
         self.facts.publish(Arc::clone(&result));
         self.learn(&result);
         cx.report(&Progress::Interpreted { passes });

@@ -5,7 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use cfa::Derivation;
-use cfa::{EdgeId, Fault, FuncId, Module, NodeId, Op, Program, Span};
+use cfa::{EdgeId, Fault, FuncId, Module, NodeId, Op, Operands, Program, Span};
+use cfa_analysis::Interference;
 use cpa_core::domain::{Alarms, Cause, Cfg, Interpretable, Known};
 use fixedbitset::FixedBitSet;
 use numeric::Interval;
@@ -177,6 +178,28 @@ pub(crate) struct Findings {
     pub(crate) reached: FixedBitSet,
     /// The alarm of each obligation that is not proved.
     pub(crate) obligations: FxHashMap<Obligation, Option<Alarm>>,
+    /// The obligations among them that have no target, each with a guard of the same operation.
+    omitted: Vec<(Obligation, usize)>,
+}
+
+/// The faults for which the passes omit a guard if the points-to sets exclude them.
+const OMITTED_FAULTS: [Fault; 9] = [
+    Fault::NullDereference,
+    Fault::InvalidPointer,
+    Fault::UnknownPointer,
+    Fault::OutOfBoundsRead,
+    Fault::OutOfBoundsWrite,
+    Fault::UseAfterFree,
+    Fault::UseAfterScope,
+    Fault::DoubleFree,
+    Fault::WriteToConstant,
+];
+
+/// Whether a module has a construct that may start a thread. The points-to sets ignore what that does.
+fn may_start_thread(module: &Module) -> bool {
+    module.graph.edges.iter().any(
+        |edge| matches!(&edge.op, Op::Unsupported { construct } if Interference::is_start(construct)),
+    )
 }
 
 fn obligation(module: &Module, (guard, edge): &(cfa::Guard, usize)) -> Obligation {
@@ -198,13 +221,34 @@ impl Findings {
         let mut reached = FixedBitSet::with_capacity(cfg.node_count());
         reached.insert_range(..);
         let Cfg::Module(ir) = cfg else {
-            return Self { reached, obligations: FxHashMap::default() };
+            return Self { reached, obligations: FxHashMap::default(), omitted: Vec::new() };
         };
         let open = Alarm { cause: Cause::NotAnalysed, known: String::new() };
         let guards = ir.guards.iter().filter(|(guard, _)| guard.target.is_some());
-        let obligations =
+        let mut obligations: FxHashMap<_, _> =
             guards.map(|guard| (obligation(&ir.module, guard), Some(open.clone()))).collect();
-        Self { reached, obligations }
+        let mut omitted = Vec::new();
+        if may_start_thread(&ir.module) {
+            for (index, entry) in ir.guards.iter().enumerate() {
+                if !matches!(entry.0.operands, Operands::Access { .. }) {
+                    continue;
+                }
+                for fault in OMITTED_FAULTS {
+                    let obligation = Obligation { fault, ..obligation(&ir.module, entry) };
+                    if obligations.insert(obligation, Some(open.clone())).is_none() {
+                        omitted.push((obligation, index));
+                    }
+                }
+            }
+        }
+        Self { reached, obligations, omitted }
+    }
+
+    /// The accesses that may have a fault for which they have no guard, if a thread may be started.
+    pub(crate) fn doubtful_accesses(&self, cfg: &Cfg) -> FxHashSet<Span> {
+        let Cfg::Module(ir) = cfg else { return FxHashSet::default() };
+        let open = self.omitted.iter().filter(|(omitted, _)| self.obligations[omitted].is_some());
+        open.map(|&(_, guard)| ir.guards[guard].0.span).collect()
     }
 
     /// The functions about which a log says nothing, since they may run within a skipped call.
@@ -238,8 +282,10 @@ impl Findings {
         let within_models = functions
             .calls
             .reachable(log.skipped.iter().copied().filter(|&it| module.is_model(it)));
-        for entry @ (guard, edge) in ir.guards.iter().filter(|(guard, _)| guard.target.is_some()) {
-            let obligation = obligation(module, entry);
+        let guarded = ir.guards.iter().filter(|(guard, _)| guard.target.is_some());
+        let guarded = guarded.map(|entry| (obligation(module, entry), entry));
+        let omitted = self.omitted.iter().map(|&(omitted, guard)| (omitted, &ir.guards[guard]));
+        for (obligation, (guard, edge)) in guarded.chain(omitted) {
             // An edge that only the program has belongs to an expanded copy or fill.
             let Some(source) =
                 module.graph.edges.get(*edge).map(|it| it.src).filter(|&it| functions.has_node(it))
@@ -248,7 +294,7 @@ impl Findings {
             };
             let func = module.graph.func(source);
             let user = guard.node.map_or(func, |node| program.node(node).func);
-            let is_known = domain.decides(guard.fault)
+            let is_known = domain.decides(obligation.fault)
                 && !unanalysed.contains(&user)
                 && !within_models.contains(&func);
             let slot = self.obligations.get_mut(&obligation).expect("all obligations are listed");

@@ -53,6 +53,12 @@ impl<D: Interpretable> Pass<'_, D> {
         let (mut roots, mut result) = (BTreeMap::<Option<FuncId>, Root<D>>::new(), Ok(()));
         // A call from a later function waits for the next round. `None` is the start of the program.
         let mut open = BTreeSet::from([(0, 0, None)]);
+        for func in self.domain.entered_from_outside() {
+            if let Some(&rank) = ranks.get(&func) {
+                roots.entry(Some(func)).or_default().add(self.domain.any_arguments(func));
+                open.insert((0, rank, Some(func)));
+            }
+        }
         while let Some((round, rank, func)) = open.pop_first() {
             let root = roots.entry(func).or_default();
             if !root.log.incomplete.is_empty() {

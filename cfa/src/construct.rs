@@ -33,6 +33,20 @@ impl Construct {
     pub fn may_interfere(&self) -> bool {
         matches!(self, Self::Callback { .. } | Self::Interfering(_))
     }
+
+    /// Whether it is a call of code outside the program that returns at most once. Such code changes
+    /// the program's own storage only through addresses, and by calling functions whose addresses are
+    /// taken. Any other construct may change everything.
+    pub fn is_call(&self) -> bool {
+        match self {
+            Self::UndefinedCall(name)
+            | Self::UnmodelledCall(name)
+            | Self::Callback { function: name, .. } => !crate::libc::returns_twice(name),
+            Self::InvalidCallee => true,
+            Self::Interfering(construct) => construct.is_call(),
+            Self::Other(_) => false,
+        }
+    }
 }
 
 impl fmt::Display for Construct {

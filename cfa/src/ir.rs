@@ -240,6 +240,8 @@ pub struct Object {
     pub region: RegionId,
     /// Whether the program must not write to it.
     pub constant: bool,
+    /// Whether it has external linkage, or the source uses its address other than to subscript it.
+    pub is_exposed: bool,
     /// Its contents, if it is constant and no edge initialises it.
     pub table: Option<Arc<crate::Table>>,
     /// What it holds.

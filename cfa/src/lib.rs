@@ -41,6 +41,7 @@ mod marks;
 pub mod names;
 pub mod objects;
 mod path_program;
+pub mod pointees;
 pub mod postdominators;
 mod program;
 pub mod property;
@@ -67,7 +68,7 @@ pub use ir::{
     AllocKind, BinOp, Body, CmpOp, Edge, Expr, ExprKind, FloatFn, FloatOp, FloatTy, Function,
     HavocOrigin, IntTy, Linkage, Node, Object, Op, Region, Roots, Scope, Span, UnOp, Var,
 };
-pub use libc::{Choice, VERSIONS, plain_name};
+pub use libc::{Choice, VERSIONS, is_long_jump, plain_name};
 pub use location::Location;
 pub use loops::{Loop, Loops};
 pub use machine_model::{
@@ -75,7 +76,7 @@ pub use machine_model::{
     ZeroedPadding,
 };
 pub use marks::Mark;
-pub use numeric::floats;
+pub use numeric::{Congruence, floats};
 pub use objects::{Module, ObjectOp, PointerExpr, removed_by_passes};
 pub use program::{Allocation, MAX_ARGC, Options, Program, Source, UndefinedFunctions, Unwinding};
 pub use property::{Property, PropertyError};

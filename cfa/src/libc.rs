@@ -82,3 +82,15 @@ pub fn plain_name(name: &str) -> &str {
     let prefixes = VERSIONS.iter().chain(&["__builtin_"]);
     prefixes.into_iter().find_map(|prefix| name.strip_prefix(prefix)).unwrap_or(name)
 }
+
+/// Whether a function of the library goes on at an earlier call of `setjmp` or `getcontext`.
+pub fn is_long_jump(name: &str) -> bool {
+    let name = plain_name(name).trim_start_matches('_');
+    matches!(name, "longjmp" | "siglongjmp" | "longjmp_chk" | "setcontext" | "swapcontext")
+}
+
+/// Whether a call of a function of the library may return a second time, after its caller has gone on.
+pub(crate) fn returns_twice(name: &str) -> bool {
+    let name = plain_name(name).trim_start_matches('_');
+    matches!(name, "setjmp" | "sigsetjmp" | "savectx" | "vfork" | "getcontext" | "swapcontext")
+}

@@ -201,6 +201,9 @@ pub struct Program {
     pub assumptions: Vec<String>,
     /// The undefined functions whose behaviour is assumed, sorted by name.
     pub undefined: Vec<Arc<str>>,
+    /// For those that take or return a pointer, an entry of a specification that is guessed from the
+    /// prototype, by the name of the function.
+    pub drafts: std::collections::BTreeMap<Arc<str>, String>,
     /// The declarations, in source order.
     pub declarations: Vec<Declaration>,
     /// The statements of reachable loop heads.

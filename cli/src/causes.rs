@@ -26,7 +26,8 @@ macro_rules! causes {
 // A cause that tends to entail others comes before them.
 causes! {
     UNDEFINED_FUNCTION: "undefined-function", "a called function has no definition or model",
-        "add the file that defines it, or write a stub and use it with --replace-function OLD=NEW.";
+        "add the file that defines it, or describe it with --specifications FILE, for which the \
+         report has a draft if it takes a pointer. --replace-function OLD=NEW puts a stub in its place.";
     UNSUPPORTED: "unsupported", "an operation cannot be checked",
         "review it by hand, or replace its function by a stub with --replace-function OLD=NEW.";
     INVALID_CALLEE: "invalid-callee", "a function pointer may be invalid",

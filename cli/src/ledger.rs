@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The outcomes of the checks so far, from which a result can be printed at any time.
 
+use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -9,12 +10,15 @@ use cpa_core::{Check, CheckId, CheckKind, Counterexample, Facts, Outcome, Reason
 use itertools::Itertools;
 use report::checks::{CheckResult, Doubt, Status};
 use report::source::{Excerpt, SourceMap};
-use report::summary::{CoveredLine, Summary};
+use report::summary::{CoveredLine, Draft, Summary};
 use report::violation::Violation;
 use verifier::Alarm;
 
 use crate::causes::cause;
 use crate::input::Input;
+
+/// The most functions that get a draft. Each costs a traversal of the program.
+const MAX_DRAFTS: usize = 24;
 
 /// Where a check is in the user's text.
 struct Site {
@@ -143,6 +147,7 @@ impl Ledger {
             },
         });
         summary.set_checks(results.collect());
+        summary.drafts = self.drafts(&summary.checks);
         let distinct = self.outcomes.values().unique_by(|outcome| Arc::as_ptr(outcome));
         let assumptions = distinct.flat_map(|outcome| outcome.assumptions());
         let assumptions = assumptions.chain(&program.assumptions).unique();
@@ -151,6 +156,35 @@ impl Ledger {
             summary.verdict = input.violated(program, run.end(program));
         }
         summary
+    }
+
+    /// The drafts for the functions without a body that open lines follow, those with the most first.
+    /// If there are too many functions, the most often called ones are considered.
+    fn drafts(&self, results: &[CheckResult]) -> Vec<Draft> {
+        let program = &*self.program;
+        let open = results.iter().filter(|result| result.doubt().is_some());
+        let places = BTreeMap::from_iter(open.map(|result| (result.id, &result.source.location)));
+        if places.is_empty() || program.drafts.is_empty() {
+            return Vec::new();
+        }
+        let called = program.calls.iter().map(|(name, ..)| &**name);
+        let counts = called.filter(|&name| program.drafts.contains_key(name)).counts();
+        let ranked = counts.into_iter().sorted_by_key(|&(name, calls)| (Reverse(calls), name));
+        let functions = Vec::from_iter(ranked.take(MAX_DRAFTS).map(|(name, _)| name));
+        let open =
+            Vec::from_iter(self.checks.iter().filter(|check| places.contains_key(&check.id)));
+
+        let mut drafts = Vec::new();
+        let following = verifier::checks_after_calls(program, &functions, &open);
+        for (function, checks) in functions.into_iter().zip(following) {
+            let lines = checks.iter().map(|check| places[&check.id]).map(|at| (&at.file, at.line));
+            if let open_lines @ 1.. = lines.unique().count() {
+                let specification = program.drafts[function].clone();
+                drafts.push(Draft { function: function.into(), open_lines, specification });
+            }
+        }
+        drafts.sort_by_key(|draft| Reverse(draft.open_lines));
+        drafts
     }
 
     /// The lines of the user's functions at which an operation starts.
@@ -179,6 +213,7 @@ impl Ledger {
             cause: cause(&check.kind, reason, alarm.map(|alarm| alarm.cause)),
             reason: reason.to_string(),
             known,
+            is_own: alarm.is_some() || check.kind.limitation().is_some(),
         }
     }
 }

@@ -2,6 +2,7 @@
 //! Calls. Each active one has a frame of variables; at the exit, that holds only the result.
 
 use cfa::{ExprId, FuncId, VarId};
+use cfa_analysis::Damage;
 use cpa_core::domain::{CallKey, Domain, Env, Modular, Resumable, Summaries};
 
 use crate::MemoryDomain;
@@ -90,7 +91,7 @@ impl MemoryDomain {
         if writes.memory || writes.globals {
             let (globals, views) = (state.scopes[0].clone(), state.views.clone());
             let memory = (!writes.memory && state.is_open).then(|| state.memory.clone());
-            state.clobber();
+            state.clobber(&self.context, Damage::All);
             state.memory = memory.unwrap_or_default();
             if !writes.memory {
                 state.views = views;
@@ -98,6 +99,9 @@ impl MemoryDomain {
             if !writes.globals {
                 state.scopes[0] = globals;
             }
+        }
+        if writes.starts {
+            state.concurrent = state.concurrent.max(Damage::Call);
         }
         if writes.frees {
             state.end_lifetimes(&self.context, &Targets::ALL, Flags::FREED);
@@ -306,6 +310,12 @@ impl Modular for MemoryDomain {
             };
             state.assign(context, param, value);
         }
+        state.concurrent = context.tables.interference.at_entry(func);
         state
+    }
+
+    fn entered_from_outside(&self) -> Vec<FuncId> {
+        let functions = self.context.tables.interference.concurrent();
+        functions.filter(|&func| !self.cfg().is_model(func)).collect()
     }
 }

@@ -40,7 +40,7 @@ impl MemoryDomain {
     pub fn of(program: &Program) -> Self {
         let ir = &program.derivation;
         let checks_accesses = program.options.faults.contains(&Fault::OutOfBoundsRead);
-        let context = Context::new(Arc::clone(ir), Tables::new(&ir.module).into(), checks_accesses);
+        let context = Context::new(Arc::clone(ir), Tables::new(program).into(), checks_accesses);
         Self::with_context(Cfg::Module(Arc::clone(ir)), context)
     }
 
@@ -82,7 +82,8 @@ impl Domain for MemoryDomain {
         State::initial()
     }
 
-    fn post(&mut self, env: &mut Env<'_>, state: State, step: Step, next: &mut Vec<State>) {
+    fn post(&mut self, env: &mut Env<'_>, mut state: State, step: Step, next: &mut Vec<State>) {
+        state.interleave(&self.context);
         match (step, &self.cfg.edge(step.edge()).op) {
             (Step::Edge(edge), op) => {
                 let owners = &self.owners[..env.calls.len().min(self.owners.len())];
@@ -101,13 +102,14 @@ impl Domain for MemoryDomain {
     fn branch(
         &mut self,
         _: &mut Env<'_>,
-        state: State,
+        mut state: State,
         [edge, _]: [EdgeId; 2],
         next: &mut [Vec<State>; 2],
     ) {
         let Op::Assume { cond, .. } = self.cfg.edge(edge).op else {
             unreachable!("only assumptions branch")
         };
+        state.interleave(&self.context);
         state.branch(&self.context, cond, next);
     }
 

@@ -77,6 +77,7 @@ impl State {
     ) -> Option<Substitution> {
         context.charge(4 + self.size() / 4);
         require(self.is_open >= specific.is_open && specific.exposed.is_subset(&self.exposed))?;
+        require(self.concurrent >= specific.concurrent)?;
         require(first_own == Symbol::ORIGIN || specific.effects.leq(&self.effects))?;
         let used = context.footprint.take();
         let mut matching = Matching {

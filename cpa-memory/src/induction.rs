@@ -67,7 +67,7 @@ impl State {
     /// Whether this state at the exit of a function has the values that the `entry` has outside of
     /// what the footprint writes. Callers keep theirs there.
     pub(crate) fn respects_frame(&self, entry: &Self, footprint: &Footprint) -> bool {
-        if self.effects.clobbers {
+        if self.effects.damage != cfa_analysis::Damage::None {
             return true;
         }
         for (var, value) in entry.scopes[0].iter() {

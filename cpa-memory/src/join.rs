@@ -199,7 +199,7 @@ impl Effects {
             aged: self.aged.union(&other.aged),
             freed: self.freed.union(&other.freed),
             out_of_scope: self.out_of_scope.union(&other.out_of_scope),
-            clobbers: self.clobbers || other.clobbers,
+            damage: self.damage.max(other.damage),
         }
     }
 
@@ -235,6 +235,7 @@ impl Join<'_> {
             operations: Arc::new(operations.copied().collect()),
             exposed: a.exposed.union(&b.exposed),
             is_open: a.is_open || b.is_open,
+            concurrent: a.concurrent.max(b.concurrent),
             effects: a.effects.join(&b.effects),
             ..State::initial()
         }

@@ -25,6 +25,7 @@
 //! | `value`, `contents`, `state` | pointers; facts about an object; states and their garbage collection |
 //! | `eval`, `assume` | machine arithmetic and conditions |
 //! | `memory`, `objects`, `checks`, `transfer` | accesses and strings; lifetimes and copies; alarms; edges |
+//! | `interference` | what unsupported constructs, threads and callbacks may change |
 //! | `join`, `generalisation`, `templates`, `inclusion`, `candidate` | anti-unification; its constraints; the order; widening |
 //! | `partitioning`, `calls`, `summary` | partition keys; calls; function summaries |
 //! | `invariants`, `describe`, `bounds` | states as conditions, for witnesses; states in terms of the source |
@@ -46,6 +47,7 @@ mod form;
 mod generalisation;
 mod inclusion;
 mod induction;
+mod interference;
 mod invariants;
 mod join;
 #[cfg(test)]

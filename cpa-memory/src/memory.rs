@@ -6,6 +6,7 @@
 use std::sync::Arc;
 
 use cfa::{BinOp, IntTy, RegionId, Scope};
+use cfa_analysis::Damage;
 use numeric::Interval;
 
 use crate::constraints::Infeasible;
@@ -377,11 +378,12 @@ impl State {
         }
     }
 
-    /// Prepares a write to any object: only the views survive, for [`State::forget_views`] to judge.
-    pub(crate) fn forget_objects(&mut self) {
-        let (globals, views) = (self.scopes[0].clone(), Arc::clone(&self.views));
-        self.clobber();
-        (self.scopes[0], self.views) = (globals, views);
+    /// Prepares a write through a pointer to any object. The views are left for
+    /// [`State::forget_views`] to judge.
+    pub(crate) fn forget_objects(&mut self, context: &Context) {
+        let views = Arc::clone(&self.views);
+        self.clobber(context, Damage::Pointer);
+        self.views = views;
     }
 
     /// Writes a value at a valid pointer.
@@ -396,7 +398,7 @@ impl State {
         let Some(places) = access.places(value.bytes()) else { return };
         self.forget_views(context, pointer.base, &access, value.bytes(), region);
         if access.targets.is_all {
-            self.forget_objects();
+            self.forget_objects(context);
         }
         for &object in access.targets.objects() {
             let Some(mut contents) = self.take_contents(context, object) else {

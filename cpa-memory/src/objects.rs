@@ -242,7 +242,7 @@ impl State {
         }
         self.forget_views(context, pointer.base, &access, most, None);
         if access.targets.is_all {
-            self.forget_objects();
+            self.forget_objects(context);
         }
         for &object in access.targets.objects() {
             let Some(mut shared) = self.take_contents(context, object) else {

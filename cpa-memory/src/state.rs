@@ -4,6 +4,7 @@
 use std::sync::Arc;
 
 use cfa::{BinOp, IntTy, RegionId, VarId};
+use cfa_analysis::Damage;
 use numeric::Interval;
 use rustc_hash::FxHashSet;
 
@@ -132,8 +133,8 @@ pub(crate) struct Effects {
     pub(crate) aged: Targets,
     pub(crate) freed: Targets,
     pub(crate) out_of_scope: Targets,
-    /// Whether any memory and any global variable may have been written.
-    pub(crate) clobbers: bool,
+    /// The memory and the global variables that may have been written besides the footprint.
+    pub(crate) damage: Damage,
 }
 
 /// The concrete states that agree with all facts for some solution of the constraints.
@@ -153,6 +154,8 @@ pub struct State {
     pub(crate) exposed: Targets,
     /// Whether code has run that was not analysed, so that whatever is absent may be anything.
     pub(crate) is_open: bool,
+    /// What such code may change at any time, since it runs in another thread or as a handler.
+    pub(crate) concurrent: Damage,
     pub(crate) effects: Effects,
     /// The size after the last garbage collection.
     pub(crate) collected: usize,
@@ -170,6 +173,7 @@ impl State {
             operations: Arc::default(),
             exposed: Targets::default(),
             is_open: false,
+            concurrent: Damage::None,
             effects: Effects::default(),
             collected: 0,
         }
@@ -178,15 +182,10 @@ impl State {
     /// Any state with so many scopes, after any effects.
     pub(crate) fn top(context: &Context, scopes: usize) -> Self {
         let mut state = Self { scopes: vec![Map::default(); scopes], ..Self::initial() };
-        state.clobber();
+        state.clobber(context, Damage::All);
+        state.concurrent = context.tables.interference.at_worst();
         state.end_lifetimes(context, &Targets::ALL, Flags::DEAD);
         state
-    }
-
-    /// Forgets all memory and all global variables.
-    pub(crate) fn clobber(&mut self) {
-        (self.scopes[0], self.memory, self.views) = Default::default();
-        (self.is_open, self.effects.clobbers, self.exposed) = (true, true, Targets::ALL);
     }
 
     /// The variables of the innermost function.

@@ -6,6 +6,7 @@
 
 use std::sync::Arc;
 
+use cfa_analysis::Damage;
 use numeric::Interval;
 use rustc_hash::{FxHashMap, FxHashSet};
 
@@ -310,9 +311,11 @@ impl Expansion<'_> {
     /// Updates what the caller's pointers may point to.
     fn effects(&mut self) -> Result<(), Infeasible> {
         let (state, effects) = (&mut self.state, &self.exit.effects);
-        if effects.clobbers || self.exit.is_open && !state.is_open {
-            state.clobber();
+        state.clobber(self.context, effects.damage);
+        if self.exit.is_open && !state.is_open {
+            state.clobber(self.context, Damage::Pointer);
         }
+        state.concurrent = state.concurrent.max(self.exit.concurrent);
         state.expose(self.context, &self.exit.exposed);
         let context = self.context;
         state.update_pointees(self.context, &effects.aged, |pointee| {

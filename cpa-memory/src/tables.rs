@@ -7,7 +7,7 @@ use cfa::{
     AllocKind, BinOp, CmpOp, EdgeId, ExprId, ExprKind, FuncId, Module, ObjectId, ObjectOp, Op,
     PointerExpr, Scope, VarId,
 };
-use cfa_analysis::CallGraph;
+use cfa_analysis::{CallGraph, Interference};
 use cpa_core::domain::operands;
 use fixedbitset::FixedBitSet;
 use rustc_hash::{FxHashMap, FxHashSet};
@@ -39,6 +39,8 @@ pub(crate) struct Writes {
     pub(crate) globals: bool,
     pub(crate) memory: bool,
     pub(crate) frees: bool,
+    /// Whether they may let other code run at any later time.
+    pub(crate) starts: bool,
 }
 
 pub(crate) struct Tables {
@@ -68,10 +70,12 @@ pub(crate) struct Tables {
     pub(crate) has_handlers: bool,
     /// Whether a stream is closed anywhere.
     pub(crate) closes_streams: bool,
+    pub(crate) interference: Interference,
 }
 
 impl Tables {
-    pub(crate) fn new(module: &Module) -> Self {
+    pub(crate) fn new(program: &cfa::Program) -> Self {
+        let module = &program.derivation.module;
         let (exprs, edges) = (&module.exprs, module.reachable_edges());
         let mut is_arithmetic: Vec<bool> = Vec::with_capacity(exprs.len());
         for id in exprs.ids() {
@@ -118,6 +122,7 @@ impl Tables {
             writes: writes(module, &edges, &calls),
             calls,
             constant_tables,
+            interference: Interference::new(program),
             locals,
             stack_pointers,
             has_handlers: module
@@ -150,8 +155,9 @@ fn writes(module: &Module, edges: &[usize], calls: &CallGraph) -> Vec<Writes> {
             (&Op::Store { addr, .. } | &Op::Zero { addr, .. }, _) => own.memory |= !is_local(addr),
             (_, Some(ObjectOp::Copy { .. } | ObjectOp::Fill { .. })) => own.memory = true,
             (Op::Free { .. }, _) | (_, Some(ObjectOp::Close(_))) => own.frees = true,
-            (Op::Unsupported { .. }, _) => {
-                *own = Writes { globals: true, memory: true, frees: true }
+            (Op::Unsupported { construct }, _) => {
+                let starts = own.starts || Interference::is_start(construct);
+                *own = Writes { globals: true, memory: true, frees: true, starts }
             }
             _ => {}
         }
@@ -165,6 +171,7 @@ fn writes(module: &Module, edges: &[usize], calls: &CallGraph) -> Vec<Writes> {
                     globals: a.globals || b.globals,
                     memory: a.memory || b.memory,
                     frees: a.frees || b.frees,
+                    starts: a.starts || b.starts,
                 };
                 has_changed |= all[func] != a;
             }

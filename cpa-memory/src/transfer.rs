@@ -194,10 +194,13 @@ impl Transfer<'_, '_> {
                 state.check_free(self.context, pointer, self.env)?;
                 state.release(self.context, state.resolved(self.context, pointer), Flags::FREED);
             }
-            Op::Unsupported { .. } => {
-                state.clobber();
-                state.end_lifetimes(self.context, &Targets::ALL, Flags::FREED);
-                *state.frame_mut() = Default::default();
+            Op::Unsupported { ref construct } => {
+                state.pass_construct(self.context, construct);
+                if construct.may_interfere() {
+                    self.env
+                        .globals
+                        .extend(ClosesStandardStream, &self.context.tables.closes_streams);
+                }
             }
             Op::Assume { .. }
             | Op::Assign { .. }

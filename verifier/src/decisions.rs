@@ -3,16 +3,17 @@
 //!
 //! A user-given unwinding bound ends the executions that exceed it, so no engine sees what follows.
 //! Until such a bound is proved sufficient, the proof of a check that may follow it is reported as
-//! [`Reason::Bounded`]. Likewise, no engine sees the effects of a thread or handler that an
-//! unsupported construct starts. Until that is proved unreachable, no check is proved that may follow
-//! it, or that lies in a function which such code may call. Nor does an engine see what an
-//! unsupported construct in a loop with a contract does to later iterations and after the loop.
+//! [`Reason::Bounded`]. Likewise, no search sees the effects of a thread or handler that an
+//! unsupported construct starts. Until that is proved unreachable, a check that may follow it, or that
+//! lies in a function which such code may call, is proved only by a pass of abstract interpretation
+//! that has allowed for them. No engine sees what an unsupported construct in a loop with a contract
+//! does to later iterations and after the loop.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use cfa::{Fault, Mark, NodeId, Op, Program, Property};
-use cfa_analysis::CallGraph;
+use cfa_analysis::{CallGraph, Interference};
 use cpa_core::{Check, CheckId, CheckKind, Outcome, Reason, Verdict};
 use itertools::Itertools;
 
@@ -33,7 +34,11 @@ pub(crate) struct Decisions<'a> {
     obstacles: Vec<Check>,
     /// The locations that depend on one of them, each with its index.
     dependent: BTreeMap<NodeId, usize>,
-    /// The proofs that were not reported because of them.
+    /// What threads and handlers may do, if passes of abstract interpretation can allow for that.
+    interference: Option<Interference>,
+    /// The checks whose proofs hold whatever those do.
+    independent: BTreeSet<CheckId>,
+    /// The proofs that were not reported because of the obstacles.
     withheld: Vec<(Check, Outcome)>,
     /// The proofs that are withdrawn while an open check blocks them.
     pub(crate) blocked: BTreeMap<CheckId, Outcome>,
@@ -50,7 +55,14 @@ impl<'a> Decisions<'a> {
         let mut obstacles = obstacles(program);
         obstacles.extend(after_cut_loops(program, checks));
         let skipped = |check: &Check| (check.id, Outcome::unknown(Reason::Skipped));
+        let has_loop_contracts = Mark::IterationStart.sites(program).next().is_some();
+        let mut interference = None;
+        if obstacles.iter().any(is_start) && !has_loop_contracts {
+            interference = Some(Interference::new(program)).filter(|known| !known.may_jump());
+        }
         Self {
+            interference,
+            independent: BTreeSet::new(),
             program,
             checks,
             observer,
@@ -72,6 +84,14 @@ impl<'a> Decisions<'a> {
     /// The checks that are not settled.
     pub(crate) fn open(&self) -> impl Iterator<Item = &'a Check> {
         self.checks.iter().filter(|check| !self.is_settled(check))
+    }
+
+    /// Whether a check lies in a function that may run as a thread or handler, without a call.
+    pub(crate) fn is_concurrent(&self, check: &Check) -> bool {
+        let Some(interference) = &self.interference else { return false };
+        let mut nodes = check.targets.iter().chain(&check.tests);
+        self.obstacles.iter().any(is_start)
+            && nodes.any(|&node| interference.is_callable(self.program.node(node).func))
     }
 
     /// Records an outcome as it is.
@@ -116,9 +136,27 @@ impl<'a> Decisions<'a> {
         self.report_proof(checks, proof);
     }
 
+    /// Records checks whose proofs hold whatever threads and handlers do.
+    pub(crate) fn note_independent(&mut self, checks: Vec<CheckId>) {
+        if self.interference.is_none() {
+            return;
+        }
+        self.independent.extend(checks);
+        let released =
+            self.withheld.extract_if(.., |(check, _)| self.independent.contains(&check.id));
+        for (check, proof) in Vec::from_iter(released) {
+            self.report_proof(&[&check], &proof);
+        }
+    }
+
     fn report_proof(&mut self, checks: &[&Check], proof: &Outcome) {
+        let only_starts = self.interference.is_some() && self.obstacles.iter().all(is_start);
         let mut independent = Vec::new();
         for &check in checks {
+            if only_starts && self.independent.contains(&check.id) {
+                independent.push(check);
+                continue;
+            }
             let nodes = check.targets.iter().chain(&check.tests);
             let Some(&index) = nodes.filter_map(|node| self.dependent.get(node)).min() else {
                 independent.push(check);
@@ -141,6 +179,11 @@ impl<'a> Decisions<'a> {
 
 fn is_bound(check: &Check) -> bool {
     check.kind == CheckKind::Fault(Fault::UnwindingBound)
+}
+
+/// Whether a check is that of a construct for whose later effects the memory domain allows.
+fn is_start(check: &Check) -> bool {
+    matches!(&check.kind, CheckKind::Unsupported(construct) if Interference::is_start(construct))
 }
 
 /// The checks of the interfering constructs, followed by those of the unwinding bounds.

@@ -32,7 +32,7 @@
 //! | [`schedule`], [`features`] | portfolio schedules; the program features that select stages |
 //! | `run`, `search` | [`Verifier`]; groups of checks and their slices |
 //! | `decisions` | the outcome of each check; proofs that hold only up to an unwinding bound |
-//! | `blocked`, `paths` | dead code that only a failing check cuts off; what may follow a location |
+//! | `blocked`, `paths`, `undefined` | dead code that only a failing check cuts off; what may follow a location, or a call of a function without a body |
 //! | `opening` | the turns in which abstract interpretation proves most checks at once |
 //! | `inspection` | its self-check, and its states at a line |
 //! | `portfolio` | time slicing of stages, one thread each |
@@ -61,6 +61,7 @@ mod run;
 pub mod schedule;
 mod search;
 mod task;
+mod undefined;
 mod vacuity;
 
 pub use algo_absint::{Alarm, Cause as AlarmCause, SelfCheck, Tested};
@@ -71,4 +72,5 @@ pub use portfolio::Preemption;
 pub use results::{SearchReport, StageReport, Verification};
 pub use run::{Until, Verifier};
 pub use task::Task;
+pub use undefined::checks_after_calls;
 pub use vacuity::{Condition, Vacuity};

@@ -8,9 +8,11 @@ use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use algo_absint::PassResult;
+use algo_absint::{PRECISIONS, PassResult};
 use cfa::NodeId;
+use cpa_core::domain::Domain;
 use cpa_core::{Check, CheckId, CheckKind, Cx, Outcome, Reason, Stop};
+use cpa_memory::MemoryDomain;
 
 use crate::decisions::under_assumptions;
 use crate::features::Feature;
@@ -99,6 +101,11 @@ impl Run<'_> {
         let reaches = |node: &NodeId| feasible.reaches(program, *node);
         let (open, proved): (Vec<&Check>, Vec<&Check>) =
             self.decisions.open().partition(|check| check.targets.iter().any(reaches));
+        if result.domain == MemoryDomain::NAME {
+            // A later pass may remove the doubt about an access.
+            let all = [&self.passes.proved[..], &proved].concat();
+            self.note_independent(&result, &all);
+        }
         self.report_proofs(&proved);
         self.passes.proved.extend(proved);
 
@@ -106,7 +113,10 @@ impl Run<'_> {
         let taken = program.edge_ids().filter(|&edge| feasible.contains(edge));
         let executed = HashSet::<_>::from_iter(taken.map(|edge| program.edge(edge).span));
         for check in &self.passes.proved {
-            if !check.tests.iter().any(reaches) && !executed.contains(&check.span) {
+            if !check.tests.iter().any(reaches)
+                && !executed.contains(&check.span)
+                && !self.decisions.is_concurrent(check)
+            {
                 self.passes.dead.insert(check.id);
             }
         }
@@ -126,6 +136,41 @@ impl Run<'_> {
         self.log(&format!("Abstract interpretation leaves {} of {all} checks open", open.len()));
         self.passes.latest = Some(result);
         self.block(&BTreeSet::new());
+    }
+
+    /// Notes which proofs by the memory domain hold whatever threads and handlers do. Only the modular
+    /// pass analyses the functions that those may run for all arguments and all memory.
+    fn note_independent(&mut self, result: &PassResult, proved: &[&Check]) {
+        let program = self.decisions.program;
+        let is_modular = |result: &Arc<PassResult>| {
+            result.domain == MemoryDomain::NAME && PRECISIONS[result.passes - 1].is_modular
+        };
+        let modular = self.facts.results().find(is_modular);
+        let mut found = Vec::new();
+        for check in proved {
+            // Behind a call that no execution makes, every target counts as unreachable.
+            let is_proved_by = |pass: &Arc<PassResult>| {
+                let reaches = |node| pass.feasible.reaches(program, node);
+                let is_entered = |&node: &NodeId| {
+                    program
+                        .func(program.node(node).func)
+                        .body
+                        .is_some_and(|body| reaches(body.entry))
+                };
+                check.targets.iter().chain(&check.tests).all(is_entered)
+                    && !check.targets.iter().copied().any(reaches)
+                    && !pass.doubtful_accesses.contains(&check.span)
+            };
+            let is_independent = if self.decisions.is_concurrent(check) {
+                modular.as_ref().is_some_and(is_proved_by)
+            } else {
+                !result.doubtful_accesses.contains(&check.span)
+            };
+            if is_independent {
+                found.push(check.id);
+            }
+        }
+        self.decisions.note_independent(found);
     }
 
     /// Reports checks as proved by a pass. Consecutive passes share one report.

@@ -332,4 +332,9 @@ pub trait Modular: Domain {
 
     /// An entry state with some arguments and any memory.
     fn root(&mut self, func: FuncId, arguments: &Self::Arguments) -> Self::State;
+
+    /// The functions that are to be analysed for all arguments, since they may run without a call.
+    fn entered_from_outside(&self) -> Vec<FuncId> {
+        Vec::new()
+    }
 }

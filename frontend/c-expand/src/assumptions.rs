@@ -55,6 +55,8 @@ pub enum Assumption {
     ForeignCallee,
     /// Functions without a body keep no addresses.
     NoRetention,
+    /// Functions without a body use their arguments as the types say.
+    TypedAccess,
     /// Only the source calls the program's own version of the named library function.
     Interposed(&'static str),
     /// The named function has the results of glibc.
@@ -114,6 +116,11 @@ impl fmt::Display for Assumption {
             Self::NoRetention => f.write_str(
                 "a function without a body initialises the objects that it is given, unless as \
                  const, and does not write through addresses that it got in earlier calls",
+            ),
+            Self::TypedAccess => f.write_str(
+                "a function without a body follows the types of its arguments: it keeps to const \
+                 and to the member that it is given, takes no pointer from plain bytes, and no \
+                 function from a context pointer or a member that points to an incomplete type",
             ),
             Self::Interposed(name) => write!(
                 f,

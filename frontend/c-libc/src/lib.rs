@@ -23,7 +23,7 @@
 //! | `locale` | the programs that may leave the locale "C" |
 //! | `macros` | the expansions of `errno` and of the macros of `<ctype.h>` |
 //! | `startup` | the arguments of the entry function |
-//! | `undefined` | functions and objects that have neither a definition nor a model |
+//! | `undefined`, `drafts` | functions and objects that have neither a definition nor a model; guesses at their specifications |
 //! | `links` | aliases, weak symbols and functions that do not return |
 //! | `caller` | the interface to the lowering |
 //! | `heap`, `intrinsics` | `malloc` and its relatives; what models in C cannot express |
@@ -40,6 +40,7 @@ mod caller;
 mod cprover;
 mod cprover_arrays;
 mod declared;
+mod drafts;
 mod environment;
 mod format;
 mod format_cases;
@@ -75,6 +76,7 @@ pub use atomic::atomic;
 pub use caller::{Call, Caller};
 pub use cprover::{compare_structures, cprover};
 pub use declared::imported_types;
+pub use drafts::draft_specification;
 pub use environment::{exposes_environment, uses_environment, variable};
 pub use format::{literal_format, may_be_written};
 pub use format_flow::{FormatFlow, Literal, PossibleFormats};

@@ -80,8 +80,10 @@ pub fn describe_undefined_functions(
         count => format!("{names} and {} more have no body; each", count - MAX_NAMES),
     };
     let effect = match meaning {
-        UndefinedFunctions::Havoc => "only what its arguments reach",
-        _ => "no program state",
+        UndefinedFunctions::Havoc => {
+            "modifies only what its arguments reach, and calls only functions that it finds there"
+        }
+        _ => "modifies no program state, and does not call back",
     };
-    Some(format!("{subject} returns any value, modifies {effect}, and does not call back"))
+    Some(format!("{subject} returns any value, {effect}"))
 }

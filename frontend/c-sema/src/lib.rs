@@ -32,6 +32,7 @@
 //! | [`layout`] | sizes, alignments and member offsets by the System V ABI |
 //! | [`compatibility`], [`declared`] | agreement of the types of declarations, calls and definitions |
 //! | [`parts`] | the scalar parts of an object, as C lvalues |
+//! | [`pointees`] | what a function without a body can reach from an argument |
 //! | [`quantifiers`] | the bounds of CBMC's quantifiers |
 //! | [`assembly`] | what the template of inline assembly may do |
 //! | [`literals`] | values and types of constants |
@@ -60,6 +61,7 @@ pub mod model;
 pub mod overloads;
 pub mod padding;
 pub mod parts;
+pub mod pointees;
 pub mod preanalysis;
 mod qualification;
 pub mod qualifiers;

@@ -15,13 +15,16 @@
 //! - [`CallGraph`]: callees, reachable functions and recursion.
 //! - [`ModRef`], [`Effects`]: the variables and regions that code may read and write.
 //! - [`memory`]: points-to sets, regions, and dependence on the placement of objects.
+//! - [`Interference`]: the storage that code outside the graph cannot change.
 //! - [`Blocks`]: the functions and loops that block-abstraction memoization summarises.
 
 mod blocks;
 mod call_graph;
+mod interference;
 pub mod memory;
 mod mod_ref;
 
 pub use blocks::{Block, BlockKind, Blocks, Partitioning};
 pub use call_graph::CallGraph;
+pub use interference::{Damage, Interference};
 pub use mod_ref::{Effects, ModRef};

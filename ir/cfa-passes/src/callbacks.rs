@@ -1,25 +1,42 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Keeps the functions that only code outside the program may call, so that their checks are listed.
+//! Calls of the program's functions by code outside the program.
 //!
-//! The points-to analysis finds the functions that the arguments of such code reach. Each gets a
-//! call that no execution makes. It follows the operation that blocks those checks.
+//! The points-to analysis finds the functions that the arguments of such code reach. There are two
+//! kinds:
+//!
+//! - A *hook* lies in memory that a function without a body is given, in a pointer of its type, and
+//!   has several parameters: `zalloc` in a `z_stream`. From then on, each call of a function without
+//!   a body may call it any number of times, with any arguments. This pass adds those calls.
+//! - Any other function may be the routine of a thread, a task or a handler, and run at any time. The
+//!   call that is given it is unsupported. So that its checks are listed, it gets a call that no
+//!   execution makes, after that one.
 //!
 //! The client of a library may call any function with external linkage, or whose address is taken.
 
-use cfa::{ExprId, FuncId, HavocOrigin, Linkage, Module, ObjectId, Op};
-use cfa_analysis::memory::{self, Environment, Escape};
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use cfa::pointees::{Pointee, PointeeId, Pointees};
+use cfa::{
+    Body, FuncId, Function, HavocOrigin, IntTy, Linkage, Module, ObjectId, Op, Options, Scope,
+    Span, VarId,
+};
+use cfa_analysis::memory::{self, Callback, Escape};
 use itertools::Itertools;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::builder::Builder;
-use crate::copies;
+use crate::{Annotations, copies};
+
+/// The most hooks that an assumption lists.
+const MAX_NAMES: usize = 8;
 
 /// How functions may get to code outside the program.
 #[derive(Clone, Default)]
 pub struct Callbacks {
     /// The functions whose addresses are taken, by their objects.
     pub functions: FxHashMap<ObjectId, FuncId>,
-    /// The calls of such code that are given addresses.
+    /// The calls of such code.
     pub calls: Vec<OpaqueCall>,
     /// The index of the edge that stands for the client, if the program is a library.
     pub client: Option<usize>,
@@ -31,25 +48,203 @@ pub struct OpaqueCall {
     /// The index of an edge that follows it.
     pub edge: usize,
     /// Its arguments that may be addresses.
-    pub pointers: Vec<ExprId>,
+    pub arguments: Vec<Escape>,
+    /// What is needed to let it call hooks, if its effects are assumed.
+    pub assumed: Option<AssumedCall>,
 }
 
-/// Adds calls until each function of the user that an opaque call can reach has one.
-pub(crate) fn keep(module: &mut Module, callbacks: &Callbacks, mut environment: Environment) {
-    if let Some(at) = callbacks.client {
-        call_library(module, callbacks, at);
+/// A call of a function without a body that does what its arguments permit.
+#[derive(Clone)]
+pub struct AssumedCall {
+    /// The name of the function.
+    pub function: Arc<str>,
+    /// The index of the edge that calls its stub, or of an empty edge if it has none.
+    pub edge: usize,
+}
+
+/// Adds calls until each function of the user that an opaque call can reach has one. Returns what is
+/// assumed about hooks, if there are any.
+pub(crate) fn add(
+    module: &mut Module,
+    annotations: &mut Annotations,
+    options: &Options,
+) -> Option<String> {
+    if let Some(at) = annotations.callbacks.client {
+        call_library(module, &annotations.callbacks, at);
     }
-    let pointers = callbacks.calls.iter().flat_map(|call| &call.pointers);
-    environment.escaping.extend(pointers.map(|&pointer| Escape { pointer, writable: false }));
+    // Contracts and loop summaries have accounted for the writes of each loop already.
+    let models_hooks = !options.has_frames && !options.loop_sites;
+    let (mut hooks, mut given) = (None::<Hooks>, BTreeSet::new());
+    let mut kept = FxHashSet::default();
     loop {
-        let found = uncalled(module, callbacks, &environment);
-        if found.is_empty() {
-            return;
+        let reachable = module.reachable_edges();
+        let mut called = FxHashSet::from_iter(reachable.iter().map(|&at| module.func_of(at)));
+        let mut has_changed = false;
+        for (index, callback) in reached(module, annotations, options, &reachable, &called) {
+            let Annotations { callbacks, stubs, .. } = annotations;
+            let (call, func) = (&callbacks.calls[index], callbacks.functions[&callback.object]);
+            if let Some(assumed) = &call.assumed
+                && models_hooks
+                && callback.is_typed
+                && may_be_hook(module, func)
+            {
+                if given.insert((index, func)) {
+                    let hooks = hooks.get_or_insert_with(|| Hooks::new(module, &callbacks.calls));
+                    let stub = hooks.give(module, assumed.edge, func);
+                    let stub = stubs.iter_mut().find(|known| Some(known.func) == stub);
+                    stub.expect("a call with arguments has one")
+                        .modelled_callbacks
+                        .push(callback.object);
+                    called.insert(func);
+                    has_changed = true;
+                }
+            } else if is_users(module, func)
+                && (called.insert(func) || call.assumed.is_some())
+                && kept.insert(func)
+            {
+                // Even if the program calls it too, the passes must allow for any arguments.
+                keep_after(module, call.edge, func);
+                has_changed = true;
+            }
         }
-        for (at, callee) in found {
-            keep_after(module, at, callee);
+        if !has_changed {
+            return hooks.map(|hooks| hooks.describe(module));
         }
     }
+}
+
+/// Whether a function has a body in the user's files.
+fn is_users(module: &Module, func: FuncId) -> bool {
+    module.funcs[func.index()].body.is_some() && !module.is_model(func)
+}
+
+/// The routines of threads, tasks and handlers have at most one parameter.
+fn may_be_hook(module: &Module, func: FuncId) -> bool {
+    is_users(module, func) && module.funcs[func.index()].params.len() > 1
+}
+
+/// The code by which functions without a body call hooks.
+struct Hooks {
+    /// The index of an edge in the function that may call each hook once.
+    dispatch: usize,
+    /// Whether any hook has been given to a function without a body.
+    has_any: VarId,
+    /// The same for each hook.
+    is_given: BTreeMap<FuncId, VarId>,
+    /// The stubs, by the edges that used to call them.
+    stubs: FxHashMap<usize, FuncId>,
+}
+
+impl Hooks {
+    /// Lets all assumed `calls` call the hooks, of which there is none yet.
+    fn new(module: &mut Module, calls: &[OpaqueCall]) -> Self {
+        let span = module.funcs[module.main.index()].span;
+        let (dispatcher, body) = new_function(module, "(hooks)", span);
+        let dispatch = module.graph.edges.len();
+        module.graph.edge(body.entry, body.exit, Op::Skip, span);
+        let has_any = new_flag(module, "(a hook is given)");
+        let mut hooks =
+            Self { dispatch, has_any, is_given: BTreeMap::new(), stubs: FxHashMap::default() };
+        for call in calls.iter().filter_map(|call| call.assumed.as_ref()) {
+            hooks.wrap(module, call, dispatcher);
+        }
+        hooks
+    }
+
+    /// Replaces a call by one of a function in which its writes and the hooks alternate.
+    fn wrap(&mut self, module: &mut Module, call: &AssumedCall, dispatcher: FuncId) {
+        let cfa::Edge { op, span, .. } = module.graph.edges[call.edge].clone();
+        let (wrapper, body) = new_function(module, &format!("(call of {})", call.function), span);
+        let (mut writes, mut outer) = (Op::Skip, Vec::new());
+        if let Op::Call { callee, args, .. } = op {
+            self.stubs.insert(call.edge, callee);
+            let mut inner = Vec::new();
+            for arg in &args {
+                let param =
+                    module.temporary("pointer", module.exprs.ty(*arg), Scope::Local(wrapper));
+                module.funcs[wrapper.index()].params.push(param);
+                let value = module.read(param);
+                if module.pointers.contains(arg) {
+                    module.pointers.insert(value);
+                }
+                inner.push(value);
+            }
+            (writes, outer) = (Op::Call { callee, args: inner, result: None }, args);
+        }
+        module.graph.edges[call.edge].op = Op::Call { callee: wrapper, args: outer, result: None };
+
+        let mut code = Builder::new(module, body.entry, span);
+        let head = code.fresh();
+        code.flow_to(head);
+        code.emit(writes);
+        let has_any = code.module.read(self.has_any);
+        code.branch(has_any, body.exit);
+        // It is an input, so that a counterexample may pass the call without a hook.
+        let goes_on =
+            code.havoc(HavocOrigin::Output { function: call.function.clone() }, IntTy::INT);
+        code.branch(goes_on, body.exit);
+        code.emit(Op::Call { callee: dispatcher, args: Vec::new(), result: None });
+        code.flow_to(head);
+    }
+
+    /// Records that the call at an edge is given a hook. Returns the stub of that call.
+    fn give(&mut self, module: &mut Module, at: usize, hook: FuncId) -> Option<FuncId> {
+        let is_given = *self.is_given.entry(hook).or_insert_with(|| {
+            let name = format!("({} is given)", module.funcs[hook.index()].name);
+            let flag = new_flag(module, &name);
+            Builder::after(module, self.dispatch, |code| {
+                let is_given = code.module.read(flag);
+                code.when(is_given, |code| {
+                    let is_called = code.havoc(callback_origin(), IntTy::INT);
+                    code.when(is_called, |code| call_with_any_arguments(code, hook));
+                });
+            });
+            flag
+        });
+        let value = module.exprs.constant(IntTy::INT, 1);
+        Builder::before(module, at, |code| {
+            code.emit(Op::Assign { var: is_given, value });
+            code.emit(Op::Assign { var: self.has_any, value });
+        });
+        self.stubs.get(&at).copied()
+    }
+
+    fn describe(&self, module: &Module) -> String {
+        let names =
+            self.is_given.keys().map(|hook| format!("'{}'", module.funcs[hook.index()].name));
+        let mut names = names.sorted().take(MAX_NAMES).join(", ");
+        if self.is_given.len() > MAX_NAMES {
+            names += &format!(" and {} more", self.is_given.len() - MAX_NAMES);
+        }
+        format!(
+            "functions without a body call {names} only while one of them is running, and not from \
+             another thread or a handler"
+        )
+    }
+}
+
+/// A function without parameters and edges.
+fn new_function(module: &mut Module, name: &str, span: Span) -> (FuncId, Body) {
+    let func = FuncId::new(module.funcs.len());
+    let body = Body { entry: module.graph.node(func, true), exit: module.graph.node(func, true) };
+    module.funcs.push(Function {
+        name: module.names.fresh(name),
+        linkage: Linkage::Internal,
+        params: Vec::new(),
+        ret: None,
+        body: Some(body),
+        span,
+        role: cfa::FunctionRole::Ordinary,
+    });
+    (func, body)
+}
+
+/// A global variable that starts as 0.
+fn new_flag(module: &mut Module, name: &str) -> VarId {
+    let var = module.ghost(name, IntTy::INT, Scope::Global);
+    let value = module.exprs.constant(IntTy::INT, 0);
+    Builder::at_startup(module, vec![Op::Assign { var, value }]);
+    var
 }
 
 /// Adds a call that no execution makes after the edge with the index `at`.
@@ -79,57 +274,64 @@ fn call_library(module: &mut Module, callbacks: &Callbacks, at: usize) {
     });
 }
 
-/// The functions that the program does not call and an opaque call can reach, each after the index of
-/// that call's edge.
-fn uncalled(
+/// The functions that the opaque calls on `reachable` edges can reach, each after the index of its
+/// call. It is empty if types exclude that an assumed call finds one, and all are `called` anyway.
+fn reached(
     module: &Module,
-    callbacks: &Callbacks,
-    environment: &Environment,
-) -> Vec<(usize, FuncId)> {
-    let mut found = Vec::new();
-    if callbacks.calls.is_empty() || callbacks.functions.is_empty() {
-        return found;
-    }
-    let reachable = module.reachable_edges();
-    let called: FxHashSet<FuncId> = reachable.iter().map(|&at| module.func_of(at)).collect();
-    let mut candidates = callbacks.functions.clone();
-    candidates.retain(|_, func| {
-        module.funcs[func.index()].body.is_some()
-            && !module.is_model(*func)
-            && !called.contains(func)
-    });
-    if candidates.is_empty() {
-        return found;
-    }
-    let (mut edges, mut pointers) = (Vec::new(), Vec::new());
-    for call in callbacks.calls.iter().filter(|call| reachable.binary_search(&call.edge).is_ok()) {
-        edges.extend(std::iter::repeat_n(call.edge, call.pointers.len()));
-        pointers.extend(&call.pointers);
-    }
-    if pointers.is_empty() {
-        return found;
-    }
-    let mut expanded = module.clone();
-    copies::expand_units(&mut expanded);
-    let objects = Vec::from_iter(candidates.keys().copied().sorted());
-    let reached = memory::reachable_objects(&expanded, environment, &pointers, &objects);
-    for (edge, objects) in edges.into_iter().zip(reached) {
-        for object in objects {
-            if let Some(func) = candidates.remove(&object) {
-                found.push((edge, func));
-            }
+    annotations: &Annotations,
+    options: &Options,
+    reachable: &[usize],
+    called: &FxHashSet<FuncId>,
+) -> Vec<(usize, Callback)> {
+    let Annotations { callbacks, pointees, .. } = annotations;
+    let (mut indices, mut arguments, mut may_find) = (Vec::new(), Vec::new(), false);
+    for (index, call) in callbacks.calls.iter().enumerate() {
+        if reachable.binary_search(&call.edge).is_ok() {
+            indices.extend(std::iter::repeat_n(index, call.arguments.len()));
+            arguments.extend(call.arguments.iter().copied());
+            may_find = may_find
+                || call.assumed.is_some()
+                    && call
+                        .arguments
+                        .iter()
+                        .any(|given| may_find_functions(pointees, given.pointee));
         }
     }
-    found
+    let is_of_interest =
+        |&func: &FuncId| is_users(module, func) && (may_find || !called.contains(&func));
+    if arguments.is_empty() || !callbacks.functions.values().any(is_of_interest) {
+        return Vec::new();
+    }
+    let mut environment = annotations.environment(options);
+    environment.escaping.extend(&arguments);
+    let mut expanded = module.clone();
+    copies::expand_units(&mut expanded);
+    let found = memory::callbacks(&expanded, &environment, &arguments);
+    let of_call = |(index, found)| std::iter::repeat(index).zip(found);
+    indices.into_iter().zip(found).flat_map(of_call).collect()
+}
+
+/// Whether the types of an argument permit that a function is found from it.
+fn may_find_functions(pointees: &Pointees, start: PointeeId) -> bool {
+    let nodes = cfa::reachable([start], |id| pointees[id].links().iter().map(|link| link.target));
+    nodes.into_iter().any(|id| match &pointees[id] {
+        Pointee::Typed { .. } => false,
+        Pointee::Untyped { has_callbacks, .. } => *has_callbacks,
+        Pointee::Function(functions) => !functions.is_empty(),
+    })
+}
+
+/// The origin of the values with which a function without a body calls back.
+fn callback_origin() -> HavocOrigin {
+    HavocOrigin::Unmodelled { what: "call by a function without a body".into() }
 }
 
 fn call_with_any_arguments(code: &mut Builder<'_>, callee: FuncId) {
-    let origin = HavocOrigin::Unmodelled { what: "call by a function without a body".into() };
     let mut args = Vec::new();
     for param in code.module.funcs[callee.index()].params.clone() {
         let param = code.module.read(param);
         let ty = code.module.exprs.ty(param);
-        let arg = code.havoc(origin.clone(), ty);
+        let arg = code.havoc(callback_origin(), ty);
         if code.module.pointers.contains(&param) {
             code.module.pointers.insert(arg);
         }

@@ -69,7 +69,7 @@ fn copy_cell(code: &mut Builder<'_>, pointers: [ExprId; 2], element: ExprId, cel
 #[derive(Clone, Copy)]
 pub(crate) struct Cell {
     /// Its distance in bytes from the start of its element.
-    offset: i64,
+    pub(crate) offset: i64,
     pub(crate) ty: IntTy,
     pub(crate) region: RegionId,
 }
@@ -81,7 +81,8 @@ impl Cell {
         module.exprs.displace(element, self.offset.into())
     }
 
-    fn end(self) -> i64 {
+    /// The distance of its end from the start of its element.
+    pub(crate) fn end(self) -> i64 {
         self.offset + i64::from(self.ty.bits / 8)
     }
 }

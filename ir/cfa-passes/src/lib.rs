@@ -17,7 +17,7 @@
 //! | `iteration`, `frames` | replace each loop with a contract by one arbitrary iteration; compare writes with frame conditions |
 //! | `arguments` | creates the strings of `argv` |
 //! | `assertions` | keeps the code after an assertion of a false constant |
-//! | `callbacks` | keeps the functions that only code outside the program may call; lets a client call those of a library |
+//! | `callbacks` | lets undefined functions call those that they find in memory; keeps the others that only code outside the program may call; lets a client call those of a library |
 //! | `long_jumps` | turns `setjmp` and `longjmp` into returns and branches |
 //! | `overflows` | lets executions go on after an overflow that is certain |
 //! | `tail_recursion` | turns tail calls into loops |
@@ -70,12 +70,12 @@ use cfa::{
     ExprId, Fault, FuncId, Guard, Module, NodeId, ObjectId, ObjectOp, Op, Options, PointerExpr,
     Region, Span, VarId,
 };
-use cfa_analysis::memory::{self, Environment, Escape};
+use cfa_analysis::memory::{self, Environment};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 pub use assertions::Failure;
-pub use callbacks::{Callbacks, OpaqueCall};
-pub use cfa_analysis::memory::Assumption;
+pub use callbacks::{AssumedCall, Callbacks, OpaqueCall};
+pub use cfa_analysis::memory::{Assumption, Escape};
 pub use cfa_shadow::{Local, Scopes};
 pub use firmware::Interrupts;
 pub use frames::{Frame, FrameKind, FrameState, FrameTest, Frames, Permit};
@@ -100,6 +100,8 @@ pub struct Annotations {
     device_tests: FxHashMap<usize, NodeId>,
     /// The functions that stand for code which is not analysed.
     pub stubs: Vec<Stub>,
+    /// What types say about the memory that such code is given.
+    pub pointees: Arc<cfa::pointees::Pointees>,
     /// How functions may get to such code.
     pub callbacks: Callbacks,
     /// The frame conditions of contracts, if there are any.
@@ -187,7 +189,7 @@ fn run(
     let strings = annotations.argument_strings.map(|at| arguments::create_strings(&mut module, at));
     let mut assumptions = Vec::from_iter(strings);
     assertions::keep_continuations(&mut module, &annotations.failures, &sites);
-    callbacks::keep(&mut module, &annotations.callbacks, annotations.environment(options));
+    assumptions.extend(callbacks::add(&mut module, &mut annotations, options));
     let jumps = long_jumps::expand(&mut module, &annotations, options);
     assumptions.extend(jumps.iter().flat_map(|jumps| jumps.assumptions.clone()));
     overflows::continue_if_certain(&mut module);
@@ -219,6 +221,7 @@ fn run(
         let escaping = lifetimes::escaping_objects(&module, &annotations, options)?;
         if !escaping.is_empty() {
             let images = lifetimes::allocate_dynamically(&mut module, &escaping);
+            stubs::substitute(&mut module, &mut annotations.stubs, &images);
             annotations.substitute(&images);
         }
     }
@@ -365,10 +368,11 @@ fn substitute(op: &mut Op, images: &[ExprId]) {
 impl Annotations {
     fn environment(&self, options: &Options) -> Environment {
         let arguments = self.stubs.iter().flat_map(|stub| &stub.arguments);
-        let escape = |it: &StubArgument| Escape { pointer: it.pointer, writable: it.writable };
         let leaks = [Fault::MemoryLeak, Fault::UnfreedMemory];
         Environment {
-            escaping: arguments.map(escape).collect(),
+            escaping: arguments.map(|argument| argument.escape).collect(),
+            pointees: Arc::clone(&self.pointees),
+            functions: self.callbacks.functions.clone(),
             literals: self.literals.keys().copied().collect(),
             isolated: self.isolated,
             externals_in_memory: self.externals_in_memory,

@@ -28,6 +28,7 @@ pub struct Lowered {
     pub one_order: Option<Span>,
     pub loop_statements: Vec<LoopStatement>,
     pub undefined: Vec<Arc<str>>,
+    pub drafts: std::collections::BTreeMap<Arc<str>, String>,
     pub declarations: Vec<Declaration>,
 }
 
@@ -132,6 +133,7 @@ impl Lowered {
             mentions,
             assumptions,
             undefined: self.undefined,
+            drafts: self.drafts,
             declarations: self.declarations,
             nodes: finished.nodes,
             edges: finished.edges,

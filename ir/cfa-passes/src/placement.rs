@@ -32,7 +32,7 @@ pub(crate) fn straying_accesses<'o>(
             (Op::Call { callee, args, .. }, _) => {
                 let Some(stub) = stubs.iter().find(|stub| stub.func == *callee) else { continue };
                 // Constant arguments are part of the stub.
-                let given = stub.arguments.iter().map(|argument| argument.pointer);
+                let given = stub.arguments.iter().map(|argument| argument.escape.pointer);
                 let constants = given.filter(|&pointer| module.exprs.vars(pointer).is_empty());
                 constants.chain(args.iter().copied()).collect()
             }

@@ -1,16 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The writes of undefined functions and inline assembly to the memory that they can reach.
 //!
-//! Each site calls a *stub*, whose body is generated once the points-to sets are known. The object
-//! that an argument points into is overwritten with inputs. Objects behind further pointers are
+//! Each site calls a *stub*, whose body is generated once the points-to sets are known. The object or
+//! member that an argument points to is overwritten with inputs. Objects behind further pointers are
 //! only possibly reachable, so they get unmodelled values, on which no counterexample may depend.
 
 use cfa::objects::Query;
-use cfa::{CmpOp, ExprId, FuncId, HavocOrigin, IntTy, Module, Op, Region, RegionId};
-use cfa_analysis::memory::{Partition, Targets};
+use cfa::{
+    BinOp, CmpOp, ExprId, FuncId, HavocOrigin, IntTy, Module, ObjectId, Op, Region, RegionId,
+    Scope, VarId,
+};
+use cfa_analysis::memory::{Callback, Escape, Partition, Reach, Targets};
 
 use crate::builder::Builder;
-use crate::copies::for_each_cell;
+use crate::copies::{Cell, for_each_cell};
 use crate::frames::FrameState;
 
 /// A function whose body performs the side effects of code that is not analysed.
@@ -27,19 +30,54 @@ pub struct Stub {
     /// The name of the function that it stands for; `None` for assembly, which is assumed not to call
     /// back, and whose writes are never certain.
     pub callee: Option<std::sync::Arc<str>>,
+    /// The objects of the functions whose calls by that code are in the graph.
+    pub modelled_callbacks: Vec<ObjectId>,
 }
 
 /// A value that may be an address.
 #[derive(Clone)]
 pub struct StubArgument {
-    /// Its value within the stub: a constant or a parameter.
-    pub pointer: ExprId,
-    /// Whether the object that it points to may be written.
-    pub writable: bool,
-    /// Whether it is a whole argument of pointer type, so that `writable` is exact.
+    /// What it gives access to. Within the stub, its pointer is a constant or a parameter.
+    pub escape: Escape,
+    /// Whether it is a whole argument of pointer type, so that it is certainly an address.
     pub is_pointer: bool,
     /// The offsets of the Booleans that it points to.
     pub booleans: Vec<u64>,
+}
+
+/// Turns the constant arguments of stubs into parameters where their `images` are no constants any
+/// more, since their objects are now allocated dynamically.
+pub(crate) fn substitute(module: &mut Module, stubs: &mut [Stub], images: &[ExprId]) {
+    for stub in stubs {
+        for StubArgument { escape, .. } in &mut stub.arguments {
+            let image = images[escape.pointer.index()];
+            if image != escape.pointer {
+                escape.pointer = pass_on(module, stub.func, image);
+            }
+        }
+    }
+}
+
+/// The value of a pointer within `func`. If the pointer is local to a function that calls `func`,
+/// directly or not, it becomes a new parameter.
+fn pass_on(module: &mut Module, func: FuncId, pointer: ExprId) -> ExprId {
+    let is_local = |var: &VarId| module.vars[var.index()].scope == Scope::Local(func);
+    if module.exprs.vars(pointer).iter().all(is_local) {
+        return pointer;
+    }
+    for at in 0..module.graph.edges.len() {
+        if matches!(module.graph.edges[at].op, Op::Call { callee, .. } if callee == func) {
+            let value = pass_on(module, module.func_of(at), pointer);
+            if let Op::Call { args, .. } = &mut module.graph.edges[at].op {
+                args.push(value);
+            }
+        }
+    }
+    let param = module.temporary("pointer", module.exprs.ty(pointer), Scope::Local(func));
+    module.funcs[func.index()].params.push(param);
+    let value = module.read(param);
+    module.pointers.insert(value);
+    value
 }
 
 /// Generates the bodies of the stubs, and removes those without an effect.
@@ -49,11 +87,14 @@ pub(crate) fn define(
     frame: Option<FrameState>,
     partition: &Partition,
 ) {
+    let mut reaches = &partition.reach[..];
     for stub in stubs {
+        let own;
+        (own, reaches) = reaches.split_at(stub.arguments.len());
         let function = &module.funcs[stub.func.index()];
         let (body, span) = (function.body.expect("a stub has a body"), function.span);
         let mut code = Builder::new(module, body.entry, span);
-        build_body(&mut code, stub, frame, partition);
+        build_body(&mut code, stub, own, frame, &partition.regions);
         if code.current == body.entry {
             module.funcs[stub.func.index()].body = None;
         } else {
@@ -68,31 +109,33 @@ pub(crate) fn define(
     }
 }
 
+/// `reaches` has what each argument reaches.
 fn build_body(
     code: &mut Builder<'_>,
     stub: &Stub,
+    reaches: &[Reach],
     frame: Option<FrameState>,
-    partition: &Partition,
+    regions: &[Region],
 ) {
-    let (regions, mut classes, mut is_foreign) = (&partition.regions[..], Vec::new(), false);
-    for argument in &stub.arguments {
-        let reach = &partition.reach[&argument.pointer];
+    let is_modelled =
+        |found: &Callback| found.is_typed && stub.modelled_callbacks.contains(&found.object);
+    let mut callbacks = reaches.iter().flat_map(|reach| &reach.callbacks);
+    if let Some(callee) = &stub.callee
+        && let Some(Callback { object, .. }) = callbacks.find(|found| !is_modelled(found))
+    {
+        let callback = code.module.objects[object.index()].name.clone();
+        let construct = cfa::Construct::Callback { function: callee.clone(), callback };
+        return code.emit(Op::Unsupported { construct });
+    }
+    let (mut classes, mut is_foreign) = (Vec::new(), false);
+    for (argument, reach) in stub.arguments.iter().zip(reaches) {
         is_foreign |= reach.foreign;
         classes.extend(reach.targets.iter().map(|targets| (argument, targets)));
-    }
-    let declared = classes.iter().flat_map(|(_, targets)| &targets.declared);
-    let mut objects = declared.map(|object| &code.module.objects[object.index()]);
-    if let Some(callee) = &stub.callee
-        && let Some(function) = objects.find(|object| object.size == 0 && object.constant)
-    {
-        let (function, callback) = (callee.clone(), function.name.clone());
-        let construct = cfa::Construct::Callback { function, callback };
-        return code.emit(Op::Unsupported { construct });
     }
     if is_foreign {
         overwrite_region(code, stub, RegionId::SHARED, regions);
     }
-    classes.retain(|(argument, to)| !to.regions.is_empty() && (argument.writable || !to.direct));
+    classes.retain(|(_, targets)| !targets.regions.is_empty());
     // An inferred frame has only the objects that the arguments point into.
     if let Some(frame) = frame
         && (is_foreign || classes.iter().any(|(_, targets)| !targets.direct))
@@ -118,7 +161,7 @@ struct Overwrite<'s> {
 
 impl Overwrite<'_> {
     fn class(&self, code: &mut Builder<'_>) {
-        let (pointer, targets) = (self.argument.pointer, self.targets);
+        let (pointer, targets) = (self.argument.escape.pointer, self.targets);
         for &id in &targets.declared {
             let object = &code.module.objects[id.index()];
             if object.constant {
@@ -153,26 +196,67 @@ impl Overwrite<'_> {
         });
     }
 
-    /// Overwrites the cells of an object that the program may read.
+    /// Overwrites the cells of an object that the program may read, or those of the argument's member.
     fn object(&self, code: &mut Builder<'_>, base: ExprId, size: ExprId) {
-        let Self { stub, argument, targets, regions } = *self;
+        let (regions, ids) = (self.regions, &self.targets.regions);
+        match self.argument.escape.member_size {
+            Some(bytes) if self.targets.direct => self.member(code, base, size, bytes),
+            _ => for_each_cell(code, size, regions, ids, &|code, element, cell| {
+                self.cell(code, base, element, cell);
+            }),
+        }
+    }
+
+    /// Overwrites the cells of an object that overlap `bytes` bytes at the argument.
+    fn member(&self, code: &mut Builder<'_>, base: ExprId, size: ExprId, bytes: u64) {
+        let (regions, ids) = (self.regions, &self.targets.regions);
+        let pointer = self.argument.escape.pointer;
+        let start = match code.module.exprs.as_address(pointer) {
+            Some((_, offset)) => code.module.word(offset.into()),
+            None => code.query(Query::Offset, pointer),
+        };
+        let (end, bytes) = (code.plus(start, bytes.into()), code.module.word(bytes.into()));
+        if ids.iter().all(|id| regions[id.index()].offsets.stride == 1) {
+            // All bytes are alike, so the rest of the object need not be visited. If that is too
+            // small for the member, the callee may still write what there is.
+            let exprs = &mut code.module.exprs;
+            let is_inside = exprs.cmp(CmpOp::Lt, start, size);
+            let (fits, rest) =
+                (exprs.cmp(CmpOp::Le, end, size), exprs.binary(BinOp::Sub, size, start));
+            let length = exprs.ite(fits, bytes, rest);
+            return code.when(is_inside, |code| {
+                for_each_cell(code, length, regions, ids, &|code, element, cell| {
+                    self.cell(code, pointer, element, cell);
+                });
+            });
+        }
+        for_each_cell(code, size, regions, ids, &|code, element, cell| {
+            let first = code.plus(element, cell.offset.into());
+            let last = code.plus(element, (cell.end() - 1).into());
+            let exprs = &mut code.module.exprs;
+            let (from, to) = (exprs.cmp(CmpOp::Le, start, last), exprs.cmp(CmpOp::Lt, first, end));
+            code.when(from, |code| code.when(to, |code| self.cell(code, base, element, cell)));
+        });
+    }
+
+    /// Overwrites a cell of the element at a byte offset from `base`.
+    fn cell(&self, code: &mut Builder<'_>, base: ExprId, element: ExprId, cell: Cell) {
+        let Self { stub, argument, targets, .. } = *self;
         let is_certain = stub.callee.is_some() && targets.direct && argument.is_pointer;
         let origin = if is_certain { &stub.input } else { &stub.unmodelled };
-        for_each_cell(code, size, regions, &targets.regions, &|code, element, cell| {
-            let addr = cell.address(code.module, base, element);
-            let mut value = code.havoc(origin.clone(), cell.ty);
-            if cell.ty.bits == 8 {
-                let exprs = &mut code.module.exprs;
-                let conditions = Vec::from_iter(argument.booleans.iter().map(|&offset| {
-                    let boolean = exprs.displace(argument.pointer, offset.into());
-                    exprs.cmp(CmpOp::Eq, addr, boolean)
-                }));
-                let (is_boolean, truth) = (any(exprs, &conditions), exprs.truth(value));
-                let truth = exprs.cast(truth, cell.ty);
-                value = exprs.ite(is_boolean, truth, value);
-            }
-            code.emit(Op::Store { addr, value, region: cell.region });
-        });
+        let addr = cell.address(code.module, base, element);
+        let mut value = code.havoc(origin.clone(), cell.ty);
+        if cell.ty.bits == 8 {
+            let exprs = &mut code.module.exprs;
+            let conditions = Vec::from_iter(argument.booleans.iter().map(|&offset| {
+                let boolean = exprs.displace(argument.escape.pointer, offset.into());
+                exprs.cmp(CmpOp::Eq, addr, boolean)
+            }));
+            let (is_boolean, truth) = (any(exprs, &conditions), exprs.truth(value));
+            let truth = exprs.cast(truth, cell.ty);
+            value = exprs.ite(is_boolean, truth, value);
+        }
+        code.emit(Op::Store { addr, value, region: cell.region });
     }
 }
 

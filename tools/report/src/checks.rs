@@ -13,7 +13,8 @@ const ASSERTION_CWE: u32 = 617;
 /// A class of open checks that call for the same next step. Causes are ordered by their rank.
 #[derive(PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct Cause {
-    /// A line whose checks have several causes is listed under the one of least rank.
+    /// A line whose checks have several causes is listed under the one of least rank, among their
+    /// own causes if they have any.
     pub rank: u8,
     /// A stable identifier, such as `range`.
     pub name: &'static str,
@@ -32,6 +33,8 @@ pub struct Doubt {
     pub reason: String,
     /// What holds at the check, such as the range of an offset and the size of its object.
     pub known: Option<String>,
+    /// Whether the cause lies in the check itself. Otherwise another operation keeps it open.
+    pub is_own: bool,
 }
 
 /// What is known about a check.

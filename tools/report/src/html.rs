@@ -241,7 +241,7 @@ struct File<'a> {
     text: String,
     /// A row for each check: its line, its first byte and its end in that line, and the indices in
     /// [`Data::texts`] of status, kind, function, cause and message.
-    checks: Vec<[usize; 8]>,
+    checks: Vec<[usize; 9]>,
 }
 
 /// The JSON text of [`Data`].
@@ -262,6 +262,7 @@ fn data(program: &Program, summary: &Summary) -> String {
             index(check.function_name().unwrap_or("(file scope)")),
             index(check.doubt().map_or("", |doubt| doubt.cause.name)),
             index(&check.message()),
+            check.doubt().is_some_and(|doubt| doubt.is_own).into(),
         ]
     };
     let mut rows: HashMap<&str, _> =

@@ -89,7 +89,7 @@ struct DoubtEntry<'a> {
 
 impl<'a> DoubtEntry<'a> {
     fn of(check: &'a CheckResult) -> Option<Self> {
-        let Doubt { cause, reason, known } = check.doubt()?;
+        let Doubt { cause, reason, known, .. } = check.doubt()?;
         Some(Self { reason, cause: cause.name, known: known.as_deref() })
     }
 }
@@ -131,6 +131,7 @@ impl Summary {
             "invariants": Value::from_iter(invariants),
             "statistics": Value::from_iter(statistics),
             "times": Value::from_iter(times),
+            "drafts": self.drafts,
             "lines": review.total(),
             "files": review.files,
         });

@@ -76,7 +76,7 @@ pub(crate) struct FunctionSummary<'a> {
 #[derive(Debug)]
 pub(crate) struct CauseGroup<'a> {
     pub(crate) cause: &'static Cause,
-    /// The open checks of each line, by the rank of their causes. The first one has `cause`.
+    /// The open checks of each line, those with their own causes first. The first one has `cause`.
     pub(crate) lines: Vec<Vec<&'a CheckResult>>,
 }
 
@@ -101,7 +101,7 @@ impl<'a> Review<'a> {
         let mut groups: BTreeMap<&Cause, Vec<_>> = BTreeMap::new();
         sorted.retain(|check| cause(check).is_some());
         for line in sorted.chunk_by_mut(|a, b| is_same_line(a, b)) {
-            line.sort_by_key(|check| cause(check));
+            line.sort_by_key(|check| check.doubt().map(|doubt| (!doubt.is_own, doubt.cause)));
             let first = cause(line[0]).expect("only open checks are left");
             groups.entry(first).or_default().push(line.to_vec());
         }

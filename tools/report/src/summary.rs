@@ -53,10 +53,23 @@ pub struct Summary {
     pub wraps: bool,
     /// The checks in source order. Limitations are listed only if they are unknown.
     pub checks: Vec<CheckResult>,
+    /// Guessed specifications of the functions without a body that most open lines follow.
+    pub drafts: Vec<Draft>,
     /// The coverage goals in source order.
     pub goals: Vec<Goal>,
     /// Loop invariants, if requested.
     pub invariants: Vec<(Location, String)>,
+}
+
+/// A specification that is guessed from a prototype, for the user to review.
+#[derive(Clone, Debug, Serialize)]
+pub struct Draft {
+    /// The name of the function.
+    pub function: String,
+    /// The number of open lines that may follow a call of it.
+    pub open_lines: usize,
+    /// Its entry, in the form of `--specifications`.
+    pub specification: String,
 }
 
 /// A line with code.

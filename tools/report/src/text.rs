@@ -51,6 +51,7 @@ impl Summary {
             let review = Review::new(&self.checks);
             lines.extend(self.decided(style));
             lines.extend(review.open_lines(style));
+            lines.extend(review::drafts(&self.drafts, style));
             lines.extend(review.table(style));
             lines.extend(self.table());
             lines.extend(self.goals.iter().flat_map(|goal| goal.lines(style.limit())));

@@ -10,7 +10,6 @@ use crate::types::Type;
 use super::assumptions::Assumption;
 use super::checks::Use;
 use super::lvalue::{Lvalue, Place};
-use super::side_effects::OpaqueCode;
 use super::{Lower, Val};
 
 impl<'a> Lower<'a> {
@@ -56,7 +55,7 @@ impl<'a> Lower<'a> {
                     exposed.extend(address_of(output));
                 }
             }
-            self.side_effects(OpaqueCode::Assembly, &exposed, &[], range);
+            self.assembly_effects(&exposed, range);
         }
         let origin = if !is_barrier && template.reads_inputs() {
             HavocOrigin::Output { function: "asm".into() }

@@ -18,6 +18,13 @@ use super::{DEPTH_LIMIT, Lower, Val};
 impl<'a> Lower<'a> {
     /// The value of an expression.
     pub(super) fn value(&mut self, at: ExprRef) -> Val {
+        let value = self.subscripted_value(at);
+        self.expose(&value);
+        value
+    }
+
+    /// The value of an expression that is only subscripted, which does not expose an array.
+    pub(super) fn subscripted_value(&mut self, at: ExprRef) -> Val {
         let value = self.evaluate(at);
         self.memory.note_type(&value);
         self.note_access(at, &value);

@@ -19,6 +19,7 @@ impl Lower<'_> {
     ) -> Result<Program, NeedsExternalsInMemory> {
         let relied_on = self.reachable_assumptions(start);
         self.assume_environment();
+        self.expose_symbols();
         self.sites.seal(self.graph.len());
         let annotations = self.complete_annotations(main);
         self.sites.result.arrays.clone_from(&annotations.loop_contracts.hints.arrays);
@@ -51,6 +52,7 @@ impl Lower<'_> {
             one_order: self.evaluation_order,
             loop_statements: self.loop_statements,
             undefined: self.undefined.into_iter().map(Arc::from).collect(),
+            drafts: self.drafts,
             declarations: self.declarations,
         };
         lowered.into_program(|finished, dead_stores| self.sites.finish(finished, dead_stores))
@@ -60,6 +62,7 @@ impl Lower<'_> {
     fn complete_annotations(&mut self, main: FuncId) -> Annotations {
         let mut all = std::mem::take(&mut self.annotations);
         all.scopes.has_exit_handlers = self.has_exit_handlers();
+        all.pointees = self.pointees.take().map(|types| types.pointees).unwrap_or_default().into();
         all.arguments = self.argument_vector(main);
         all.externals_in_memory = self.externals_in_memory;
         all.isolated = self.options.undefined_functions == UndefinedFunctions::Competition

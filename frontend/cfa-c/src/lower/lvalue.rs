@@ -89,7 +89,7 @@ impl<'a> Lower<'a> {
                 // An array may be a member of a packed structure.
                 let checks_alignment = self.is_checked(cfa::Fault::MisalignedAccess)
                     && matches!(self.unit().type_of(*array), Type::Pointer(_));
-                let first = self.value(*array);
+                let first = self.subscripted_value(*array);
                 let mut pending = [self.subscripted(first, self.expr_range(*array))];
                 let (length, second) = (self.array_length(*array), *index);
                 let index = self.sequence(begin, &mut pending, second, range);

@@ -235,6 +235,10 @@ struct Lower<'a> {
     sites: loop_sites::Sites,
     /// The bodyless functions whose behaviour is assumed.
     undefined: BTreeSet<String>,
+    /// See [`Program::drafts`].
+    drafts: std::collections::BTreeMap<Arc<str>, String>,
+    /// What such functions can reach; it is made for the first of them.
+    pointees: Option<c_sema::pointees::PointeeBuilder<'a>>,
     declarations: Vec<Declaration>,
     loop_statements: Vec<LoopStatement>,
 }
@@ -326,6 +330,8 @@ pub(crate) fn lower<'a>(
         plain_char: options.machine.plain_char(),
         sites: loop_sites::Sites::new(options.loop_sites),
         undefined: BTreeSet::new(),
+        drafts: Default::default(),
+        pointees: None,
         declarations: Vec::new(),
         loop_statements: Vec::new(),
     };

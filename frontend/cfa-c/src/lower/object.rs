@@ -11,7 +11,7 @@ use std::sync::Arc;
 
 use cfa::ids::{ExprId, FuncId, ObjectId, RegionId, VarId};
 use cfa::ir::{AllocKind, HavocOrigin, IntTy, Object, Op, Scope as VarScope};
-use cfa::{ObjectOp, Role};
+use cfa::{ExprKind, ObjectOp, PointerExpr, Role};
 use cfa_passes::Literal;
 use rustc_hash::{FxHashMap, FxHashSet};
 
@@ -87,11 +87,41 @@ impl<'a> Lower<'a> {
             scope,
             region,
             constant,
+            is_exposed: false,
             table: None,
             role: Role::Ordinary,
             visible: None,
         });
         Some(self.exprs.address(id, 0, self.machine.size_type()))
+    }
+
+    /// Records that a value may be kept, if it points into a declared object.
+    pub(super) fn expose(&mut self, value: &Val) {
+        let &Val::Int(mut pointer, Type::Pointer(_)) = value else { return };
+        while let ExprKind::Pointer(PointerExpr::Offset { base, .. }) = self.exprs.get(pointer).kind
+        {
+            pointer = base;
+        }
+        if let Some((object, _)) = self.exprs.as_address(pointer) {
+            self.memory.objects[object.index()].is_exposed = true;
+        }
+    }
+
+    /// Exposes the objects that other files can name, or that the linker can find by their section.
+    pub(super) fn expose_symbols(&mut self) {
+        let has_sections = self.asts.iter().any(|ast| !ast.in_sections.is_empty());
+        for object in &mut self.memory.objects {
+            object.is_exposed |= has_sections && object.scope == VarScope::Global;
+        }
+        let taken =
+            self.internals.iter().filter(|(key, _)| self.preanalysis.is_symbol_taken(**key));
+        for binding in self.externals.values().chain(taken.map(|(_, binding)| binding)) {
+            if let Binding::Place(Place::Memory(address), _) = binding
+                && let Some((object, _)) = self.exprs.as_address(*address)
+            {
+                self.memory.objects[object.index()].is_exposed = true;
+            }
+        }
     }
 
     pub(super) fn function_address(&mut self, func: FuncId) -> ExprId {

@@ -4,19 +4,22 @@
 
 use std::sync::Arc;
 
+use c_sema::pointees::{Access, PointeeBuilder};
 use cfa::ir::{Body, Function, Linkage};
 use cfa::{Construct, ExprId, FuncId, HavocOrigin, IntTy, Op, Scope};
-use cfa_passes::{Stub, StubArgument as Argument};
+use cfa_passes::{AssumedCall, Escape, OpaqueCall, Stub, StubArgument as Argument};
 
 use crate::ast::Range;
 use crate::layout::leaves;
 use crate::types::Type;
 
+use super::assumptions::Assumption;
+use super::call::Call;
 use super::lvalue::{PARTS, Place};
 use super::{Lower, Signature, Val};
 
 /// Code that is not analysed.
-pub(super) enum OpaqueCode {
+enum OpaqueCode {
     Function(Arc<str>),
     Assembly,
 }
@@ -34,43 +37,108 @@ impl OpaqueCode {
         let input = HavocOrigin::Output { function: name.into() };
         let what = format!("memory that '{name}' may change").into();
         let callee = matches!(self, Self::Function(_)).then(|| name.into());
-        Stub { func, arguments, input, unmodelled: HavocOrigin::Unmodelled { what }, callee }
+        let unmodelled = HavocOrigin::Unmodelled { what };
+        Stub { func, arguments, input, unmodelled, callee, modelled_callbacks: Vec::new() }
     }
 }
 
-impl Lower<'_> {
-    /// Havocs what is reachable from `values`, except the targets of those that are `read_only`.
-    pub(super) fn side_effects(
-        &mut self,
-        opaque: OpaqueCode,
-        values: &[Val],
-        read_only: &[bool],
-        range: Range,
-    ) {
-        if self.unevaluated_at.is_some() || self.before_start || self.at_file_scope() {
+impl<'a> Lower<'a> {
+    /// The effects of a call of a function outside the library: it may write what the types of its
+    /// arguments lead to, and call the functions that it finds there.
+    pub(super) fn assume_effects(&mut self, call: &Call<'_, 'a>, values: &[Val]) {
+        let (Call { name, func, args, range, .. }, unit) = (*call, self.unit());
+        if !self.is_evaluated() {
+            return;
+        }
+        let read_only =
+            unit.at_file_scope(name).map_or(&[][..], |id| unit.read_only_parameters(id));
+        let params = func.map(|func| self.signatures[func.index()].params.clone());
+        let mut arguments = Vec::new();
+        for (at, (&arg, value)) in args.iter().zip(values).enumerate() {
+            let value = self.with_array_type(arg, value);
+            let Some(mut found) = self.possible_addresses(&value, range) else {
+                return self.unsupported(Construct::UndefinedCall(name.into()), range);
+            };
+            if let [Argument { escape, is_pointer: true, .. }] = &mut found[..] {
+                let parameter = params.as_ref().and_then(|params| params.get(at));
+                let writable = read_only.get(at) != Some(&true);
+                let Access { pointee, member_size } =
+                    self.pointees().argument(unit, arg, parameter, writable);
+                *escape = Escape { pointee, member_size, ..*escape };
+                self.rely_on(Assumption::TypedAccess, range);
+            }
+            arguments.extend(found);
+        }
+        let escapes = Vec::from_iter(arguments.iter().map(|argument| argument.escape));
+        let stub = self.call_stub(OpaqueCode::Function(name.into()), arguments, range);
+        // Even without arguments, it may call what an earlier call has been given.
+        if stub.is_some() || !self.taken_functions().is_empty() {
+            let edge = self.marker(range);
+            let assumed = Some(AssumedCall { function: name.into(), edge: stub.unwrap_or(edge) });
+            self.annotations.callbacks.calls.push(OpaqueCall { edge, arguments: escapes, assumed });
+        }
+    }
+
+    /// Guesses the specification of a function without a body, for the report.
+    pub(super) fn draft_specification(&mut self, func: FuncId) {
+        let name = &self.funcs[func.index()].name;
+        let ty = self.signatures[func.index()].function_type();
+        if !self.drafts.contains_key(name)
+            && let Some(draft) = c_libc::draft_specification(self.unit(), name, &ty)
+        {
+            self.drafts.insert(name.clone(), draft);
+        }
+    }
+
+    /// Havocs all that is reachable from the operands of inline assembly.
+    pub(super) fn assembly_effects(&mut self, values: &[Val], range: Range) {
+        if !self.is_evaluated() {
             return;
         }
         let mut arguments = Vec::new();
-        for (at, value) in values.iter().enumerate() {
-            let writable = read_only.get(at) != Some(&true);
-            match self.possible_addresses(value, writable, range) {
-                Some(found) => arguments.extend(found),
-                None => {
-                    return self.unsupported(Construct::UndefinedCall(opaque.name().into()), range);
+        for value in values {
+            let Some(found) = self.possible_addresses(value, range) else {
+                return self.unsupported(Construct::UndefinedCall("asm".into()), range);
+            };
+            arguments.extend(found);
+        }
+        self.call_stub(OpaqueCode::Assembly, arguments, range);
+    }
+
+    /// What types say about the memory that code which is not analysed is given.
+    fn pointees(&mut self) -> &mut PointeeBuilder<'a> {
+        let builder = self.pointees.take().unwrap_or_else(|| {
+            let units = self.asts.iter().enumerate().map(|(file, ast)| self.model.unit(file, ast));
+            let mut taken = Vec::new();
+            for (index, function) in self.funcs.iter().enumerate() {
+                if self.preanalysis.is_function_taken(&function.name) {
+                    taken.push((FuncId::new(index), self.signatures[index].function_type()));
                 }
             }
-        }
-        arguments.retain(|argument| self.exprs.as_const(argument.pointer).is_none());
+            PointeeBuilder::new(self.records, self.machine, units, taken)
+        });
+        self.pointees.insert(builder)
+    }
+
+    /// Calls a new stub, unless there are no `arguments`. Returns the index of the edge.
+    fn call_stub(
+        &mut self,
+        opaque: OpaqueCode,
+        mut arguments: Vec<Argument>,
+        range: Range,
+    ) -> Option<usize> {
         if arguments.is_empty() {
-            return;
+            return None;
         }
-        for argument in arguments.iter().filter(|argument| argument.writable) {
-            self.check_opaque_write(argument.pointer, range);
+        for &Argument { escape, .. } in &arguments {
+            if self.pointees().pointees[escape.pointee].is_writable() {
+                self.check_opaque_write(escape.pointer, range);
+            }
         }
         let (func, word) = (FuncId::new(self.funcs.len()), self.machine.size_type());
         let name = self.names.fresh(&format!("(effects of {})", opaque.name()));
         let (mut params, mut args) = (Vec::new(), Vec::new());
-        for Argument { pointer, .. } in &mut arguments {
+        for Argument { escape: Escape { pointer, .. }, .. } in &mut arguments {
             if !self.exprs.is_constant(*pointer) {
                 let param =
                     self.new_var(&format!("{name}::pointer"), word, Scope::Local(func), true);
@@ -105,55 +173,57 @@ impl Lower<'_> {
         });
         self.emit(Op::Call { callee: func, args, result: None }, range);
         self.annotations.stubs.push(opaque.stub(func, arguments));
+        self.graph.edges.iter().rposition(|edge| matches!(edge.op, Op::Call { .. }))
     }
 
-    /// The parts of a value that may be addresses; `None` if they are not modelled.
+    /// The parts of a value that may be addresses, without types; `None` if they are not modelled.
     pub(super) fn possible_addresses(
         &mut self,
         value: &Val,
-        writable: bool,
         range: Range,
     ) -> Option<Vec<Argument>> {
         let word = self.machine.size_type();
-        let plain = |pointer, writable| Argument {
-            pointer,
-            writable,
-            is_pointer: false,
-            booleans: Vec::new(),
-        };
-        Some(match value {
+        let (mut pointers, mut writable, mut booleans) = (Vec::new(), true, Vec::new());
+        match value {
             Val::Int(pointer, Type::Pointer(target)) => {
                 self.memory.note_type(value);
-                vec![Argument {
-                    pointer: *pointer,
-                    writable,
-                    is_pointer: true,
-                    booleans: self.boolean_offsets(target),
-                }]
+                pointers.push(*pointer);
+                booleans = self.boolean_offsets(target);
             }
             Val::Int(_, Type::VaList) => return None,
             Val::Int(value, Type::Int(_) | Type::BitInt(_))
-                if self.exprs.ty(*value).bits >= word.bits
-                    && self.exprs.as_const(*value).is_none() =>
+                if self.exprs.ty(*value).bits >= word.bits =>
             {
-                vec![plain(self.exprs.cast(*value, word), true)]
+                pointers.push(self.exprs.cast(*value, word));
             }
-            Val::Aggregate(Place::Memory(address), _) => vec![plain(*address, false)],
+            Val::Aggregate(Place::Memory(address), _) => {
+                (pointers, writable) = (vec![*address], false)
+            }
             Val::Aggregate(place, ty) => {
-                let mut found = Vec::new();
                 for leaf in leaves(ty, self.records, self.machine, PARTS)? {
                     for at in 0..leaf.ty.bits / word.bits {
                         let part =
                             self.offset_place(place, leaf.offset + u64::from(at * word.bits / 8));
-                        let pointer = self.load(&part, word, None, range);
-                        found.push(plain(pointer, true));
+                        pointers.push(self.load(&part, word, None, range));
                     }
                 }
-                found
             }
             Val::Opaque(ty, _) if !ty.is_float() => return None,
-            _ => Vec::new(),
-        })
+            _ => {}
+        }
+        pointers.retain(|&pointer| self.exprs.as_const(pointer).is_none());
+        let is_pointer = matches!(value, Val::Int(_, Type::Pointer(_)));
+        let is_integer = !is_pointer && matches!(value, Val::Int(..));
+        let argument = |pointer| {
+            let escape = Escape {
+                pointer,
+                pointee: self.pointees().untyped(writable),
+                member_size: None,
+                is_integer,
+            };
+            Argument { escape, is_pointer, booleans: booleans.clone() }
+        };
+        Some(pointers.into_iter().map(argument).collect())
     }
 
     pub(super) fn any_integer(&mut self, origin: HavocOrigin, ty: IntTy, range: Range) -> ExprId {

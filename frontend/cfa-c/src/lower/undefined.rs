@@ -14,7 +14,6 @@ use crate::types::Type;
 use super::assumptions::Assumption;
 use super::call::Call;
 use super::lvalue::Place;
-use super::side_effects::OpaqueCode;
 use super::{Lower, Val};
 
 /// The most Booleans of one object that are restricted to 0 and 1.
@@ -89,20 +88,19 @@ impl<'a> Lower<'a> {
                 if may_write {
                     self.rely_on(Assumption::NoRetention, range);
                 }
-                let declared = self.unit().at_file_scope(name);
-                let read_only = declared.map_or(&[][..], |id| self.unit().read_only_parameters(id));
-                let values =
-                    args.iter().zip(values).map(|(arg, value)| self.with_array_type(*arg, value));
-                let values = Vec::from_iter(values);
-                self.side_effects(OpaqueCode::Function(name.into()), &values, read_only, range);
-                self.call_back(&values, range);
+                self.assume_effects(call, values);
+                self.call_back(values, range);
             }
+        }
+        if !in_library && let Some(func) = func {
+            self.draft_specification(func);
         }
         let may_call_back = match meaning {
             _ if !supported => true,
             UndefinedFunctions::Skip => !side_effect_free,
-            UndefinedFunctions::Havoc => !in_library,
-            UndefinedFunctions::Competition | UndefinedFunctions::Error => false,
+            UndefinedFunctions::Havoc
+            | UndefinedFunctions::Competition
+            | UndefinedFunctions::Error => false,
         };
         if may_call_back {
             self.note_opaque_call(values, range);
@@ -161,16 +159,14 @@ impl<'a> Lower<'a> {
         if !self.is_evaluated() {
             return;
         }
-        let mut pointers = Vec::new();
+        let mut arguments = Vec::new();
         for value in values {
-            let addresses = self.possible_addresses(value, false, range).unwrap_or_default();
-            pointers.extend(addresses.iter().map(|address| address.pointer));
+            let addresses = self.possible_addresses(value, range).unwrap_or_default();
+            arguments.extend(addresses.iter().map(|address| address.escape));
         }
-        pointers.retain(|&pointer| self.exprs.as_const(pointer).is_none());
-        if !pointers.is_empty() {
-            let (edge, next) = (self.graph.edges.len(), self.fresh());
-            self.flow_to(next, range);
-            self.annotations.callbacks.calls.push(OpaqueCall { edge, pointers });
+        if !arguments.is_empty() {
+            let edge = self.marker(range);
+            self.annotations.callbacks.calls.push(OpaqueCall { edge, arguments, assumed: None });
         }
     }
 
@@ -256,7 +252,7 @@ impl<'a> Lower<'a> {
     }
 
     /// Gives a pointer to the first Boolean of an array the type of a pointer to the whole array.
-    fn with_array_type(&mut self, arg: ExprRef, value: &Val) -> Val {
+    pub(super) fn with_array_type(&mut self, arg: ExprRef, value: &Val) -> Val {
         if let Val::Int(pointer, Type::Pointer(target)) = value
             && !self.boolean_offsets(target).is_empty()
             && let array @ Type::Array(..) = self.unit().type_of(arg)

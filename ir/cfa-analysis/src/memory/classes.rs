@@ -72,6 +72,8 @@ pub(super) struct Field {
     /// Whether every access covers exactly this interval.
     pub(super) uniform: bool,
     pub(super) loaded: bool,
+    /// Whether code outside the program may write it, even if not all of its class.
+    pub(super) external: bool,
     pub(super) content: Value,
 }
 
@@ -94,6 +96,35 @@ pub(super) struct Class {
     pub(super) allocated: bool,
     /// Whether the program inspects the bits of its addresses.
     pub(super) inspected: bool,
+}
+
+/// Some bytes of an object: `length` of them at each of the `starts`.
+#[derive(Clone, Copy)]
+pub(super) struct Bytes {
+    pub(super) starts: Congruence,
+    pub(super) length: u64,
+}
+
+impl Bytes {
+    pub(super) const ALL: Self = Self { starts: Congruence::TOP, length: 1 };
+}
+
+impl Class {
+    /// The fields that may overlap some bytes.
+    pub(super) fn overlapping(&self, bytes: Bytes) -> impl Iterator<Item = &Field> {
+        let (starts, length) = (bytes.starts.modulo(self.stride.into()), i128::from(bytes.length));
+        self.fields.values().filter(move |field| {
+            let (distance, size) =
+                (starts.residue() - i128::from(field.start), field.end - field.start);
+            match starts.modulus() {
+                0 => -length < distance && distance < size.into(),
+                period => {
+                    let distance = distance.rem_euclid(period);
+                    distance < size.into() || period - length < distance
+                }
+            }
+        })
+    }
 }
 
 /// All classes. The initial class of a declared object is its index.
@@ -224,7 +255,8 @@ impl Classes {
         {
             return field.start;
         }
-        let start = self.insert(class, Field { start, end, uniform: true, loaded: false, content });
+        let field = Field { start, end, uniform: true, loaded: false, external: false, content };
+        let start = self.insert(class, field);
         self.propagate();
         start
     }
@@ -258,9 +290,11 @@ impl Classes {
             field.start = field.start.min(other.start);
             field.end = field.end.max(other.end);
             field.loaded |= other.loaded;
+            field.external |= other.external;
             overlapped.extend(fields.remove(&start));
         }
-        let shape = |field: &Field| (field.start, field.end, field.uniform, field.loaded);
+        let shape =
+            |field: &Field| (field.start, field.end, field.uniform, field.loaded, field.external);
         if !matches!(&overlapped[..], [only] if shape(only) == shape(&field)) {
             self.changed.push(class);
         }
@@ -294,6 +328,15 @@ impl Classes {
             self.changed.push(self.find(class));
         }
         content
+    }
+
+    /// Records that code outside the program may write some bytes of a class.
+    pub(super) fn write_externally(&mut self, class: usize, bytes: Bytes) {
+        let fields = self.get(class).overlapping(bytes).filter(|field| !field.external);
+        for start in Vec::from_iter(fields.map(|field| field.start)) {
+            self.field_mut(class, start).external = true;
+            self.changed.push(self.find(class));
+        }
     }
 
     /// Joins a value into a field.

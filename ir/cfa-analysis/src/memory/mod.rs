@@ -19,12 +19,15 @@ mod regions;
 mod taint;
 mod worklist;
 
-use cfa::{ExprId, Module, ObjectId};
+use std::sync::Arc;
+
+use cfa::pointees::{PointeeId, Pointees};
+use cfa::{ExprId, FuncId, Module, ObjectId};
 
 pub use callbacks::nodes_called_by;
 pub use placement::{Assumption, Dependence, Dependences, Observation};
 pub use provenance::{AbstractObject, Offset, Pointer, Provenance, Source, Tag};
-pub use reach::{Reach, Targets, reachable_objects};
+pub use reach::{Callback, Reach, Targets, callbacks};
 pub use regions::{Partition, UnknownAccess, partition, regions};
 pub use taint::{Carrier, Tainted, taint};
 
@@ -33,6 +36,10 @@ pub use taint::{Carrier, Tainted, taint};
 pub struct Environment {
     /// The pointers that are given to code outside the program.
     pub escaping: Vec<Escape>,
+    /// What their types say about the memory behind them.
+    pub pointees: Arc<Pointees>,
+    /// The functions whose addresses are taken, by their objects.
+    pub functions: rustc_hash::FxHashMap<ObjectId, FuncId>,
     /// The objects that may share their storage with each other.
     pub literals: Vec<ObjectId>,
     /// Whether pointers from the environment can point only to objects whose address is in memory.
@@ -48,8 +55,12 @@ pub struct Environment {
 pub struct Escape {
     /// Its value.
     pub pointer: ExprId,
-    /// Whether that code may write to its object.
-    pub writable: bool,
+    /// What it points to, among [`Environment::pointees`].
+    pub pointee: PointeeId,
+    /// The size in bytes of the member to which it is confined; `None` for its whole object.
+    pub member_size: Option<u64>,
+    /// Whether it has an integer type.
+    pub is_integer: bool,
 }
 
 /// A module with its reachable edges.

@@ -17,6 +17,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::Input;
 use super::classes::{Class, Classes, Value, bounded};
+use super::reach::{Walk, successors};
 use super::worklist::Worklist;
 
 /// The iteration limit, after which the analysis gives up. A few iterations usually suffice.
@@ -176,17 +177,20 @@ impl<'p> PointsTo<'p> {
             // Stores through unknown pointers are not tracked.
             written = self.classes.roots();
         }
-        let mut escaped = Vec::new();
-        for escape in &self.input.environment.escaping {
-            let direct = self.target(escape.pointer).class;
-            escaped.extend(direct);
-            if escape.writable {
-                written.extend(direct);
+        let (input, mut untyped) = (self.input, Vec::new());
+        for escape in &input.environment.escaping {
+            let walk = Walk::new(input, self, escape);
+            match walk.direct {
+                Some((class, bytes)) if escape.member_size.is_some() => {
+                    self.classes.write_externally(class, bytes);
+                }
+                Some((class, _)) => written.push(class),
+                None => {}
             }
+            written.extend(walk.written);
+            untyped.extend(walk.untyped);
         }
-        escaped.sort_unstable();
-        escaped.dedup();
-        written.extend(super::reach::successors(&self.classes, escaped));
+        written.extend(successors(&self.classes, untyped));
         for class in written {
             self.classes.set(class, |class| &mut class.external);
         }
@@ -368,6 +372,9 @@ impl<'p> PointsTo<'p> {
             // A later iteration may still resolve the address.
             return self.assign(var, indeterminate());
         };
+        if self.classes.field(class, start).external {
+            self.assign(var, self.input_for(var));
+        }
         // A field into which several members have collapsed holds the integers that are read from it,
         // also if they were never initialised. A buffer that is read bytewise has no members.
         let has_members = self.copiers.is_empty() || bits > 8;

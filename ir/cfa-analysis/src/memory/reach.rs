@@ -1,16 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The memory that code outside the program can reach from a pointer.
+//! The memory that code outside the program can reach from a pointer. It follows the pointers that
+//! the types of the call lead to ([`cfa::pointees`]), and all pointers where those say nothing.
 
 use std::collections::BTreeSet;
 
-use cfa::{ExprId, Module, ObjectId, Op, RegionId};
+use cfa::pointees::{Pointee, PointeeId};
+use cfa::{Module, ObjectId, Op, RegionId};
+use numeric::Congruence;
+use rustc_hash::FxHashSet;
 
-use super::classes::Classes;
+use super::classes::{Bytes, Classes, Value};
 use super::points_to::PointsTo;
 use super::regions::accessed_pointer;
-use super::{Environment, Input};
+use super::{Environment, Escape, Input};
 
-/// The objects of one points-to class.
+/// The objects of one points-to class that may be written.
 pub struct Targets {
     /// Whether they are those that the pointer itself points into.
     pub direct: bool,
@@ -18,64 +22,190 @@ pub struct Targets {
     pub declared: Vec<ObjectId>,
     /// Whether there are dynamically allocated ones.
     pub dynamic: bool,
-    /// Their regions that the program reads.
+    /// Their regions that may be written and that the program reads.
     pub regions: Vec<RegionId>,
+}
+
+/// A function that code outside the program can find.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub struct Callback {
+    /// Its object.
+    pub object: ObjectId,
+    /// Whether it is found in memory, as a pointer of its type.
+    pub is_typed: bool,
 }
 
 /// What is reachable from a pointer.
 pub struct Reach {
-    /// The classes.
+    /// The classes that may be written.
     pub targets: Vec<Targets>,
-    /// Whether it includes memory of the environment, and the program accesses such memory.
+    /// The functions that may be called.
+    pub callbacks: BTreeSet<Callback>,
+    /// Whether memory of the environment may be written, and the program accesses such memory.
     pub foreign: bool,
 }
 
-/// For each of `pointers`, those of the `objects` that it points into, or to which a chain of stored
-/// pointers leads from there. Fills and copies of units must be expanded into loads and stores.
-pub fn reachable_objects(
-    module: &Module,
-    environment: &Environment,
-    pointers: &[ExprId],
-    objects: &[ObjectId],
-) -> Vec<Vec<ObjectId>> {
-    let input = &Input::new(module, environment);
-    let found = &mut PointsTo::new(input);
-    let mut reached = Vec::new();
-    for &pointer in pointers {
-        let direct = found.target(pointer).class;
-        let mut classes = successors(&found.classes, direct);
-        classes.extend(direct);
-        let is_reached = |object: &ObjectId| classes.contains(&found.classes.find(object.index()));
-        reached.push(objects.iter().copied().filter(is_reached).collect());
-    }
-    reached
+/// What the types of a pointer lead to.
+#[derive(Default)]
+pub(super) struct Walk {
+    /// The class of the pointer and its bytes that may be written, unless it points to `const`.
+    pub(super) direct: Option<(usize, Bytes)>,
+    /// The classes behind further pointers that may be written.
+    pub(super) written: BTreeSet<usize>,
+    /// The classes in which every pointer may be followed.
+    pub(super) untyped: BTreeSet<usize>,
+    /// Those of them from which functions may be found.
+    searched: BTreeSet<usize>,
+    /// The classes of the function pointers, each with its type.
+    functions: Vec<(usize, PointeeId)>,
+    /// Whether a pointer in memory is followed to something that may be written.
+    has_followed: bool,
 }
 
-/// `regions` gives the regions of a class that are read.
+impl Walk {
+    pub(super) fn new(input: &Input<'_>, found: &mut PointsTo<'_>, escape: &Escape) -> Self {
+        let (pointees, mut walk) = (&input.environment.pointees, Self::default());
+        let pointer = found.target(escape.pointer);
+        let Some(root) = pointer.class else { return walk };
+        let (classes, word) = (&found.classes, u64::from(input.pointer_bits / 8));
+        let start = pointer.at.unwrap_or(Congruence::TOP);
+        if pointees[escape.pointee].is_writable() {
+            let member = escape.member_size.map(|length| Bytes { starts: start, length });
+            walk.direct = Some((root, member.unwrap_or(Bytes::ALL)));
+        }
+        let (mut open, mut seen) = (vec![(root, start, escape.pointee)], FxHashSet::default());
+        while let Some((class, start, id)) = open.pop() {
+            match pointees[id] {
+                Pointee::Untyped { has_callbacks, .. } => {
+                    walk.untyped.insert(class);
+                    if has_callbacks {
+                        walk.searched.insert(class);
+                    }
+                }
+                Pointee::Function(_) => walk.functions.push((class, id)),
+                Pointee::Typed { .. } => {}
+            }
+            for link in pointees[id].links() {
+                let bytes = Bytes { starts: start + link.offsets, length: word };
+                for field in classes.get(class).overlapping(bytes) {
+                    let content = field.content;
+                    if link.is_integer && (content.class.is_none() || !is_address(content)) {
+                        continue;
+                    }
+                    walk.has_followed |= may_lead_to_writes(&pointees[link.target]);
+                    for next in content.class.into_iter().chain(content.derived) {
+                        let next = classes.find(next);
+                        if pointees[link.target].is_writable() {
+                            walk.written.insert(next);
+                        }
+                        let step = (next, content.at.unwrap_or(Congruence::TOP), link.target);
+                        if seen.insert(step) {
+                            open.push(step);
+                        }
+                    }
+                }
+            }
+        }
+        if escape.is_integer && !is_address(pointer) {
+            walk.searched.clear();
+        }
+        walk
+    }
+
+    /// The functions that may be found.
+    fn callbacks(
+        &self,
+        input: &Input<'_>,
+        found: &mut PointsTo<'_>,
+        escape: &Escape,
+    ) -> BTreeSet<Callback> {
+        let Environment { pointees, functions, .. } = input.environment;
+        // What the program stores through a pointer from the environment is not tracked.
+        let mut untracked = BTreeSet::new();
+        if found.is_unknown(escape.pointer) {
+            untracked.extend(pointees.functions(escape.pointee));
+        }
+        let searched = &successors(&found.classes, self.searched.iter().copied()) | &self.searched;
+        let mut callbacks = BTreeSet::new();
+        for (&object, func) in functions {
+            let class = found.classes.find(object.index());
+            let is_stored_there = |&(holder, id): &(usize, PointeeId)| {
+                holder == class
+                    && matches!(&pointees[id], Pointee::Function(of_type) if of_type.contains(func))
+            };
+            if searched.contains(&class) {
+                callbacks.insert(Callback { object, is_typed: false });
+            } else if untracked.contains(func) || self.functions.iter().any(is_stored_there) {
+                callbacks.insert(Callback { object, is_typed: true });
+            }
+        }
+        callbacks
+    }
+}
+
+/// Whether an integer is taken for an address: the program converts one, or stores only addresses
+/// there. An integer that merely shares a field of the analysis with pointers is none.
+fn is_address(value: Value) -> bool {
+    value.exposed || !value.number
+}
+
+/// Whether something may be written through a pointer, or through one that is stored behind it.
+fn may_lead_to_writes(pointee: &Pointee) -> bool {
+    match pointee {
+        Pointee::Typed { writable, links } => {
+            *writable || links.iter().any(|link| !link.is_integer)
+        }
+        Pointee::Untyped { .. } => true,
+        Pointee::Function(_) => false,
+    }
+}
+
+/// For each of `escapes`, the functions that may be found from it. Fills and copies of units must be
+/// expanded into loads and stores.
+pub fn callbacks(
+    module: &Module,
+    environment: &Environment,
+    escapes: &[Escape],
+) -> Vec<BTreeSet<Callback>> {
+    let input = &Input::new(module, environment);
+    let found = &mut PointsTo::new(input);
+    let of_escape = |escape| Walk::new(input, found, escape).callbacks(input, found, escape);
+    escapes.iter().map(of_escape).collect()
+}
+
+/// `regions` gives the regions of a class that are read, among those that overlap some bytes.
 pub(super) fn reach(
     input: &Input<'_>,
     found: &mut PointsTo<'_>,
-    pointer: ExprId,
-    regions: impl Fn(&PointsTo<'_>, usize) -> Vec<RegionId>,
+    escape: &Escape,
+    regions: impl Fn(&PointsTo<'_>, usize, Bytes) -> Vec<RegionId>,
 ) -> Reach {
-    let direct = found.target(pointer).class;
-    let indirect = successors(&found.classes, direct);
-    let mut foreign = found.is_unknown(pointer);
-    let roots = direct.iter().map(|&c| (c, true)).chain(indirect.iter().map(|&c| (c, false)));
+    let walk = Walk::new(input, found, escape);
+    let behind_untyped = successors(&found.classes, walk.untyped.iter().copied());
+
+    // Any field that is wide enough may have received a pointer from the environment.
+    let word = i64::from(input.pointer_bits / 8);
+    let has_wide_field = |&class: &usize| {
+        found.classes.get(class).fields.values().any(|field| field.end - field.start >= word)
+    };
+    let mut foreign = walk.has_followed || walk.untyped.union(&behind_untyped).any(has_wide_field);
+    foreign |= found.is_unknown(escape.pointer)
+        && may_lead_to_writes(&input.environment.pointees[escape.pointee]);
+
+    let direct = walk.direct.map(|(class, bytes)| (class, bytes, true));
+    let indirect = walk.written.union(&behind_untyped).map(|&class| (class, Bytes::ALL, false));
     let mut targets = Vec::new();
-    for (root, direct) in roots {
-        // Any field that is wide enough may have received a pointer from the environment.
-        let (class, word) = (found.classes.get(root), i64::from(input.pointer_bits / 8));
-        foreign |= class.fields.values().any(|field| field.end - field.start >= word);
+    for (root, bytes, direct) in direct.into_iter().chain(indirect) {
         let members = (0..input.module.objects.len()).filter(|&at| found.classes.find(at) == root);
         targets.push(Targets {
             direct,
             declared: members.map(ObjectId::new).collect(),
-            dynamic: class.allocated,
-            regions: regions(found, root),
+            dynamic: found.classes.get(root).allocated,
+            regions: regions(found, root, bytes),
         });
     }
-    Reach { targets, foreign: foreign && found.wild }
+    let callbacks = walk.callbacks(input, found, escape);
+    Reach { targets, callbacks, foreign: foreign && found.wild }
 }
 
 /// The classes to which a non-empty chain of stored pointers leads from one of `starts`.

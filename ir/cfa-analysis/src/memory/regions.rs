@@ -10,7 +10,7 @@ use cfa::{ExprId, ExprKind, Module, Object, ObjectId, ObjectOp, Op, Region, Regi
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::bases::Bases;
-use super::classes::{Class, Field};
+use super::classes::{Bytes, Class, Field};
 use super::padding;
 use super::placement::{self, Dependences};
 use super::points_to::PointsTo;
@@ -45,8 +45,8 @@ pub struct Partition {
     pub same_object: FxHashSet<usize>,
     /// The accesses through pointers from the environment.
     pub unknown: Vec<UnknownAccess>,
-    /// What each of [`Environment::escaping`] reaches.
-    pub reach: BTreeMap<ExprId, Reach>,
+    /// What each of [`Environment::escaping`] reaches, in their order.
+    pub reach: Vec<Reach>,
 }
 
 /// Partitions the memory of a module, such that no execution without undefined behaviour accesses a
@@ -164,12 +164,12 @@ impl Fields<'_> {
         field.loaded || self.input.environment.scanned
     }
 
-    /// The regions of a class whose contents can be observed.
-    fn live_regions(&self, found: &PointsTo<'_>, root: usize) -> Vec<RegionId> {
+    /// The regions of a class that overlap some bytes, and whose contents can be observed.
+    fn live_regions(&self, found: &PointsTo<'_>, root: usize, bytes: Bytes) -> Vec<RegionId> {
         if self.shared.contains(&root) {
             return vec![RegionId::SHARED];
         }
-        let fields = found.classes.get(root).fields.values().filter(|field| self.is_live(field));
+        let fields = found.classes.get(root).overlapping(bytes).filter(|field| self.is_live(field));
         fields.map(|field| self.ids[&(root, field.start)]).collect()
     }
 
@@ -223,8 +223,7 @@ impl Partition {
             }
         }
         for escape in &input.environment.escaping {
-            let reach = reach::reach(input, found, escape.pointer, |_, _| vec![RegionId::SHARED]);
-            self.reach.insert(escape.pointer, reach);
+            self.reach.push(reach::reach(input, found, escape, |_, _, _| vec![RegionId::SHARED]));
         }
     }
 
@@ -270,8 +269,8 @@ impl Partition {
             }
         }
         for escape in &input.environment.escaping {
-            let live = |found: &PointsTo<'_>, root| fields.live_regions(found, root);
-            self.reach.insert(escape.pointer, reach::reach(input, found, escape.pointer, live));
+            let live = |found: &PointsTo<'_>, root, bytes| fields.live_regions(found, root, bytes);
+            self.reach.push(reach::reach(input, found, escape, live));
         }
     }
 
@@ -295,7 +294,7 @@ impl Partition {
                 let bits = module.exprs.ty(value).bits;
                 (bits, module.exprs.is_total(value) && is_valid_store(input, at, addr, bits))
             }
-            _ => return Some(fields.live_regions(found, root)),
+            _ => return Some(fields.live_regions(found, root, Bytes::ALL)),
         };
         let (_, offset) = found.access(addr, bits / 8).expect("the address has a class");
         let field = found.classes.field(root, offset);

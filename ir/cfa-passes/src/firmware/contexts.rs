@@ -347,7 +347,9 @@ impl Renaming {
         for mut stub in stubs.clone() {
             let Some(&func) = self.funcs.get(&stub.func) else { continue };
             stub.func = func;
-            stub.arguments.iter_mut().for_each(|it| it.pointer = self.expr(module, it.pointer));
+            for argument in &mut stub.arguments {
+                argument.escape.pointer = self.expr(module, argument.escape.pointer);
+            }
             stubs.push(stub);
         }
         for (original, image) in self.exprs.iter().filter(|(original, image)| original != image) {

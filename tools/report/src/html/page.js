@@ -23,14 +23,16 @@ const STATUSES = Object.keys(MARKS);
 const causeRanks = new Map(data.causes.map((cause, rank) => [cause.name, rank]));
 const severity = (check) => (check.cause ? 1 : STATUSES.indexOf(check.status));
 const byUrgency = (a, b) =>
-  severity(a) - severity(b) || (causeRanks.get(a.cause) ?? 0) - (causeRanks.get(b.cause) ?? 0);
+  severity(a) - severity(b) ||
+  b.isOwn - a.isOwn ||
+  (causeRanks.get(a.cause) ?? 0) - (causeRanks.get(b.cause) ?? 0);
 
 // Each file gets a map from its line numbers, in ascending order, to checks, the most urgent first.
 for (const file of data.files) {
   file.lines = file.text.split("\n");
   file.checks = file.checks.map(([line, start, end, ...indices]) => {
     const [status, kind, func, cause, message] = indices.map((index) => data.texts[index]);
-    return { file, line, start, end, status, kind, func, cause, message };
+    return { file, line, start, end, status, kind, func, cause, message, isOwn: indices[5] };
   });
   file.checks.sort((a, b) => a.line - b.line || byUrgency(a, b));
   file.checksAt = groupBy(file.checks, (check) => check.line);

@@ -6,6 +6,7 @@ use itertools::Itertools;
 use super::{MAX_LINES, Style};
 use crate::checks::CheckResult;
 use crate::review::{CauseGroup, LineCounts, Review};
+use crate::summary::Draft;
 
 /// The least number of lines that are shown of each cause.
 const MIN_LINES: usize = 3;
@@ -13,6 +14,8 @@ const MIN_LINES: usize = 3;
 const LARGE_PROGRAM: usize = 30;
 /// The limit on the functions of one file.
 const MAX_FUNCTIONS: usize = 3;
+/// The number of drafts in a short report.
+const MAX_DRAFTS: usize = 5;
 /// The width to which advice is wrapped.
 const WIDTH: usize = 100;
 
@@ -113,6 +116,26 @@ impl CheckResult {
         let (status, rule, text) = (self.status.name(), self.rule(), self.source.text());
         format!("{place}{status} [{rule}] `{text}`{separator}{details}")
     }
+}
+
+/// A paragraph that can be copied into a file of specifications.
+pub(super) fn drafts(drafts: &[Draft], style: Style) -> Vec<String> {
+    if drafts.is_empty() {
+        return Vec::new();
+    }
+    let shown = if style.lists_open() { drafts.len() } else { drafts.len().min(MAX_DRAFTS) };
+    let title =
+        "# Draft for --specifications FILE, guessed from prototypes. Review each entry first.";
+    let mut lines = vec![title.to_owned()];
+    for Draft { function, open_lines, specification } in &drafts[..shown] {
+        lines.push(format!("# {} may follow '{function}'", count(*open_lines, "open line")));
+        lines.push(specification.clone());
+    }
+    if let more @ 1.. = drafts.len() - shown {
+        lines.push(format!("# ... and {} (with --list-open)", count(more, "more function")));
+    }
+    lines.push(String::new());
+    lines
 }
 
 fn count(number: usize, noun: &str) -> String {

@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: Apache-2.0
+//! What the types of a call say about the memory behind its arguments.
+//!
+//! For `struct stream { const char *in; char *out; }`, a parameter `struct stream *` has a writable
+//! [`Pointee`] with two links: one at offset 0 to bytes that are only read, and one at offset 8 to
+//! bytes that may be written. Types may be recursive, so pointees form a graph.
+
+use numeric::Congruence;
+
+use crate::FuncId;
+
+/// A node of [`Pointees`].
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub struct PointeeId(u32);
+
+/// What a pointer points to, as code outside the program sees it.
+#[derive(Clone, Debug)]
+pub enum Pointee {
+    /// Data of a known type.
+    Typed {
+        /// Whether the type is not `const`.
+        writable: bool,
+        /// The places in it that may hold addresses.
+        links: Vec<Link>,
+    },
+    /// Data of any type. All that a chain of pointers leads to from there may be written.
+    Untyped {
+        /// Whether the data themselves may be written.
+        writable: bool,
+        /// Whether the functions to which such a chain leads may be called.
+        has_callbacks: bool,
+    },
+    /// A function. These are the ones of its type whose addresses are taken.
+    Function(Vec<FuncId>),
+}
+
+impl Pointee {
+    /// Whether the object that the pointer itself points into may be written.
+    pub fn is_writable(&self) -> bool {
+        match *self {
+            Self::Typed { writable, .. } | Self::Untyped { writable, .. } => writable,
+            Self::Function(_) => false,
+        }
+    }
+
+    /// Its links; none unless it is typed.
+    pub fn links(&self) -> &[Link] {
+        match self {
+            Self::Typed { links, .. } => links,
+            Self::Untyped { .. } | Self::Function(_) => &[],
+        }
+    }
+}
+
+/// The places in a [`Pointee`] that hold addresses of one type.
+#[derive(Clone, Debug)]
+pub struct Link {
+    /// Their distances in bytes from the pointer.
+    pub offsets: Congruence,
+    /// Whether they are integers, which hold an address only if the program has converted one.
+    pub is_integer: bool,
+    /// What they point to.
+    pub target: PointeeId,
+}
+
+/// The pointees of all calls of a program.
+#[derive(Clone, Default, Debug)]
+pub struct Pointees(Vec<Pointee>);
+
+impl Pointees {
+    /// Adds a node.
+    pub fn add(&mut self, pointee: Pointee) -> PointeeId {
+        self.0.push(pointee);
+        PointeeId(self.0.len() as u32 - 1)
+    }
+
+    /// The functions to which links lead from a node, by their types alone.
+    pub fn functions(&self, start: PointeeId) -> impl Iterator<Item = FuncId> {
+        let nodes = crate::reachable([start], |id| self[id].links().iter().map(|link| link.target));
+        nodes.into_iter().flat_map(|id| match &self[id] {
+            Pointee::Function(functions) => functions.clone(),
+            Pointee::Typed { .. } | Pointee::Untyped { .. } => Vec::new(),
+        })
+    }
+}
+
+impl std::ops::Index<PointeeId> for Pointees {
+    type Output = Pointee;
+
+    fn index(&self, id: PointeeId) -> &Pointee {
+        &self.0[id.0 as usize]
+    }
+}
+
+impl std::ops::IndexMut<PointeeId> for Pointees {
+    fn index_mut(&mut self, id: PointeeId) -> &mut Pointee {
+        &mut self.0[id.0 as usize]
+    }
+}

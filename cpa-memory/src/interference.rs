@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The effects of code that is not analysed: at once, and at any later time.
+//!
+//! Once an execution may have started a thread, each step first forgets what that thread can change.
+//! What is proved from the rest holds in every interleaving.
+
+use cfa::{Construct, ObjectId};
+use cfa_analysis::{Damage, Interference};
+
+use crate::context::Context;
+use crate::state::State;
+use crate::value::{Flags, Targets};
+
+impl State {
+    /// Forgets the memory and the global variables that some damage may change.
+    pub(crate) fn clobber(&mut self, context: &Context, damage: Damage) {
+        let known = &context.tables.interference;
+        if damage == Damage::None {
+            return;
+        }
+        self.scopes[0].retain(|var, _| !known.changes_variable(damage, var));
+        self.memory.retain(|object, _| {
+            context.declared(object).is_some()
+                && !known.changes_object(damage, ObjectId::new(object.index()))
+        });
+        (self.views, self.is_open, self.exposed) = (Default::default(), true, Targets::ALL);
+        self.effects.damage = self.effects.damage.max(damage);
+    }
+
+    /// The effect of an unsupported construct.
+    pub(crate) fn pass_construct(&mut self, context: &Context, construct: &Construct) {
+        if construct.is_call() {
+            self.clobber(context, Damage::Call);
+        } else {
+            self.clobber(context, Damage::All);
+            *self.frame_mut() = Default::default();
+        }
+        self.end_lifetimes(context, &Targets::ALL, Flags::FREED);
+        if Interference::is_start(construct) {
+            self.concurrent = self.concurrent.max(Damage::Call);
+        }
+    }
+
+    /// Lets the code run that may do so at any time.
+    pub(crate) fn interleave(&mut self, context: &Context) {
+        self.clobber(context, self.concurrent);
+        let may_free = match self.concurrent {
+            Damage::None | Damage::Pointer => false,
+            Damage::Call => context.tables.interference.may_free(),
+            Damage::Thread | Damage::All => true,
+        };
+        if may_free {
+            self.end_lifetimes(context, &Targets::ALL, Flags::FREED);
+        }
+    }
+}

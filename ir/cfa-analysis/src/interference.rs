@@ -1,0 +1,304 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The storage of a program that code outside its graph cannot change.
+//!
+//! After `pthread_create(&thread, 0, work, 0)`, a global that `work` assigns to may change at any
+//! time. A global that only `main` assigns to does not, nor does a local array that is only ever
+//! subscripted. The analysis is syntactic, so it also covers functions that no edge calls.
+
+use std::collections::BTreeSet;
+
+use cfa::{
+    Construct, ExprId, ExprKind, FuncId, Module, ObjectId, ObjectOp, Op, PointerExpr, Program,
+    Role, Scope, VarId, is_long_jump,
+};
+use fixedbitset::FixedBitSet;
+use rustc_hash::FxHashSet;
+
+use crate::CallGraph;
+
+/// How much may be changed. Each level includes those before it.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Debug)]
+pub enum Damage {
+    /// Nothing.
+    #[default]
+    None,
+    /// What any pointer can reach: allocated objects, and those whose addresses are exposed.
+    Pointer,
+    /// What a call of code outside the program can: also the state of the library, and what the
+    /// [callable](Interference::is_callable) functions write.
+    Call,
+    /// What another thread can, which may be the main one: also every global that is ever written.
+    Thread,
+    /// All global variables and all objects.
+    All,
+}
+
+/// What code outside the graph of a module can do.
+pub struct Interference {
+    /// The least damage that changes each global variable.
+    variables: Vec<Damage>,
+    /// The same for each declared object.
+    objects: Vec<Damage>,
+    callable: BTreeSet<FuncId>,
+    /// The functions that may be entered after a construct that lets callable functions run.
+    later: BTreeSet<FuncId>,
+    has_start: bool,
+    may_free: bool,
+    may_jump: bool,
+}
+
+/// The globals that some functions write by name.
+#[derive(Default)]
+struct Writes {
+    variables: FxHashSet<VarId>,
+    objects: FxHashSet<ObjectId>,
+    /// Whether they have a construct that may write anything.
+    has_unknown: bool,
+    frees: bool,
+}
+
+impl Writes {
+    fn add(&mut self, module: &Module, op: &Op) {
+        self.variables.extend(op.written());
+        let mut address = None;
+        match op {
+            Op::Store { addr, .. } | Op::Zero { addr, .. } => address = Some(*addr),
+            Op::Free { .. } => self.frees = true,
+            Op::Unsupported { construct } => {
+                self.has_unknown |= !construct.is_call();
+                self.frees = true;
+            }
+            _ => match op.as_object() {
+                Some(ObjectOp::Copy { to, .. } | ObjectOp::Fill { to, .. }) => address = Some(*to),
+                Some(ObjectOp::When(_, inner) | ObjectOp::UnlessSameObject(_, inner)) => {
+                    self.add(module, inner);
+                }
+                Some(ObjectOp::Close(_)) => self.frees = true,
+                _ => {}
+            },
+        }
+        if let Some(address) = address {
+            for_each_object(module, address, &mut FxHashSet::default(), &mut |object| {
+                self.objects.insert(object);
+            });
+        }
+    }
+}
+
+impl Interference {
+    /// Analyses the module of a program.
+    pub fn new(program: &Program) -> Self {
+        let module = &program.derivation.module;
+        let edges = &module.graph.edges;
+        let operations = edges.iter().map(|edge| (module.graph.func(edge.src), &edge.op));
+        let calls = CallGraph::from_operations(module.funcs.len(), operations);
+        let taken = taken_functions(module);
+        let callable = calls.reachable(taken.iter().copied());
+
+        let mut startup = FixedBitSet::with_capacity(edges.len());
+        startup.extend(module.startup_edges());
+        let mut defined = FxHashSet::default();
+        let [mut by_callable, mut by_any] = [Writes::default(), Writes::default()];
+        for (at, edge) in edges.iter().enumerate() {
+            let func = module.graph.func(edge.src);
+            if startup.contains(at) {
+                if let Op::Assign { var, .. } = edge.op
+                    && program.is_users(edge.span)
+                {
+                    defined.insert(var);
+                }
+                continue;
+            }
+            by_any.add(module, &edge.op);
+            // The library may write what its models do.
+            if callable.contains(&func) {
+                by_callable.add(module, &edge.op);
+            } else if module.is_model(func) {
+                by_callable.variables.extend(edge.op.written());
+            }
+        }
+
+        let of_variable = |(index, var): (usize, &cfa::Var)| {
+            let id = VarId::new(index);
+            let is_own = defined.contains(&id)
+                && !var.temporary
+                && matches!(var.role, Role::Ordinary | Role::StaticLocal);
+            if !is_own || by_callable.has_unknown || by_callable.variables.contains(&id) {
+                Damage::Call
+            } else if by_any.has_unknown || by_any.variables.contains(&id) {
+                Damage::Thread
+            } else {
+                Damage::All
+            }
+        };
+        let copied = copied_addresses(module);
+        let of_object = |(index, object): (usize, &cfa::Object)| {
+            let id = ObjectId::new(index);
+            if object.is_exposed || copied.contains(&id) {
+                Damage::Pointer
+            } else if object.scope != Scope::Global {
+                Damage::All
+            } else if object.visible.is_none()
+                || by_callable.has_unknown
+                || by_callable.objects.contains(&id)
+            {
+                Damage::Call
+            } else {
+                Damage::Thread
+            }
+        };
+
+        let starts = Vec::from_iter(module.reachable_edges().into_iter().filter(|&at| {
+            matches!(&edges[at].op, Op::Unsupported { construct } if Self::is_start(construct))
+        }));
+        // A function of the library that is passed on may be `free`, or `longjmp`.
+        let is_foreign = |func: &FuncId| module.funcs[func.index()].body.is_none();
+        let is_jump = |(name, func): &(std::sync::Arc<str>, FuncId)| {
+            callable.contains(func) && is_long_jump(name)
+        };
+        Self {
+            variables: module.vars.iter().enumerate().map(of_variable).collect(),
+            objects: module.objects.iter().enumerate().map(of_object).collect(),
+            later: calls.reachable(called_after(module, &starts)),
+            has_start: !starts.is_empty(),
+            may_free: by_callable.frees || taken.iter().any(is_foreign),
+            may_jump: program.mentions.iter().any(is_jump)
+                || taken.iter().any(|func| is_long_jump(&module.funcs[func.index()].name)),
+            callable,
+        }
+    }
+
+    /// Whether a construct lets callable functions run at any later time, and does no more than
+    /// [`Damage::Call`] then.
+    pub fn is_start(construct: &Construct) -> bool {
+        construct.may_interfere() && construct.is_call()
+    }
+
+    /// Whether some damage may change a global variable.
+    pub fn changes_variable(&self, damage: Damage, var: VarId) -> bool {
+        damage >= self.variables[var.index()]
+    }
+
+    /// Whether some damage may change a declared object.
+    pub fn changes_object(&self, damage: Damage, object: ObjectId) -> bool {
+        damage >= self.objects[object.index()]
+    }
+
+    /// Whether code outside the program can run a function: its address or that of a caller is taken.
+    pub fn is_callable(&self, func: FuncId) -> bool {
+        self.callable.contains(&func)
+    }
+
+    /// The functions that may run without a call: the callable ones, if there is a
+    /// [start](Interference::is_start).
+    pub fn concurrent(&self) -> impl Iterator<Item = FuncId> {
+        self.has_start.then_some(&self.callable).into_iter().flatten().copied()
+    }
+
+    /// What may happen at any time in some function.
+    pub fn at_worst(&self) -> Damage {
+        if self.has_start { Damage::Thread } else { Damage::None }
+    }
+
+    /// What may happen at any time from the entry of a function on.
+    pub fn at_entry(&self, func: FuncId) -> Damage {
+        if self.has_start && self.is_callable(func) {
+            Damage::Thread
+        } else if self.later.contains(&func) {
+            Damage::Call
+        } else {
+            Damage::None
+        }
+    }
+
+    /// Whether the callable functions may end the lifetime of an allocated object.
+    pub fn may_free(&self) -> bool {
+        self.may_free
+    }
+
+    /// Whether they may call `longjmp`. As handlers, they then change the flow of control too.
+    pub fn may_jump(&self) -> bool {
+        self.may_jump
+    }
+}
+
+/// The functions whose addresses are taken. They are the objects without a size.
+fn taken_functions(module: &Module) -> Vec<FuncId> {
+    let objects = module.objects.iter().filter(|object| object.size == 0);
+    let names = FxHashSet::from_iter(objects.map(|object| &object.name));
+    let functions = (0..module.funcs.len()).map(FuncId::new);
+    functions.filter(|func| names.contains(&module.funcs[func.index()].name)).collect()
+}
+
+/// The objects whose addresses get into a variable or into memory.
+fn copied_addresses(module: &Module) -> FxHashSet<ObjectId> {
+    let (mut found, mut seen) = (FxHashSet::default(), FxHashSet::default());
+    for edge in &module.graph.edges {
+        let op = match edge.op.as_object() {
+            Some(ObjectOp::When(_, inner) | ObjectOp::UnlessSameObject(_, inner)) => inner,
+            _ => &edge.op,
+        };
+        let values = match op {
+            Op::Assign { value, .. } | Op::Store { value, .. } => std::slice::from_ref(value),
+            Op::Call { args, .. } => args,
+            _ => continue,
+        };
+        for &value in values {
+            for_each_object(module, value, &mut seen, &mut |object| {
+                found.insert(object);
+            });
+        }
+    }
+    found
+}
+
+/// Visits the objects whose addresses occur in an expression, outside the parts that were `seen`.
+fn for_each_object(
+    module: &Module,
+    expr: ExprId,
+    seen: &mut FxHashSet<ExprId>,
+    visit: &mut impl FnMut(ObjectId),
+) {
+    match module.exprs.get(expr).kind {
+        ExprKind::Pointer(PointerExpr::Address(object, _)) => visit(object),
+        ExprKind::Const(_) | ExprKind::Var(_) => {}
+        _ => {
+            if seen.insert(expr) {
+                for operand in module.exprs.operands(expr) {
+                    for_each_object(module, operand, seen, visit);
+                }
+            }
+        }
+    }
+}
+
+/// The callees of the calls that may follow one of the edges `starts`, in its function or in a caller.
+fn called_after(module: &Module, starts: &[usize]) -> BTreeSet<FuncId> {
+    let mut found = BTreeSet::new();
+    if starts.is_empty() {
+        return found;
+    }
+    let (edges, leaving) = (&module.graph.edges, module.graph.leaving());
+    let mut returns = vec![Vec::new(); module.funcs.len()];
+    for edge in edges {
+        if let Op::Call { callee, .. } = edge.op {
+            returns[callee.index()].push(edge.dst);
+        }
+    }
+    let mut open = Vec::from_iter(starts.iter().map(|&at| edges[at].dst));
+    let mut seen = FixedBitSet::with_capacity(module.graph.len());
+    while let Some(node) = open.pop() {
+        if seen.put(node.index()) {
+            continue;
+        }
+        open.append(&mut returns[module.graph.func(node).index()]);
+        for &at in leaving.of(node.index()) {
+            let edge = &edges[at as usize];
+            open.push(edge.dst);
+            if let Op::Call { callee, .. } = edge.op {
+                found.insert(callee);
+            }
+        }
+    }
+    found
+}
