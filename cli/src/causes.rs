@@ -25,6 +25,9 @@ macro_rules! causes {
 
 // A cause that tends to entail others comes before them.
 causes! {
+    POSSIBLE_VIOLATION: "possible-violation", "an execution fails if unmodelled values are as it needs them",
+        "decide whether the real functions can behave so. --confirm runs the program with them, \
+         and gives FALSE if the check fails there.";
     UNDEFINED_FUNCTION: "undefined-function", "a called function has no definition or model",
         "add the file that defines it, or describe it with --specifications FILE, for which the \
          report has a draft if it takes a pointer. --replace-function OLD=NEW puts a stub in its place.";
@@ -93,6 +96,11 @@ pub(crate) fn cause(
     }
 }
 
+/// The cause of an open check that has a possible violation.
+pub(crate) fn of_possible_violation() -> &'static Cause {
+    &POSSIBLE_VIOLATION
+}
+
 /// The cause of an unknown verdict.
 pub(crate) fn of_reason(reason: &Reason) -> &'static Cause {
     match reason {
@@ -106,7 +114,7 @@ pub(crate) fn of_reason(reason: &Reason) -> &'static Cause {
     }
 }
 
-fn of_alarm(alarm: AlarmCause) -> Option<&'static Cause> {
+pub(crate) fn of_alarm(alarm: AlarmCause) -> Option<&'static Cause> {
     match alarm {
         AlarmCause::Range => Some(&RANGE),
         AlarmCause::Null => Some(&NULL),

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Confirms a counterexample by executing it: the program and its harness are compiled with the
 //! target's C compiler and run, for another processor under qemu-user. A run-time error counts only if a sanitizer reports its kind.
+//!
+//! A possible violation is settled in the same way. The harness gives it its inputs, but the unmodelled
+//! values come from the real library, so the run may fail elsewhere: its place must agree too.
 
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
@@ -12,12 +15,14 @@ use std::time::{Duration, Instant};
 use c_sema::substitution::Decisions;
 use cfa::ir::Linkage;
 use cfa::{Architecture, Fault, MachineModel, Program, Property};
-use cpa_core::Counterexample;
-use report::harness::{EXHAUSTED, Harness, LABEL_REACHED, REACHED, ZERO_LOCALS};
+use cpa_core::{Check, CheckKind, Counterexample, Verdict};
+use report::harness::{EXHAUSTED, Harness, LABEL_REACHED, Purpose, REACHED, ZERO_LOCALS};
 use report::sanitizers;
+use verifier::PossibleViolation;
 
 use crate::compiler::{first_error, is_clang, is_installed};
 use crate::input::{Input, Unit};
+use crate::results::Results;
 
 /// The wall-time limit of the compiler and of the compiled program.
 const LIMIT: Duration = Duration::from_secs(20);
@@ -33,6 +38,78 @@ pub(crate) fn confirm(
     counterexample: &Counterexample,
     harness: &Harness,
 ) -> Result<String, String> {
+    execute(program, input, substituted, counterexample, harness, Purpose::Reproduce)?
+        .failure(harness)
+}
+
+/// Runs the program with the inputs of a possible violation and with the real library. Returns what was
+/// observed if `check` is the first to fail, and otherwise why nothing follows.
+pub(crate) fn settle(
+    results: &Results<'_>,
+    check: &Check,
+    possible: &PossibleViolation,
+) -> Result<String, String> {
+    let Results { program, property, input, substituted, ledger, .. } = *results;
+    if let Some(obstacle) = report::needs::obstacle(program, possible) {
+        return Err(obstacle);
+    }
+    if !is_native(program.machine) {
+        return Err("the library of the target does not run on this machine".into());
+    }
+    let harness = report::harness::harness(program, property, &possible.run, Purpose::Settle);
+    let mut run = execute(program, input, substituted, &possible.run, &harness, Purpose::Settle)?;
+    run.messages.truncate(sanitizers::first_report(&run.messages).len());
+    let observed = run.failure(&harness)?;
+    if harness.fault.is_none() && run.messages.contains(sanitizers::UNDEFINED) {
+        return Err("the compiled program has undefined behaviour before an assertion fails".into());
+    }
+
+    // Only the program's own files have checks; other frames are in the harness or in a library.
+    let lines = Vec::from_iter(ledger.checks.iter().map(|it| (it, program.location(it.span))));
+    let is_file =
+        |reported: &str, name: &str| Path::new(reported).ends_with(name.trim_start_matches("./"));
+    let places = sanitizers::places(&run.messages);
+    let mut own =
+        places.iter().filter(|(file, _)| lines.iter().any(|(_, at)| is_file(file, &at.file)));
+    let Some(&(file, line)) = own.next() else {
+        return Err("the compiled program fails, but does not report where".into());
+    };
+    let may_be_meant = |other: &Check| match other.kind {
+        _ if *ledger.verdict(other.id) == Verdict::True => false,
+        CheckKind::Call(_) | CheckKind::Label(_) => harness.fault.is_none(),
+        CheckKind::Fault(fault) => sanitizers::report(fault, &run.messages).is_ok(),
+        CheckKind::Unsupported(_) => false,
+    };
+    let there = lines.iter().filter(|(_, at)| at.line == line && is_file(file, &at.file));
+    let meant = Vec::from_iter(there.filter(|(other, _)| may_be_meant(other)).map(|(it, _)| it.id));
+    if !meant.contains(&check.id) {
+        Err(format!("the compiled program fails at another place: {file}:{line}"))
+    } else if meant.len() > 1 {
+        Err(format!("{observed}, but several checks on that line may have failed"))
+    } else {
+        Ok(format!("and with the real library functions, {observed}"))
+    }
+}
+
+/// A run of the compiled program.
+struct NativeRun {
+    /// `None` after a timeout.
+    status: Option<ExitStatus>,
+    /// Its standard error.
+    messages: String,
+    /// The compiler and the emulator.
+    how: String,
+}
+
+/// Compiles and runs the program with the harness.
+fn execute(
+    program: &Program,
+    input: &Input,
+    substituted: &Decisions,
+    counterexample: &Counterexample,
+    harness: &Harness,
+    purpose: Purpose,
+) -> Result<NativeRun, String> {
     if let Some(obstacle) = report::external::obstacle(program, counterexample) {
         return Err(obstacle);
     }
@@ -48,28 +125,40 @@ pub(crate) fn confirm(
     }
     command.current_dir(&folder.0);
     command.args((0..harness.arguments).map(|_| "")).env("MALLOC_PERTURB_", "255");
+    let symbolize = u8::from(purpose == Purpose::Settle);
     command
-        .env("ASAN_OPTIONS", "symbolize=0")
+        .env("ASAN_OPTIONS", format!("symbolize={symbolize}"))
         .env_remove("UBSAN_OPTIONS")
         .env_remove("LSAN_OPTIONS");
     let (status, messages) = run(command, &folder)?;
-    let caveat = || harness.caveats.first().map(|caveat| format!("; {caveat}")).unwrap_or_default();
-    let ending = match status.map(|status| status.code()) {
-        Some(Some(REACHED)) if harness.fault.is_none() => {
-            return Ok(format!("the program reaches the error ({how})"));
-        }
-        Some(Some(EXHAUSTED)) => "asks for other inputs".into(),
-        Some(Some(code)) => format!("ends with exit code {code}"),
-        Some(None) => "ends by a signal".into(),
-        None => format!("runs longer than {} s", LIMIT.as_secs()),
-    };
-    let why = match harness.fault.map(|fault| sanitizers::report(fault, &messages)) {
-        Some(Ok(report)) => return Ok(format!("the program triggers {report} ({how})")),
-        Some(Err(Some(other))) => format!("the report is of another kind: {other}"),
-        Some(Err(None)) => format!("no sanitizer reports it, and the compiled program {ending}"),
-        None => format!("the compiled program {ending}"),
-    };
-    Err(why + &caveat())
+    Ok(NativeRun { status, messages, how })
+}
+
+impl NativeRun {
+    /// How the run shows the kind of failure that the harness expects, or else what it does.
+    fn failure(&self, harness: &Harness) -> Result<String, String> {
+        let Self { status, messages, how } = self;
+        let caveat =
+            || harness.caveats.first().map(|caveat| format!("; {caveat}")).unwrap_or_default();
+        let ending = match status.map(|status| status.code()) {
+            Some(Some(REACHED)) if harness.fault.is_none() => {
+                return Ok(format!("the program reaches the error ({how})"));
+            }
+            Some(Some(EXHAUSTED)) => "asks for other inputs".into(),
+            Some(Some(code)) => format!("ends with exit code {code}"),
+            Some(None) => "ends by a signal".into(),
+            None => format!("runs longer than {} s", LIMIT.as_secs()),
+        };
+        let why = match harness.fault.map(|fault| sanitizers::report(fault, messages)) {
+            Some(Ok(report)) => return Ok(format!("the program triggers {report} ({how})")),
+            Some(Err(Some(other))) => format!("the report is of another kind: {other}"),
+            Some(Err(None)) => {
+                format!("no sanitizer reports it, and the compiled program {ending}")
+            }
+            None => format!("the compiled program {ending}"),
+        };
+        Err(why + &caveat())
+    }
 }
 
 /// Whether this machine executes the programs of a target.

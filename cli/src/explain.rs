@@ -2,12 +2,14 @@
 //! The text of `--explain-unknown`.
 
 use cpa_core::{Reason, Stop, Verdict};
+use verifier::Outlook;
 
 use crate::progress::loop_location;
 use crate::results::Results;
 
-/// Why each stage of the last search failed, followed by advice.
-pub(crate) fn explain(results: &Results<'_>, reason: &Reason) -> Vec<String> {
+/// Why each stage of the last search failed, followed by advice. That is left to the causes of the
+/// open checks if the verdict's explanation `is_from_checks`.
+pub(crate) fn explain(results: &Results<'_>, reason: &Reason, is_from_checks: bool) -> Vec<String> {
     let (Results { program, search, observed, .. }, mut lines) = (results, Vec::new());
     for verifier::StageReport { name, outcome, .. } in &search.stages {
         lines.push(match outcome.as_ref().map(|outcome| outcome.verdict()) {
@@ -26,8 +28,35 @@ pub(crate) fn explain(results: &Results<'_>, reason: &Reason) -> Vec<String> {
             lines.push(format!("  most explored loops: {}", busiest.join(", ")));
         }
     }
-    lines.extend(advice(reason).iter().map(|text| format!("Try: {text}")));
+    if let Outlook { passes: (ended, wanted @ 1..), search_time, .. } = results.ledger.outlook {
+        let percent = 100.0 * search_time.div_duration_f64(results.limits.cpu_time());
+        lines.push(format!("Abstract interpretation: {ended} of {wanted} passes"));
+        lines.push(format!(
+            "Search for bugs: {:.2} s, {percent:.0} % of the CPU time",
+            search_time.as_secs_f64()
+        ));
+    }
+    if is_from_checks {
+        lines.push("Try: the next steps under the open lines".into());
+    } else {
+        lines.extend(advice(reason).iter().map(|text| format!("Try: {text}")));
+    }
     lines
+}
+
+/// The note on a longer time limit, where the open checks do not name the limit themselves. There is one
+/// only if something was cut short that was making progress.
+pub(crate) fn more_time(outlook: &Outlook) -> Option<String> {
+    let (ended, wanted) = outlook.passes;
+    let mut gains = Vec::new();
+    if outlook.are_passes_gaining {
+        gains.push(format!("abstract interpretation has got to pass {ended} of {wanted}"));
+    }
+    if outlook.is_coverage_growing {
+        gains.push("the fuzzer was still reaching new code".into());
+    }
+    (outlook.is_beyond_search && !gains.is_empty())
+        .then(|| format!("a longer --timelimit may decide more: {}", gains.join(", and ")))
 }
 
 fn advice(reason: &Reason) -> &'static [&'static str] {

@@ -6,16 +6,29 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use cfa::{EdgeId, Program};
-use cpa_core::{Check, CheckId, CheckKind, Counterexample, Facts, Outcome, Reason, Stop, Verdict};
+use cpa_core::{
+    Assurance, Check, CheckId, CheckKind, Counterexample, Facts, Outcome, Reason, Stop, Verdict,
+};
 use itertools::Itertools;
-use report::checks::{CheckResult, Doubt, Status};
+use report::checks::{Cause, CheckResult, Doubt, Status};
 use report::source::{Excerpt, SourceMap};
 use report::summary::{CoveredLine, Draft, Summary};
 use report::violation::Violation;
-use verifier::Alarm;
+use verifier::{Alarm, Outlook, PossibleViolation};
 
-use crate::causes::cause;
+use crate::causes::{self, cause};
 use crate::input::Input;
+
+/// The reason for a check whose alarm says more than the time limit.
+const ALARM: &str = "abstract interpretation does not exclude it, and no violation was found";
+
+/// Why the verdict is unknown, as the user is told.
+pub(crate) struct Explanation {
+    pub(crate) text: String,
+    pub(crate) cause: &'static Cause,
+    /// Whether it replaces the reason with which the search has ended.
+    pub(crate) is_from_checks: bool,
+}
 
 /// The most functions that get a draft. Each costs a traversal of the program.
 const MAX_DRAFTS: usize = 24;
@@ -37,6 +50,10 @@ pub(crate) struct Ledger {
     pub(crate) unreachable: BTreeSet<CheckId>,
     pub(crate) infeasible: BTreeSet<EdgeId>,
     pub(crate) alarms: BTreeMap<CheckId, Alarm>,
+    pub(crate) possible: BTreeMap<CheckId, Arc<PossibleViolation>>,
+    /// What `--confirm` has made of those: what it has observed, or why that settles nothing.
+    pub(crate) settled: BTreeMap<CheckId, Result<String, String>>,
+    pub(crate) outlook: Outlook,
     pub(crate) facts: Facts,
     /// The number of violated checks.
     pub(crate) violations: usize,
@@ -60,6 +77,9 @@ impl Ledger {
             unreachable: BTreeSet::new(),
             infeasible: BTreeSet::new(),
             alarms: BTreeMap::new(),
+            possible: BTreeMap::new(),
+            settled: BTreeMap::new(),
+            outlook: Outlook::default(),
             facts: Facts::default(),
             violations: 0,
             is_closed: false,
@@ -96,7 +116,7 @@ impl Ledger {
         (!self.checks.is_empty()).then(|| Outcome::conjunction(outcomes))
     }
 
-    fn verdict(&self, id: CheckId) -> &Verdict {
+    pub(crate) fn verdict(&self, id: CheckId) -> &Verdict {
         self.outcomes[&id].verdict()
     }
 
@@ -105,6 +125,66 @@ impl Ledger {
             Verdict::False(run) => Some(run),
             _ => None,
         }
+    }
+
+    /// The possible violation of a check that is still open.
+    pub(crate) fn possible_violation(&self, id: CheckId) -> Option<&Arc<PossibleViolation>> {
+        match self.verdict(id) {
+            Verdict::Unknown(_) => self.possible.get(&id),
+            Verdict::True | Verdict::False(_) => None,
+        }
+    }
+
+    /// Records what running the program has shown about the possible violation of a check.
+    pub(crate) fn settle(&mut self, id: CheckId, result: Result<String, String>) {
+        if result.is_ok() {
+            let violation = Verdict::False(self.possible[&id].run.clone());
+            let outcome = Outcome::conclude(violation, Assurance::full(), Vec::new());
+            self.record([(id, &outcome)].into_iter());
+        }
+        self.settled.insert(id, result);
+    }
+
+    /// Whether the compiled program has shown the violation of a check, and no counterexample.
+    pub(crate) fn is_confirmed_natively(&self, id: CheckId) -> bool {
+        matches!(self.settled.get(&id), Some(Ok(_)))
+    }
+
+    /// Why the verdict is unknown, given the `reason` of the search and the `summary` of the checks.
+    /// The time limit is named only if it is the reason for some check.
+    pub(crate) fn explain(&self, reason: &Reason, summary: &Summary) -> Explanation {
+        let (text, cause) = (reason.to_string(), causes::of_reason(reason));
+        if let (
+            Some((check, possible)),
+            Reason::Stopped(Stop::Timeout | Stop::GaveUp(_))
+            | Reason::Imprecise(_)
+            | Reason::Unconfirmed(_),
+        ) = (summary.possible().first(), reason)
+        {
+            let text = match reason {
+                Reason::Unconfirmed(_) => text,
+                _ => {
+                    format!("the check at {} fails {}", check.source.location, possible.condition())
+                }
+            };
+            return Explanation {
+                text,
+                cause: causes::of_possible_violation(),
+                is_from_checks: true,
+            };
+        }
+        let doubts = summary.checks.iter().filter_map(CheckResult::doubt);
+        if *reason == Reason::Stopped(Stop::Timeout) && doubts.clone().all(|it| it.reason != text) {
+            let alarms = doubts.filter(|doubt| doubt.reason == ALARM).map(|doubt| doubt.cause);
+            if let Some((_, cause)) = alarms.sorted().dedup_with_count().max() {
+                let text = format!(
+                    "no violation was found, but checks are left open, most often because {}",
+                    cause.title
+                );
+                return Explanation { text, cause, is_from_checks: true };
+            }
+        }
+        Explanation { text, cause, is_from_checks: false }
     }
 
     /// The counts for the status line.
@@ -128,6 +208,16 @@ impl Ledger {
             status: match self.verdict(check.id) {
                 Verdict::True if self.unreachable.contains(&check.id) => Status::Unreachable,
                 Verdict::True => Status::Proved,
+                Verdict::False(_) if self.is_confirmed_natively(check.id) => {
+                    Status::Violated(self.describe_possible(&sources, check))
+                }
+                Verdict::Unknown(why) if self.possible.contains_key(&check.id) => {
+                    Status::Unknown(Doubt {
+                        cause: causes::of_possible_violation(),
+                        possible: Some(self.describe_possible(&sources, check)),
+                        ..self.doubt(check, why)
+                    })
+                }
                 Verdict::False(run) if explain => {
                     Status::Violated(Violation::new(&sources, check, run).into())
                 }
@@ -202,6 +292,11 @@ impl Ledger {
         lines.into_iter().map(covered).collect()
     }
 
+    fn describe_possible(&self, sources: &SourceMap<'_>, check: &Check) -> Box<Violation> {
+        let violation = Violation::possible(sources, check, &self.possible[&check.id]);
+        Box::new(Violation { confirmation: self.settled.get(&check.id).cloned(), ..violation })
+    }
+
     fn doubt(&self, check: &Check, reason: &Reason) -> Doubt {
         let alarm = self.alarms.get(&check.id);
         let known = match (&check.kind, reason) {
@@ -209,10 +304,15 @@ impl Ledger {
             (CheckKind::Unsupported(construct), _) => Some(construct.to_string()),
             _ => alarm.map(|alarm| alarm.known.clone()).filter(|known| !known.is_empty()),
         };
+        let alarm = alarm.map(|alarm| alarm.cause);
+        let is_alarm_the_reason = *reason == Reason::Stopped(Stop::Timeout)
+            && self.outlook.is_beyond_search
+            && alarm.and_then(causes::of_alarm).is_some();
         Doubt {
-            cause: cause(&check.kind, reason, alarm.map(|alarm| alarm.cause)),
-            reason: reason.to_string(),
+            cause: cause(&check.kind, reason, alarm),
+            reason: if is_alarm_the_reason { ALARM.into() } else { reason.to_string() },
             known,
+            possible: None,
             is_own: alarm.is_some() || check.kind.limitation().is_some(),
         }
     }

@@ -3,13 +3,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use cfa::{NodeId, Program};
 use cpa_core::{Arg, ArgId, Check, CheckId, Engine, Outcome, Progress};
 use report::graph::Graph;
-use verifier::{Activity, Alarm, Observer, QueryLog};
+use verifier::{Activity, Alarm, Observer, Outlook, PossibleViolation, QueryLog};
 
 use crate::args::{Args, Dump, DumpFormat};
 use crate::ledger::Ledger;
@@ -90,6 +90,14 @@ impl Observer for Monitor {
         self.record(|ledger| {
             (ledger.unreachable, ledger.alarms) = (unreachable.clone(), alarms.clone())
         });
+    }
+
+    fn possibly_violated(&self, check: &Check, possible: &Arc<PossibleViolation>) {
+        self.record(|ledger| _ = ledger.possible.insert(check.id, Arc::clone(possible)));
+    }
+
+    fn expects(&self, outlook: &Outlook) {
+        self.record(|ledger| ledger.outlook = outlook.clone());
     }
 
     fn begins(&self, activity: Activity) {

@@ -12,6 +12,7 @@ use cfa::{Program, Property};
 use cfa_analysis::CallGraph;
 use cpa_core::{Counterexample, Stop, Verdict};
 use report::checks::Status;
+use report::harness::Purpose;
 use report::html::{self, Extras};
 use report::summary::{Summary, UsedContract};
 use report::verdict::VerdictLine;
@@ -20,9 +21,9 @@ use report::{graphml, harness};
 use verifier::{Config, SearchReport};
 
 use crate::args::{Args, WitnessFormat};
-use crate::confirm::{build_notes, confirm};
+use crate::confirm::{build_notes, confirm, settle};
 use crate::entry::{Caller, FuzzInput};
-use crate::explain::explain;
+use crate::explain::{explain, more_time};
 use crate::input::Input;
 use crate::ledger::Ledger;
 use crate::limits::Limits;
@@ -69,7 +70,14 @@ impl Results<'_> {
                 self.proof(&mut summary)?;
             }
             Verdict::False(run) => {
-                self.violation_witness(run, &mut summary)?;
+                if self.is_replayed(run) {
+                    self.violation_witness(run, &mut summary)?;
+                } else if self.args.witness.is_some() {
+                    summary.notes.push(
+                        "no witness is written: the path of the compiled program is not known"
+                            .into(),
+                    );
+                }
                 match self.caller {
                     Caller::Startup => {}
                     Caller::Harness => summary.notes.push(
@@ -81,9 +89,9 @@ impl Results<'_> {
                 }
             }
             Verdict::Unknown(reason) => {
-                summary.reason = Some(reason.to_string());
-                let cause = crate::causes::of_reason(reason).name;
-                summary.statistics.push(("Cause of UNKNOWN".into(), cause.into()));
+                let explanation = self.ledger.explain(reason, &summary);
+                summary.reason = Some(explanation.text);
+                summary.statistics.push(("Cause of UNKNOWN".into(), explanation.cause.name.into()));
                 if self.caller != Caller::Startup && self.args.max_len.is_none() {
                     summary.notes.push(
                         "fewer inputs may be easier to verify: limit their lengths with --max-len N, \
@@ -92,11 +100,34 @@ impl Results<'_> {
                     );
                 }
                 if self.args.explain_unknown || self.args.report.is_some() {
-                    summary.advice = explain(self, reason);
+                    summary.advice = explain(self, reason, explanation.is_from_checks);
                 }
             }
         }
+        if summary.checks.iter().any(|check| check.doubt().is_some()) {
+            summary.notes.extend(more_time(&self.ledger.outlook));
+        }
         Ok(summary)
+    }
+
+    /// Whether a violation is a counterexample, and not one that the compiled program has shown.
+    fn is_replayed(&self, run: &Counterexample) -> bool {
+        self.ledger.possible.values().all(|possible| possible.run != *run)
+    }
+
+    /// The ledger after running the program for each possible violation, as far as there is time.
+    pub(crate) fn settle(&self) -> Ledger {
+        let mut ledger = self.ledger.clone();
+        for check in self.ledger.checks.iter() {
+            let Some(possible) = self.ledger.possible_violation(check.id) else { continue };
+            let result = if self.limits.has_time(Duration::ZERO) {
+                settle(self, check, possible)
+            } else {
+                Err(Stop::Timeout.to_string())
+            };
+            ledger.settle(check.id, result);
+        }
+        ledger
     }
 
     /// The contracts that are enforced, or that replace calls.
@@ -191,18 +222,21 @@ impl Results<'_> {
             _ => None,
         });
         for (number, (violation, run)) in (1..).zip(violations) {
-            let mut harness = harness::harness(program, property, run);
+            let is_replayed = self.is_replayed(run);
+            let purpose = if is_replayed { Purpose::Reproduce } else { Purpose::Settle };
+            let mut harness = harness::harness(program, property, run, purpose);
             harness.text += &build_notes(program, self.input, self.substituted);
             match &args.harness {
                 Some(path) if number == 1 => write(path, &harness.text)?,
                 Some(path) => write(&path.with_extension(format!("{number}.c")), &harness.text)?,
                 None => {}
             }
-            violation.confirmation =
-                args.confirm.then(|| match self.limits.has_time(Duration::ZERO) {
+            if args.confirm && is_replayed {
+                violation.confirmation = Some(match self.limits.has_time(Duration::ZERO) {
                     true => confirm(program, self.input, self.substituted, run, &harness),
                     false => Err(Stop::Timeout.to_string()),
                 });
+            }
         }
         Ok(())
     }
@@ -275,6 +309,7 @@ impl Results<'_> {
             Verdict::True => {
                 Some(witness::correctness(self.program, &self.search.invariants, &metadata))
             }
+            Verdict::False(run) if !self.is_replayed(run) => return Ok(()),
             Verdict::False(run) => witness::violation(self.program, self.property, run, &metadata),
             Verdict::Unknown(_) => return Ok(()),
         };

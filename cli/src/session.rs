@@ -184,6 +184,7 @@ impl Session {
             observer: self.monitor.clone(),
             self_check: self.self_check.get().cloned(),
             skipped_functions: Vec::new(),
+            time_before: self.limits.cpu_time(),
         }
     }
 
@@ -360,7 +361,7 @@ impl Session {
         };
         let caller = self.caller.get().copied().unwrap_or(Caller::Startup);
         let substituted = self.substituted.get_or_init(Decisions::default);
-        let results = Results {
+        let mut results = Results {
             program,
             property,
             input,
@@ -372,10 +373,21 @@ impl Session {
             caller,
             substituted,
         };
-        let mut summary = results.summary()?;
+        let (settled, confirmed);
         if args.confirm {
             self.begin_phase(Phase::Confirmation, "confirming the violations");
+            settled = results.settle();
+            if settled.violations > ledger.violations
+                && let Some(outcome) = settled.outcome()
+            {
+                let (stages, log) = (search.stages.clone(), search.log.clone());
+                confirmed =
+                    SearchReport { stages, log, ..SearchReport::new(Default::default(), outcome) };
+                results.search = &confirmed;
+            }
+            results.ledger = &settled;
         }
+        let mut summary = results.summary()?;
         results.execute(&mut summary)?;
         if cfa::Mark::Cover.sites(program).next().is_some() {
             self.begin_phase(Phase::Validation, "searching for the coverage goals");
@@ -498,6 +510,34 @@ mod tests {
     use verifier::{Alarm, AlarmCause, Observer};
 
     use super::*;
+
+    #[test]
+    fn the_time_limit_is_the_reason_only_where_more_time_can_help() {
+        let folder = tempfile::tempdir().unwrap();
+        let file = folder.path().join("a.c");
+        std::fs::write(&file, "int main(int n) { return 1 / n + 1; }").unwrap();
+        let args = Args::parse_from([Path::new("cpa-verify"), &file]);
+        let session = Session::new(&args, Config::preset("default").unwrap()).unwrap();
+        let program = session.input.load(&session.input.options, cfa_c::load).unwrap();
+        let mut ledger = Ledger::new(&program, Check::all(&program, &session.input.property));
+        ledger.explain_cancellation(&Stop::Timeout);
+        ledger.outlook.is_beyond_search = true;
+        let output = |ledger: &Ledger| match session.conclude(ledger, None) {
+            Ok(Reply::Result(summary)) => summary.lines(Default::default()).join("\n"),
+            _ => panic!("there is no result"),
+        };
+        session.limit_reached.set(Stop::Timeout).unwrap();
+        let alarm = Alarm { cause: AlarmCause::Range, known: String::new() };
+        ledger.alarms.insert(ledger.checks[0].id, alarm.clone());
+        assert!(output(&ledger).contains("Reason: the time limit was reached"));
+
+        ledger.alarms.insert(ledger.checks[1].id, alarm);
+        let text = output(&ledger);
+        assert!(text.contains("most often because an index") && !text.contains("limit"), "{text}");
+
+        ledger.outlook.is_coverage_growing = true;
+        assert!(output(&ledger).contains("a longer --timelimit may decide more: the fuzzer"));
+    }
 
     #[test]
     fn an_abandoned_analysis_keeps_its_results_and_gets_its_report() {

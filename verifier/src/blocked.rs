@@ -227,13 +227,20 @@ fn continuations<'c>(
             }
         }
     }
-    let ir = &program.derivation;
+    let (ir, mut exits_by_head) = (&program.derivation, BTreeMap::new());
     for (guard, edge) in ir.guards.iter().filter(|(guard, _)| guard.is_fatal) {
         let Some(&check) = guard.target.and_then(|target| by_target.get(&target)) else { continue };
         let checked = ir.module.graph.edges.get(*edge);
         let next = checked.and_then(|edge| ir.nodes[edge.dst.index()]);
-        let exits = guard.node.into_iter().flat_map(|test| dead_exits(program, feasible, test));
-        found.extend(next.into_iter().chain(exits).map(|node| (node, check)));
+        found.extend(next.map(|node| (node, check)));
+        // A large loop has thousands of guards.
+        if let Some(test) = guard.node
+            && let Some(around) = program.loops.around(test).next()
+        {
+            let exits = exits_by_head.entry(around.head);
+            let exits = exits.or_insert_with(|| dead_exits(program, feasible, test));
+            found.extend(exits.iter().map(|&node| (node, check)));
+        }
     }
     found
 }

@@ -10,8 +10,8 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::rc::Rc;
 
 use cfa::{EdgeId, HavocOrigin, IntTy, NodeId, Op, Program};
-use cfa_interp::replay;
 use cfa_interp::{Code, End, InputRequest, Inputs, Interpreter, Setup, Storage};
+use cfa_interp::{PossibleViolation, replay};
 use cpa_core::{Counterexample, Cx, Stop};
 
 /// The memory limit of the execution, in bytes.
@@ -44,20 +44,31 @@ impl Concretisation<'_> {
         exact: bool,
     ) -> Result<Option<Counterexample>, Stop> {
         let source_in_cex = |edge| if ignored(edge) { None } else { source(self.from, edge) };
-        self.execute(cx, source_in_cex, |edge| source(self.to, edge), exact)
+        Ok(self.replayed(self.execute(cx, source_in_cex, |edge| source(self.to, edge), exact)?))
     }
 
     /// From a slice.
     pub(crate) fn of_slice(&self, cx: &Cx) -> Result<Option<Counterexample>, Stop> {
-        self.execute(cx, Some, Some, true)
+        Ok(self.replayed(self.execute(cx, Some, Some, true)?))
     }
 
     /// From a program with the same edges, if a short execution suffices.
     pub(crate) fn if_short(&self, cx: &Cx) -> Result<Option<Counterexample>, Stop> {
-        self.execute(cx, Some, Some, false)
+        Ok(self.replayed(self.execute(cx, Some, Some, false)?))
     }
 
-    /// Feeds each input of the counterexample to an edge of the original with the same source.
+    /// The same for the execution of a possible violation.
+    pub(crate) fn of_possible(&self, cx: &Cx) -> Option<PossibleViolation> {
+        let run = self.execute(cx, Some, Some, false).ok()??;
+        replay(self.to, &run, run.end(self.to)).err()?.possible_violation(run)
+    }
+
+    fn replayed(&self, run: Option<Counterexample>) -> Option<Counterexample> {
+        run.filter(|run| replay(self.to, run, run.end(self.to)).is_ok())
+    }
+
+    /// Feeds each input of the counterexample to an edge of the original with the same source. The
+    /// result has yet to be replayed.
     fn execute<S: Ord>(
         &self,
         cx: &Cx,
@@ -85,7 +96,7 @@ impl Concretisation<'_> {
             }
         }
         let memory = vector.memory.clone();
-        let setup = Setup::new(targets, Storage::Inputs);
+        let setup = Setup { chooses_unmodelled: true, ..Setup::new(targets, Storage::Inputs) };
         let Ok(code) = Code::new(to, &setup) else { return Ok(None) };
         let mut machine = Interpreter::new(Rc::new(code), MAX_BYTES);
         let mut end = None;
@@ -97,9 +108,7 @@ impl Concretisation<'_> {
             }
         }
         let Some(End::Target(target)) = end else { return Ok(None) };
-        let found =
-            cfa_interp::counterexample(cx, to, target, &vector.asked, memory, MAX_BYTES, u64::MAX)?;
-        Ok(found.filter(|run| replay(to, run, target).is_ok()))
+        cfa_interp::counterexample(cx, to, target, &vector.asked, memory, MAX_BYTES, u64::MAX)
     }
 }
 

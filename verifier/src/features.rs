@@ -48,7 +48,7 @@ choice! {
 /// The growth by inlining from which a program has [`Feature::Calls`].
 const INLINING_FACTOR: u64 = 32;
 /// The reachable operations from which a program has [`Feature::Large`].
-const MANY_OPERATIONS: usize = 2000;
+pub(crate) const MANY_OPERATIONS: usize = 2000;
 /// With more edges, a program has [`Feature::ManyChecks`] even if only assertions are checked.
 const MANY_EDGES: usize = 2000;
 

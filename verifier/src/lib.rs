@@ -33,7 +33,7 @@
 //! | `run`, `search` | [`Verifier`]; groups of checks and their slices |
 //! | `decisions` | the outcome of each check; proofs that hold only up to an unwinding bound |
 //! | `blocked`, `paths`, `undefined` | dead code that only a failing check cuts off; what may follow a location, or a call of a function without a body |
-//! | `opening` | the turns in which abstract interpretation proves most checks at once |
+//! | `opening` | the turns in which abstract interpretation proves most checks at once; the time that they leave to the search |
 //! | `inspection` | its self-check, and its states at a line |
 //! | `portfolio` | time slicing of stages, one thread each |
 //! | [`engines`] | builds the engine that a configuration describes |
@@ -65,11 +65,12 @@ mod undefined;
 mod vacuity;
 
 pub use algo_absint::{Alarm, Cause as AlarmCause, SelfCheck, Tested};
+pub use cfa_interp::{Need, PossibleViolation};
 pub use config::Config;
 pub use error::Error;
 pub use observer::{Activity, Observer, QueryLog};
 pub use portfolio::Preemption;
-pub use results::{SearchReport, StageReport, Verification};
+pub use results::{Outlook, SearchReport, StageReport, Verification};
 pub use run::{Until, Verifier};
 pub use task::Task;
 pub use undefined::checks_after_calls;

@@ -2,12 +2,13 @@
 //! Callbacks for watching a run.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::time::Duration;
 
 use cfa::Program;
 use cpa_core::{Check, CheckId, Engine, Outcome, Progress};
 
-use crate::Alarm;
+use crate::{Alarm, Outlook, PossibleViolation};
 
 /// Creates the sink for the SMT-LIB script of a solver, given the role of that solver.
 pub type QueryLog = std::rc::Rc<dyn Fn(&str) -> Box<dyn FnMut(&str)>>;
@@ -34,6 +35,12 @@ pub trait Observer: Send + Sync {
     /// [`Verification::unreachable`]: crate::Verification::unreachable
     /// [`Verification::alarms`]: crate::Verification::alarms
     fn interpreted(&self, _unreachable: &BTreeSet<CheckId>, _alarms: &BTreeMap<CheckId, Alarm>) {}
+
+    /// A check has its first possible violation. Called on the caller's thread.
+    fn possibly_violated(&self, _check: &Check, _possible: &Arc<PossibleViolation>) {}
+
+    /// The run has another outlook. Called on the caller's thread.
+    fn expects(&self, _outlook: &Outlook) {}
 
     /// The run turns to another activity. Called on the caller's thread.
     fn begins(&self, _activity: Activity) {}

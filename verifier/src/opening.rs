@@ -3,6 +3,9 @@
 //!
 //! The passes are one stage, which the portfolio runs alone or among the stages of a search. It
 //! publishes a [`PassResult`] in the facts of the run after each pass.
+//!
+//! The passes leave a part of the time to the search for bugs. If the program is too large to set up all
+//! stages in that time, one fallback stage gets it, and the run ends once neither can gain anything.
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::sync::Arc;
@@ -11,22 +14,40 @@ use std::time::Duration;
 use algo_absint::{PRECISIONS, PassResult};
 use cfa::NodeId;
 use cpa_core::domain::Domain;
-use cpa_core::{Check, CheckId, CheckKind, Cx, Outcome, Reason, Stop};
+use cpa_core::{Check, CheckId, CheckKind, Cx, Outcome, Reason, Stop, Verdict};
 use cpa_memory::MemoryDomain;
 
 use crate::decisions::under_assumptions;
-use crate::features::Feature;
+use crate::features::{Feature, MANY_OPERATIONS};
 use crate::run::targets;
-use crate::schedule::Opening;
+use crate::schedule::{Opening, Stage};
 use crate::search::Run;
 use crate::{Activity, Alarm, AlarmCause, Error, SearchReport};
 
 /// The time of which a turn gets its share, if there is more.
 const MAX_TIME: Duration = Duration::from_secs(600);
-/// A search is not started with less time than this for each edge, which its set-up would take.
-const TIME_PER_EDGE: Duration = Duration::from_micros(30);
-/// That does not apply up to this many edges.
-const SMALL_PROGRAM: usize = 100_000;
+/// The time that it takes to slice a program and to start all stages on it.
+struct SetUp {
+    /// It is no concern up to this many edges.
+    small_program: usize,
+    time_per_edge: Duration,
+}
+
+/// For few open checks, whose slice may be small.
+const SET_UP_FOR_FEW: SetUp =
+    SetUp { small_program: 100_000, time_per_edge: Duration::from_micros(30) };
+/// From so many open checks on, the slice is most of the program, which each stage has to take in.
+const MANY_CHECKS: usize = 500;
+const SET_UP_FOR_MANY: SetUp =
+    SetUp { small_program: 40_000, time_per_edge: Duration::from_micros(100) };
+/// The time that it takes to stop a pass and to read its result.
+const HANDOVER_PER_EDGE: Duration = Duration::from_micros(2);
+/// Whatever has gone before the run, the search is guaranteed no more than this part of its time.
+const MAX_GUARANTEE: f64 = 1.0 / 3.0;
+/// A search of a large program is expected to prove no more checks than this.
+const FEW_CHECKS: usize = 16;
+/// A pass gains if it proves this percentage of the open checks.
+const GAIN: usize = 1;
 
 /// How far abstract interpretation has come in a run.
 #[derive(Default)]
@@ -43,6 +64,25 @@ pub(crate) struct Passes<'a> {
     /// Those of them that no execution gets to.
     pub(crate) dead: BTreeSet<CheckId>,
     pub(crate) alarms: BTreeMap<CheckId, Alarm>,
+    /// Whether the slice for most of the open checks is [large](Feature::Large). Until there is one,
+    /// whether the program is.
+    pub(crate) is_large: bool,
+    fallback: Fallback,
+}
+
+/// The state of the stage that searches a program which is too large for the others.
+#[derive(Clone, Copy)]
+enum Fallback {
+    /// It has searched so many times, and more time may let it find something.
+    Ready(u32),
+    /// It has ended, or has ceased to make progress.
+    Stuck,
+}
+
+impl Default for Fallback {
+    fn default() -> Self {
+        Self::Ready(0)
+    }
 }
 
 impl Run<'_> {
@@ -56,20 +96,45 @@ impl Run<'_> {
         self.passes.awaited = opening.passes();
         let stage = self.schedule.stages.iter().find(|stage| stage.name == opening.stage);
         self.make_resident(cx, stage.expect("a schedule has the stage of its opening").clone());
+        self.passes.is_large = self.decisions.program.edges.len() >= MANY_OPERATIONS;
+        self.outlook.passes = (self.completed_passes(), opening.passes());
+        let guaranteed = cx.remaining().map_or(Duration::ZERO, |limit| {
+            let whole = limit + self.verifier.time_before;
+            let handover = HANDOVER_PER_EDGE * self.decisions.program.edges.len() as u32;
+            (whole.mul_f64(opening.search) + handover).min(limit.mul_f64(MAX_GUARANTEE))
+        });
         for turn in opening.turns(features) {
-            let left = cx.remaining().map_or(MAX_TIME, |left| left.min(MAX_TIME));
-            let cx = &cx.share(left.mul_f64(turn.share));
+            let left = cx.remaining().unwrap_or(Duration::MAX);
+            let share = left.min(MAX_TIME).mul_f64(turn.share);
+            let owed = match self.passes.fallback {
+                Fallback::Ready(0) => guaranteed.saturating_sub(self.outlook.search_time),
+                Fallback::Ready(_) | Fallback::Stuck => Duration::ZERO,
+            };
             if let Some(passes) = turn.passes {
+                let mut time = left.saturating_sub(owed);
+                // What a share leaves is of no use if it is too little for a search.
+                if !(turn.required && self.is_too_large(left - share)) {
+                    time = time.min(share);
+                }
                 self.passes.requested = self.passes.requested.max(passes);
+                let cx = &cx.share(time);
                 self.run_resident(cx, passes)?;
+                if self.completed_passes() < passes && cx.check().is_ok() {
+                    // They have not ended for lack of time.
+                    self.outlook.are_passes_gaining = false;
+                    self.update_outlook();
+                }
                 if turn.required && self.completed_passes() < passes && !self.is_finished() {
                     self.skip_to_pass(opening.passes());
                     // A modular pass keeps the functions that it has completed.
                     self.read_passes();
                     break;
                 }
+            } else if self.is_too_large(share) {
+                // Each search compiles the program again, so one long search is best.
+                self.fall_back(&cx.share(share.max(owed)), opening)?;
             } else {
-                self.search_rest(cx)?;
+                self.search_rest(&cx.share(share))?;
             }
             let read = self.passes.latest.as_ref().map_or(0, |result| result.passes);
             if read >= opening.passes() || self.is_finished() {
@@ -77,7 +142,13 @@ impl Run<'_> {
             }
         }
         self.passes.awaited = 0;
-        if self.is_finished() { Ok(()) } else { self.search_rest(cx) }
+        if self.is_finished() {
+            Ok(())
+        } else if self.is_too_large(cx.remaining().unwrap_or(Duration::MAX)) {
+            self.fall_back(cx, opening)
+        } else {
+            self.search_rest(cx)
+        }
     }
 
     /// The number of passes that have ended, in this run or in one whose facts it has.
@@ -101,6 +172,10 @@ impl Run<'_> {
         let reaches = |node: &NodeId| feasible.reaches(program, *node);
         let (open, proved): (Vec<&Check>, Vec<&Check>) =
             self.decisions.open().partition(|check| check.targets.iter().any(reaches));
+        self.outlook.passes.0 = result.passes;
+        // The first pass sees no whole program, so what it proves says nothing about the others.
+        self.outlook.are_passes_gaining = result.passes < self.outlook.passes.1
+            && (result.passes == 1 || proved.len() * 100 >= GAIN * (open.len() + proved.len()));
         if result.domain == MemoryDomain::NAME {
             // A later pass may remove the doubt about an access.
             let all = [&self.passes.proved[..], &proved].concat();
@@ -135,6 +210,7 @@ impl Run<'_> {
         let all = self.decisions.outcomes.len();
         self.log(&format!("Abstract interpretation leaves {} of {all} checks open", open.len()));
         self.passes.latest = Some(result);
+        self.update_outlook();
         self.block(&BTreeSet::new());
     }
 
@@ -189,16 +265,59 @@ impl Run<'_> {
         }
     }
 
+    /// Tells the observer what more time would do.
+    pub(crate) fn update_outlook(&mut self) {
+        let options = &self.decisions.program.options;
+        self.outlook.is_beyond_search = self.passes.is_large
+            && self.passes.latest.is_some()
+            && options.unwinding.default.is_none()
+            && self.decisions.open().nth(FEW_CHECKS).is_some();
+        self.verifier.observer.expects(&self.outlook);
+    }
+
+    /// Whether this time is too short to set up a search by all stages.
+    fn is_too_large(&self, time: Duration) -> bool {
+        let program = self.decisions.program;
+        let is_bounded = program.options.unwinding.default.is_some();
+        let has_many = !is_bounded && self.decisions.open().nth(MANY_CHECKS).is_some();
+        let set_up = if has_many { SET_UP_FOR_MANY } else { SET_UP_FOR_FEW };
+        let edges = program.edges.len();
+        edges > set_up.small_program && time < set_up.time_per_edge * edges as u32
+    }
+
+    /// Searches with the fallback stage of the opening, unless that can find nothing more.
+    fn fall_back(&mut self, cx: &Cx, opening: &Opening) -> Result<(), Error> {
+        let is_fallback = |stage: &&Stage| Some(&stage.name) == opening.fallback.as_ref();
+        let stage = self.schedule.stages.iter().find(is_fallback).map(Stage::to_completion);
+        let stop = match (cx.check(), stage, self.passes.fallback) {
+            (Err(stop), ..) => stop,
+            (Ok(()), None, _) => Stop::Timeout,
+            (Ok(()), Some(stage), Fallback::Stuck) => Stop::GaveUp(format!(
+                "{} makes no more progress, and the program is too large for the other stages",
+                stage.name
+            )),
+            (Ok(()), Some(mut stage), Fallback::Ready(earlier)) => {
+                // With the same seed it would only repeat its runs.
+                stage.config.execution_seed = stage.config.execution_seed.wrapping_add(earlier);
+                let may_go_on = self.search_with(cx, stage)?;
+                self.passes.fallback =
+                    if may_go_on { Fallback::Ready(earlier + 1) } else { Fallback::Stuck };
+                return Ok(());
+            }
+        };
+        let mut open = Vec::from_iter(self.decisions.open());
+        // An earlier reason says more.
+        open.retain(|check| {
+            let earlier = self.decisions.outcomes[&check.id].verdict();
+            matches!(earlier, Verdict::Unknown(Reason::Skipped | Reason::Stopped(_)))
+        });
+        self.decisions.report(&open, &Outcome::unknown(Reason::Stopped(stop)));
+        Ok(())
+    }
+
     /// Searches the open checks on the program without the guards that are proved.
     fn search_rest(&mut self, cx: &Cx) -> Result<(), Error> {
         let (program, open) = (self.decisions.program, Vec::from_iter(self.decisions.open()));
-        let edges = program.edges.len();
-        if edges > SMALL_PROGRAM
-            && cx.remaining().is_some_and(|left| left < TIME_PER_EDGE * edges as u32)
-        {
-            self.decisions.report(&open, &Outcome::unknown(Reason::Stopped(Stop::Timeout)));
-            return Ok(());
-        }
         self.verifier.observer.begins(Activity::Slicing);
         let residual = match self.feasible() {
             Some(feasible) => {

@@ -10,6 +10,7 @@
 //! They end with the portfolio, except for the `resident` one.
 
 mod policy;
+mod possible;
 mod preemption;
 mod problem;
 mod resident;
@@ -26,6 +27,7 @@ use cfa::Program;
 use cpa_core::{Assurance, Check, Cx, Invariants, Outcome, Reason, Stop, Verdict};
 
 use self::policy::{Account, Status};
+use self::possible::Collected;
 pub use self::preemption::Preemption;
 use self::preemption::{Gate, Heartbeat, PATIENCE, Preemptible};
 pub(crate) use self::problem::Problem;
@@ -115,6 +117,9 @@ pub(crate) struct Portfolio<'a, 'd> {
     observed: (Instant, u64),
     /// The number of closed targets when proofs were last collected.
     closed: usize,
+    collected: Collected,
+    /// Whether it may end in favour of a smaller slice.
+    may_slice: bool,
     /// When to slice for the open checks, as the sum of the stages' times.
     slice_at: Option<Duration>,
     /// The number of passes after which it ends, if the resident stage runs alone.
@@ -141,12 +146,19 @@ impl<'a, 'd> Portfolio<'a, 'd> {
             errors: Vec::new(),
             observed: (Instant::now(), memory_used().unwrap_or(0)),
             closed: 0,
+            collected: Collected::default(),
+            may_slice: true,
             slice_at: None,
             goal: None,
             ending: None,
             result: SearchReport::new(problem.facts.open(), cancelled),
             problem: Arc::new(problem),
         }
+    }
+
+    /// The same for a program that takes too long to slice.
+    pub(crate) fn without_slicing(self) -> Self {
+        Self { may_slice: false, ..self }
     }
 
     /// Runs the stages, and records each violation and each proof as it is found.
@@ -157,6 +169,7 @@ impl<'a, 'd> Portfolio<'a, 'd> {
         self.hand_over(stop);
         scheduled?;
         self.collect_proofs();
+        self.collect_possible(cx);
         if self.ending != Some(Ending::Finished) {
             self.result.outcome = self.unknown(cx);
         }
@@ -198,6 +211,7 @@ impl<'a, 'd> Portfolio<'a, 'd> {
                 self.receive(message);
             }
             self.collect_proofs();
+            self.collect_possible(cx);
             self.consider_slicing();
             if awaits_obstacle && self.run.decisions.obstacle.is_some() {
                 self.ending.get_or_insert(Ending::Obstructed);
@@ -232,7 +246,8 @@ impl<'a, 'd> Portfolio<'a, 'd> {
                 let own = runner.signals.cpu_time().map(|time| time.saturating_sub(runner.earlier));
                 let time = own.map_or(by_wall, |time| account.lost + time);
                 is_blocked |= is_running && time == account.time;
-                account.observe(runner.signals.convergence());
+                runner.report.convergence = runner.signals.convergence();
+                account.observe(runner.report.convergence);
                 self.run
                     .verifier
                     .observer
@@ -337,7 +352,7 @@ impl<'a, 'd> Portfolio<'a, 'd> {
                 self.restart_stages(index);
                 self.accounts[index].prolong_slice();
                 let time = self.time();
-                self.slice_at = Some(time + time.max(SLICING_DELAY));
+                self.slice_at = self.may_slice.then(|| time + time.max(SLICING_DELAY));
             }
             Event::Spurious => _ = self.ending.get_or_insert(Ending::Spurious),
             Event::PassEnded => {
@@ -620,7 +635,7 @@ impl<'a, 'd> Portfolio<'a, 'd> {
         });
         // No proof is possible unless the remaining unsupported constructs are unreachable.
         let obstacle = expired.and_then(|limit| {
-            if cx.left_of_share().is_some() {
+            if cx.left_of_share().is_some() || self.run.outlook.is_beyond_search {
                 return None;
             }
             let (edge, construct) = first_unsupported(program)?;

@@ -2,11 +2,13 @@
 //! The results of a run.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::time::Duration;
 
 use algo_absint::Alarm;
 use cfa::NodeId;
-use cpa_core::{CheckId, Facts, Invariants, Outcome, Statistics};
+use cfa_interp::PossibleViolation;
+use cpa_core::{CheckId, Convergence, Facts, Invariants, Outcome, Statistics};
 
 /// The result of [`Verifier::verify`](crate::Verifier::verify).
 #[derive(Debug)]
@@ -22,6 +24,11 @@ pub struct Verification {
     /// What abstract interpretation knows about the checks that it did not prove. A search may have
     /// decided such a check since.
     pub alarms: BTreeMap<CheckId, Alarm>,
+    /// Executions that fail a check if unmodelled values are as they need them. A search may have
+    /// found a counterexample for such a check since.
+    pub possible: BTreeMap<CheckId, Arc<PossibleViolation>>,
+    /// What more time would do for the open checks.
+    pub outlook: Outlook,
     /// The first violation, or else the first reason for an unknown check, or else a proof with the
     /// assumptions of all checks. A blocked check counts as proved here.
     pub outcome: Outcome,
@@ -46,6 +53,22 @@ impl Verification {
         let found_by = finder(&search).or(search.found_by);
         SearchReport { outcome: self.outcome, found_by, ..search }
     }
+}
+
+/// What a run expects from more time. No verdict depends on it.
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
+pub struct Outlook {
+    /// Whether so many checks of so large a program are open that no search is expected to prove them.
+    /// The alarm of such a check then says more than the limit that has ended its search.
+    pub is_beyond_search: bool,
+    /// The passes of abstract interpretation that have ended, and how many the opening asks for.
+    pub passes: (usize, usize),
+    /// Whether passes are left, and the latest one has still proved a fair part of the open checks.
+    pub are_passes_gaining: bool,
+    /// Whether the fuzzer was still covering new branches when its time ended.
+    pub is_coverage_growing: bool,
+    /// The CPU time of all stages other than that of the opening.
+    pub search_time: Duration,
 }
 
 /// One run of the portfolio on a set of targets.
@@ -78,6 +101,8 @@ pub struct StageReport {
     pub notes: Vec<String>,
     /// The statistics of its engine.
     pub statistics: Statistics,
+    /// What its engine has last expected from more time.
+    pub convergence: Convergence,
     /// The CPU time of all its time slices.
     pub cpu_time: Duration,
 }

@@ -49,6 +49,9 @@ pub struct Verifier {
     /// The functions whose effects are left out. A check in dead code that may follow a call of one
     /// is blocked instead of unreachable, which does not change the verdict.
     pub skipped_functions: Vec<String>,
+    /// The part of the user's time limit that has gone before the run, as for loading the program.
+    /// The share that a schedule guarantees to the search is one of the whole limit.
+    pub time_before: Duration,
 }
 
 impl Verifier {
@@ -63,6 +66,7 @@ impl Verifier {
             observer: Arc::new(()),
             self_check: None,
             skipped_functions: Vec::new(),
+            time_before: Duration::ZERO,
         }
     }
 
@@ -99,7 +103,8 @@ impl Verifier {
         decided?;
         run.block_at_the_end(&cx)?;
         let outcome = run.outcome();
-        let Run { decisions, mut searches, unreachable, facts, passes, .. } = run;
+        let Run { decisions, mut searches, unreachable, facts, passes, possible, outlook, .. } =
+            run;
         let mut infeasible = BTreeSet::new();
         if let Some(result) = passes.latest
             && *outcome.verdict() == Verdict::True
@@ -115,6 +120,8 @@ impl Verifier {
             unreachable,
             infeasible,
             alarms: passes.alarms,
+            possible,
+            outlook,
             outcome,
             searches,
             facts,

@@ -121,6 +121,11 @@ pub struct Opening {
     /// The programs that get the opening.
     #[serde(default)]
     pub when: Conditions,
+    /// The fraction of the time limit that the turns of that stage leave to the other stages.
+    #[serde(default)]
+    pub search: f64,
+    /// The name of the stage that searches alone if the program is too large to set up all in time.
+    pub fallback: Option<String>,
     /// The turns, in order.
     pub turns: Vec<Turn>,
 }
@@ -158,7 +163,13 @@ impl Opening {
             "it can depend only on the features unwind, first-violation and many-checks",
         )?;
         let has_share = |turn: &Turn| (0.0..=1.0).contains(&turn.share);
-        require(self.turns.iter().all(has_share), "a share must lie between 0 and 1")?;
+        require(
+            self.turns.iter().all(has_share) && (0.0..=1.0).contains(&self.search),
+            "a share must lie between 0 and 1",
+        )?;
+        let is_other_stage =
+            |name: &String| *name != self.stage && stages.iter().any(|stage| stage.name == *name);
+        require(self.fallback.iter().all(is_other_stage), "its fallback must name another stage")?;
         require(
             (1..=PRECISIONS.len()).contains(&self.passes()),
             "its turns must ask for a pass, and for no more than there are",
@@ -322,6 +333,14 @@ mod tests {
             (opening("absint", "passes = 1, share = 2"), "between 0 and 1"),
             (opening("absint", "passes = 1, share = 1, when = ['loops']"), "only on the features"),
             (opening("absint", "share = 0.5"), "must ask for a pass"),
+            (
+                opening("absint", "passes = 1, share = 1").replacen(
+                    "turns",
+                    "fallback = 'b', turns",
+                    1,
+                ),
+                "fallback",
+            ),
         ] {
             let error = Schedule::parse(&text).unwrap_err().to_string();
             assert!(error.contains(expected), "{error}");

@@ -4,24 +4,26 @@
 //! All checks are first searched jointly, and the search goes on after a violation. The rest of a
 //! group whose search is inconclusive in its share of the time is bisected (compare Apel, Beyer,
 //! Mordan, Mutilin, Stahlbauer, 2016). Leaks start in a group of their own, and limitations get one
-//! as soon as a search is inconclusive.
+//! as soon as a search is inconclusive, as do the checks with a possible violation.
 
-use std::collections::{BTreeSet, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 use std::time::Duration;
 
 use algo_absint::{Feasible, Wanted};
 use cfa::{Category, Program, Slice};
-use cpa_core::{Check, CheckId, Cx, Facts, Outcome, Reason, Stop, Verdict};
+use cpa_core::{Check, CheckId, Convergence, Cx, Facts, Outcome, Reason, Stop, Verdict};
 use itertools::Itertools;
 
+use crate::config::Technique;
 use crate::decisions::{Decisions, under_assumptions};
+use crate::features::Feature;
 use crate::opening::Passes;
 use crate::portfolio::{Ending, Handover, Portfolio, Problem};
 use crate::resources::{Meter, trim_heap};
 use crate::run::targets;
-use crate::schedule::Schedule;
-use crate::{Activity, Error, SearchReport, Until, Verifier};
+use crate::schedule::{Schedule, Stage};
+use crate::{Activity, Error, Outlook, PossibleViolation, SearchReport, Until, Verifier};
 
 /// The least and the greatest time for the first search of one of several groups.
 const MIN_SHARE: Duration = Duration::from_millis(250);
@@ -68,6 +70,9 @@ pub(crate) struct Run<'a> {
     pub(crate) unreachable: BTreeSet<CheckId>,
     /// The checks that cannot fail before an unsupported construct, once one is known to be reachable.
     pub(crate) obstructed: Option<BTreeSet<CheckId>>,
+    /// The first possible violation of each check that has one.
+    pub(crate) possible: BTreeMap<CheckId, Arc<PossibleViolation>>,
+    pub(crate) outlook: Outlook,
 }
 
 impl<'a> Run<'a> {
@@ -91,6 +96,8 @@ impl<'a> Run<'a> {
             handover: Handover::new(),
             unreachable: BTreeSet::new(),
             obstructed: None,
+            possible: BTreeMap::new(),
+            outlook: Outlook::default(),
         })
     }
 
@@ -153,6 +160,7 @@ impl<'a> Run<'a> {
                 open.push_front(Group::new(checks));
                 continue;
             };
+            let is_possible = |check: &Check| self.possible.contains_key(&check.id);
             if cx.check().is_ok() && !checks.iter().map(|check| is_limitation(check)).all_equal() {
                 open.extend(Group::split(&checks, is_limitation));
             } else if let Reason::Unsupported { .. } = reason {
@@ -163,6 +171,9 @@ impl<'a> Run<'a> {
                     let earlier = self.decisions.outcomes[&check.id].verdict();
                     matches!(earlier, Verdict::Unknown(Reason::Skipped | Reason::Stopped(_)))
                 });
+            } else if decides_all && !checks.iter().map(|check| is_possible(check)).all_equal() {
+                // They cannot be proved, and would keep the others from a joint proof.
+                open.extend(Group::split(&checks, is_possible));
             } else if decides_all && size > 1 {
                 let halves = checks.chunks(checks.len().div_ceil(2));
                 open.extend(halves.map(|half| Group::new(half.to_vec())));
@@ -220,7 +231,12 @@ impl<'a> Run<'a> {
         let analysed = slice.map_or(program, |slice| &slice.program);
         let problem =
             Problem::new(cx, &self.decisions, program, analysed, checks, self.verifier.until);
-        let stages = self.schedule.applicable(&self.verifier.features(analysed));
+        let features = self.verifier.features(analysed);
+        let stages = self.schedule.applicable(&features);
+        if self.decisions.open().count() <= 2 * checks.len() {
+            self.passes.is_large = features.contains(&Feature::Large);
+            self.update_outlook();
+        }
         self.verifier.observer.begins(Activity::Search);
         // Earlier searches have left free memory in the arenas of their threads.
         trim_heap();
@@ -240,8 +256,52 @@ impl<'a> Run<'a> {
         }
         report.outcome = under_assumptions(program, report.outcome);
         let outcome = report.outcome.clone();
-        self.searches.push(report);
+        self.add_search(report);
         Ok((outcome, ending))
+    }
+
+    /// Searches the open checks with one stage, on the program as it is. Returns whether the stage was
+    /// cut short while it could still find something.
+    pub(crate) fn search_with(&mut self, cx: &Cx, stage: Stage) -> Result<bool, Error> {
+        let (program, mut open) = (self.decisions.program, Vec::from_iter(self.decisions.open()));
+        let problem =
+            Problem::new(cx, &self.decisions, program, program, &open, self.verifier.until);
+        self.verifier.observer.begins(Activity::Search);
+        let (mut report, _) =
+            Portfolio::new(self, problem, vec![stage]).without_slicing().run(cx)?;
+        report.outcome = under_assumptions(program, report.outcome);
+        open.retain(|check| !self.decisions.is_settled(check));
+        if let Verdict::Unknown(_) = report.outcome.verdict()
+            && !self.is_refuted()
+        {
+            self.decisions.report(&open, &report.outcome);
+        }
+        let may_go_on = cx.check().is_err()
+            && report.stages.iter().all(|stage| stage.convergence != Convergence::Diverging);
+        self.add_search(report);
+        Ok(may_go_on)
+    }
+
+    /// Records a search that has ended.
+    fn add_search(&mut self, report: SearchReport) {
+        let resident = self.schedule.opening.as_ref().map(|opening| &opening.stage);
+        for searched in report.stages.iter().filter(|stage| Some(&stage.name) != resident) {
+            self.outlook.search_time += searched.cpu_time;
+            let is_fuzzer = |stage: &Stage| {
+                stage.name == searched.name && stage.config.algorithm == Technique::Execution
+            };
+            if self.schedule.stages.iter().any(is_fuzzer) {
+                self.outlook.is_coverage_growing = searched.convergence == Convergence::Converging
+                    && searched.outcome.as_ref().is_none_or(|outcome| {
+                        matches!(
+                            outcome.verdict(),
+                            Verdict::Unknown(Reason::Stopped(Stop::Timeout | Stop::Cancelled))
+                        )
+                    });
+            }
+        }
+        self.searches.push(report);
+        self.update_outlook();
     }
 
     /// Adds an event to the latest search, if there is one.

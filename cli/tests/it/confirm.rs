@@ -144,7 +144,7 @@ fn verdicts_hold_for_all_orders_of_equal_elements() {
     let (numbers, pairs) = ("int a[] = {3, 1, 3}", "struct pair a[] = {{3, 7}, {1, 1}, {3, 7}}");
     let different = "struct pair a[] = {{3, 7}, {1, 1}, {3, 8}}";
     for (name, elements, cond, verdict) in [
-        ("numbers", numbers, "a[0] == 1 && a[1] == 3 && a[2] == 3", "UNKNOWN"),
+        ("numbers", numbers, "a[0] == 1 && a[1] == 3 && a[2] == 3", "FALSE"),
         ("sorted", numbers, "a[0] != 1 || a[1] != 3 || a[2] != 3", "TRUE"),
         ("found", numbers, "f->key != 3 || (int *)f == a", "TRUE"),
         ("unique", "int a[] = {3, 2, 4}", "f && (int *)f == a + 1", "FALSE"),
@@ -156,11 +156,7 @@ fn verdicts_hold_for_all_orders_of_equal_elements() {
         let lines = with(elements, cond);
         assert!(lines.contains(&format!("Verification result: {verdict}")), "{name}: {lines}");
         // The reason points to the call, not into the library model.
-        let place = if name == "numbers" {
-            ".c:6:"
-        } else {
-            ".c:6:1: it depends on what is not modelled (choice of 'qsort'"
-        };
+        let place = ".c:6:1: it depends on what is not modelled (choice of 'qsort'";
         assert!(verdict != "UNKNOWN" || lines.contains(place), "{name}: {lines}");
     }
     let only_sorted = |elements: &str, cond: &str| {
@@ -327,4 +323,18 @@ fn counterexamples_through_posix_are_confirmed() {
         let lines = verify(text, &["--checks", "default"]);
         assert!(lines.contains("\nConfirmed: "), "{name}: {lines}");
     }
+}
+
+#[test]
+fn a_possible_violation_has_its_needs_in_each_format() {
+    let text = "int getpid(void); void reach_error(void);
+        int main(void) { if (getpid() == 7000000) reach_error(); }";
+    let parse = |flag| serde_json::from_str::<serde_json::Value>(&verify(text, &[flag])).unwrap();
+    let (json, sarif) = (parse("--json"), parse("--sarif"));
+    let (check, result) = (&json["checks"][0], &sarif["runs"][0]["results"][0]);
+    assert_eq!([&check["status"], &check["cause"]], ["unknown", "possible-violation"]);
+    assert!(check["needs"][0]["message"].as_str().unwrap().ends_with("returns 7000000"), "{check}");
+    assert!(check["possible_violation"]["steps"].is_array() && check["confirmed"] == false);
+    assert!(result["kind"] == "review" && result["codeFlows"].is_array(), "{result}");
+    assert_eq!(result["properties"]["needs"][0]["location"]["line"], 2);
 }

@@ -80,6 +80,8 @@ pub struct SatBmc {
     unrollings: u64,
     unrolling_time: Duration,
     spurious: u64,
+    /// The targets for which it has published a possible violation.
+    possible: BTreeSet<NodeId>,
 }
 
 impl SatBmc {
@@ -98,6 +100,7 @@ impl SatBmc {
             unrollings: 0,
             unrolling_time: Duration::ZERO,
             spurious: 0,
+            possible: BTreeSet::new(),
         }
     }
 
@@ -329,16 +332,22 @@ impl SatBmc {
             REPLAY_BYTES,
             REPLAY_STEPS,
         )?;
-        Ok(match run.filter(|run| cfa_interp::replay(program, run, target).is_ok()) {
-            Some(run) => Verdict::False(run),
-            None => {
-                self.spurious += u64::from(!unrolling.has_quantifiers);
-                let place = program.place(target);
-                Verdict::Unknown(Reason::Imprecise(format!(
-                    "the path to {place} cannot be executed"
-                )))
+        if let Some(run) = run {
+            let Err(error) = cfa_interp::replay(program, &run, target) else {
+                return Ok(Verdict::False(run));
+            };
+            if let Some(possible) = error.possible_violation(run) {
+                if self.possible.insert(target) {
+                    self.facts.publish(Arc::new(possible));
+                } else {
+                    self.spurious += u64::from(!unrolling.has_quantifiers);
+                }
+                return Ok(Verdict::Unknown(Reason::Unconfirmed(error.to_string())));
             }
-        })
+        }
+        self.spurious += u64::from(!unrolling.has_quantifiers);
+        let place = program.place(target);
+        Ok(Verdict::Unknown(Reason::Imprecise(format!("the path to {place} cannot be executed"))))
     }
 }
 

@@ -212,7 +212,9 @@ impl<'e> Executor<'e> {
         self.run_all(it.head, states, &mut frontier)?;
         let mut exits = self.propagate(frontier, Some(it))?;
         let is_input = |edge| match &self.program.edge(edge).op {
-            Op::Havoc { origin, .. } => *origin != HavocOrigin::Uninitialised,
+            Op::Havoc { origin, .. } => {
+                !matches!(origin, HavocOrigin::Uninitialised | HavocOrigin::Unmodelled { .. })
+            }
             _ => false,
         };
         let iteration = Iteration {

@@ -62,6 +62,9 @@ impl Executor<'_> {
                             0,
                         ))
                     }
+                    Some(_) if matches!(origin, HavocOrigin::Unmodelled { .. }) => {
+                        self.unrolling.choices.push((state.path.word(), edge, input))
+                    }
                     Some(_) => {}
                 }
                 result = Some(self.circuit.resize(input, width, false));

@@ -16,6 +16,7 @@ mod mutation;
 mod restarts;
 mod test_case;
 mod text;
+mod triage;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

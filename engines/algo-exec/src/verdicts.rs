@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use cfa::{EdgeId, NodeId, Op, Program};
 use cfa_interp::replay;
-use cfa_interp::{Code, End, Interpreter, Setup, Storage, counterexample};
+use cfa_interp::{Code, End, Interpreter, PossibleViolation, Setup, Storage, counterexample};
 use cpa_core::{Assurance, Cx, Facts, Outcome, Reason, Stop, Verdict};
 
 /// The inputs of an execution, each with the edge that reads it.
@@ -30,12 +30,14 @@ impl Problem {
         coverage: bool,
     ) -> Result<Interpreter, Stop> {
         let targets = self.facts.open();
-        let setup = Setup { coverage, ..Setup::new(&targets, storage) };
+        let chooses_unmodelled = storage == Storage::Inputs;
+        let setup = Setup { coverage, chooses_unmodelled, ..Setup::new(&targets, storage) };
         let code = Code::new(&self.program, &setup).map_err(|e| Stop::GaveUp(e.to_string()))?;
         Ok(Interpreter::new(Rc::new(code), self.max_bytes))
     }
 
-    /// FALSE if replay confirms that the inputs lead to `target`, otherwise unknown.
+    /// FALSE if replay confirms that the inputs lead to `target`, otherwise unknown. If they do so
+    /// for certain unmodelled values, the first such run is published as a possible violation.
     pub(crate) fn confirm(
         &self,
         cx: &Cx,
@@ -49,10 +51,23 @@ impl Problem {
                 None => "the inputs do not reproduce the error".to_string(),
                 Some(cex) => match replay(program, &cex, target) {
                     Ok(()) => return Ok(Verdict::False(cex)),
-                    Err(error) => error.to_string(),
+                    Err(error) => {
+                        if !self.has_possible_violation(target)
+                            && let Some(possible) = error.possible_violation(cex)
+                        {
+                            self.facts.publish(Arc::new(possible));
+                        }
+                        error.to_string()
+                    }
                 },
             };
         Ok(Verdict::Unknown(Reason::Unconfirmed(reason)))
+    }
+
+    /// Whether some engine has published a possible violation that ends at `target`.
+    pub(crate) fn has_possible_violation(&self, target: NodeId) -> bool {
+        let mut known = self.facts.results::<PossibleViolation>();
+        known.any(|possible| possible.run.end(&self.program) == target)
     }
 
     /// Whether an earlier verdict still applies: a violation does not once its target is dropped.

@@ -70,7 +70,7 @@ pub(crate) struct Compiler<'p> {
     pub(crate) program: &'p Program,
     pub(crate) setup: &'p Setup<'p>,
     pub(crate) variables: Variables,
-    assigned: DefiniteAssignment,
+    assigned: DefiniteAssignment<'p>,
     pub(crate) registers: Registers,
     instrs: Vec<Instr>,
     places: Vec<EdgeId>,
@@ -101,8 +101,7 @@ pub(crate) struct Compiler<'p> {
 impl<'p> Compiler<'p> {
     fn new(program: &'p Program, setup: &'p Setup<'p>) -> Result<Self, TooLarge> {
         let variables = Variables::new(program);
-        let assigned =
-            DefiniteAssignment::new(program, &variables, setup.storage, setup.nans.is_some());
+        let assigned = DefiniteAssignment::new(program, &variables, setup);
         let mut used: FxHashSet<VarId> =
             program.funcs.iter().flat_map(|f| f.params.iter().copied().chain(f.ret)).collect();
         for edge in &program.edges {
@@ -419,7 +418,7 @@ impl<'p> Compiler<'p> {
                 Ok(())
             }
             Op::Havoc { var, origin } => {
-                if !gives_value(origin, self.setup.storage, self.setup.nans.is_some()) {
+                if !gives_value(origin, self.setup) {
                     return self.mark(*var, false);
                 }
                 let target = self.registers.var(*var);

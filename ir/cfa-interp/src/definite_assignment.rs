@@ -12,8 +12,8 @@ use cfa::ids::{EdgeId, ExprId, FuncId, NodeId, VarId};
 use cfa::ir::{BinOp, ExprKind, HavocOrigin, Op, Scope};
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use crate::Storage;
 use crate::variables::Variables;
+use crate::{Setup, Storage};
 
 /// A bit set of a function's variables, followed by the masks of those tracked per bit.
 type Set = Vec<u64>;
@@ -34,9 +34,8 @@ fn change(set: &mut Set, at: usize, member: bool) {
 }
 
 /// The result of the analysis.
-pub(crate) struct DefiniteAssignment {
-    storage: Storage,
-    nans: bool,
+pub(crate) struct DefiniteAssignment<'s> {
+    setup: &'s Setup<'s>,
     /// Variables that need an initialisation flag.
     pub(crate) flagged: FxHashSet<VarId>,
     /// Locals that only copy bytes within memory; a load may poison them.
@@ -49,47 +48,45 @@ pub(crate) struct DefiniteAssignment {
     pub(crate) no_result: FxHashSet<FuncId>,
 }
 
-impl DefiniteAssignment {
-    pub(crate) fn new(
-        program: &Program,
-        variables: &Variables,
-        storage: Storage,
-        nans: bool,
-    ) -> Self {
+impl<'s> DefiniteAssignment<'s> {
+    pub(crate) fn new(program: &Program, variables: &Variables, setup: &'s Setup<'s>) -> Self {
         let mut result = DefiniteAssignment {
-            storage,
-            nans,
+            setup,
             flagged: FxHashSet::default(),
             carriers: FxHashSet::default(),
             maybe_uninit: FxHashSet::default(),
             complete: FxHashSet::default(),
             no_result: FxHashSet::default(),
         };
-        if storage == Storage::Poison {
+        if setup.storage == Storage::Poison {
             result.carriers = carriers(program, variables);
         }
-        result.flagged.extend(maybe_uninit_globals(program, storage, nans));
+        result.flagged.extend(maybe_uninit_globals(program, setup));
         let mut nodes: Vec<Vec<NodeId>> = vec![Vec::new(); program.funcs.len()];
         for node in program.node_ids() {
             nodes[program.node(node).func.index()].push(node);
         }
-        // Poisoned results propagate to callers, so iterate to a fixpoint.
-        loop {
-            let before = result.no_result.len();
-            result.complete.clear();
-            for (index, nodes) in nodes.iter().enumerate() {
-                if program.funcs[index].body.is_some() {
-                    Flow::new(program, variables, FuncId::new(index), nodes).run(
-                        program,
-                        &mut result,
-                        nodes,
-                    );
-                }
-            }
-            if result.no_result.len() == before {
-                return result;
+        let mut receivers: Vec<Vec<FuncId>> = vec![Vec::new(); program.funcs.len()];
+        for edge in &program.edges {
+            if let Op::Call { callee, result: Some(_), .. } = edge.op {
+                receivers[callee.index()].push(program.node(edge.src).func);
             }
         }
+        // Poisoned results propagate to the callers that receive them. Small functions come first,
+        // since they tend to be the callees, and are cheap to repeat.
+        let by_size = |func: FuncId| (nodes[func.index()].len(), func);
+        let mut open = BTreeSet::from_iter((0..program.funcs.len()).map(FuncId::new).map(by_size));
+        while let Some((_, func)) = open.pop_first() {
+            if program.func(func).body.is_none() {
+                continue;
+            }
+            let (nodes, was_poisoned) = (&nodes[func.index()], result.no_result.contains(&func));
+            Flow::new(program, variables, func, nodes).run(program, &mut result, nodes);
+            if !was_poisoned && result.no_result.contains(&func) {
+                open.extend(receivers[func.index()].iter().copied().map(by_size));
+            }
+        }
+        result
     }
 
     /// Whether the edge uses only initialised bits.
@@ -106,18 +103,19 @@ impl DefiniteAssignment {
     }
 }
 
-/// Whether a havoc initialises its variable. Unmodelled values are poison.
-pub(crate) fn gives_value(origin: &HavocOrigin, storage: Storage, nans: bool) -> bool {
+/// Whether a havoc initialises its variable. Otherwise its value is poison.
+pub(crate) fn gives_value(origin: &HavocOrigin, setup: &Setup<'_>) -> bool {
     match origin {
         HavocOrigin::Nondet { .. }
         | HavocOrigin::Output { .. }
         | HavocOrigin::External(_)
         | HavocOrigin::LeakedObject(_) => true,
         HavocOrigin::Uninitialised | HavocOrigin::Placement | HavocOrigin::Padding => {
-            storage == Storage::Inputs
+            setup.storage == Storage::Inputs
         }
-        HavocOrigin::Unmodelled { .. } | HavocOrigin::ForeignTarget => false,
-        HavocOrigin::NanBits => nans,
+        HavocOrigin::Unmodelled { .. } => setup.chooses_unmodelled,
+        HavocOrigin::ForeignTarget => false,
+        HavocOrigin::NanBits => setup.nans.is_some(),
     }
 }
 
@@ -161,11 +159,7 @@ fn carriers(program: &Program, variables: &Variables) -> FxHashSet<VarId> {
 }
 
 /// Globals that the straight-line start-up code does not assign, or that may be poisoned later.
-fn maybe_uninit_globals(
-    program: &Program,
-    storage: Storage,
-    nans: bool,
-) -> impl Iterator<Item = VarId> {
+fn maybe_uninit_globals(program: &Program, setup: &Setup<'_>) -> impl Iterator<Item = VarId> {
     let mut assigned = FxHashSet::default();
     let mut at = program.entry;
     let mut steps = 0;
@@ -182,7 +176,7 @@ fn maybe_uninit_globals(
     }
     for edge in &program.edges {
         if let Op::Havoc { var, origin } = &edge.op
-            && !gives_value(origin, storage, nans)
+            && !gives_value(origin, setup)
         {
             assigned.remove(var);
         }
@@ -243,7 +237,7 @@ impl<'v> Flow<'v> {
     fn known_bits(
         &self,
         program: &Program,
-        result: &DefiniteAssignment,
+        result: &DefiniteAssignment<'_>,
         set: &Set,
         var: VarId,
     ) -> u64 {
@@ -267,14 +261,23 @@ impl<'v> Flow<'v> {
     }
 
     /// The bits of an expression that do not depend on unknown bits.
-    fn known(&self, program: &Program, result: &DefiniteAssignment, set: &Set, id: ExprId) -> u64 {
+    fn known(
+        &self,
+        program: &Program,
+        result: &DefiniteAssignment<'_>,
+        set: &Set,
+        id: ExprId,
+    ) -> u64 {
+        if self.all_known(program, result, id, set) {
+            return ALL;
+        }
         self.known_of(program, result, set, id, &mut FxHashMap::default())
     }
 
     fn known_of(
         &self,
         program: &Program,
-        result: &DefiniteAssignment,
+        result: &DefiniteAssignment<'_>,
         set: &Set,
         id: ExprId,
         memo: &mut FxHashMap<ExprId, u64>,
@@ -322,7 +325,7 @@ impl<'v> Flow<'v> {
     }
 
     /// Adds what is found to the result.
-    fn run(&self, program: &Program, result: &mut DefiniteAssignment, nodes: &[NodeId]) {
+    fn run(&self, program: &Program, result: &mut DefiniteAssignment<'_>, nodes: &[NodeId]) {
         let body = program.func(self.func).body.expect("it has a body");
         let mut params: Set = vec![0; self.words];
         for param in &program.func(self.func).params {
@@ -414,7 +417,13 @@ impl<'v> Flow<'v> {
     }
 
     /// The transfer function.
-    fn apply(&self, program: &Program, result: &DefiniteAssignment, edge: EdgeId, set: &mut Set) {
+    fn apply(
+        &self,
+        program: &Program,
+        result: &DefiniteAssignment<'_>,
+        edge: EdgeId,
+        set: &mut Set,
+    ) {
         let op = &program.edge(edge).op;
         let (var, has_value) = match op {
             Op::Assign { var, .. } => {
@@ -422,7 +431,7 @@ impl<'v> Flow<'v> {
                     .map_or(ALL, |value| self.known(program, result, set, value));
                 return self.learn(set, *var, known);
             }
-            Op::Havoc { var, origin } => (*var, gives_value(origin, result.storage, result.nans)),
+            Op::Havoc { var, origin } => (*var, gives_value(origin, result.setup)),
             Op::Load { var, .. } => (*var, !result.carriers.contains(var)),
             Op::Alloc { var, size, .. } => (*var, self.all_known(program, result, *size, set)),
             Op::Call { callee, result: Some(var), .. } => {
@@ -437,7 +446,7 @@ impl<'v> Flow<'v> {
     fn all_known(
         &self,
         program: &Program,
-        result: &DefiniteAssignment,
+        result: &DefiniteAssignment<'_>,
         expr: ExprId,
         set: &Set,
     ) -> bool {
@@ -448,7 +457,7 @@ impl<'v> Flow<'v> {
     fn collect(
         &self,
         program: &Program,
-        result: &mut DefiniteAssignment,
+        result: &mut DefiniteAssignment<'_>,
         start: NodeId,
         set: Set,
         is_join: &impl Fn(NodeId) -> bool,
@@ -471,9 +480,14 @@ impl<'v> Flow<'v> {
                         op => lazy_value(program, op),
                     };
                     if let Some(value) = value
-                        && self.known(program, result, &set, value) == ALL
+                        && !self.all_known(program, result, value, &set)
                     {
-                        result.complete.insert(edge);
+                        // An earlier analysis of the function may have known more.
+                        if self.known(program, result, &set, value) == ALL {
+                            result.complete.insert(edge);
+                        } else {
+                            result.complete.remove(&edge);
+                        }
                     }
                 }
                 let Some(&last) = leaving.last() else { break };

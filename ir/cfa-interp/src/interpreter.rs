@@ -128,6 +128,17 @@ impl Interpreter {
         self.end.take_if(|end| self.code.passes_targets && matches!(end, End::Target(_)));
     }
 
+    /// How the run has ended, if it has.
+    pub(crate) fn end(&self) -> Option<&End> {
+        self.end.as_ref()
+    }
+
+    /// Another interpreter for the same code, at the program entry.
+    #[must_use]
+    pub fn fresh(&self) -> Self {
+        Self::new(Rc::clone(&self.code), self.max_bytes)
+    }
+
     /// The value of a variable, that of the last activation if it is local; none if the code does
     /// not use it.
     pub fn variable(&self, program: &cfa::Program, var: VarId) -> Option<i128> {

@@ -20,7 +20,8 @@
 //! - Compilation: `code` (bytecode), `compile`, `exprs`, `definite_assignment`, `variables`.
 //! - Execution: `interpreter`, `memory`, `shadow`, `leaks`, `acceleration` of affine loops and its `backoff`.
 //! - Feedback for fuzzing: `coverage`, and the symbolic `trace` of a run.
-//! - Validation: `replay`, and `object_replay` with its `objects`, which check the passes;
+//! - Validation: `replay`, the `dependence` of a run on unmodelled values, and `object_replay` with
+//!   its `objects`, which check the passes;
 //!   an [`Execution`] of that interpreter checks abstract interpretation, by a `concretisation`.
 
 mod acceleration;
@@ -30,6 +31,7 @@ mod compile;
 mod concretisation;
 mod coverage;
 mod definite_assignment;
+mod dependence;
 mod exprs;
 mod interpreter;
 mod leaks;
@@ -52,6 +54,7 @@ use thiserror::Error;
 pub use compile::Code;
 pub use concretisation::{Concretisation, Mismatch};
 pub use coverage::Coverage;
+pub use dependence::{Dependence, Need, PossibleViolation};
 pub use interpreter::Interpreter;
 pub use memory::AccessError;
 pub use object_replay::{Advance, Concrete, Creator, Execution, Instance, Pointing, RunInputs};
@@ -86,6 +89,8 @@ pub struct Setup<'a> {
     pub storage: Storage,
     /// The sign of NaN results whose bits are observed; with `None` these bits are poison.
     pub nans: Option<NanSign>,
+    /// Whether the values of [`cfa::HavocOrigin::Unmodelled`] are inputs. Otherwise they are poison.
+    pub chooses_unmodelled: bool,
     /// Whether to record steps, which about doubles the run time.
     pub steps: bool,
     /// Whether to record [`Coverage`], and to allow [`Interpreter::pass_target`].
@@ -98,8 +103,24 @@ impl<'a> Setup<'a> {
     /// Options without recording and pauses.
     pub fn new(targets: &'a BTreeSet<NodeId>, storage: Storage) -> Self {
         const NOWHERE: &BTreeSet<NodeId> = &BTreeSet::new();
-        Self { targets, storage, nans: None, steps: false, coverage: false, pauses: NOWHERE }
+        Self {
+            targets,
+            storage,
+            nans: None,
+            chooses_unmodelled: false,
+            steps: false,
+            coverage: false,
+            pauses: NOWHERE,
+        }
     }
+}
+
+/// Whether an edge reads a value that is an input only with [`Setup::chooses_unmodelled`].
+pub fn is_unmodelled(program: &cfa::Program, edge: EdgeId) -> bool {
+    matches!(
+        program.edge(edge).op,
+        cfa::Op::Havoc { origin: cfa::HavocOrigin::Unmodelled { .. }, .. }
+    )
 }
 
 /// The point of a run at which an input is requested.

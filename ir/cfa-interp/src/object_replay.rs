@@ -106,8 +106,8 @@ pub(crate) fn confirm(
         let op = &graph.edges[at].op;
         span = graph.edges[at].span;
         if machine.depends_on_padding(op, failing == Some(at)) {
-            let what = HavocOrigin::Padding.unmodelled().unwrap_or_default().into();
-            return Err(ReplayError::Unmodelled { what, place: place(span) });
+            let what = HavocOrigin::Padding.unmodelled().unwrap_or_default();
+            return Err(ReplayError::unmodelled(what, place(span)));
         }
         if failing == Some(at) && is_delegated && machine.unused == 0 {
             return Ok(());

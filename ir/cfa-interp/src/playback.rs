@@ -16,7 +16,8 @@ const FIRST_STEPS: usize = 10_000;
 const SLICE: u64 = 1 << 16;
 
 /// The trace of the execution with the given inputs, if it reaches `target` within about
-/// `max_steps` steps and `max_bytes` bytes. Missing inputs are 0.
+/// `max_steps` steps and `max_bytes` bytes. Missing inputs are 0. The `values` may include unmodelled
+/// ones, so the result is a counterexample only if [`crate::replay`] accepts it.
 ///
 /// # Errors
 ///
@@ -31,12 +32,13 @@ pub fn counterexample(
     max_steps: u64,
 ) -> Result<Option<Counterexample>, Stop> {
     let targets = BTreeSet::from([target]);
-    let setup = Setup { steps: true, ..Setup::new(&targets, Storage::Inputs) };
+    let setup =
+        Setup { steps: true, chooses_unmodelled: true, ..Setup::new(&targets, Storage::Inputs) };
     let Ok(code) = Code::new(program, &setup) else { return Ok(None) };
     let mut machine = Interpreter::new(Rc::new(code), max_bytes);
     machine.limit_steps(MAX_STEPS);
     let mut playback =
-        Playback { values: values.iter(), memory, inputs: Vec::new(), rest: Vec::new() };
+        Playback { program, values: values.iter(), memory, inputs: Vec::new(), rest: Vec::new() };
     let end = loop {
         cx.check()?;
         if let Some(end) = machine.run(&mut playback, SLICE) {
@@ -64,6 +66,7 @@ pub fn counterexample(
 }
 
 struct Playback<'a> {
+    program: &'a Program,
     values: std::slice::Iter<'a, (EdgeId, i128)>,
     memory: BTreeMap<u64, u8>,
     inputs: Vec<(usize, i128)>,
@@ -72,8 +75,9 @@ struct Playback<'a> {
 
 impl Inputs for Playback<'_> {
     fn value(&mut self, asked: InputRequest, _ty: IntTy) -> Option<i128> {
-        let value = match self.values.next() {
-            Some((edge, value)) if *edge == asked.edge => *value,
+        let value = match self.values.as_slice().first() {
+            Some((edge, _)) if *edge == asked.edge => self.values.next()?.1,
+            Some(_) if crate::is_unmodelled(self.program, asked.edge) => 0,
             // The execution has left the recorded path.
             Some(_) => return None,
             None => 0,

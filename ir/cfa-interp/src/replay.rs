@@ -5,6 +5,10 @@
 //! it must take exactly the counterexample's steps, without undefined behaviour, out-of-range
 //! inputs or uses of poison. Signed arithmetic wraps around. The run is then repeated on the
 //! object-level IR (`object_replay`).
+//!
+//! Unmodelled values are poison at first, which is fast but cannot be stored or passed on. If that
+//! ends the run, it is repeated with the values that the counterexample gives them, and `dependence`
+//! decides whether they matter.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::rc::Rc;
@@ -13,7 +17,8 @@ use cfa::ir::{AllocKind, HavocOrigin, Op};
 use cfa::{EdgeId, IntTy, NodeId, Program, VarId};
 
 use crate::{
-    Code, End, Fault, InputRequest, Inputs, Interpreter, NanSign, Setup, Storage, object_replay,
+    Code, Dependence, End, Fault, InputRequest, Inputs, Interpreter, NanSign, Need,
+    PossibleViolation, RunInputs, Setup, Storage, is_unmodelled, object_replay,
 };
 use cpa_core::{Counterexample, Rest, Step};
 use thiserror::Error;
@@ -85,6 +90,8 @@ pub enum ReplayError {
         what: String,
         /// The source location.
         place: String,
+        /// The values with which it reaches its target; none if it is not known to.
+        needs: Vec<Need>,
     },
     /// There is no value for an input.
     #[error("{place}: there is no value for the input '{name}'")]
@@ -146,6 +153,23 @@ pub enum ReplayError {
     },
 }
 
+impl ReplayError {
+    /// The rejected `run`, if nothing is wrong with it but that it needs certain unmodelled values.
+    pub fn possible_violation(&self, run: Counterexample) -> Option<PossibleViolation> {
+        match self {
+            Self::Unmodelled { needs, .. } if !needs.is_empty() => {
+                Some(PossibleViolation { run, needs: needs.clone() })
+            }
+            _ => None,
+        }
+    }
+
+    /// The error for a run that depends on a value, and is not known to reach its target.
+    pub(crate) fn unmodelled(what: impl Into<String>, place: String) -> Self {
+        Self::Unmodelled { what: what.into(), place, needs: Vec::new() }
+    }
+}
+
 /// Checks that a counterexample is an execution from the program entry to `target`. If it observes
 /// the bits of a NaN, it must be one for both signs.
 ///
@@ -153,31 +177,74 @@ pub enum ReplayError {
 ///
 /// The first discrepancy between the counterexample and the execution.
 pub fn replay(program: &Program, cex: &Counterexample, target: NodeId) -> Result<(), ReplayError> {
-    match replay_with(program, cex, target, None) {
-        Err(ReplayError::Unmodelled { .. } | ReplayError::Unwritten { .. })
-            if program.sees_nans() =>
-        {
-            replay_with(program, cex, target, Some(NanSign::Positive))?;
-            replay_with(program, cex, target, Some(NanSign::Negative))
-        }
-        result => result,
+    let targets = BTreeSet::from([target]);
+    let setup = Setup { steps: true, ..Setup::new(&targets, Storage::Inputs) };
+    let on_objects = |run: &Replayed| {
+        let Replayed { interpreter, inputs } = run;
+        let steps = interpreter.step_count();
+        object_replay::confirm(program, &inputs.values, &inputs.memory, target, steps)
+    };
+    let attempt = |setup: Setup<'_>| on_objects(&replay_with(program, cex, target, &setup)?);
+    let uses_poison = |result: &Result<(), _>| {
+        matches!(result, Err(ReplayError::Unmodelled { .. } | ReplayError::Unwritten { .. }))
+    };
+    let mut result = attempt(setup);
+    if uses_poison(&result) && program.sees_nans() {
+        result = [NanSign::Positive, NanSign::Negative]
+            .into_iter()
+            .try_for_each(|sign| attempt(Setup { nans: Some(sign), ..setup }));
     }
+    if !uses_poison(&result) || !program.edge_ids().any(|edge| is_unmodelled(program, edge)) {
+        return result;
+    }
+    let choosing = Setup { chooses_unmodelled: true, ..setup };
+    let Ok(run) = replay_with(program, cex, target, &choosing) else { return result };
+    let mut tracking = run.interpreter.fresh();
+    tracking.limit_steps(0);
+    match tracking.dependence(program, &run.inputs, Some(target)).0 {
+        Dependence::Independent => on_objects(&run).or(result),
+        // The module lacks the values that passes choose, and a possible violation is no verdict.
+        Dependence::Needs(needs) => result.map_err(|error| with_needs(program, error, needs)),
+        Dependence::Unknown => result,
+    }
+}
+
+/// A run that has taken the steps of a counterexample.
+struct Replayed {
+    /// It has stopped at the target.
+    interpreter: Interpreter,
+    inputs: RunInputs,
+}
+
+/// The error for a run that has `needs`. The `first` use of poison is named if it is one of them.
+fn with_needs(program: &Program, first: ReplayError, needs: Vec<Need>) -> ReplayError {
+    let describe = |need: &Need| match &program.edge(need.edge).op {
+        Op::Havoc { origin: HavocOrigin::Unmodelled { what }, .. } => what.to_string(),
+        _ => unreachable!("only unmodelled values are needed"),
+    };
+    let (what, place) = match first {
+        ReplayError::Unmodelled { what, place, .. }
+            if needs.iter().any(|need| describe(need) == what) =>
+        {
+            (what, place)
+        }
+        _ => (describe(&needs[0]), place(program, needs[0].site)),
+    };
+    ReplayError::Unmodelled { what, place, needs }
 }
 
 fn replay_with(
     program: &Program,
     cex: &Counterexample,
     target: NodeId,
-    nans: Option<NanSign>,
-) -> Result<(), ReplayError> {
+    setup: &Setup<'_>,
+) -> Result<Replayed, ReplayError> {
     let last = connected(program, cex)?;
-    let targets = BTreeSet::from([target]);
-    let setup = Setup { steps: true, nans, ..Setup::new(&targets, Storage::Inputs) };
-    let code = Code::new(program, &setup)
+    let code = Code::new(program, setup)
         .map_err(|error| ReplayError::Exhausted { what: error.to_string() })?;
     let mut interpreter = Interpreter::new(Rc::new(code), MEMORY);
     interpreter.limit_steps(cex.steps.len());
-    let mut given = ReplayInputs::new(program, cex);
+    let mut given = ReplayInputs::new(program, cex, setup.chooses_unmodelled);
     let rest = cex.rest.as_ref().map_or(0, |rest| rest.steps);
     let all = cex.steps.len() as u64 + rest;
     let end = loop {
@@ -196,7 +263,7 @@ fn replay_with(
                 _ => {
                     let place = place(program, step.edge());
                     match deviation(program, cex, index) {
-                        Some(what) => ReplayError::Unmodelled { what: what.into(), place },
+                        Some(what) => ReplayError::unmodelled(what, place),
                         None => ReplayError::Assumption { index, step, place },
                     }
                 }
@@ -213,7 +280,10 @@ fn replay_with(
     match end {
         Some(End::Target(_)) if interpreter.step_count() == all => match given.unused() {
             Some(index) => Err(ReplayError::StrayInput { index }),
-            None => object_replay::confirm(program, &given.taken, &cex.memory, target, all),
+            None => {
+                let inputs = RunInputs { values: given.taken, memory: cex.memory.clone() };
+                Ok(Replayed { interpreter, inputs })
+            }
         },
         Some(End::Target(_)) => ends("is at its end"),
         None => ends("takes more steps"),
@@ -229,10 +299,10 @@ fn replay_with(
                     .and_then(|var| unmodelled(program, var))
                     .or_else(|| last_unmodelled(program, passed))
                 {
-                    Some(what) => ReplayError::Unmodelled {
+                    Some(what) => ReplayError::unmodelled(
                         what,
-                        place: place(program, call_of_library(program, passed, edge)),
-                    },
+                        place(program, call_of_library(program, passed, edge)),
+                    ),
                     None => ReplayError::Unwritten {
                         name: var.map_or("memory".to_owned(), |var| {
                             program.vars[var.index()].name.to_string()
@@ -357,6 +427,8 @@ fn written(program: &Program, edge: EdgeId) -> String {
 struct ReplayInputs<'a> {
     program: &'a Program,
     cex: &'a Counterexample,
+    /// See [`Setup::chooses_unmodelled`].
+    chooses_unmodelled: bool,
     /// How many inputs of the listed steps are used.
     used: usize,
     /// How many inputs of the other steps are used.
@@ -372,10 +444,11 @@ struct ReplayInputs<'a> {
 }
 
 impl<'a> ReplayInputs<'a> {
-    fn new(program: &'a Program, cex: &'a Counterexample) -> Self {
+    fn new(program: &'a Program, cex: &'a Counterexample, chooses_unmodelled: bool) -> Self {
         ReplayInputs {
             program,
             cex,
+            chooses_unmodelled,
             used: 0,
             used_of_rest: 0,
             arguments: None,
@@ -389,11 +462,12 @@ impl<'a> ReplayInputs<'a> {
         self.cex.rest.as_ref().map_or(&[], |rest: &Rest| &rest.inputs)
     }
 
-    /// Skips the inputs given for unmodelled values.
+    /// Skips the inputs given for the unmodelled values that the interpreter does not ask for.
     fn skip_unmodelled(&mut self) {
         let unmodelled = |edge: EdgeId| {
             let op = &self.program.edges[edge.index()].op;
             matches!(op, Op::Havoc { origin, .. } if origin.unmodelled().is_some())
+                && !(self.chooses_unmodelled && is_unmodelled(self.program, edge))
         };
         while let Some((index, _)) = self.cex.inputs.get(self.used)
             && self.cex.steps.get(*index).is_some_and(|step| unmodelled(step.edge()))
@@ -444,7 +518,10 @@ impl<'a> ReplayInputs<'a> {
 
 impl Inputs for ReplayInputs<'_> {
     fn value(&mut self, request: InputRequest, ty: IntTy) -> Option<i128> {
-        let value = self.next(request)?;
+        let value = match self.next(request) {
+            None if is_unmodelled(self.program, request.edge) => 0,
+            value => value?,
+        };
         if value < ty.min() || value > ty.max() {
             let name = written(self.program, request.edge);
             self.error =
@@ -462,9 +539,8 @@ impl Inputs for ReplayInputs<'_> {
     fn byte(&mut self, request: InputRequest, addr: u64) -> Option<u8> {
         let byte = self.cex.memory.get(&addr).copied().unwrap_or(0);
         if !self.may_be_argument(addr, byte) {
-            let (what, place) =
-                ("arguments of the program".to_owned(), place(self.program, request.edge));
-            self.error.get_or_insert(ReplayError::Unmodelled { what, place });
+            let place = place(self.program, request.edge);
+            self.error.get_or_insert(ReplayError::unmodelled("arguments of the program", place));
         }
         Some(byte)
     }

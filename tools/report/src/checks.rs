@@ -33,6 +33,8 @@ pub struct Doubt {
     pub reason: String,
     /// What holds at the check, such as the range of an offset and the size of its object.
     pub known: Option<String>,
+    /// An execution that violates it if unmodelled values are as it [needs](Violation::needs) them.
+    pub possible: Option<Box<Violation>>,
     /// Whether the cause lies in the check itself. Otherwise another operation keeps it open.
     pub is_own: bool,
 }
@@ -95,6 +97,11 @@ impl CheckResult {
         }
     }
 
+    /// The counterexample or else the possible violation, if there is one.
+    pub(crate) fn execution(&self) -> Option<&Violation> {
+        self.violation().or_else(|| self.doubt()?.possible.as_deref())
+    }
+
     /// Why the check is bounded, blocked or unknown, if it is.
     pub fn doubt(&self) -> Option<&Doubt> {
         match &self.status {
@@ -148,6 +155,9 @@ impl CheckResult {
             Status::Violated(violation) => format!("{what}: {}", violation.detail),
             Status::Unreachable => format!("no {what}: the operation is unreachable"),
             Status::Bounded(doubt) => format!("no {what} within the bounds: {}", doubt.reason),
+            Status::Unknown(Doubt { possible: Some(possible), .. }) => {
+                format!("possible {what}: {}, {}", possible.detail, possible.condition())
+            }
             Status::Unknown(Doubt { reason, known: Some(known), .. }) => {
                 format!("{what} is not excluded: {known}; {reason}")
             }

@@ -34,7 +34,12 @@ pub(crate) fn allocations(program: &Program, run: &Counterexample) -> Vec<Alloca
 fn repeat(program: &Program, run: &Counterexample) -> (Option<Interpreter>, Vec<Allocation>) {
     let targets = BTreeSet::from([run.end(program)]);
     let nans = Some(NanSign::Positive);
-    let setup = Setup { steps: true, nans, ..Setup::new(&targets, Storage::Inputs) };
+    let setup = Setup {
+        steps: true,
+        nans,
+        chooses_unmodelled: true,
+        ..Setup::new(&targets, Storage::Inputs)
+    };
     let Ok(code) = Code::new(program, &setup) else { return (None, Vec::new()) };
     let mut machine = Interpreter::new(Rc::new(code), MEMORY);
     machine.limit_steps(0);
@@ -61,7 +66,8 @@ struct Recorded<'a> {
 impl Inputs for Recorded<'_> {
     fn value(&mut self, request: InputRequest, _ty: IntTy) -> Option<i128> {
         if request.step < self.run.steps.len() as u64 {
-            input_at(self.run, request.step as usize)
+            // A counterexample need not list the unmodelled values on which it does not depend.
+            Some(input_at(self.run, request.step as usize).unwrap_or(0))
         } else {
             self.rest.next().map(|input| input.1)
         }

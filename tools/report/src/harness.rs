@@ -43,8 +43,23 @@ pub struct Harness {
     pub caveats: Vec<String>,
 }
 
-/// The harness of a counterexample that violates the property.
-pub fn harness(program: &Program, property: &Property, counterexample: &Counterexample) -> Harness {
+/// What a run of a harness is to show.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Purpose {
+    /// That a counterexample is real.
+    Reproduce,
+    /// Whether a possible violation happens with the real library. The run may then take any path, so
+    /// it prints where it fails, and ends where a model over-approximates.
+    Settle,
+}
+
+/// The harness of an execution that violates the property.
+pub fn harness(
+    program: &Program,
+    property: &Property,
+    counterexample: &Counterexample,
+    purpose: Purpose,
+) -> Harness {
     let inputs = inputs(program, counterexample);
     let objects = environment::objects(program, counterexample);
     let has_strings = objects.iter().any(|object| object.is_argument);
@@ -76,24 +91,34 @@ pub fn harness(program: &Program, property: &Property, counterexample: &Countere
     if fault == Some(Fault::UnfreedMemory) {
         caveats.push("LeakSanitizer does not report objects that are still reachable".into());
     }
-    let mut flags = fault.map(sanitizers::flags).unwrap_or_default();
+    let settles = purpose == Purpose::Settle;
+    // Sanitizers also print the calls that lead to an assertion, and report an earlier fault.
+    let sanitized = fault.or(settles.then_some(Fault::InvalidPointer));
+    let mut flags = sanitized.map(sanitizers::flags).unwrap_or_default();
     // Unreachable code may refer to symbols that nothing defines.
     flags.extend(["-ffunction-sections", "-fdata-sections", "-Wl,--gc-sections"]);
     // The option would turn the sanitizer's arithmetic checks off.
-    if !matches!(
+    let needs_arithmetic_checks = matches!(
         fault.map(Fault::category),
         Some(Category::Overflow | Category::Division | Category::Shift)
-    ) {
+    ) || settles && property.faults.contains(&Fault::SignedOverflow);
+    if !needs_arithmetic_checks {
         flags.push("-fwrapv");
     }
     let flags = Vec::from_iter(flags.into_iter().map(String::from).chain([linker_flag]));
     let mut text = head(program, &caveats, arguments, &flags.join(" "), fault);
-    text.extend(fault.map(sanitizers::options));
+    text.extend(sanitized.map(sanitizers::options));
+    if settles {
+        text += &format!(
+            "void __sanitizer_print_stack_trace(void);\n\
+             #define _exit(code) ((code) == {REACHED} ? __sanitizer_print_stack_trace() : (void)0, _exit(code))\n\n"
+        );
+    }
     text += &wrappers;
     error_functions(program, property, counterexample, &mut text);
     input_functions(program, &inputs, &mut text);
     let mut stubs = String::new();
-    stdio_stubs::functions(program, &mut stubs);
+    stdio_stubs::functions(program, purpose, &mut stubs);
     if has_strings || stubs.contains("__new_object") {
         environment::define(&objects, EXHAUSTED, &mut text);
     }

@@ -124,7 +124,7 @@ fn list(title: &str, lines: &[String]) -> String {
 /// The counts and diagnostics.
 fn checks(summary: &Summary) -> String {
     let mut lines = [summary.scope(), vec![String::new()], summary.table()].concat();
-    lines.extend(summary.checks.iter().flat_map(|check| check.diagnostic(Style::default())));
+    lines.extend(summary.diagnostics(Style { list_open: true, ..Style::default() }));
     format!("<pre>{}</pre>", escape(lines.join("\n")))
 }
 
@@ -165,7 +165,7 @@ fn drawing(graph: &Graph, has_time: impl Fn(Duration) -> bool) -> String {
 
 /// Draws the CFAs, starting with the functions on the error trace.
 fn automata(program: &Program, summary: &Summary, has_time: impl Fn(Duration) -> bool) -> String {
-    let steps = summary.violation().into_iter().flat_map(|violation| &violation.steps);
+    let steps = summary.execution().into_iter().flat_map(|violation| &violation.steps);
     let passed: BTreeSet<&str> = steps.map(|step| step.function.as_str()).collect();
     let mut functions: Vec<FuncId> = (0..program.funcs.len())
         .map(FuncId::new)
@@ -280,7 +280,7 @@ fn data(program: &Program, summary: &Summary) -> String {
         .map(|it| json!({"name": it.name, "title": it.title, "next_step": it.next_step}))
         .collect();
     let steps: Vec<Value> = summary
-        .violation()
+        .execution()
         .into_iter()
         .flat_map(|violation| &violation.steps)
         .take(MAX_STEPS)

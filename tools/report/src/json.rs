@@ -7,6 +7,7 @@ use serde_json::{Map, Value, json};
 
 use crate::checks::{CheckResult, Doubt};
 use crate::coverage::{Goal, GoalStatus};
+use crate::needs::Condition;
 use crate::review::{CauseGroup, Review};
 use crate::summary::Summary;
 use crate::verdict::VerdictLine;
@@ -157,13 +158,14 @@ fn goal(goal: &Goal) -> Value {
 
 fn check(check: &CheckResult) -> CheckEntry<'_> {
     let at = &check.source.location;
-    let violation = check.violation().map(|violation| {
+    let violation = check.execution().map(|violation| {
         let related = (violation.related.iter())
             .map(|(at, role)| json!({"location": place(&at.location), "message": role}));
-        let mut members = json!({
-            "related": Value::from_iter(related),
-            "counterexample": counterexample(violation),
-        });
+        let name =
+            if check.violation().is_some() { "counterexample" } else { "possible_violation" };
+        let mut members =
+            json!({"related": Value::from_iter(related), name: counterexample(violation)});
+        add_needs(&mut members, violation);
         add_confirmation(&mut members, violation);
         members
     });
@@ -180,6 +182,14 @@ fn check(check: &CheckResult) -> CheckEntry<'_> {
         message: check.message(),
         doubt: DoubtEntry::of(check),
         violation,
+    }
+}
+
+/// Adds to an object what an execution needs of unmodelled values, if anything.
+pub(crate) fn add_needs(object: &mut Value, violation: &Violation) {
+    if !violation.needs.is_empty() {
+        let need = |need: &Condition| json!({"location": place(&need.place), "message": need.text});
+        object["needs"] = violation.needs.iter().map(need).collect();
     }
 }
 

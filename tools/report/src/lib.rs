@@ -17,6 +17,7 @@
 //! - [`coverage`]: the results of coverage goals.
 //! - [`source`]: from preprocessed text back to the user's lines.
 //! - [`inputs`], [`counterexample`], [`path`]: test vectors and sliced error traces.
+//! - [`needs`]: what a possible violation needs of unmodelled values.
 //! - [`harness`], [`sanitizers`], `fault_injection`, `stdio_stubs`: executable counterexamples.
 //! - [`witness`], [`graphml`]: SV-COMP witnesses in YAML and GraphML.
 //! - [`lint`], [`instrument`], [`observer`], `constraint`: witness parsing, and the programs that
@@ -39,6 +40,7 @@ pub mod inputs;
 pub mod instrument;
 mod json;
 pub mod lint;
+pub mod needs;
 mod objects;
 pub mod observer;
 pub mod path;

@@ -3,6 +3,9 @@
 
 use cfa::{Category, Fault};
 
+/// What separates the place from the text in a report of UBSan.
+pub const UNDEFINED: &str = ": runtime error: ";
+
 /// The sanitizer that only Clang has, if the fault needs one.
 pub fn clang_only(fault: Fault) -> Option<&'static str> {
     match fault {
@@ -96,7 +99,7 @@ fn phrases(fault: Fault) -> &'static [&'static str] {
 /// If there is none; with the first report of another kind, if there is one.
 pub fn report(fault: Fault, messages: &str) -> Result<String, Option<String>> {
     let mut reports = messages.lines().filter_map(|line| {
-        if let Some((place, text)) = line.split_once(": runtime error: ") {
+        if let Some((place, text)) = line.split_once(UNDEFINED) {
             return Some((format!("UndefinedBehaviorSanitizer: {text}"), format!(" at {place}")));
         }
         let text = line.strip_prefix("==")?.split_once("==")?.1;
@@ -115,9 +118,42 @@ pub fn report(fault: Fault, messages: &str) -> Result<String, Option<String>> {
     matching.map(join).ok_or_else(|| reports.next().map(join))
 }
 
+/// The part of the standard error of an execution up to the end of its first report or stack trace.
+pub fn first_report(messages: &str) -> &str {
+    let Some(start) = messages.find(UNDEFINED) else { return messages };
+    let end = messages[start..].find('\n').map_or(messages.len(), |length| start + length);
+    &messages[..end]
+}
+
+/// The files and lines that a report names, the innermost first: the place of an undefined operation,
+/// or the frames of the first stack trace.
+pub fn places(report: &str) -> Vec<(&str, u32)> {
+    fn place(text: &str) -> Option<(&str, u32)> {
+        let (head, last) = text.rsplit_once(':')?;
+        let with_column =
+            head.rsplit_once(':').and_then(|(file, it)| Some((file, it.parse().ok()?)));
+        with_column.or_else(|| Some((head, last.parse().ok()?)))
+    }
+    let is_frame = |line: &&str| line.trim_start().starts_with('#') && line.contains(" 0x");
+    if let Some((text, _)) = report.lines().find_map(|line| line.split_once(UNDEFINED)) {
+        return Vec::from_iter(place(text));
+    }
+    let frames = report.lines().skip_while(|line| !is_frame(line)).take_while(is_frame);
+    // A frame is "#1 0x401196 in main dir/a.c:7:3".
+    frames.filter_map(|frame| place(frame.split_once(" in ")?.1.split_once(' ')?.1)).collect()
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_places_are_those_of_the_first_report() {
+        let trace = "==7==ERROR: x\n  #0 0x7f in memcpy (libasan.so+0x4)\n  #1 0x40 in f /d/a.c:7\n\n  #0 0x41 in g b.c:9\n";
+        assert_eq!(places(first_report(trace)), [("/d/a.c", 7)]);
+        let two = "a.c:3:9: runtime error: one\na.c:4:1: runtime error: two\n";
+        assert_eq!(places(first_report(two)), [("a.c", 3)]);
+    }
 
     #[test]
     fn only_a_report_of_the_same_kind_counts() {

@@ -9,8 +9,8 @@ use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use crate::checks::{CheckResult, Status};
-use crate::json::{CauseEntry, Lazy, MAX_STEPS, add_confirmation};
+use crate::checks::{CheckResult, Doubt, Status};
+use crate::json::{CauseEntry, Lazy, MAX_STEPS, add_confirmation, add_needs};
 use crate::review::Review;
 use crate::source::Excerpt;
 use crate::summary::Summary;
@@ -102,6 +102,7 @@ fn result(check: &CheckResult, ordinal: usize) -> Value {
         Status::Proved => ("pass", "none"),
         Status::Violated(_) => ("fail", "error"),
         Status::Unreachable => ("notApplicable", "none"),
+        Status::Unknown(Doubt { possible: Some(_), .. }) => ("review", "none"),
         Status::Bounded(_) | Status::Blocked(_) | Status::Unknown(_) => ("open", "none"),
     };
     let mut result = json!({
@@ -123,7 +124,7 @@ fn result(check: &CheckResult, ordinal: usize) -> Value {
         result["properties"]["cause"] = doubt.cause.name.into();
         result["properties"]["known"] = doubt.known.as_deref().into();
     }
-    if let Some(violation) = check.violation() {
+    if let Some(violation) = check.execution() {
         let related = violation.related.iter().enumerate().map(|(id, (at, role))| {
             json!({"id": id, "physicalLocation": range(at), "message": {"text": role}})
         });
@@ -138,6 +139,7 @@ fn result(check: &CheckResult, ordinal: usize) -> Value {
             json!({"location": location, "importance": importance})
         });
         result["codeFlows"] = json!([{"threadFlows": [{"locations": Value::from_iter(steps)}]}]);
+        add_needs(&mut result["properties"], violation);
         add_confirmation(&mut result["properties"], violation);
     }
     result

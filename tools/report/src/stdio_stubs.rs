@@ -6,6 +6,7 @@ use std::fmt::Write;
 
 use cfa::{Program, VERSIONS, plain_name};
 
+use crate::harness::{EXHAUSTED, Purpose};
 use crate::inputs::{called, has_body, nondet_functions, type_name};
 
 /// Declarations needed by the library models.
@@ -24,8 +25,6 @@ void *malloc(size_t);
 void free(void *);
 void __VERIFIER_assume(int);
 int *__errno_location(void);
-#define __clobber_errno()
-#define __over_approximate(what)
 #define __is_glibc() 1
 #define __locale_effect(cond) 0
 static void __touch(const volatile void *buffer, size_t size) {
@@ -97,10 +96,21 @@ const STORED: [(&str, &str, i32); 13] = [
 ];
 
 /// Appends the stubs that the program needs.
-pub(crate) fn functions(program: &Program, text: &mut String) {
+pub(crate) fn functions(program: &Program, purpose: Purpose, text: &mut String) {
     let own = c_libc::reading_functions(program);
     if !own.is_empty() {
-        let _ = write!(text, "{HEAD}\n{own}");
+        // A stub does not do what the real function would at these points. Replay has shown that a
+        // counterexample does not depend on them; any other run must not go on.
+        let unmodelled = match purpose {
+            Purpose::Reproduce => String::new(),
+            Purpose::Settle => format!(" _exit({EXHAUSTED})"),
+        };
+        let reads_errno = has_body(program, "__errno_any");
+        let errno = if reads_errno { &*unmodelled } else { "" };
+        let _ = write!(
+            text,
+            "{HEAD}#define __clobber_errno(){errno}\n#define __over_approximate(what){unmodelled}\n\n{own}"
+        );
     }
     let called = called(program);
     // Headers may rename these functions with asm labels.

@@ -118,6 +118,22 @@ impl Summary {
         self.checks.iter().find_map(CheckResult::violation)
     }
 
+    /// The open checks that have a possible violation, those with the fewest needs first.
+    pub fn possible(&self) -> Vec<(&CheckResult, &Violation)> {
+        let mut found = Vec::from_iter(
+            self.checks
+                .iter()
+                .filter_map(|check| Some((check, check.doubt()?.possible.as_deref()?))),
+        );
+        found.sort_by_key(|(_, possible)| possible.needs.len());
+        found
+    }
+
+    /// The first counterexample, or else the first possible violation.
+    pub(crate) fn execution(&self) -> Option<&Violation> {
+        self.violation().or_else(|| Some(self.possible().first()?.1))
+    }
+
     /// Sets the checks, with notes on how their results depend on each other.
     pub fn set_checks(&mut self, mut checks: Vec<CheckResult>) {
         let is_unknown = |check: &CheckResult| matches!(check.status, Status::Unknown(_));

@@ -17,6 +17,8 @@ use crate::violation::Violation;
 
 /// The limit on inputs, steps, open lines and files in a short list.
 const MAX_LINES: usize = 12;
+/// The limit on the possible violations that a short result explains.
+const MAX_POSSIBLE: usize = 3;
 
 /// How a result is printed.
 #[derive(Clone, Copy, Default, Debug)]
@@ -46,7 +48,7 @@ impl Summary {
     pub fn lines(&self, style: Style) -> Vec<String> {
         let mut lines = self.dump.clone();
         lines.extend(self.statistics.iter().map(|(label, value)| format!("{label}: {value}")));
-        lines.extend(self.checks.iter().flat_map(|check| check.diagnostic(style)));
+        lines.extend(self.diagnostics(style));
         if !style.quiet {
             let review = Review::new(&self.checks);
             lines.extend(self.decided(style));
@@ -66,6 +68,14 @@ impl Summary {
         lines.extend(self.time_table());
         lines.push(self.verdict.to_string());
         lines
+    }
+
+    /// The violations, and then the possible ones, those with the fewest needs first.
+    pub(crate) fn diagnostics(&self, style: Style) -> Vec<String> {
+        let violated = self.checks.iter().filter(|check| check.violation().is_some());
+        let most = if style.lists_open() { usize::MAX } else { MAX_POSSIBLE };
+        let possible = self.possible().into_iter().take(most).map(|(check, _)| check);
+        violated.chain(possible).flat_map(|check| check.diagnostic(style)).collect()
     }
 
     /// What was checked, and for which target.
@@ -126,9 +136,9 @@ impl Summary {
 }
 
 impl CheckResult {
-    /// The lines that explain its violation, if there is one.
-    pub(crate) fn diagnostic(&self, style: Style) -> Vec<String> {
-        let Some(violation) = self.violation() else { return Vec::new() };
+    /// The lines that explain its violation or possible violation, if there is one.
+    fn diagnostic(&self, style: Style) -> Vec<String> {
+        let Some(violation) = self.execution() else { return Vec::new() };
         let confirmation = violation.confirmation.iter().map(|result| match result {
             Ok(how) => format!("Confirmed: executed with these inputs, {how}"),
             Err(why) => format!("Not confirmed by execution: {why}"),
@@ -137,6 +147,12 @@ impl CheckResult {
             return confirmation.collect();
         }
         let mut lines = Vec::from_iter(self.snippet(violation, style).lines().map(String::from));
+        let needs = Vec::from_iter(violation.needs.iter().map(|need| need.text.clone()));
+        let title = match self.status {
+            Status::Violated(_) => "This trace assumes the following; the real values may differ:",
+            _ => "It happens if the following holds, which is not modelled:",
+        };
+        lines.extend(tail(title, &needs, style));
         lines.extend(tail("Inputs, in the order of execution:", &violation.inputs, style));
         let mut steps = crate::path::lines(&violation.steps, style.verbose);
         if violation.further > 0 {
@@ -161,7 +177,12 @@ impl CheckResult {
         labels
             .extend(violation.related.iter().map(|(at, role)| (AnnotationKind::Context, at, role)));
         let cwe = self.cwe().map(|number| format!(" (CWE-{number})")).unwrap_or_default();
-        let title = Level::ERROR.primary_title(format!("{}{cwe}", self.description()));
+        let title = match self.status {
+            Status::Violated(_) => {
+                Level::ERROR.primary_title(format!("{}{cwe}", self.description()))
+            }
+            _ => Level::WARNING.primary_title(format!("possible {}{cwe}", self.description())),
+        };
         let mut group = Group::with_title(title.id(self.rule()));
         for file in labels.iter().map(|label| &label.1.location.file).unique() {
             let own = labels.iter().filter(|label| label.1.location.file == *file);

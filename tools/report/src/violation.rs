@@ -3,11 +3,12 @@
 
 use cfa::names::Declaration;
 use cfa::{AllocKind, Category, ExprId, Fault, Guard, IntTy, Operands, Program, Span};
-use cfa_interp::Interpreter;
+use cfa_interp::{Interpreter, PossibleViolation};
 use cpa_core::{Check, CheckKind, Counterexample};
 use itertools::Itertools;
 
 use crate::final_state::final_state;
+use crate::needs::{Condition, conditions};
 use crate::objects::{Origin, count, identifier, resolve};
 use crate::path::{PathStep, Tracer};
 use crate::source::{Excerpt, SourceMap, is_word};
@@ -28,6 +29,8 @@ pub struct Violation {
     pub related: Vec<(Excerpt, String)>,
     /// The inputs as lines.
     pub inputs: Vec<String>,
+    /// What it needs of unmodelled values; nothing unless it was found as a possible violation.
+    pub needs: Vec<Condition>,
     /// The steps.
     pub steps: Vec<PathStep>,
     /// The number of steps beyond the recorded prefix.
@@ -70,9 +73,28 @@ impl Violation {
                 .map(|(span, role)| (sources.excerpt(span), role))
                 .collect(),
             inputs: counterexample::inputs(sources, run),
+            needs: Vec::new(),
             steps,
             further: run.rest.as_ref().map_or(0, |rest| rest.steps),
             confirmation: None,
+        }
+    }
+
+    /// Explains a possible violation of a check.
+    pub fn possible(sources: &SourceMap<'_>, check: &Check, possible: &PossibleViolation) -> Self {
+        let needs = conditions(sources, &possible.needs);
+        Self { needs, ..Self::new(sources, check, &possible.run) }
+    }
+
+    /// Its needs as one clause, such as "if `getpid()` at f.c:12:7 returns 0". The last is named, since
+    /// it tends to be the nearest to the fault.
+    pub fn condition(&self) -> String {
+        match &self.needs[..] {
+            [] => "if unmodelled values suit it".into(),
+            [only] => format!("if {}", only.text),
+            [others @ .., last] => {
+                format!("if {} (and {})", last.text, count(others.len() as i128, "more condition"))
+            }
         }
     }
 }

@@ -214,6 +214,7 @@ impl Worker {
             outcome: Some(outcome),
             notes: task.notes.take(),
             statistics: engine.statistics(),
+            convergence: self.signals.convergence(),
             cpu_time: thread_time(),
         };
         Ok((report, invariants))

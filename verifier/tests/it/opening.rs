@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex};
 
 use cfa::{Category, Options, Program, Property};
 use cpa_core::{CancelToken, Check, Progress, Verdict};
-use verifier::{Observer, Verification, Verifier};
+use verifier::{Observer, Until, Verification, Verifier};
 
 use crate::{HEADER, config, load_with};
 
@@ -101,4 +101,29 @@ fn a_pass_that_ends_within_a_search_proves_its_checks() {
 fn required_passes_without_time_are_skipped() {
     let turns = "{ passes = 1, share = 1 }, { passes = 7, share = 0, required = true }";
     assert_eq!(run(BITS, &schedule("required", turns)).1, [1, 8, 9]);
+}
+
+#[test]
+fn the_fallback_gets_the_guaranteed_time_if_a_search_cannot_be_set_up() {
+    let path = format!("{}/opening-fallback.toml", env!("CARGO_TARGET_TMPDIR"));
+    let text = "stage = [{ name = 'passes', preset = 'absint' }, { name = 'fuzzer', preset = 'execution' }]
+        [opening]
+        stage = 'passes'
+        search = 0.2
+        fallback = 'fuzzer'
+        turns = [{ share = 0 }, { passes = 1, share = 1 }]";
+    std::fs::write(&path, text).unwrap();
+    let property = Property::of(&Category::DEFAULT);
+    let options = Options { faults: property.faults.clone(), ..Options::default() };
+    let divisions = "sum ^= 100 / __VERIFIER_nondet_uint();\n".repeat(11_000);
+    let source = format!("{HEADER}int main(void) {{ unsigned sum = 0; {divisions} return sum; }}");
+    let program = Arc::new(load_with(&source, &options));
+    let mut config = config("default", &[("analysis.schedule", &path), ("analysis.cores", "1")]);
+    config.time_cpu = Some(std::time::Duration::from_secs(600));
+    let verifier = Verifier { until: Until::FirstViolation, ..Verifier::new(config) };
+    let checks = Check::all(&program, &property);
+    let result = verifier.verify(&program, &checks, &CancelToken::new()).unwrap();
+    assert!(matches!(result.outcome.verdict(), Verdict::False(_)));
+    let stages = result.searches.iter().flat_map(|search| &search.stages);
+    assert_eq!(Vec::from_iter(stages.map(|stage| &*stage.name)), ["fuzzer"]);
 }

@@ -1,6 +1,6 @@
 // expect: UNKNOWN
 // run: --checks assertions --preset bmc-sat
-// output: cannot be executed
+// output: possible assertion failure
 // The character has no encoding in the locale "C".
 #include <assert.h>
 #include <stdio.h>

@@ -1,6 +1,6 @@
 // expect: UNKNOWN
 // run: --preset predicate
-// output: could not be confirmed
+// output: use of a pointer whose object is unknown
 void get(int **);
 int main(void) {
   int x = 0, *p = &x;

@@ -6,13 +6,13 @@
 use std::ops::RangeInclusive;
 use std::rc::Rc;
 
-use cfa::{EdgeId, NodeId};
+use cfa::EdgeId;
 use cfa_interp::{End, Interpreter, RunInputs, Storage};
 use cpa_core::{Convergence, Cx, Stop, Verdict};
 use indexmap::IndexMap;
 use rand::prelude::*;
 use rand_pcg::Pcg64Mcg;
-use rustc_hash::{FxBuildHasher, FxHashMap};
+use rustc_hash::FxBuildHasher;
 
 use super::corpus::{self, Corpus, Entry};
 use super::dictionary::Dictionary;
@@ -21,12 +21,17 @@ use super::generation::{InputGenerator, Vocabulary, reads_text};
 use super::mutation::Mutator;
 use super::restarts::RestartSchedule;
 use super::test_case::{Position, Source, TestCase};
+use super::triage::Triage;
 use super::{FuzzerCounters, FuzzerOptions};
 use crate::progress::SLICE;
 use crate::verdicts::Problem;
 
 /// The blocked runs without new coverage after which a campaign ends.
 const MAX_BLOCKED: u64 = 100_000;
+/// One in so many of the runs with unmodelled values is tested for its dependence on them.
+const SAMPLED_RUNS: u64 = 64;
+/// If it has read nothing else, it counts so many times: no input leads around those values.
+const WEIGHT_WITHOUT_INPUTS: u64 = 100;
 /// The work of a run besides its execution.
 const RUN_WORK: u64 = 50;
 /// A campaign converges until it has lasted the first multiple of the work that its latest branch
@@ -90,10 +95,10 @@ pub(super) struct Campaign {
     suggested: Vec<Run>,
     /// The number of generated runs.
     generated: u64,
-    /// The runs since the last new branch that ended at something unsupported or unmodelled.
+    /// The runs since the last new branch that ended at something unsupported or unmodelled, and an
+    /// estimate of those that depend on unmodelled values.
     blocked: u64,
-    /// How often each target has been reached without a confirmed counterexample.
-    unconfirmed: FxHashMap<NodeId, u64>,
+    triage: Triage,
     /// The work of all runs; what it was at the last new branch, and at the last new count of one.
     work: u64,
     covered_at: u64,
@@ -112,6 +117,7 @@ impl Campaign {
             (Dictionary::of(&program, &machine), Source::of_edges(&program));
         let reads_text = reads_text(&program, &sources);
         Ok(Self {
+            triage: Triage::new(&machine),
             machine,
             vocabulary: Rc::new(Vocabulary { program, dictionary, sources, reads_text }),
             random: Pcg64Mcg::seed_from_u64(options.seed),
@@ -124,7 +130,6 @@ impl Campaign {
             suggested: Vec::new(),
             generated: 0,
             blocked: 0,
-            unconfirmed: FxHashMap::default(),
             work: 0,
             covered_at: 0,
             counted_at: 0,
@@ -323,17 +328,10 @@ impl Campaign {
         }
         match &run.end {
             Some(End::Target(node)) => {
-                // A confirmation costs as much as many runs.
-                let failures = self.unconfirmed.entry(*node).or_default();
-                if (*failures + 1).is_power_of_two() {
-                    let InputGenerator { values, bytes, .. } = &run.inputs;
-                    let memory = bytes.iter().copied().collect();
-                    let verdict = problem.confirm(cx, *node, values, memory)?;
-                    if let Verdict::False(_) = verdict {
-                        return Ok(Some(verdict));
-                    }
+                let verdict = self.triage.confirm(cx, problem, &run.inputs, *node, self.work)?;
+                if verdict.is_some() {
+                    return Ok(verdict);
                 }
-                *failures += 1;
                 self.counters.failed += 1;
             }
             None => self.counters.cut += 1,
@@ -347,6 +345,18 @@ impl Campaign {
                 if !run.inputs.read_input() || self.blocked > MAX_BLOCKED {
                     return Ok(Some(problem.inconclusive(end)));
                 }
+            }
+        }
+        if run.inputs.unmodelled > 0
+            && run.end.is_some()
+            && self.counters.runs.is_multiple_of(SAMPLED_RUNS)
+            && let Some(edge) = self.triage.first_need(problem, &run.inputs)
+        {
+            let weight = if run.inputs.read_only_unmodelled() { WEIGHT_WITHOUT_INPUTS } else { 1 };
+            self.blocked += SAMPLED_RUNS * weight;
+            if self.blocked > MAX_BLOCKED {
+                let var = problem.program.edge(edge).op.written();
+                return Ok(Some(problem.inconclusive(&End::NeedsValue(edge, var))));
             }
         }
         Ok(None)

@@ -146,8 +146,10 @@ pub(super) struct InputGenerator {
     pub(super) values: Vec<(EdgeId, i128)>,
     /// The values of uninitialised memory, by address.
     pub(super) bytes: Vec<(u64, u8)>,
-    /// Whether a library call has failed.
+    /// Whether a library call has failed, or a signal has arrived.
     pub(super) has_fault: bool,
+    /// How many of the values are unmodelled.
+    pub(super) unmodelled: usize,
 }
 
 impl InputGenerator {
@@ -188,6 +190,7 @@ impl InputGenerator {
             values: Vec::with_capacity(USUAL_INPUTS),
             bytes: Vec::new(),
             has_fault: false,
+            unmodelled: 0,
         }
     }
 
@@ -221,9 +224,14 @@ impl InputGenerator {
         }
     }
 
-    /// Whether the run read any input.
+    /// Whether the run read any input, or chose an unmodelled value.
     pub(super) fn read_input(&self) -> bool {
         !self.values.is_empty() || !self.bytes.is_empty()
+    }
+
+    /// Whether all that the run read are unmodelled values.
+    pub(super) fn read_only_unmodelled(&self) -> bool {
+        self.unmodelled == self.values.len() && self.bytes.is_empty()
     }
 
     /// Whether the next input is taken from the test case.
@@ -237,6 +245,9 @@ impl InputGenerator {
         if source == Source::Fault {
             let one_in = self.fault_one_in;
             return i128::from(one_in != 0 && self.random.random_range(0..one_in) == 0);
+        }
+        if source == Source::Assumed {
+            return 1;
         }
         if let Some(value) = self.textual(edge, source) {
             return ty.wrap(value);
@@ -379,6 +390,7 @@ impl Inputs for InputGenerator {
                 value
             }
         };
+        self.unmodelled += usize::from(cfa_interp::is_unmodelled(&self.vocabulary.program, edge));
         self.has_fault |= source == Source::Fault && value != 0;
         self.positions.push(Some(Position { edge, index }));
         self.values.push((edge, value));

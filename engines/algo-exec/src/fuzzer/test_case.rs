@@ -2,15 +2,18 @@
 //! Test cases with one stream of values for each edge that reads inputs (Scharnowski et al.,
 //! *Hoedur*, 2023), so that a change of the path does not shift the other inputs.
 
-use cfa::{Choice, EdgeId, HavocOrigin, Op, Program};
+use cfa::firmware::External;
+use cfa::{Choice, Edge, EdgeId, HavocOrigin, Op, Program};
 use indexmap::IndexMap;
 use rustc_hash::FxBuildHasher;
 
 /// What the values of a stream mean.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Source {
-    /// Whether a library call fails.
+    /// Whether a library call fails, or a signal arrives. Either tends to end a run early.
     Fault,
+    /// An unmodelled truth value without which the run does not go on.
+    Assumed,
     /// 0 or 1.
     Truth,
     /// The parameter `argc`.
@@ -28,11 +31,17 @@ impl Source {
     pub(super) fn of_edges(program: &Program) -> Vec<Self> {
         let main = program.func(program.main);
         let argc = main.params.first().filter(|_| &*main.name == "main");
-        let source = |op: &Op| match op {
+        let source = |edge: &Edge| match &edge.op {
             Op::Havoc { origin: HavocOrigin::Nondet { function }, .. }
                 if Choice::of(function).is_some_and(Choice::is_fault) =>
             {
                 Self::Fault
+            }
+            Op::Havoc { origin: HavocOrigin::External(External::SignalArrives), .. } => Self::Fault,
+            Op::Havoc { var, origin: HavocOrigin::Unmodelled { .. } }
+                if program.var(*var).truth && is_assumed_next(program, edge) =>
+            {
+                Self::Assumed
             }
             Op::Havoc { var, .. } if program.var(*var).truth => Self::Truth,
             Op::Havoc { var, origin: HavocOrigin::Uninitialised } => {
@@ -45,8 +54,17 @@ impl Source {
             Op::Havoc { var, .. } if program.var(*var).ty.bits > 8 => Self::Number,
             _ => Self::Bytes,
         };
-        program.edges.iter().map(|edge| source(&edge.op)).collect()
+        program.edges.iter().map(source).collect()
     }
+}
+
+/// Whether the branch after an edge ends the execution if its condition does not hold. The branch of a
+/// guard ends it if the condition holds.
+fn is_assumed_next(program: &Program, edge: &Edge) -> bool {
+    let [_, no] = program.node(edge.dst).leaving[..] else { return false };
+    let node = program.node(program.edge(no).dst);
+    let exit = program.func(node.func).body.map(|body| body.exit);
+    node.leaving.is_empty() && exit != Some(program.edge(no).dst)
 }
 
 /// The values for one edge.

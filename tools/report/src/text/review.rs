@@ -97,6 +97,7 @@ impl CauseGroup<'_> {
     /// The reason that is stated once for the group: the most frequent one, if lines share it.
     fn common_reason(&self) -> Option<&str> {
         let reasons = self.lines.iter().filter_map(|checks| checks[0].doubt());
+        let reasons = reasons.filter(|doubt| doubt.possible.is_none());
         let counts = reasons.map(|doubt| &*doubt.reason).counts();
         let (reason, lines) = counts.into_iter().max_by_key(|&(reason, lines)| (lines, reason))?;
         (lines > 1 || reason == self.cause.title).then_some(reason)
@@ -111,7 +112,10 @@ impl CheckResult {
             let reason = Some(&*doubt.reason).filter(|&reason| Some(reason) != common);
             doubt.known.as_deref().into_iter().chain(reason.map(|it| it.trim_start_matches(&place)))
         });
-        let details = details.format("; ").to_string();
+        let details = match self.doubt().and_then(|doubt| doubt.possible.as_ref()) {
+            Some(possible) => format!("fails {}", possible.condition()),
+            None => details.format("; ").to_string(),
+        };
         let separator = if details.is_empty() { "" } else { ": " };
         let (status, rule, text) = (self.status.name(), self.rule(), self.source.text());
         format!("{place}{status} [{rule}] `{text}`{separator}{details}")

@@ -1,0 +1,64 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Collects the possible violations that engines publish: executions that fail a check if unmodelled
+//! values are as they need them. They settle nothing, so the stages go on.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use cfa_interp::PossibleViolation;
+use cpa_core::Cx;
+
+use super::{Portfolio, Problem};
+use crate::concretise::Concretisation;
+use crate::search::is_limitation;
+
+/// Reproducing those of a slice may take this long, and a part of the time of the stages.
+const FREE_TIME: Duration = Duration::from_secs(1);
+const TIME_DIVISOR: u32 = 8;
+
+/// How far a portfolio has come with them.
+#[derive(Default)]
+pub(super) struct Collected {
+    /// The number of published ones that it has looked at.
+    count: usize,
+    time: Duration,
+}
+
+impl Portfolio<'_, '_> {
+    /// Reports the first possible violation of each open check, as one of the unsliced program.
+    pub(super) fn collect_possible(&mut self, cx: &Cx) {
+        let problem = Arc::clone(&self.problem);
+        let Problem { original, program, checks, facts, .. } = &*problem;
+        for found in facts.results::<PossibleViolation>().skip(self.collected.count) {
+            if self.collected.time > FREE_TIME + self.time() / TIME_DIVISOR {
+                return;
+            }
+            self.collected.count += 1;
+            let target = found.run.end(program);
+            let Some(check) = checks.iter().find(|check| check.targets.contains(&target)) else {
+                continue;
+            };
+            if is_limitation(check)
+                || self.run.decisions.is_settled(check)
+                || self.run.possible.contains_key(&check.id)
+            {
+                continue;
+            }
+            let possible = if Arc::ptr_eq(program, original) {
+                Some(found)
+            } else {
+                let (start, targets) = (cx.elapsed(), &[target].into());
+                let rerun =
+                    Concretisation { from: program, run: &found.run, to: original, targets };
+                let possible = rerun.of_possible(cx);
+                self.collected.time += cx.elapsed() - start;
+                possible.map(Arc::new)
+            };
+            if let Some(possible) = possible {
+                self.log(format!("A possible violation reaches {}", original.place(target)));
+                self.run.verifier.observer.possibly_violated(check, &possible);
+                self.run.possible.insert(check.id, possible);
+            }
+        }
+    }
+}
