@@ -54,6 +54,11 @@ impl Exprs {
         self.get(id).ty
     }
 
+    /// Whether the store has an expression.
+    pub fn contains(&self, expr: &Expr) -> bool {
+        self.table.contains(expr)
+    }
+
     /// Number of different expressions.
     pub fn len(&self) -> usize {
         self.table.len()

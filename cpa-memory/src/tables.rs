@@ -48,6 +48,8 @@ pub(crate) struct Tables {
     pub(crate) is_pointer: Vec<bool>,
     /// Whether each variable is read anywhere.
     pub(crate) is_read: Vec<bool>,
+    /// The variables that occur in the value of a store.
+    pub(crate) stored: FxHashSet<cfa::VarId>,
     pub(crate) roles: Vec<Role>,
     /// The number of operators in each expression, counted with repetitions.
     pub(crate) tree_sizes: Vec<u32>,
@@ -89,6 +91,12 @@ impl Tables {
         for var in read.into_iter().flat_map(|id| exprs.vars(id)).chain(results) {
             is_read[var.index()] = true;
         }
+        let mut stored = FxHashSet::default();
+        for edge in &module.graph.edges {
+            if let cfa::Op::Store { value, .. } = edge.op {
+                stored.extend(exprs.vars(value));
+            }
+        }
         let operations =
             || edges.iter().map(|&at| (module.func_of(at), &module.graph.edges[at].op));
         let calls = CallGraph::from_operations(module.funcs.len(), operations());
@@ -114,6 +122,7 @@ impl Tables {
         Self {
             is_pointer: module.pointer_variables(),
             is_read,
+            stored,
             roles,
             tree_sizes: exprs.tree_sizes(),
             is_arithmetic,

@@ -251,13 +251,13 @@ impl Transfer<'_, '_> {
             }
             // Code without a body may write an address byte by byte.
             HavocOrigin::Output { .. } => true,
+            HavocOrigin::Unmodelled { .. } if self.context.tables.stored.contains(&var) => true,
             HavocOrigin::Nondet { function } if function.starts_with("__VERIFIER_nondet") => false,
             HavocOrigin::External(_) => false,
             HavocOrigin::ForeignTarget | HavocOrigin::NanBits | HavocOrigin::Placement => false,
             _ => {
                 ty.bits >= self.context.word.bits
                     && self.context.module().vars[var.index()].float.is_none()
-                    || self.is_in_stub()
             }
         };
         if may_be_address || self.context.is_pointer(var) {
@@ -265,15 +265,6 @@ impl Transfer<'_, '_> {
         } else {
             state.any_number(self.context, ty)
         }
-    }
-
-    /// Whether the value of a havoc is stored at once, as in the code for an undefined function.
-    fn is_in_stub(&self) -> bool {
-        let (edges, edge) = (&self.context.module().graph.edges, self.edge.index());
-        edges
-            .get(edge + 1)
-            .is_some_and(|next| next.src == edges[edge].dst && matches!(next.op, Op::Store { .. }))
-            && matches!(edges[edge].op, Op::Havoc { origin: HavocOrigin::Unmodelled { .. }, .. })
     }
 
     fn object_operation(&mut self, op: &ObjectOp, mut state: State, next: &mut Vec<State>) {

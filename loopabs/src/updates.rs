@@ -221,9 +221,11 @@ pub(crate) fn linear_in(
 
 /// An expression as a linear form; `None` if it is nonlinear.
 pub(crate) fn linear(program: &Program, env: &Env, expr: ExprId) -> Option<LinearForm> {
-    let bits = program.exprs.ty(expr).bits;
+    let (bits, module) = (program.exprs.ty(expr).bits, &program.derivation.module);
     match program.exprs.get(expr).kind {
-        // The addresses of the CFA are not those of the compiled program.
+        // The addresses of the CFA are not those of the compiled program. A constant that the module
+        // lacks may be computed from one, as in `(uintptr_t)&a - 8`.
+        ExprKind::Const(_) if !module.exprs.contains(program.exprs.get(expr)) => None,
         ExprKind::Const(value) if program.object_at(value).is_some() => None,
         ExprKind::Const(value) => Some(LinearForm::constant(value, bits)),
         ExprKind::Var(var) => value(program, env, var),

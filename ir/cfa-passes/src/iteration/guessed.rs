@@ -130,9 +130,12 @@ pub fn abstract_loops(
     lazy_havoc::apply(module);
 
     let mut program = lowered.into_program(|_, _| LoopSites::default()).ok()?;
-    // A failing check of the new code would end executions of the original.
-    for (guard, _) in program.derivation.guards.iter().filter(|(_, at)| *at >= first_generated) {
-        program.marks.extend(guard.target.map(|target| (Mark::Obligation, target, guard.span)));
+    for (guard, at) in &program.derivation.guards {
+        // A failing check of the new code would end executions of the original. A pointer that is
+        // havocked as a number has no object, so it would pass the other checks.
+        if *at >= first_generated || guard.fault == cfa::Fault::UnknownPointer {
+            program.marks.extend(guard.target.map(|target| (Mark::Obligation, target, guard.span)));
+        }
     }
     Some((program, places))
 }
