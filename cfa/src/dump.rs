@@ -83,12 +83,13 @@ impl Printer<'_> {
                 format!("*({ty} *){} = {}", self.display_operand(*addr), self.display_expr(*value))
             }
             Op::Alloc { var, size, kind, .. } => {
-                let function =
-                    if matches!(kind, AllocKind::Heap | AllocKind::Arguments | AllocKind::Static) {
-                        "malloc"
-                    } else {
-                        "alloca"
-                    };
+                let function = if matches!(kind, AllocKind::Heap | AllocKind::Arguments)
+                    || kind.is_supplied()
+                {
+                    "malloc"
+                } else {
+                    "alloca"
+                };
                 format!("{} = {function}({})", self.var(*var).name, self.display_expr(*size))
             }
             Op::Free { addr } => format!("free({})", self.display_expr(*addr)),

@@ -173,10 +173,22 @@ pub enum AllocKind {
     /// An object of the environment or the C library that lives until the process ends, such as a
     /// string of `argv`. Its initial contents are inputs.
     Static,
+    /// The same, except that the library may [end](crate::ObjectOp::Close) its lifetime: a directory entry,
+    /// a mapping.
+    Library,
+    /// The same, except that it cannot be written.
+    ReadOnly,
     /// A local variable, `alloca`.
     Stack,
     /// A variable-length array. Executions in which its size overflows `size_t` are excluded.
     VariableLength,
+}
+
+impl AllocKind {
+    /// Whether the object comes from the environment or the C library, with contents that are inputs.
+    pub fn is_supplied(self) -> bool {
+        matches!(self, Self::Static | Self::Library | Self::ReadOnly)
+    }
 }
 
 /// An alias class of memory, computed by points-to analysis. Executions without undefined behaviour

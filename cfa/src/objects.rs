@@ -82,7 +82,7 @@ pub enum ObjectOp {
     /// Ends the lifetime of the local object at this address, if it has started. A return ends those
     /// of all objects of its function.
     StorageDead(ExprId),
-    /// Ends the lifetime of a stream.
+    /// Ends the lifetime of a stream, or of [storage of the library](crate::AllocKind::Library).
     Close(ExprId),
     /// Executes an operation if a condition is non-zero.
     When(ExprId, Op),

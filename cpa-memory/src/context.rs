@@ -32,6 +32,10 @@ pub(crate) enum Kind {
     Stack,
     Heap,
     Stream,
+    /// Storage that the C library hands out and takes back, such as a mapping.
+    Library,
+    /// The same, but read-only.
+    ReadOnly,
 }
 
 /// An allocation edge, with the innermost calls through which its object may be returned.

@@ -93,7 +93,9 @@ impl State {
         });
         self.effects.aged = self.effects.aged.union(&aged);
         self.memory.insert(recent, self.new_contents(context, recent, referenced));
-        let base = self.new_base(context, Pointee { targets: aged, flags: Flags::empty() }, size);
+        let is_read_only = context.kind(recent) == Kind::ReadOnly;
+        let flags = if is_read_only { Flags::CONSTANT } else { Flags::empty() };
+        let base = self.new_base(context, Pointee { targets: aged, flags }, size);
         Value::pointer(base, Form::ZERO, context.word)
     }
 
@@ -166,7 +168,7 @@ impl State {
             let possible = |&object: &Object| match context.kind(object) {
                 Kind::Declared => Flags::empty(),
                 Kind::Stack => Flags::OUT_OF_SCOPE,
-                Kind::Heap | Kind::Stream => Flags::FREED,
+                Kind::Heap | Kind::Stream | Kind::Library | Kind::ReadOnly => Flags::FREED,
             };
             let affected =
                 pointee.targets.objects().iter().filter(|&&object| targets.contains(object));

@@ -161,6 +161,8 @@ impl Transfer<'_, '_> {
                     _ if Some(module.func_of(self.edge.index())) == module.stream_allocator => {
                         Kind::Stream
                     }
+                    AllocKind::Library => Kind::Library,
+                    AllocKind::ReadOnly => Kind::ReadOnly,
                     AllocKind::Heap => Kind::Heap,
                     _ => Kind::Stack,
                 };

@@ -12,13 +12,44 @@ use c_sema::model::Tag;
 use c_sema::types::Type;
 use cfa::IntTy;
 
-/// The tags of the structures, each with its members that are pointers.
-pub(crate) const STRUCTURES: [(&str, &[&str]); 5] = [
-    ("stat", &[]),
-    ("timeval", &[]),
-    ("pollfd", &[]),
-    ("in_addr", &[]),
-    ("option", &[".name", ".flag"]),
+/// A structure that models use. The members that it names must exist.
+pub(crate) struct Imported {
+    pub(crate) tag: &'static str,
+    /// Integer members that not every definition has under that name.
+    integers: &'static [&'static str],
+    pointers: &'static [&'static str],
+    /// An array of characters, which stays an array.
+    text: Option<&'static str>,
+}
+
+impl Imported {
+    const fn new(tag: &'static str) -> Self {
+        Self { tag, integers: &[], pointers: &[], text: None }
+    }
+}
+
+/// The structures that models use.
+pub(crate) const STRUCTURES: [Imported; 12] = [
+    Imported::new("stat"),
+    Imported::new("pollfd"),
+    Imported::new("in_addr"),
+    Imported::new("termios"),
+    Imported { integers: &["tv_sec", "tv_usec"], ..Imported::new("timeval") },
+    Imported { integers: &["tv_sec", "tv_nsec"], ..Imported::new("timespec") },
+    Imported { pointers: &["name", "flag"], ..Imported::new("option") },
+    Imported { integers: &["tm_gmtoff"], pointers: &["tm_zone"], ..Imported::new("tm") },
+    Imported { text: Some("d_name"), ..Imported::new("dirent") },
+    Imported { text: Some("d_name"), ..Imported::new("dirent64") },
+    Imported {
+        integers: &["pw_uid", "pw_gid"],
+        pointers: &["pw_name", "pw_passwd", "pw_gecos", "pw_dir", "pw_shell"],
+        ..Imported::new("passwd")
+    },
+    Imported {
+        integers: &["gr_gid"],
+        pointers: &["gr_name", "gr_passwd", "gr_mem"],
+        ..Imported::new("group")
+    },
 ];
 
 /// The names of the integer types.
@@ -26,11 +57,11 @@ pub(crate) const TYPEDEFS: [&str; 2] = ["off_t", "time_t"];
 
 /// The tags and typedef names whose definitions the models take from the program.
 pub fn imported_types() -> impl Iterator<Item = &'static str> {
-    STRUCTURES.into_iter().map(|(tag, _)| tag).chain(TYPEDEFS)
+    STRUCTURES.into_iter().map(|imported| imported.tag).chain(TYPEDEFS)
 }
 
-/// The most scalars of a structure.
-const MAX_SCALARS: usize = 64;
+/// The most scalars of a structure; `struct dirent` has 260.
+const MAX_SCALARS: usize = 300;
 
 /// The C text for a structure of the program.
 pub(crate) struct Structure {
@@ -53,18 +84,14 @@ pub(crate) fn integer(model: &SemanticModel<'_>, typedef: &str) -> Option<IntTy>
     if types.all(|other| other == first) { first } else { None }
 }
 
-/// The structure with a tag; `None` if no file defines it, or if two disagree.
-pub(crate) fn structure(
-    model: &SemanticModel<'_>,
-    tag: &str,
-    pointers: &[&str],
-) -> Option<Structure> {
+/// The program's structure; `None` if no file defines it, if it lacks a member, or if two disagree.
+pub(crate) fn structure(model: &SemanticModel<'_>, imported: &Imported) -> Option<Structure> {
     let (records, machine) = (model.records(), model.machine());
-    let mut defined = model.tags(tag).filter_map(|declared| {
+    let mut defined = model.tags(imported.tag).filter_map(|declared| {
         let &Tag::Record(index) = declared else { return None };
         let (size, _) = size_align(&Type::Record(index), records, machine)?;
         let scalars = leaves(&Type::Record(index), records, machine, MAX_SCALARS);
-        Some(scalars.map(|scalars| flattened(tag, pointers, size, &scalars)))
+        Some(scalars.and_then(|scalars| flattened(imported, size, &scalars)))
     });
     let first = defined.next()??;
     defined
@@ -72,17 +99,40 @@ pub(crate) fn structure(
         .then_some(first)
 }
 
-fn flattened(tag: &str, pointers: &[&str], size: u64, scalars: &[Leaf]) -> Structure {
+/// The name of a scalar in a model. For a strict standard, glibc calls `tm_zone` `__tm_zone`.
+fn flat_name(path: &str) -> String {
+    let path = path.replace(".__tm_", ".tm_");
+    path.trim_start_matches('.').replace(|c: char| !c.is_ascii_alphanumeric(), "_")
+}
+
+fn flattened(imported: &Imported, size: u64, scalars: &[Leaf]) -> Option<Structure> {
+    let Imported { tag, integers, pointers, text } = imported;
+    let has_member = |name: &&str| scalars.iter().any(|scalar| flat_name(&scalar.path) == *name);
+    let is_in_text = |path: &str| text.is_some_and(|text| path.starts_with(&format!(".{text}[")));
+    let text_length = scalars.iter().filter(|scalar| is_in_text(&scalar.path)).count() as u64;
+    if !integers.iter().chain(*pointers).all(has_member) || text.is_some() && text_length == 0 {
+        return None;
+    }
     let mut definition = format!("struct {tag} {{");
     let mut filler = format!("void __fill_{tag}(struct {tag} *to) {{\n");
     let mut end = 0;
     for Leaf { offset, ty, path, .. } in scalars {
+        if *offset < end {
+            continue;
+        }
         if *offset > end {
             let _ = write!(definition, " char __gap{end}[{}];", offset - end);
         }
+        if let Some(text) = text
+            && is_in_text(path)
+        {
+            let _ = write!(definition, " char {text}[{text_length}];");
+            end = offset + text_length;
+            continue;
+        }
         end = offset + u64::from(ty.bits / 8);
-        let name = path.trim_start_matches('.').replace(|c: char| !c.is_ascii_alphanumeric(), "_");
-        let is_pointer = pointers.contains(&path.as_str());
+        let name = flat_name(path);
+        let is_pointer = pointers.contains(&name.as_str());
         let type_name = if is_pointer { "char *".to_owned() } else { integer_name(*ty) };
         let _ = write!(definition, " {type_name} {name};");
         let suffix = format!("{}{}", if ty.signed { "s" } else { "u" }, ty.bits);
@@ -95,5 +145,5 @@ fn flattened(tag: &str, pointers: &[&str], size: u64, scalars: &[Leaf]) -> Struc
     if size > end {
         let _ = write!(definition, " char __gap{end}[{}];", size - end);
     }
-    Structure { definition: definition + " };\n", filler: filler + "}" }
+    Some(Structure { definition: definition + " };\n", filler: filler + "}" })
 }

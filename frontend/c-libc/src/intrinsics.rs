@@ -4,6 +4,7 @@
 //! | Intrinsic | Meaning |
 //! |---|---|
 //! | `__unmodelled_T()` | any value of type `T`; no counterexample may depend on it |
+//! | `__unspecified("what")` | the same for an `int` in a model that a test harness may contain, where it is 0 |
 //! | `__choose_*()` | a [`Choice`] of the environment |
 //! | `__set_errno(v)`, `__clobber_errno()` | writes `errno`, if the program uses it |
 //! | `__set_global("x", v)`, `__clobber_global("x")` | the same for a variable of the library |
@@ -17,14 +18,20 @@
 //! | `__new_stream()` | a pointer to a new `FILE` |
 //! | `__new_object(size, align)` | a pointer to a new object that lives until the process ends; its contents are inputs |
 //! | `__arriving_signal()` | the number of a signal from outside, which is an input |
-//! | `__touch(buffer, size)` | nothing; a test harness reads the buffer, so that a sanitizer checks it |
+//! | `__new_storage(size, align)`, `__new_read_only_storage(..)` | the same for an object that lives until `__end_storage(start)` |
+//! | `__clear(start, size)` | sets a new object to 0 |
+//! | `__is_whole_object(start, size)` | whether a range is exactly one object |
+//! | `__touch(buffer, size)` | nothing; a test harness contains the model, and reads the buffer so that a sanitizer checks it |
 //! | `__unsupported("what")` | an unsupported edge |
+//! | `__interfering("what")` | the same for a construct that may also change memory at any later time |
 
 use c_expand::Val;
 use c_sema::types::Type;
 use cfa::firmware::External;
-use cfa::objects::CopyShape;
-use cfa::{AllocKind, Choice, HavocOrigin, IntTy, ObjectOp};
+use cfa::objects::{CopyShape, Query};
+use cfa::{
+    AllocKind, Choice, CmpOp, Construct, ExprId, HavocOrigin, IntTy, ObjectOp, Op, RegionId,
+};
 
 use crate::caller::{clobber_errno, only_if};
 use crate::{Call, Caller, literal_format};
@@ -67,17 +74,48 @@ pub fn intrinsic(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
             out.emit(op.into());
         }
         "__unsupported" => out.refuse(text()?),
-        "__new_object" => {
-            let values = <[Val; 2]>::try_from(out.values(&[])).ok()?;
-            let [size, align] =
-                values.map(|value| out.scalar(value, &Type::Int(machine.size_type())));
+        "__interfering" => out.refuse(Construct::Interfering(Box::new(text()?.into()))),
+        "__unspecified" => return Some(out.unmodelled(&text()?, &Type::int(machine))),
+        "__end_storage" => {
+            let [start] = words(out)?;
+            out.emit(ObjectOp::Close(start).into());
+        }
+        "__clear" => {
+            let [addr, size] = words(out)?;
+            out.emit(Op::Zero { addr, size, region: RegionId::SHARED });
+        }
+        "__is_whole_object" => {
+            let [start, size] = words(out)?;
+            let (offset, whole) = (out.query(Query::Offset, start), out.query(Query::Size, start));
+            let is_at_start = out.exprs().not(offset);
+            let has_size = out.exprs().cmp(CmpOp::Eq, size, whole);
+            let is_whole = out.exprs().and(is_at_start, has_size);
+            return Some(out.int_value(is_whole));
+        }
+        "__new_object" | "__new_storage" | "__new_read_only_storage" => {
+            let [size, align] = words(out)?;
             let align = u64::try_from(out.exprs().as_const(align)?).ok();
-            let address = out.allocate(size, AllocKind::Static, align);
+            let kind = match call.name {
+                "__new_storage" => AllocKind::Library,
+                "__new_read_only_storage" => AllocKind::ReadOnly,
+                _ => AllocKind::Static,
+            };
+            let address = out.allocate(size, kind, align);
             return Some(Val::Int(address, Type::Pointer(Type::Void.into())));
         }
         _ => return None,
     }
     Some(Val::Void)
+}
+
+/// The arguments of an intrinsic that takes `N` pointers or sizes.
+fn words<const N: usize>(out: &mut impl Caller) -> Option<[ExprId; N]> {
+    let word = Type::Int(out.machine().size_type());
+    let values = <[Val; N]>::try_from(out.values(&[])).ok()?;
+    Some(values.map(|value| match value {
+        Val::Int(pointer, Type::Pointer(_)) => pointer,
+        number => out.scalar(number, &word),
+    }))
 }
 
 /// Lets the environment make a choice.

@@ -16,6 +16,7 @@
 //! | Modules | Role |
 //! |---|---|
 //! | `selection`, `models/*.c` | the models in C, and their selection for a program |
+//! | `conditions` | models that hold only for some calls, and lines of models that only some programs need |
 //! | `declared`, `environment`, `getopt` | models that depend on the types and on the literals of a program |
 //! | `streams` | the modes and descriptors of streams, which counterexamples must respect |
 //! | `stubs` | the models that a test harness puts in place of the system's functions |
@@ -37,6 +38,7 @@ mod atomic;
 mod bits;
 mod builtins;
 mod caller;
+mod conditions;
 mod cprover;
 mod cprover_arrays;
 mod declared;
@@ -74,6 +76,7 @@ use c_expand::Val;
 
 pub use atomic::atomic;
 pub use caller::{Call, Caller};
+pub use conditions::model_covers;
 pub use cprover::{compare_structures, cprover};
 pub use declared::imported_types;
 pub use drafts::draft_specification;

@@ -27,7 +27,7 @@ fn stays_in_c(ast: &Ast<'_>, function: &str, args: &[ExprRef]) -> bool {
 }
 
 /// Whether an expression is the constant 0, with any casts.
-fn is_null(ast: &Ast<'_>, expr: ExprRef) -> bool {
+pub(crate) fn is_null(ast: &Ast<'_>, expr: ExprRef) -> bool {
     match ast.expr(expr) {
         Expr::Cast(_, inner) => is_null(ast, *inner),
         Expr::Number(digits) => *digits == "0",

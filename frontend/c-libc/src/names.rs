@@ -90,7 +90,7 @@ pub fn needs_glibc(name: &str) -> bool {
              iswlower iswprint iswpunct iswspace iswupper",
         )
     });
-    NAMES.contains(name)
+    NAMES.contains(name) || crate::selection::is_model_for_glibc(name)
 }
 
 /// Whether a function of `<stdio.h>` works on a stream.
@@ -155,6 +155,9 @@ pub const DELIVER_SIGNAL: &str = "__deliver_signal";
 
 /// The model that runs the handler of `SIGABRT`, before `abort` ends the process.
 pub const HANDLE_ABORT: &str = "__handle_abort";
+
+/// The model that runs the destructors of `pthread_key_create`, when the thread ends.
+pub const RUN_KEY_DESTRUCTORS: &str = "__run_key_destructors";
 
 /// The model that stores the set of blocked signals in the buffer of `sigsetjmp`.
 pub const SAVE_SIGNAL_MASK: &str = "__save_signal_mask";
@@ -237,6 +240,19 @@ pub fn assumption(name: &str) -> Option<&'static str> {
         }
         "getenv" | "secure_getenv" => {
             "the value of an environment variable has less than 131072 bytes, as on Linux"
+        }
+        "opendir" | "fdopendir" => {
+            "a name in a directory has at most 255 bytes; other processes may change a directory at \
+             any time, so a counterexample may need one that does"
+        }
+        "getcwd" | "realpath" => "a path has less than 131072 bytes, and a name in it at most 255",
+        "getpwnam" | "getpwuid" | "getgrnam" | "getgrgid" => {
+            "a string in the entry of a user or a group has less than 131072 bytes, and so have the \
+             names of a group's members together"
+        }
+        "mmap" | "mmap64" => {
+            "a file that is mapped reaches into the last page of the mapping, and is not changed \
+             through another descriptor or by another process"
         }
         "strerror" => {
             "a message of 'strerror' is any text that is no longer than glibc's messages in the \

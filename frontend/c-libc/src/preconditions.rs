@@ -58,7 +58,13 @@ enum Requirement {
 /// The requirements of a function, apart from those of its format; `None` if there is no entry.
 fn requirements(name: &str) -> Option<&'static [Requirement]> {
     use Requirement::*;
-    Some(match name {
+    Some(match name.trim_end_matches("_unlocked") {
+        "getpwnam" | "getgrnam" | "execl" | "execle" | "execlp" | "execv" | "execve" | "execvp"
+        | "execvpe" => &[String(0)],
+        "realpath" => &[Optional(0, &String(0))],
+        "getcwd" => &[Optional(0, &Writes(0, &[1]))],
+        "getrandom" | "getentropy" => &[Writes(0, &[1])],
+        "setvbuf" => &[Stream(0)],
         "memcpy" => &[NonNull(0), NonNull(1), Reads(1, &[2]), Writes(0, &[2]), Disjoint],
         "memmove" => &[NonNull(0), NonNull(1), Reads(1, &[2]), Writes(0, &[2])],
         "memset" => &[NonNull(0), Writes(0, &[2])],

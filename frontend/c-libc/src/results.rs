@@ -22,7 +22,7 @@ fn specified_result(name: &str) -> Usage {
     let class = name.strip_prefix("isw").or(name.strip_prefix("is"));
     if class.is_some_and(|class| CLASSES.contains(&class)) {
         Usage::Truth
-    } else if COMPARISONS.contains(&name) || matches!(name, "puts" | "fputs") {
+    } else if COMPARISONS.contains(&name) || matches!(name, "puts" | "fputs" | "fputs_unlocked") {
         Usage::Sign
     } else {
         Usage::Value

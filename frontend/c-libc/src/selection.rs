@@ -4,7 +4,7 @@
 //! There is one file per header. Definitions are separated by blank lines and contain none; `BYTES`
 //! and `BITS` instantiate a definition for each size of integers, and `CHAR` for `char` and
 //! `wchar_t`. The types `off_t`, `time_t` and `struct stat` and the like are the program's (`declared`). Models follow glibc on x86 and
-//! may call the intrinsics of `intrinsics`. Each one needs a differential test in
+//! may call the intrinsics of `intrinsics`; `conditions` explains `IF_USED`. Each one needs a differential test in
 //! `frontend/cfa-c/tests/libc`.
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -19,6 +19,7 @@ use c_syntax::tokens::tokenize;
 use cfa::{IntTy, MachineModel, Source, plain_name};
 use rustc_hash::FxHashSet;
 
+use crate::conditions::Uses;
 use crate::declared::{self, STRUCTURES, integer_name};
 use crate::format::literal_format;
 use crate::locale::changes_locale;
@@ -56,6 +57,7 @@ const TEXTS: [&str; 25] = [
     include_str!("models/socket.c"),
     include_str!("models/stdio.c"),
     include_str!("models/stdlib.c"),
+    include_str!("models/storage.c"),
     include_str!("models/streams.c"),
     include_str!("models/string.c"),
     include_str!("models/strings.c"),
@@ -64,6 +66,26 @@ const TEXTS: [&str; 25] = [
     include_str!("models/wchar.c"),
     include_str!("models/wctype.c"),
 ];
+
+/// The files whose models hold only for glibc on Linux.
+const GLIBC_TEXTS: [&str; 8] = [
+    include_str!("models/buffers.c"),
+    include_str!("models/calendar.c"),
+    include_str!("models/devices.c"),
+    include_str!("models/directories.c"),
+    include_str!("models/locks.c"),
+    include_str!("models/mappings.c"),
+    include_str!("models/processes.c"),
+    include_str!("models/users.c"),
+];
+
+/// Whether one of those files defines a function.
+pub(crate) fn is_model_for_glibc(name: &str) -> bool {
+    static NAMES: LazyLock<FxHashSet<&str>> = LazyLock::new(|| {
+        GLIBC_TEXTS.iter().flat_map(|text| text.split("\n\n")).filter_map(defined_name).collect()
+    });
+    NAMES.contains(name)
+}
 
 /// The helpers that the lowering calls in a program that uses a function.
 const NEEDS: &[(&str, &[&str])] = &[
@@ -83,6 +105,8 @@ const NEEDS: &[(&str, &[&str])] = &[
     ("vsnprintf", &PRINTING),
     ("swprintf", &WIDE_PRINTING),
     ("__errno_location", &["__errno_any", "__errno_set"]),
+    ("pthread_key_create", &[names::RUN_KEY_DESTRUCTORS]),
+    ("tss_create", &[names::RUN_KEY_DESTRUCTORS]),
     ("atexit", &["__run_exit_handlers"]),
     ("signal", &[names::DELIVER_SIGNAL, names::HANDLE_ABORT]),
     ("sigaction", &[names::DELIVER_SIGNAL, names::HANDLE_ABORT]),
@@ -131,7 +155,8 @@ pub(crate) fn tables() -> impl Iterator<Item = (&'static str, &'static str)> {
 
 /// All definitions, with generic ones instantiated for each integer size and character type.
 static CHUNKS: LazyLock<Vec<String>> = LazyLock::new(|| {
-    let chunks = TEXTS.iter().flat_map(|text| text.split("\n\n")).map(str::trim);
+    let chunks =
+        TEXTS.iter().chain(&GLIBC_TEXTS).flat_map(|text| text.split("\n\n")).map(str::trim);
     let of_size = |chunk: &str, bytes: u32| {
         chunk.replace("BYTES", &bytes.to_string()).replace("BITS", &(8 * bytes).to_string())
     };
@@ -336,6 +361,7 @@ pub fn called_name(name: &str) -> &str {
         "__encode_any" => "wcstombs",
         "__number_char" => "strtol",
         "__number_wchar_t" => "wcstol",
+        "__next_character" => "getchar",
         "__scan_text" => "scanf",
         "__translate" => "gettext",
         "__any_order_bsearch" => "bsearch",
@@ -408,6 +434,7 @@ pub fn source(
         called.extend(["write", "close"].into_iter().filter(|name| mentions(asts, &[name])));
     }
     let mut todo: Vec<&str> = called.into_iter().filter(|name| !symbols.defines(name)).collect();
+    let uses = Uses::new(asts, symbols, &todo);
     let helpers =
         if todo.contains(&"sscanf") { parsing_helpers(asts, model.machine()) } else { Vec::new() };
     todo.extend(helpers.iter().map(String::as_str));
@@ -420,7 +447,9 @@ pub fn source(
     if todo.contains(&"getopt") {
         generated.extend(getopt::invariant(asts));
     }
+    let specialised = Vec::from_iter(CHUNKS.iter().filter_map(|text| uses.specialise(text)));
     let mut known: BTreeMap<&str, Vec<&str>> = definitions();
+    known.extend(specialised.iter().filter_map(|text| Some((defined_name(text)?, vec![&**text]))));
     for (name, text) in generated.iter().filter_map(|text| Some((defined_name(text)?, text))) {
         known.insert(name, vec![text]);
         todo.push(name);
@@ -467,12 +496,13 @@ fn has_words(text: &str, words: &str) -> bool {
 /// program. A definition that needs a type which the program lacks is left out.
 fn with_types(mut texts: Vec<String>, model: &SemanticModel<'_>) -> String {
     let mut structures = String::new();
-    for (tag, pointers) in STRUCTURES {
+    for imported in &STRUCTURES {
+        let tag = imported.tag;
         let name = format!("struct {tag}");
         if !texts.iter().any(|text| has_words(text, &name)) {
             continue;
         }
-        let Some(structure) = declared::structure(model, tag, pointers) else {
+        let Some(structure) = declared::structure(model, imported) else {
             texts.retain(|text| !has_words(text, &name));
             continue;
         };

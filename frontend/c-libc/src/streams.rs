@@ -36,7 +36,7 @@ enum Stream {
 
 /// How a modelled function reads or writes a stream, if it does.
 fn transfer(function: &str) -> Option<(Access, Stream)> {
-    Some(match cfa::plain_name(function) {
+    Some(match cfa::plain_name(function).trim_end_matches("_unlocked") {
         "getchar" | "getwchar" | "scanf" => (Access::Read, Stream::Standard),
         "getc" | "fgetc" | "getwc" | "fgetwc" | "fscanf" => (Access::Read, Stream::Argument(0)),
         "fgets" | "fgetws" | "getline" => (Access::Read, Stream::Argument(2)),

@@ -49,7 +49,7 @@ pub fn reading_functions(program: &Program) -> String {
         let _ = writeln!(text, "\n{}", used[name]);
         // Headers may redirect a function to its variant for large files.
         let variant = format!("{name}64");
-        if names::is_function(&variant) {
+        if names::is_function(&variant) && !found.contains(&*variant) {
             let _ = writeln!(
                 text,
                 "__typeof__({name}) {variant} __attribute__((alias(\"{name}\"), visibility(\"hidden\")));"
@@ -59,9 +59,10 @@ pub fn reading_functions(program: &Program) -> String {
     text
 }
 
-/// The definitions that read an input or call one that does, and the helpers that those call.
+/// The definitions that read an input or use `__touch`, their callers, and the helpers that those call.
 fn reading<'t>(definitions: &BTreeMap<&'t str, &'t str>) -> BTreeSet<&'t str> {
-    let direct = definitions.iter().filter(|(_, text)| text.contains("__VERIFIER_nondet"));
+    let is_replaced = |text: &str| text.contains("__VERIFIER_nondet") || text.contains("__touch");
+    let direct = definitions.iter().filter(|(_, text)| is_replaced(text));
     let mut found: BTreeSet<&str> = direct.map(|(name, _)| *name).collect();
     loop {
         let reads = |text: &str| callees(text).any(|word| found.contains(word));

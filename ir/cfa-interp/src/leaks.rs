@@ -33,7 +33,7 @@ impl RootTable {
         let named = program.vars.iter().enumerate().filter(|(_, var)| !var.temporary);
         let variables = named.map(|(index, var)| (Role::Variable(var.scope), VarId::new(index)));
         let stack = program.edges.iter().filter_map(|edge| match edge.op {
-            Op::Alloc { kind: AllocKind::Heap | AllocKind::Static, .. } => None,
+            Op::Alloc { kind, .. } if kind == AllocKind::Heap || kind.is_supplied() => None,
             Op::Alloc { var, kind: AllocKind::Arguments, .. } => Some((Role::Arguments, var)),
             Op::Alloc { var, .. } => Some((Role::StackObject(program.node(edge.src).func), var)),
             _ => None,

@@ -313,17 +313,20 @@ impl<'p> Machine<'p> {
             address = self.aligned_end.next_multiple_of(align);
             self.aligned_end = address + size + 1;
         }
-        let ends_with_frame = kind != AllocKind::Static;
+        let (ends_with_frame, is_constant) = (!kind.is_supplied(), kind == AllocKind::ReadOnly);
         let kind = match kind {
             _ if Some(self.module.func_of(at)) == self.module.stream_allocator => Kind::Stream,
             AllocKind::Heap => Kind::Heap,
             AllocKind::Arguments
             | AllocKind::Static
+            | AllocKind::Library
+            | AllocKind::ReadOnly
             | AllocKind::Stack
             | AllocKind::VariableLength => Kind::Stack,
         };
         let object = self.objects.create(address, size, kind);
         self.objects.all[object].listed_at = listed_at;
+        self.objects.all[object].is_constant = is_constant;
         if kind == Kind::Stack && ends_with_frame {
             self.stack.push(object);
         }

@@ -27,7 +27,7 @@ impl Instrumenter<'_> {
                 Op::Havoc { var, origin: HavocOrigin::Uninitialised | HavocOrigin::Padding } => {
                     seeds.push(Carrier::Var(var))
                 }
-                Op::Alloc { kind: cfa::AllocKind::Static, .. } => {}
+                Op::Alloc { kind, .. } if kind.is_supplied() => {}
                 Op::Alloc { var, .. } => {
                     let first = self.zeroings(self.module.graph.edges[at].dst).next();
                     let zeroed = first

@@ -39,7 +39,8 @@ fn escaping(
     }
     for &at in edges.iter().filter(|at| !startup.contains(at)) {
         if let Op::Alloc { var, kind, .. } = module.graph.edges[at].op
-            && !matches!(kind, AllocKind::Heap | AllocKind::Static)
+            && kind != AllocKind::Heap
+            && !kind.is_supplied()
         {
             let func = module.func_of(at);
             let alloca = Local { func, declared_at: 0, block: None, in_expression: false };
@@ -112,7 +113,8 @@ impl Instrumenter<'_> {
         for &at in &self.edges {
             let Some(pointer) = self.released(at).map(|addr| self.pointer(addr)) else { continue };
             self.may_die.extend(pointer.objects().filter(|&object| {
-                matches!(self.provenance.objects[object].tag, Tag::Heap | Tag::Stream)
+                let tag = self.provenance.objects[object].tag;
+                matches!(tag, Tag::Heap | Tag::Stream | Tag::Library | Tag::ReadOnly)
             }));
         }
     }

@@ -142,8 +142,9 @@ impl Instrumenter<'_> {
         self.fail_if(access, null, Fault::NullDereference);
         self.fail_if(access, invalid, Fault::InvalidPointer);
         self.fail_if(access, unknown, Fault::UnknownPointer);
-        self.fail_if_dead(access, [Tag::Heap, Tag::Freed], Fault::UseAfterFree);
-        self.fail_if_dead(access, [Tag::Stream, Tag::Freed], Fault::UseAfterFree);
+        for live in [Tag::Heap, Tag::Stream, Tag::Library, Tag::ReadOnly] {
+            self.fail_if_dead(access, [live, Tag::Freed], Fault::UseAfterFree);
+        }
         self.fail_if_dead(access, [Tag::Stack, Tag::OutOfScope], Fault::UseAfterScope);
 
         let (offset, size) = (self.offset(address), self.metadata(address, Field::Size));
@@ -168,7 +169,9 @@ impl Instrumenter<'_> {
             self.guard(at, access.span, fault, cond, access.operands);
         }
         if write {
-            self.fail_if(access, constant, Fault::WriteToConstant);
+            let read_only = self.has_tag(access, Tag::ReadOnly);
+            let cond = self.module.exprs.or(constant, read_only);
+            self.fail_if(access, cond, Fault::WriteToConstant);
         }
     }
 
@@ -176,7 +179,9 @@ impl Instrumenter<'_> {
         let zero = self.module.word(0);
         let access =
             Access { operands: Operands::None, ..self.access(at, self.span(at), pointer, zero) };
-        for tag in [Tag::Constant, Tag::Declared, Tag::Stack, Tag::Heap] {
+        for tag in
+            [Tag::Constant, Tag::Declared, Tag::Stack, Tag::Library, Tag::ReadOnly, Tag::Heap]
+        {
             let cond = self.has_tag(&access, tag);
             self.fail_if(&access, cond, Fault::Precondition);
         }

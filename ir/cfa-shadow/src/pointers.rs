@@ -140,14 +140,19 @@ impl Instrumenter<'_> {
             [Field::Tag, Field::Size].map(|field| self.metadata(pointer, field)),
             self.offset(pointer),
         );
+        let targets = self.pointer(pointer);
         let mut valid = self.module.exprs.outside(
             tag,
             0,
             if write { Tag::Constant } else { Tag::Unknown } as i128,
         );
-        if let Some(object) =
-            self.pointer(pointer).objects().find(|&object| self.may_die.contains(object))
-        {
+        let is_read_only = |object: usize| self.provenance.objects[object].tag == Tag::ReadOnly;
+        if write && targets.objects().any(is_read_only) {
+            let is_writable =
+                self.module.exprs.outside(tag, Tag::ReadOnly as i128, Tag::ReadOnly as i128);
+            valid = self.module.exprs.and(valid, is_writable);
+        }
+        if let Some(object) = targets.objects().find(|&object| self.may_die.contains(object)) {
             let (table, base) =
                 (self.table(object, Field::Tag), self.metadata(pointer, Field::Base));
             let (load, state) = self.load(at, table, base, TAG);

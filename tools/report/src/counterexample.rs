@@ -114,7 +114,10 @@ fn line(
             let reader = if program.is_users(edge.span) {
                 format!("{place}: {}", source.text())
             } else {
-                format!("{}()", program.func(program.node(edge.src).func).name)
+                format!(
+                    "{}()",
+                    c_libc::called_name(&program.func(program.node(edge.src).func).name)
+                )
             };
             let name =
                 if var.temporary { String::new() } else { format!("{} = ", short(&var.name)) };

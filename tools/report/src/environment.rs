@@ -12,7 +12,11 @@ use crate::final_state::{Allocation, allocations};
 /// The most arguments that a harness passes.
 pub(crate) const MAX_ARGUMENTS: usize = 1 << 20;
 
-/// An object of the kind [`AllocKind::Static`].
+/// How the calls of the intrinsics start for which a harness needs [`define`].
+pub(crate) const INTRINSICS: [&str; 4] =
+    ["__new_object(", "__new_storage(", "__new_read_only_storage(", "__end_storage("];
+
+/// An object that [is supplied](AllocKind::is_supplied) with contents.
 pub(crate) struct InputObject {
     pub(crate) address: u64,
     pub(crate) size: u64,
@@ -20,6 +24,7 @@ pub(crate) struct InputObject {
     pub(crate) bytes: Vec<u8>,
     /// Whether it is a string of `argv`. Those are allocated in order.
     pub(crate) is_argument: bool,
+    is_read_only: bool,
 }
 
 impl InputObject {
@@ -44,8 +49,8 @@ fn literal(bytes: &[u8]) -> String {
 
 /// Whether an edge allocates a static object, other than the one from which a havoc copies.
 fn is_static(program: &Program, edge: &cfa::Edge) -> bool {
-    matches!(edge.op, Op::Alloc { kind: AllocKind::Static, var, .. }
-        if program.var(var).role != cfa::Role::HavocSource)
+    matches!(edge.op, Op::Alloc { kind, var, .. }
+        if kind.is_supplied() && program.var(var).role != cfa::Role::HavocSource)
 }
 
 /// The objects of a run in the order of their allocation.
@@ -62,7 +67,9 @@ pub(crate) fn objects(program: &Program, run: &Counterexample) -> Vec<InputObjec
             bytes.push(byte);
         }
         let is_argument = program.node(program.edge(edge).src).func == program.main;
-        InputObject { address, size, bytes, is_argument }
+        let is_read_only =
+            matches!(program.edge(edge).op, Op::Alloc { kind: AllocKind::ReadOnly, .. });
+        InputObject { address, size, bytes, is_argument, is_read_only }
     };
     let all = allocations(program, run).into_iter();
     all.filter(|it| is_static(program, program.edge(it.edge))).map(object).collect()
@@ -76,12 +83,14 @@ pub(crate) fn uninitialised(objects: &[InputObject], run: &Counterexample) -> Ve
     bytes.filter(|&(at, byte)| byte != 0 && !is_input(at)).collect()
 }
 
-/// Defines the objects in C, and the intrinsic `__new_object` that returns those of the library.
+/// Defines the objects in C, the intrinsic `__new_object` that returns those of the library, and
+/// `__end_storage`, after which AddressSanitizer reports an access.
 pub(crate) fn define(objects: &[InputObject], exhausted: i32, text: &mut String) {
-    for (number, InputObject { size, bytes, .. }) in objects.iter().enumerate() {
+    for (number, InputObject { size, bytes, is_read_only, .. }) in objects.iter().enumerate() {
+        let qualifier = if *is_read_only { "const " } else { "" };
         let _ = writeln!(
             text,
-            "static char __cpa_object{number}[{size}] __attribute__((aligned(8))) = {};",
+            "static {qualifier}char __cpa_object{number}[{size}] __attribute__((aligned(8))) = {};",
             literal(bytes)
         );
     }
@@ -92,6 +101,18 @@ pub(crate) fn define(objects: &[InputObject], exhausted: i32, text: &mut String)
          if (!objects[next]) _exit({exhausted});\n  return objects[next++];\n}}",
         names(objects, false)
     );
+    text.push_str(
+        "void __asan_poison_memory_region(const volatile void *, __SIZE_TYPE__) __attribute__((weak));\n\
+         static void __end_storage(const void *start) {\n  if (!__asan_poison_memory_region) return;\n",
+    );
+    for (number, _) in objects.iter().enumerate().filter(|(_, object)| !object.is_argument) {
+        let name = format!("__cpa_object{number}");
+        let _ = writeln!(
+            text,
+            "  if (start == {name}) __asan_poison_memory_region(start, sizeof {name});"
+        );
+    }
+    text.push_str("}\n");
 }
 
 /// Defines the function that the linker calls in place of `main`. It passes `count` arguments, of
@@ -111,5 +132,5 @@ pub(crate) fn pass_arguments(objects: &[InputObject], count: usize, text: &mut S
 /// The names of the arguments or of the other objects, each followed by a comma.
 fn names(objects: &[InputObject], arguments: bool) -> String {
     let wanted = objects.iter().enumerate().filter(|(_, object)| object.is_argument == arguments);
-    wanted.map(|(number, _)| format!("__cpa_object{number}, ")).collect()
+    wanted.map(|(number, _)| format!("(char *)__cpa_object{number}, ")).collect()
 }

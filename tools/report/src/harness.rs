@@ -119,7 +119,7 @@ pub fn harness(
     input_functions(program, &inputs, &mut text);
     let mut stubs = String::new();
     stdio_stubs::functions(program, purpose, &mut stubs);
-    if has_strings || stubs.contains("__new_object") {
+    if has_strings || environment::INTRINSICS.iter().any(|call| stubs.contains(call)) {
         environment::define(&objects, EXHAUSTED, &mut text);
     }
     text += &(stubs + &passing);

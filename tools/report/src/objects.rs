@@ -80,9 +80,8 @@ impl Object<'_> {
         };
         let mut all = program.declarations.iter().filter(|found| program.is_users(found.visible));
         match self.origin {
-            Origin::Allocated(AllocKind::Heap | AllocKind::Arguments | AllocKind::Static, _) => {
-                None
-            }
+            Origin::Allocated(AllocKind::Heap | AllocKind::Arguments, _) => None,
+            Origin::Allocated(kind, _) if kind.is_supplied() => None,
             Origin::Allocated(_, span) => {
                 all.find(|found| found.parts.is_empty() && starts_in(span, found))
             }

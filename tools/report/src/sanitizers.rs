@@ -55,7 +55,7 @@ fn phrases(fault: Fault) -> &'static [&'static str] {
         | Fault::OutsideFrame => &[],
         Fault::IncompatibleCall | Fault::IncompatibleObject => &[],
         Fault::LossyCast | Fault::FloatOverflow | Fault::NotANumber => &[],
-        Fault::UseAfterFree => &["heap-use-after-free"],
+        Fault::UseAfterFree => &["heap-use-after-free", "use-after-poison"],
         Fault::UseAfterScope => &["stack-use-after-"],
         Fault::OutOfBoundsRead | Fault::OutOfBoundsWrite | Fault::OutOfBoundsPointer => &[
             "out of bounds",

@@ -23,8 +23,17 @@ typedef __INT64_TYPE__ int64_t;
 typedef __UINT64_TYPE__ uint64_t;
 void *malloc(size_t);
 void free(void *);
+void _Exit(int);
 void __VERIFIER_assume(int);
 int *__errno_location(void);
+#define __clobber_global(name)
+#define __unsupported __over_approximate
+#define __interfering __over_approximate
+#define __unspecified(what) ({ __over_approximate(what); 0; })
+#define __new_storage __new_object
+#define __new_read_only_storage __new_object
+#define __clear(start, size)
+#define __is_whole_object(start, size) 1
 #define __is_glibc() 1
 #define __locale_effect(cond) 0
 static void __touch(const volatile void *buffer, size_t size) {

@@ -247,6 +247,8 @@ impl Explainer<'_> {
             Origin::Fixed(_) => "an object",
             Origin::Allocated(AllocKind::Arguments, _) => "the argument vector",
             Origin::Allocated(AllocKind::Static, _) => "a string from the environment",
+            Origin::Allocated(AllocKind::Library, _) => "a library object",
+            Origin::Allocated(AllocKind::ReadOnly, _) => "a read-only mapping",
             Origin::Allocated(kind, span) => {
                 self.related.push((span, "allocated here".into()));
                 if kind == AllocKind::Heap { "a heap object" } else { "a stack object" }

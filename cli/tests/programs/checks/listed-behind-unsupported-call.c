@@ -2,12 +2,13 @@
 // run: --verbose
 // output: unknown [assertion]
 // no-output: unreachable [
+#define _XOPEN_SOURCE 700
 #include <assert.h>
 #include <time.h>
 int months[6];
 int main(void) {
-  time_t zero = 0;
-  int year = localtime(&zero)->tm_year;
+  char date[] = "1970";
+  int year = getdate(date)->tm_year;
   assert(year == 0);
   months[year] = 1;
 }

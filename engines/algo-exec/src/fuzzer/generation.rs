@@ -4,7 +4,7 @@
 use std::rc::Rc;
 use std::sync::Arc;
 
-use cfa::ir::{AllocKind, FloatTy, Op};
+use cfa::ir::{FloatTy, Op};
 use cfa::{EdgeId, IntTy, MAX_ARGC, Program};
 use cfa_interp::{InputRequest, Inputs, RunInputs};
 use rand::prelude::*;
@@ -106,7 +106,7 @@ pub(super) struct Vocabulary {
 /// Whether a program gets characters from the library or from its arguments.
 pub(super) fn reads_text(program: &Program, sources: &[Source]) -> bool {
     program.edges.iter().zip(sources).any(|(edge, &source)| match edge.op {
-        Op::Alloc { kind, .. } => kind == AllocKind::Static,
+        Op::Alloc { kind, .. } => kind.is_supplied(),
         Op::Havoc { .. } => source == Source::Bytes && !program.is_users(edge.span),
         _ => false,
     })
@@ -429,7 +429,8 @@ impl Inputs for InputGenerator {
     fn address(&mut self, request: InputRequest, size: u64) -> Option<u64> {
         if self.allocations.len() < MAX_ALLOCATIONS {
             let (edge, mut string) = (request.edge, None);
-            if let Op::Alloc { kind: AllocKind::Static, .. } = self.vocabulary.program.edge(edge).op
+            if let Op::Alloc { kind, .. } = self.vocabulary.program.edge(edge).op
+                && kind.is_supplied()
             {
                 let count = self.strings.entry(edge).or_default();
                 string = Some(*count);

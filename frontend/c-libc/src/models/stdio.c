@@ -142,15 +142,27 @@ size_t fwrite(const void *buffer, size_t size, size_t count, void *stream) {
   return done < count ? done : 0;
 }
 
-int getchar(void) {
+int __next_character(void) {
   __clobber_errno();
   int c = __VERIFIER_nondet_uchar();
   return __VERIFIER_nondet_bool() ? c : -1;
 }
 
-int getc(void *stream) { return getchar(); }
+int getchar(void) {
+  IF_USED(ungetc) extern void *stdin;
+  IF_USED(ungetc) if (__has_pushback(stdin)) return __take_pushback();
+  return __next_character();
+}
 
-int fgetc(void *stream) { return getchar(); }
+int getc(void *stream) {
+  IF_USED(ungetc) if (__has_pushback(stream)) return __take_pushback();
+  return __next_character();
+}
+
+int fgetc(void *stream) {
+  IF_USED(ungetc) if (__has_pushback(stream)) return __take_pushback();
+  return __next_character();
+}
 
 // A read error within a line leaves its beginning in the buffer, unterminated (C17 7.21.7.2).
 char *fgets(char *line, int size, void *stream) {
@@ -158,6 +170,7 @@ char *fgets(char *line, int size, void *stream) {
   __touch(line, size);
   __clobber_errno();
   int i = 0;
+  IF_USED(ungetc) if (size > 1 && __has_pushback(stream) && (line[i++] = __take_pushback()) == '\n') size = 2;
   while (i < size - 1) {
     if (!__VERIFIER_nondet_bool()) {
       if (i == 0 || __VERIFIER_nondet_bool()) return 0;
@@ -182,6 +195,8 @@ ssize_t getdelim(char **line, size_t *room, int delimiter, void *stream) {
     if (!*line) return -1;
   }
   size_t length = __VERIFIER_nondet_size_t();
+  IF_USED(ungetc) int first = __has_pushback(stream) ? __take_pushback() : -1;
+  IF_USED(ungetc) if (first >= 0 && (length == 0 || length >= ~(size_t)0 / 2 || (char)first == (char)delimiter)) length = 1;
   if (length == ~(size_t)0 / 2) {
     // Recent versions store an empty string at the end of the file.
     __over_approximate("whether a failing 'getline' writes to its buffer");
@@ -210,6 +225,7 @@ ssize_t getdelim(char **line, size_t *room, int delimiter, void *stream) {
     __VERIFIER_assume(c != (char)delimiter || i + 1 == length);
     (*line)[i] = c;
   }
+  IF_USED(ungetc) if (first >= 0) **line = first;
   (*line)[length] = 0;
   return length;
 }
@@ -224,6 +240,7 @@ size_t fread(void *buffer, size_t size, size_t count, void *stream) {
   size_t bytes = __VERIFIER_nondet_size_t();
   if (bytes > size * count) bytes = size * count;
   for (size_t i = 0; i < bytes; i++) ((char *)buffer)[i] = __VERIFIER_nondet_char();
+  IF_USED(ungetc) if (count > 0 && __has_pushback(stream)) *(char *)buffer = __take_pushback(), bytes += bytes == 0;
   return bytes / size;
 }
 

@@ -26,14 +26,14 @@ void srand(unsigned seed) {
 void srandom(unsigned seed) { srand(seed); }
 
 // The sequence may repeat unless each call continues the previous one. In a counterexample the state
-// is a counter, so that it does not recur. One input, which a search is unlikely to try, gives any state.
+// is a counter, so that it does not recur.
 int rand_r(unsigned *seed) {
   static _Bool has_run;
   static unsigned latest;
   if (has_run && *seed != latest) __over_approximate("whether 'rand_r' repeats its sequence");
   int value = rand();
   ++*seed;
-  if (__VERIFIER_nondet_ushort() == 54321) {
+  if (__is_unusual()) {
     __over_approximate("whether 'rand_r' repeats its sequence");
     *seed = __VERIFIER_nondet_uint();
   }

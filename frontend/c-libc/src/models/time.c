@@ -4,6 +4,8 @@
 time_t time(time_t *result) {
   time_t now = sizeof(time_t) > sizeof(long) ? __VERIFIER_nondet_longlong() : __VERIFIER_nondet_long();
   if ((time_t)-1 < 0) now &= (time_t)(~0ull >> (65 - 8 * sizeof(time_t)));
+  // Linux counts nanoseconds in 63 bits.
+  if (__is_glibc() && sizeof(time_t) > 4 && now > 9223372035) now = (time_t)9223372035;
   if (result) *result = now;
   return now;
 }

@@ -450,7 +450,7 @@ impl<'a> Lower<'a> {
                 && let Some(ty) = nondet_type(suffix, self.machine)
             {
                 let function = self.cx.name.clone();
-                return self.unmodelled(&function, &ty, range);
+                return self.unmodelled(c_libc::called_name(&function), &ty, range);
             }
             return self.nondet(name, suffix, func, range);
         }

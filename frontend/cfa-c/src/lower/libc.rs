@@ -131,6 +131,7 @@ impl<'a> Lower<'a> {
         let params = self.signatures[func.index()].params.clone();
         if call.args.len() < params.len()
             || !self.model_holds(&name)
+            || !c_libc::model_covers(self.ast(), &name, call.args)
             // A test harness replaces a function that reads inputs in all its calls.
             || (call.usage == Usage::Discarded && names::is_side_effect_free(&name) && !c_libc::reads_inputs(&name))
         {
@@ -361,7 +362,10 @@ impl<'a> Lower<'a> {
     pub(super) fn run_exit_handlers(&mut self, name: &str, range: Range) {
         const RUNNERS: [&str; 2] = ["__run_exit_handlers", "__run_quick_exit_handlers"];
         match cfa::plain_name(name) {
-            "exit" | "pthread_exit" | "thrd_exit" => {
+            plain @ ("exit" | "pthread_exit" | "thrd_exit") => {
+                if plain != "exit" {
+                    self.call_if_linked(names::RUN_KEY_DESTRUCTORS, Vec::new(), range);
+                }
                 self.call_if_linked(RUNNERS[0], Vec::new(), range);
                 self.run_hooks(true, range);
             }

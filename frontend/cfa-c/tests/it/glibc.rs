@@ -179,6 +179,10 @@ impl Inputs for Oracle<'_> {
         match (&**function, self.choices) {
             // A search for all members of a structure would not end.
             _ if self.program.func(func).name.starts_with("__fill_") => Some(0),
+            // Nor would one for the lengths of strings whose contents are not compared.
+            _ if matches!(&*self.program.func(func).name, "__any_length" | "__is_unusual") => {
+                Some(0)
+            }
             ("__VERIFIER_nondet_case", _) => Some(self.case),
             ("__VERIFIER_nondet_observed", _) => {
                 self.trace.get(self.seen).copied().inspect(|_| self.seen += 1)

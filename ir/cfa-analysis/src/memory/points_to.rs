@@ -82,7 +82,11 @@ impl<'p> PointsTo<'p> {
                         u64::from(input.pointer_bits / 4).min(module.machine.greatest_align.into())
                     }
                     AllocKind::Arguments => u64::from(input.pointer_bits / 8),
-                    AllocKind::Static | AllocKind::Stack | AllocKind::VariableLength => 1,
+                    AllocKind::Static
+                    | AllocKind::Library
+                    | AllocKind::ReadOnly
+                    | AllocKind::Stack
+                    | AllocKind::VariableLength => 1,
                 };
                 let align = module.alignments.get(&at).map_or(usual, |&align| align.max(usual));
                 sites.insert(at, classes.len());

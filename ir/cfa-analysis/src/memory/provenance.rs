@@ -30,13 +30,17 @@ pub enum Tag {
     Declared,
     /// An object that is allocated on the stack.
     Stack,
+    /// Storage that the C library hands out and takes back, such as a mapping.
+    Library,
+    /// The same, but read-only.
+    ReadOnly,
     /// An object from `malloc` or a relative.
     Heap,
     /// A `FILE`.
     Stream,
     /// A stack object whose lifetime has ended.
     OutOfScope,
-    /// A heap object or stream whose lifetime has ended.
+    /// Any other object whose lifetime has ended.
     Freed,
 }
 
@@ -198,6 +202,8 @@ impl Provenance {
                     this.sites.insert(at, this.objects.len());
                     let tag = match kind {
                         _ if Some(module.func_of(at)) == module.stream_allocator => Tag::Stream,
+                        AllocKind::Library => Tag::Library,
+                        AllocKind::ReadOnly => Tag::ReadOnly,
                         AllocKind::Heap => Tag::Heap,
                         _ => Tag::Stack,
                     };

@@ -1,0 +1,6 @@
+// expect: FALSE
+#include <unistd.h>
+int main(void) {
+  char *arguments[] = {"sort", "-u"};
+  return execvp(arguments[0], arguments);
+}

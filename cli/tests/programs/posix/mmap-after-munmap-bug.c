@@ -1,0 +1,10 @@
+// expect: FALSE
+// output: use-after-free
+#include <stddef.h>
+#include <sys/mman.h>
+int main(void) {
+  char *page = mmap(NULL, 4096, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+  if (page == MAP_FAILED) return 1;
+  munmap(page, 4096);
+  return page[1];
+}

@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Models that hold only for some calls, and lines of models that only some programs need.
+//!
+//! A line of a model may start with a condition:
+//!
+//! ```c
+//! IF_USED(ungetc) if (__has_pushback(stream)) return __take_pushback();
+//! ```
+//!
+//! It is left out unless the program names one of the listed functions or variables, so that other
+//! programs pay neither for it nor for the helpers that it calls. `ANY_WITHOUT_MODEL` in the list stands
+//! for the functions without a model that may read or move a stream.
+
+use c_sema::symbols::Symbols;
+use c_syntax::ast::{Ast, Expr, ExprRef};
+use cfa::assertions::AssertionFunction;
+use cfa::plain_name;
+use rustc_hash::FxHashSet;
+
+use crate::locale::is_null;
+use crate::{modelled_functions, names};
+
+const CONDITION: &str = "IF_USED(";
+
+/// `TIOCGWINSZ`, as the headers of Linux spell it.
+const GET_WINDOW_SIZE: &str = "0x5413";
+
+/// Functions without a model in C that leave the position of each stream as it is.
+const KEEPING_POSITIONS: [&str; 4] = ["feof", "ferror", "clearerr", "perror"];
+
+/// Whether the model of a function covers a call with these arguments. Another call is treated like
+/// that of a function without a model.
+pub fn model_covers(ast: &Ast<'_>, name: &str, args: &[ExprRef]) -> bool {
+    match (name, args) {
+        ("ioctl", &[_, request, _]) => matches!(ast.expr(request), Expr::Number(GET_WINDOW_SIZE)),
+        ("ioctl", _) => false,
+        ("setvbuf", &[_, buffer, ..]) => is_null(ast, buffer),
+        ("wait3" | "wait4", &[.., usage]) => is_null(ast, usage),
+        _ => true,
+    }
+}
+
+/// The external names that a program uses.
+pub(crate) struct Uses<'a> {
+    names: FxHashSet<&'a str>,
+    /// Those that are functions.
+    functions: Vec<&'a str>,
+}
+
+impl<'a> Uses<'a> {
+    /// Collects them. `called` has the functions that the program needs and does not define; those of the
+    /// library may be missing there if their results are discarded.
+    pub(crate) fn new(asts: &[Ast<'a>], symbols: &Symbols<'_>, called: &[&'a str]) -> Self {
+        let mut names = FxHashSet::default();
+        for (expr, _) in asts.iter().flat_map(|ast| &ast.exprs) {
+            if let Expr::Ident(name) = *expr {
+                names.insert(plain_name(name));
+            }
+        }
+        names.retain(|name| !symbols.defines(name));
+        let is_function = |name: &&str| called.contains(name) || names::is_function(name);
+        let functions = names.iter().copied().filter(is_function).collect();
+        Self { names, functions }
+    }
+
+    /// A definition without its conditions, and without the lines whose conditions do not hold; `None` if it
+    /// has no condition.
+    pub(crate) fn specialise(&self, definition: &str) -> Option<String> {
+        if !definition.contains(CONDITION) {
+            return None;
+        }
+        let mut lines = Vec::new();
+        for line in definition.lines() {
+            let Some((indent, rest)) = line.split_once(CONDITION) else {
+                lines.push(line.to_owned());
+                continue;
+            };
+            let (listed, code) = rest.split_once(") ").expect("code follows a condition");
+            if listed.split(' ').any(|name| self.contains(name)) {
+                lines.push(format!("{indent}{code}"));
+            }
+        }
+        Some(lines.join("\n"))
+    }
+
+    fn contains(&self, name: &str) -> bool {
+        match name {
+            "ANY_WITHOUT_MODEL" => self.lacks_model(),
+            _ => self.names.contains(name),
+        }
+    }
+
+    fn lacks_model(&self) -> bool {
+        let modelled = modelled_functions();
+        self.functions.iter().any(|&name| {
+            !(modelled.contains(name)
+                || KEEPING_POSITIONS.contains(&name)
+                || names::NORETURN.contains(name)
+                || AssertionFunction::named(name).is_some()
+                || name.starts_with("__VERIFIER_"))
+        })
+    }
+}

@@ -1,0 +1,68 @@
+// SPDX-License-Identifier: Apache-2.0
+// Models of `mmap` and `munmap`, with the constants of Linux. A mapping is an object of whole pages. It is
+// zero if it is anonymous, and otherwise its contents are inputs.
+
+// The bytes from the end of a mapping to that of its last page. No page has less than 4096 bytes.
+size_t __rest_of_page(size_t length) { return -length & 4095; }
+
+// Refuses a mapping of a file whose contents the program could change in another way.
+void __expect_stable_file(int file, _Bool writes_through) {
+  static _Bool has_mapping, has_writing_mapping;
+  if (has_writing_mapping || (has_mapping && writes_through)) __interfering("a shared mapping that writes to a file, beside another mapping of a file");
+  IF_USED(write pwrite pwrite64 writev pwritev ftruncate ftruncate64 fdopen) if (__descriptor_entry(file) == 3) __interfering("a mapping of a file that the program may also write to");
+  has_mapping = 1;
+  has_writing_mapping = writes_through;
+}
+
+// The protection has PROT_READ (1) and PROT_WRITE (2). The flags have MAP_SHARED (1) or MAP_PRIVATE (2),
+// MAP_FIXED (0x10), MAP_ANONYMOUS (0x20), MAP_GROWSDOWN (0x100), MAP_HUGETLB (0x40000) and
+// MAP_FIXED_NOREPLACE (0x100000).
+void *__map(size_t length, int protection, int flags, int file, int64_t offset) {
+  _Bool is_anonymous = flags & 0x20, is_shared = flags & 1, is_writable = protection & 2;
+  if (length == 0 || offset % 4096 != 0 || !(flags & 3)) {
+    __set_errno(22); // EINVAL
+    return (void *)-1;
+  }
+  if (is_anonymous ? __status() : __status_of(file)) return (void *)-1;
+  if (length > (sizeof(size_t) > 4 ? 1ull << 47 : 0x7ffff000)) {
+    __set_errno(12); // ENOMEM
+    return (void *)-1;
+  }
+  IF_USED(mprotect pkey_mprotect mremap) __interfering("a mapping in a program that calls 'mprotect' or 'mremap'");
+  IF_USED(fork _Fork clone) if (is_shared) __interfering("a shared mapping in a program that calls 'fork'");
+  if (flags & 0x140110) __interfering("a mapping at a fixed address, of a stack or of huge pages");
+  if (!is_writable && (is_anonymous || !(protection & 1))) __interfering("a mapping that only reserves addresses");
+  size_t size = length + __rest_of_page(length);
+  if (is_anonymous) {
+    void *zeros = __new_storage(size, 4096);
+    __clear(zeros, size);
+    return zeros;
+  }
+  unsigned access = __descriptor_entry(file);
+  if (access == 2 || (access == 1 && is_shared && is_writable)) __over_approximate("whether a descriptor permits the protection of a mapping");
+  __expect_stable_file(file, is_shared && is_writable);
+  if (is_writable) return __new_storage(size, 4096);
+  return __new_read_only_storage(size, 4096);
+}
+
+void *mmap(void *hint, size_t length, int protection, int flags, int file, off_t offset) { return __map(length, protection, flags, file, offset); }
+
+void *mmap64(void *hint, size_t length, int protection, int flags, int file, int64_t offset) { return __map(length, protection, flags, file, offset); }
+
+// If only some pages are unmapped, proofs cover both that all are and that none is. The pages must lie
+// within one object.
+int munmap(void *start, size_t length) {
+  if (length == 0 || start == (void *)-1) {
+    __set_errno(22); // EINVAL
+    return -1;
+  }
+  if (!start || !__is_whole_object(start, length + __rest_of_page(length))) {
+    __over_approximate("result of 'munmap' for other pages than those of one mapping");
+    if (__status()) return -1;
+    if (!start) return 0;
+    char last = ((char *)start)[length - 1];
+    if (__VERIFIER_nondet_bool()) return 0;
+  }
+  __end_storage(start);
+  return 0;
+}

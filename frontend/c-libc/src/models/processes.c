@@ -1,0 +1,137 @@
+// SPDX-License-Identifier: Apache-2.0
+// Models of `fork`, the `exec` family and <sys/wait.h>. An execution follows one process: after `fork`
+// it is an input whether that is the parent or the child. Neither can change the memory of the other.
+
+// In a counterexample the children have consecutive identifiers. This is the first, or 0.
+int *__first_child(void) {
+  static int child;
+  return &child;
+}
+
+// The children that have not been waited for; the first has the lowest bit. Proofs do not rely on it.
+unsigned long long *__children(void) {
+  static unsigned long long set;
+  return &set;
+}
+
+// The identifiers of Linux are below 2^22, and 1 is that of the first process.
+int __any_process(void) {
+  int process = __VERIFIER_nondet_int() & 0x3fffff;
+  return process < 2 ? 2 : process;
+}
+
+// Returns the identifier of a new child.
+int __new_child(void) {
+  static unsigned count;
+  if (!*__first_child()) *__first_child() = __any_process();
+  if (count >= 64 || *__first_child() + count > 0x3fffff || (count > 0 && __is_unusual())) {
+    __over_approximate("whether children have consecutive identifiers");
+    return __any_process();
+  }
+  *__children() |= 1ull << count;
+  return *__first_child() + count++;
+}
+
+// A child has no pending signals, and a number of its own.
+void __forget_signals_of_parent(void) {
+  IF_USED(raise kill killpg signal sigaction) *__pending_signals() = 0;
+  IF_USED(getpid kill killpg) *__own_process() = 0;
+}
+
+// The child has no children, and its thread owns no lock.
+int fork(void) {
+  IF_USED(pthread_atfork shmat) __interfering("'fork' in a program that calls 'pthread_atfork' or 'shmat'");
+  if (__status()) return -1;
+  if (!__VERIFIER_nondet_bool()) return __new_child();
+  *__children() = 0;
+  *__thread_number() += 1;
+  __forget_signals_of_parent();
+  return 0;
+}
+
+// The child runs in the memory of the parent, which waits until it calls `exec` or ends.
+int vfork(void) {
+  if (__status()) return -1;
+  if (__VERIFIER_nondet_bool()) {
+    *__children() = 0;
+    __forget_signals_of_parent();
+    return 0;
+  }
+  __unsupported("what the child of 'vfork' changes in the memory of its parent");
+  return __new_child();
+}
+
+// Reads a null-terminated vector of strings. Linux takes a null pointer for an empty one.
+void __read_strings(char *const *strings) {
+  for (size_t i = 0; strings && strings[i]; i++) strlen(strings[i]);
+}
+
+// Fails, or replaces the program without running its exit handlers.
+int __execute(void) {
+  if (!__status()) _Exit(0);
+  return -1;
+}
+
+int execve(const char *path, char *const *arguments, char *const *environment) {
+  __read_strings(arguments);
+  __read_strings(environment);
+  return __execute();
+}
+
+int execvpe(const char *file, char *const *arguments, char *const *environment) { return execve(file, arguments, environment); }
+
+int execv(const char *path, char *const *arguments) { return execve(path, arguments, 0); }
+
+int execvp(const char *file, char *const *arguments) { return execve(file, arguments, 0); }
+
+// The same for a list of arguments, after whose null pointer `execle` has the environment.
+int __execute_list(const char *argument, __builtin_va_list others, _Bool has_environment) {
+  for (; argument; argument = __builtin_va_arg(others, const char *)) strlen(argument);
+  if (has_environment) __read_strings(__builtin_va_arg(others, char *const *));
+  return __execute();
+}
+
+int execl(const char *path, const char *first, ...) {
+  __builtin_va_list others;
+  __builtin_va_start(others, first);
+  return __execute_list(first, others, 0);
+}
+
+int execlp(const char *file, const char *first, ...) {
+  __builtin_va_list others;
+  __builtin_va_start(others, first);
+  return __execute_list(first, others, 0);
+}
+
+int execle(const char *path, const char *first, ...) {
+  __builtin_va_list others;
+  __builtin_va_start(others, first);
+  return __execute_list(first, others, 1);
+}
+
+// Returns the child that is asked for, or else the oldest; 0 is possible with WNOHANG, which is 1. How a
+// child has ended follows from its own execution, of which that of the parent knows nothing.
+int waitpid(int process, int *status, int options) {
+  if (__status()) return -1;
+  int child = process > 0 ? process : *__first_child() + __lowest_absent(~*__children());
+  unsigned index = child - *__first_child();
+  _Bool is_known = process >= -1 && index < 64 && *__children() >> index & 1;
+  if (__is_unusual()) {
+    __over_approximate("whether waiting yields the oldest of the children that the program has forked");
+    if (process <= 0) child = __any_process();
+  } else if (!is_known) {
+    __set_errno(10); // ECHILD
+    return -1;
+  }
+  if (options & 1 && __VERIFIER_nondet_bool()) return 0;
+  if (is_known) *__children() &= ~(1ull << index);
+  if (status) *status = __unspecified("result of waiting for a child in its status");
+  return child < 1 ? 1 : child > 0x3fffff ? 0x3fffff : child;
+}
+
+int wait(int *status) { return waitpid(-1, status, 0); }
+
+// Only without the usage of resources, like the next.
+int wait3(int *status, int options, void *usage) { return waitpid(-1, status, options); }
+
+int wait4(int process, int *status, int options, void *usage) { return waitpid(process, status, options); }
