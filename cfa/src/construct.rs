@@ -24,6 +24,8 @@ pub enum Construct {
     InvalidCallee,
     /// A construct that may start a thread or let a handler run.
     Interfering(Box<Construct>),
+    /// A call with the reason why it has no model, as a noun phrase: "a switch of contexts".
+    Explained(Box<Construct>, Arc<str>),
     /// Any other construct. The text is only ever shown.
     Other(Arc<str>),
 }
@@ -43,7 +45,7 @@ impl Construct {
             | Self::UnmodelledCall(name)
             | Self::Callback { function: name, .. } => !crate::libc::returns_twice(name),
             Self::InvalidCallee => true,
-            Self::Interfering(construct) => construct.is_call(),
+            Self::Interfering(construct) | Self::Explained(construct, _) => construct.is_call(),
             Self::Other(_) => false,
         }
     }
@@ -63,6 +65,7 @@ impl fmt::Display for Construct {
                 f.write_str("call through an invalid or incompatible function pointer")
             }
             Self::Interfering(construct) => construct.fmt(f),
+            Self::Explained(construct, reason) => write!(f, "{construct} ({reason})"),
             Self::Other(text) => f.write_str(text),
         }
     }

@@ -312,7 +312,12 @@ impl Printer<'_> {
         match *op {
             ObjectOp::Check(check) => format!("check {}", self.display_check(check)),
             ObjectOp::Copy { to, from, size, .. } => self.display_call("copy", &[to, from, size]),
-            ObjectOp::Fill { to, value, size } => self.display_call("fill", &[to, value, size]),
+            ObjectOp::Fill { to, value: crate::Filling::Byte(value), size } => {
+                self.display_call("fill", &[to, value, size])
+            }
+            ObjectOp::Fill { to, value: crate::Filling::Unmodelled { ref what, .. }, size } => {
+                format!("{} ({what})", self.display_call("havoc", &[to, size]))
+            }
             ObjectOp::Query { var, pointer, query } => {
                 let query = match query {
                     Query::Object => self.display_call("object", &[pointer]),

@@ -77,7 +77,7 @@ pub use machine_model::{
 };
 pub use marks::Mark;
 pub use numeric::{Congruence, floats};
-pub use objects::{Module, ObjectOp, PointerExpr, removed_by_passes};
+pub use objects::{Filling, Module, ObjectOp, PointerExpr, removed_by_passes};
 pub use program::{Allocation, MAX_ARGC, Options, Program, Source, UndefinedFunctions, Unwinding};
 pub use property::{Property, PropertyError};
 pub use reachability::reachable;

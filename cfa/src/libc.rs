@@ -19,6 +19,9 @@ pub enum Choice {
     Implementation,
     /// Whether the environment has the variable `POSIXLY_CORRECT`.
     PosixlyCorrect,
+    /// Where a string of the library ends. The program can observe that only through unmodelled
+    /// values, so a counterexample holds for every choice and does not show it.
+    StringLength,
 }
 
 impl Choice {
@@ -32,6 +35,7 @@ impl Choice {
             Self::TimeZone => "__choose_time_zone",
             Self::Implementation => "__choose_implementation",
             Self::PosixlyCorrect => "__choose_posixly_correct",
+            Self::StringLength => "__choose_string_length",
         }
     }
 
@@ -45,6 +49,7 @@ impl Choice {
             Self::TimeZone,
             Self::Implementation,
             Self::PosixlyCorrect,
+            Self::StringLength,
         ];
         all.into_iter().find(|choice| choice.function() == function)
     }
@@ -62,6 +67,7 @@ impl Choice {
             Self::OpenFailure => format!("opening the file {outcome}"),
             Self::OutputFailure => format!("the output {outcome}"),
             Self::PartialOutput => format!("at most {value} items are written"),
+            Self::StringLength => format!("a string has at most {value} characters"),
             Self::TimeZone if value == 0 => "the time zone agrees with UTC".to_owned(),
             Self::TimeZone => "the time zone may differ from UTC".to_owned(),
             Self::Implementation => {

@@ -59,12 +59,12 @@ pub enum ObjectOp {
         /// What is known about the two ranges.
         shape: CopyShape,
     },
-    /// Sets a range that is already checked to a byte.
+    /// Overwrites a range that is already checked.
     Fill {
         /// The destination.
         to: ExprId,
-        /// The byte.
-        value: ExprId,
+        /// What it holds afterwards.
+        value: Filling,
         /// The number of bytes.
         size: ExprId,
     },
@@ -88,6 +88,24 @@ pub enum ObjectOp {
     When(ExprId, Op),
     /// Executes an operation if one of two values has an object that the other does not have.
     UnlessSameObject([ExprId; 2], Op),
+}
+
+/// What an [`ObjectOp::Fill`] writes.
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+pub enum Filling {
+    /// The same byte everywhere.
+    Byte(ExprId),
+    /// Any values, on which no counterexample may depend.
+    Unmodelled {
+        /// What they are: "memory that 'getcwd' writes".
+        what: Arc<str>,
+        /// The size of each in bytes, 1, 2, 4 or 8. It divides the size and the address.
+        unit: u32,
+        /// Whether they may be the bytes of pointers.
+        has_pointers: bool,
+        /// Whether any of them may count as uninitialised.
+        is_partial: bool,
+    },
 }
 
 /// What is known about the ranges of an [`ObjectOp::Copy`].
@@ -180,9 +198,9 @@ impl ObjectOp {
     pub fn operands_mut(&mut self) -> ShortList<&mut ExprId> {
         match self {
             Self::Check(check) => check.operands_mut(),
-            Self::Copy { to, from: other, size, .. } | Self::Fill { to, value: other, size } => {
-                smallvec![to, other, size]
-            }
+            Self::Copy { to, from: other, size, .. }
+            | Self::Fill { to, value: Filling::Byte(other), size } => smallvec![to, other, size],
+            Self::Fill { to, value: Filling::Unmodelled { .. }, size } => smallvec![to, size],
             Self::Query {
                 pointer,
                 query: Query::Accessible { bytes, .. } | Query::IsDevice { bytes },

@@ -76,6 +76,8 @@ pub struct Options {
     pub entry: String,
     /// What a call of a function without body means.
     pub undefined_functions: UndefinedFunctions,
+    /// The files with the user's specifications of functions without a body.
+    pub specifications: Vec<Source>,
     /// When allocation fails.
     pub allocation: Allocation,
     /// Whether line markers say where the text comes from, as in the output of a preprocessor.
@@ -125,6 +127,7 @@ impl Default for Options {
             dialect: Dialect::default(),
             entry: "main".to_owned(),
             undefined_functions: UndefinedFunctions::default(),
+            specifications: Vec::new(),
             allocation: Allocation::default(),
             line_markers: false,
             loop_sites: false,

@@ -23,6 +23,9 @@ pub enum Role {
     ContractState,
     /// The address of the new object whose arbitrary contents a havoc copies.
     HavocSource,
+    /// The address of a new object of the library, which the program reaches only through unmodelled
+    /// pointers. Its contents are no inputs.
+    UnmodelledObject,
 }
 
 /// What a function is for.

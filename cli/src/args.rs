@@ -418,6 +418,10 @@ pub(crate) struct InputArgs {
     /// only with `skip`. The default is `havoc`, and with --spec the convention of SV-COMP.
     #[arg(long, value_name = "MEANING", help_heading = "Environment")]
     pub(crate) undefined_functions: Option<Undefined>,
+    /// A file that specifies functions without a body: what each reads, writes and returns. May be
+    /// repeated.
+    #[arg(long, value_name = "FILE", help_heading = "Environment")]
+    pub(crate) specifications: Vec<PathBuf>,
     /// Assume that malloc and its relatives succeed unless 2^52 (ILP32: 2^31) bytes are
     /// requested. By default any allocation may fail; with --spec none does, as in SV-COMP.
     #[arg(long, help_heading = "Environment")]

@@ -131,7 +131,9 @@ fn of_construct(construct: &Construct) -> &'static Cause {
         Construct::UndefinedCall(_) | Construct::Callback { .. } | Construct::UnmodelledCall(_) => {
             &UNDEFINED_FUNCTION
         }
-        Construct::Interfering(construct) => of_construct(construct),
+        Construct::Interfering(construct) | Construct::Explained(construct, _) => {
+            of_construct(construct)
+        }
         Construct::InvalidCallee => &INVALID_CALLEE,
         Construct::Other(_) => &UNSUPPORTED,
     }

@@ -86,10 +86,13 @@ fn without_paths(args: &Args) -> Args {
     args
 }
 
-/// The files with a configuration, a schedule or a property.
+/// The files with a configuration, a schedule, a property or specifications.
 fn files_with_options(args: &Args, config: &Config) -> impl Iterator<Item = PathBuf> {
     let schedule = config.schedule.as_ref().filter(|name| name.ends_with(".toml"));
-    [args.config.clone(), schedule.map(Into::into), args.input.spec.clone()].into_iter().flatten()
+    [args.config.clone(), schedule.map(Into::into), args.input.spec.clone()]
+        .into_iter()
+        .flatten()
+        .chain(args.input.specifications.clone())
 }
 
 /// The code that a proof reaches.

@@ -132,6 +132,7 @@ impl Input {
                 Some(Undefined::Error) => UndefinedFunctions::Error,
                 Some(Undefined::Skip) => UndefinedFunctions::Skip,
             },
+            specifications: read_specifications(&args.specifications)?,
             allocation: match (&args.spec, args.no_malloc_may_fail) {
                 (Some(_), _) => Allocation::NeverFails,
                 (None, true) => Allocation::FailsIfTooLarge,
@@ -252,11 +253,13 @@ impl Input {
         let defined = program.funcs.iter().filter(|func| func.body.is_some());
         known.extend(defined.map(|func| func.name.to_string()));
         known.extend(self.property.calls.iter().cloned());
+        let specifications = c_libc::specifications(&self.options).unwrap_or_default();
         let has_meaning = |name: &str| {
             known.contains(cfa::plain_name(name))
                 || known.contains(name)
                 || name.starts_with("nondet_")
                 || c_libc::names::is_side_effect_free(name)
+                || c_libc::entry_for(&specifications, name, UndefinedFunctions::Skip).is_some()
                 || c_libc::names::belongs_to_implementation(name)
                 || cfa::assertions::AssertionFunction::named(name).is_some()
         };
@@ -465,6 +468,12 @@ pub(crate) fn origin(text: &str) -> Option<PathBuf> {
     let mut directives = text.split_inclusive('\n').filter(|line| line.starts_with('#'));
     directives
         .find_map(|line| LineTable::new(line, true).place(line.len() as u32).0.map(Into::into))
+}
+
+/// The files of `--specifications`.
+fn read_specifications(paths: &[PathBuf]) -> Result<Vec<Source>, String> {
+    let file = |path: &PathBuf| Ok(Source { name: path.display().to_string(), text: read(path)? });
+    paths.iter().map(file).collect()
 }
 
 pub(crate) fn read(path: &Path) -> Result<String, String> {

@@ -60,6 +60,7 @@ mod state;
 mod summary;
 mod tables;
 mod templates;
+mod terminators;
 mod transfer;
 mod value;
 

@@ -227,7 +227,7 @@ impl State {
     }
 
     /// Forgets `bytes` bytes at a valid pointer, which may now hold the addresses of some objects.
-    fn forget(
+    pub(crate) fn forget(
         &mut self,
         context: &Context,
         pointer: &Value,

@@ -281,7 +281,13 @@ impl Transfer<'_, '_> {
                 self.note_write(&mut state, &to);
                 state.copy(self.context, to, from, size);
             }
-            ObjectOp::Fill { to, value, size } => {
+            ObjectOp::Fill { to, value: cfa::Filling::Unmodelled { has_pointers, .. }, size } => {
+                let (to, size) =
+                    (state.evaluate(self.context, to), state.exact_value(self.context, size));
+                let referenced = if has_pointers { Targets::ALL } else { Targets::default() };
+                state.forget(self.context, &to, &size, &referenced, false);
+            }
+            ObjectOp::Fill { to, value: cfa::Filling::Byte(value), size } => {
                 let (to, value, size) = (
                     state.evaluate(self.context, to),
                     state.evaluate(self.context, value),

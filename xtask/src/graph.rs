@@ -22,11 +22,12 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("cpa-core", &["numeric", "cfa", "cfa-analysis"]),
     ("c-syntax", &["cfa"]),
     ("c-sema", &["cfa", "c-syntax"]),
+    ("c-spec", &[]),
     ("c-contracts", &["cfa", "c-syntax", "c-sema"]),
     ("c-harness", &["cfa", "c-syntax", "c-sema"]),
     ("c-expand", &["cfa", "c-syntax", "c-sema"]),
     ("c-arith", &["cfa", "c-syntax", "c-sema", "c-expand"]),
-    ("c-libc", &["cfa", "c-syntax", "c-sema", "c-expand", "c-arith"]),
+    ("c-libc", &["cfa", "c-syntax", "c-sema", "c-spec", "c-expand", "c-arith"]),
     (
         "cfa-c",
         &[
@@ -36,6 +37,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "cfa-passes",
             "c-syntax",
             "c-sema",
+            "c-spec",
             "c-expand",
             "c-arith",
             "c-libc",

@@ -45,8 +45,8 @@ pub enum Assumption {
     ExternalDefinition(String),
     /// The condition under which a library model holds.
     Library(&'static str),
-    /// The named library function without a model is harmless.
-    NoModel(String),
+    /// The named function behaves as the user's entry at a position says.
+    Specified(String, String),
     /// Functions without a body use their arguments correctly.
     ValidArguments,
     /// Inline assembly does only what it declares.
@@ -96,11 +96,9 @@ impl fmt::Display for Assumption {
                 write!(f, "the check '{}' is not needed where a pragma disables it", fault.name())
             }
             Self::DefaultDialect(text) => write!(f, "{text}, as in gcc 12; name your compiler with --cc"),
-            Self::NoModel(name) => write!(
-                f,
-                "'{name}' of the C library, which is not modelled, returns, changes only \
-                 variables of the library, and does not call back"
-            ),
+            Self::Specified(name, position) => {
+                write!(f, "'{name}' behaves as its specification at {position} says")
+            }
             Self::ValidArguments => f.write_str(
                 "a function without a body makes no invalid access through its arguments and \
                  frees none",

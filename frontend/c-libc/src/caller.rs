@@ -1,13 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 //! What the expansion of a library call needs from the lowering.
 
+use std::rc::Rc;
+use std::sync::Arc;
+
 use c_expand::{Emitter, Val};
 use c_sema::types::{FunctionType, Type};
+use c_spec::Specifications;
 use c_syntax::ast::{Ast, ExprRef};
 use cfa::objects::{Check, Query};
-use cfa::{AllocKind, ExprId, Fault, HavocOrigin, IntTy, Operands, VarId};
+use cfa::{AllocKind, ExprId, Fault, FuncId, HavocOrigin, IntTy, Operands, Scope, VarId};
 
-use crate::{Literal, PossibleFormats, Usage};
+use crate::{Literal, PossibleFormats, ProgramFacts, Usage};
 
 /// A call of a function of the library.
 pub struct Call<'c> {
@@ -27,6 +31,12 @@ pub struct Call<'c> {
     pub usage: Usage,
     /// The result of [`restricts_characters`](crate::restricts_characters) for the program.
     pub characters_restricted: bool,
+    /// What the whole program may do.
+    pub program: ProgramFacts,
+    /// The model that makes the call, unless the program does.
+    pub model: Option<Arc<str>>,
+    /// The user's entries, and those of the library.
+    pub specifications: Rc<Specifications>,
 }
 
 /// The lowering of one [`Call`].
@@ -77,6 +87,46 @@ pub trait Caller: Emitter + Sized {
     fn is_indirect_format(&self, message: ExprRef) -> bool;
     /// Invalidates each `va_list` among the arguments (C17 7.16p3).
     fn forget_lists(&mut self, values: &[Val]);
+
+    /// The program's prototype of a function whose model has types of its own.
+    fn prototype(&self) -> Option<FunctionType>;
+    /// Whether a structure has this tag or `typedef` name.
+    fn is_named(&self, ty: &Type, name: &str) -> bool;
+    /// Any value of any type.
+    fn any_value(&mut self, origin: HavocOrigin, ty: &Type) -> Val;
+    /// Tells the points-to analysis whether a value has pointer type.
+    fn note_type(&mut self, value: &Val);
+    /// The address of an object that starts as zeros. All calls share that of one name and layout.
+    fn static_object(&mut self, name: &str, size_and_alignment: (u64, u64)) -> ExprId;
+    /// The scope of the declared object at a constant address.
+    fn scope_of(&self, address: ExprId) -> Option<Scope>;
+    /// Gives `errno` or a variable of the library a value, or else any, if the program uses it.
+    fn write_global(&mut self, name: &str, value: Option<Val>);
+    /// Whether a file of the program gives a function this assembler label.
+    fn has_label(&self, function: &str, label: &str) -> bool;
+
+    /// The functions of the program whose addresses are taken.
+    fn taken_functions(&self) -> Vec<FuncId>;
+    /// The external function of this name, if the program defines it.
+    fn defined_function(&self, name: &str) -> Option<FuncId>;
+    /// The name of a function.
+    fn name_of(&self, func: FuncId) -> &str;
+    /// The types of the parameters of a function.
+    fn parameters(&self, func: FuncId) -> &[Type];
+    /// The address of a function.
+    fn function_address(&mut self, func: FuncId) -> ExprId;
+    /// Calls a function with a body.
+    fn call_function(&mut self, func: FuncId, values: Vec<Val>) -> Val;
+    /// Whether the program has functions with the attribute `destructor`.
+    fn has_destructors(&self) -> bool;
+    /// Calls those.
+    fn run_destructors(&mut self);
+    /// Ends the process as the named function of the library does.
+    fn end_process(&mut self, name: &str);
+    /// Keeps the functions that code without a body reaches from some values.
+    fn note_opaque_call(&mut self, values: &[Val]);
+    /// Reports a mistake of the user at the call, with what to do about it.
+    fn reject(&mut self, problem: String, advice: &str);
 
     /// Whether the preconditions of this call are checked for a fault. Unlike
     /// [`Emitter::is_checked`], this may hold for a call in a model.

@@ -17,6 +17,7 @@ use cfa::assertions::AssertionFunction;
 use cfa::plain_name;
 use rustc_hash::FxHashSet;
 
+use crate::aliases::target_of;
 use crate::locale::is_null;
 use crate::{modelled_functions, names};
 
@@ -54,7 +55,7 @@ impl<'a> Uses<'a> {
         let mut names = FxHashSet::default();
         for (expr, _) in asts.iter().flat_map(|ast| &ast.exprs) {
             if let Expr::Ident(name) = *expr {
-                names.insert(plain_name(name));
+                names.extend([plain_name(name), target_of(name)]);
             }
         }
         names.retain(|name| !symbols.defines(name));

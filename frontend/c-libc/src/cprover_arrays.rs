@@ -108,7 +108,10 @@ fn set(out: &mut impl Caller, array: Bytes, pointer: &Val, value: &Val) -> Optio
     if is_zero || is_byte {
         let value = if is_zero { out.size(0) } else { out.scalar(value.clone(), &element) };
         let value = out.exprs().cast(value, BYTE);
-        out.emit(ObjectOp::Fill { to: array.start, value, size: array.size }.into());
+        out.emit(
+            ObjectOp::Fill { to: array.start, value: cfa::Filling::Byte(value), size: array.size }
+                .into(),
+        );
         return Some(());
     }
     element.storage(out.machine())?;

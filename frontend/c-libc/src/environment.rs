@@ -21,13 +21,13 @@ const CHANGING: [&str; 3] = ["setenv", "unsetenv", "putenv"];
 const PREFIX: &str = "__getenv_";
 
 /// Whether a function reads or changes a variable.
-pub fn uses_environment(function: &str) -> bool {
+pub(crate) fn uses_environment(function: &str) -> bool {
     READING.contains(&function) || CHANGING.contains(&function)
 }
 
 /// Whether a translation unit uses `environ` or the third parameter of `main`, of which the models
 /// know nothing.
-pub fn exposes_environment(ast: &Ast<'_>) -> bool {
+pub(crate) fn exposes_environment(ast: &Ast<'_>) -> bool {
     let mut vectors = vec!["environ", "__environ"];
     for item in &ast.items {
         if let Item::Function { declarator, .. } = item
@@ -88,6 +88,6 @@ pub(crate) fn readers(asts: &[Ast<'_>]) -> Vec<String> {
 }
 
 /// Expands a call of `getenv` to that of the function for its variable, if there is one.
-pub fn variable(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
+pub(crate) fn variable(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
     out.call_model(&reader(call.ast, call.name, call.args)?, Vec::new())
 }

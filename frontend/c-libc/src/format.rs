@@ -7,16 +7,12 @@ use c_syntax::ast::{Ast, Expr, ExprRef};
 use c_syntax::strings;
 use cfa::{Exprs, IntTy, MachineModel};
 
-/// The index of the argument of a function that is a format of `printf`, if any.
+/// The index of the argument of a function of the library that is a format of `printf`, if any.
 pub(crate) fn format_of(name: &str) -> Option<usize> {
-    Some(match cfa::plain_name(name) {
-        "printf" | "vprintf" | "wprintf" | "vwprintf" | "warn" | "warnx" | "vwarn" | "vwarnx" => 0,
-        "fprintf" | "vfprintf" | "fwprintf" | "vfwprintf" | "dprintf" | "vdprintf" | "sprintf"
-        | "vsprintf" | "asprintf" | "vasprintf" | "syslog" | "vsyslog" | "err" | "errx"
-        | "verr" | "verrx" => 1,
-        "snprintf" | "vsnprintf" | "swprintf" | "vswprintf" | "error" => 2,
-        "error_at_line" => 4,
-        _ => return None,
+    let entry = c_spec::library::entry(cfa::plain_name(name))?;
+    entry.all_clauses().into_iter().find_map(|clause| match clause {
+        c_spec::Clause::Prints(format) => Some(format.operand.parameter().0),
+        _ => None,
     })
 }
 

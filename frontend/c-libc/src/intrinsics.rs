@@ -34,7 +34,8 @@ use cfa::{
 };
 
 use crate::caller::{clobber_errno, only_if};
-use crate::{Call, Caller, literal_format};
+use crate::names::nondet_type;
+use crate::{Call, Caller, called_name, literal_format};
 
 /// Expands a call of an intrinsic in a model; `None` for other functions, and for the intrinsics that
 /// need the state of the lowering.
@@ -43,6 +44,17 @@ pub fn intrinsic(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
         return Some(choose(out, choice));
     }
     let machine = out.machine();
+    if let Some(suffix) = call.name.strip_prefix("__unmodelled_") {
+        let (model, ty) = (called_name(call.model.as_deref()?), nondet_type(suffix, machine)?);
+        let what = match model {
+            "qsort" | "bsearch" if ty == Type::Bool => {
+                format!("choice of '{model}' between equal elements")
+            }
+            "__accepts_binary_prefix" => "result of 'strtol'".to_owned(),
+            _ => format!("result of '{model}'"),
+        };
+        return Some(out.unmodelled(&what, &ty));
+    }
     let text = || String::from_utf8(literal_format(call.ast, *call.args.first()?)?).ok();
     match call.name {
         "__touch" => {}
@@ -51,6 +63,16 @@ pub fn intrinsic(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
             let values = out.values(&[]);
             out.call_model("__errno_set", values);
         }
+        "__set_global" | "__clobber_global" => {
+            let value = out.values_except(&[0]).into_iter().nth(1);
+            out.write_global(&text()?, value);
+        }
+        "__has_label" => {
+            let label = String::from_utf8(literal_format(call.ast, *call.args.get(1)?)?).ok()?;
+            let is_selected = out.has_label(&text()?, &label);
+            return Some(out.int_constant(is_selected.into()));
+        }
+        "__locale_effect" => return Some(locale_effect(out, call)),
         "__is_big_endian" => return Some(out.int_constant(machine.big_endian.into())),
         "__is_glibc" => return Some(out.int_constant(machine.has_glibc().into())),
         "__over_approximate" => {
@@ -69,7 +91,7 @@ pub fn intrinsic(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
                 ObjectOp::Copy { to, from: source, size, shape: CopyShape::Units(1) }
             } else {
                 let value = out.exprs().cast(source, IntTy { bits: 8, signed: false });
-                ObjectOp::Fill { to, value, size }
+                ObjectOp::Fill { to, value: cfa::Filling::Byte(value), size }
             };
             out.emit(op.into());
         }
@@ -118,6 +140,20 @@ fn words<const N: usize>(out: &mut impl Caller) -> Option<[ExprId; N]> {
     }))
 }
 
+/// 0, or any `int` where the argument holds and the locale may be another than "C". In a program that
+/// stays in "C", the argument is not evaluated.
+fn locale_effect(out: &mut impl Caller, call: &Call<'_>) -> Val {
+    let int = out.machine().int();
+    let mut effect = out.exprs().constant(int, 0);
+    if call.program.changes_locale {
+        let cond = out.values(&[]).remove(0);
+        let cond = out.condition(cond);
+        let origin = HavocOrigin::Unmodelled { what: "a locale other than \"C\"".into() };
+        effect = out.havoc_if(cond, effect, origin);
+    }
+    out.int_value(effect)
+}
+
 /// Lets the environment make a choice.
 pub(crate) fn choose(out: &mut impl Caller, choice: Choice) -> Val {
     let machine = out.machine();
@@ -126,7 +162,7 @@ pub(crate) fn choose(out: &mut impl Caller, choice: Choice) -> Val {
         | Choice::OpenFailure
         | Choice::OutputFailure
         | Choice::PosixlyCorrect => Type::Bool,
-        Choice::PartialOutput => Type::Int(machine.size_type()),
+        Choice::PartialOutput | Choice::StringLength => Type::Int(machine.size_type()),
         Choice::TimeZone | Choice::Implementation => Type::int(machine),
     };
     out.havoc(HavocOrigin::Nondet { function: choice.function().into() }, &ty)

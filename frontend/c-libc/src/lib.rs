@@ -3,7 +3,8 @@
 //!
 //! Most models are written in C, and [`source`] selects those that a program needs. Calls that depend
 //! on a format or on the types of their arguments, or that must fold to constants, are expanded in
-//! place through the trait [`Caller`], which the lowering implements.
+//! place through the trait [`Caller`], which the lowering implements. So is the entry of a function
+//! without a model.
 //!
 //! ```
 //! assert!(c_libc::names::is_function("strtok"));
@@ -24,9 +25,11 @@
 //! | `locale` | the programs that may leave the locale "C" |
 //! | `macros` | the expansions of `errno` and of the macros of `<ctype.h>` |
 //! | `startup` | the arguments of the entry function |
-//! | `undefined`, `drafts` | functions and objects that have neither a definition nor a model; guesses at their specifications |
+//! | `entries`, `aliases` | calls of functions that the table of `c-spec` or the user specifies |
+//! | `undefined`, `drafts` | functions and objects that have no definition, model or entry; guesses at their specifications |
 //! | `links` | aliases, weak symbols and functions that do not return |
-//! | `caller` | the interface to the lowering |
+//! | `caller`, `model_calls` | the interface to the lowering; calls of the models |
+//! | `callbacks`, `exits` | calls of the program by the library, also when the process ends |
 //! | `heap`, `intrinsics` | `malloc` and its relatives; what models in C cannot express |
 //! | `printf`, `scanf`, `sscanf`, `format` | formatted output and input |
 //! | `format_flow`, `format_cases`, `translations` | formats that are not literals; `gettext` |
@@ -34,16 +37,20 @@
 //! | `cprover`, `cprover_arrays` | CBMC's predicates, uninterpreted functions and functions on arrays |
 //! | `preconditions`, `format_checks`, `members` | checks of arguments |
 
+mod aliases;
 mod atomic;
 mod bits;
 mod builtins;
+mod callbacks;
 mod caller;
 mod conditions;
 mod cprover;
 mod cprover_arrays;
 mod declared;
 mod drafts;
+mod entries;
 mod environment;
+mod exits;
 mod format;
 mod format_cases;
 mod format_checks;
@@ -56,6 +63,7 @@ mod locale;
 mod macros;
 mod math;
 mod members;
+mod model_calls;
 pub mod names;
 mod overflow;
 mod preconditions;
@@ -74,34 +82,35 @@ mod usage;
 
 use c_expand::Val;
 
+pub use aliases::{aliased_type, has_same_representation};
 pub use atomic::atomic;
+pub use callbacks::{call_back, refuse_own_system_call};
 pub use caller::{Call, Caller};
 pub use conditions::model_covers;
 pub use cprover::{compare_structures, cprover};
 pub use declared::imported_types;
 pub use drafts::draft_specification;
-pub use environment::{exposes_environment, uses_environment, variable};
+pub use entries::{alias_for, entry_for, expand_entry, specifications};
+pub use exits::run_exit_handlers;
 pub use format::{literal_format, may_be_written};
 pub use format_flow::{FormatFlow, Literal, PossibleFormats};
 pub use getopt::OPTION_INVARIANT;
 pub use heap::allocation;
 pub use intrinsics::intrinsic;
 pub use links::Links;
-pub use locale::changes_locale;
 pub use macros::{character_table, errno_escapes, is_errno};
 pub use math::{infinity, quiet_nan};
-pub use members::{check_extent, member_in};
-pub use preconditions::{check_preconditions, covers_accesses, has_preconditions, reads_argument};
+pub use members::member_in;
+pub use model_calls::{ProgramFacts, call_model};
+pub use preconditions::{check_preconditions, covers_accesses, reads_argument};
 pub use printf::printing;
-pub use results::unspecified_result;
 pub use scanf::{places_read, reads_characters, restricts_characters};
 pub use selection::{any_order_variant, fits_declaration, modelled_functions, reads_inputs};
 pub use selection::{called_name, forget_inline_copies, imports, is_redirected, source};
 pub use startup::{EntryFunction, Step};
-pub use streams::may_serve_stream;
-pub use streams::{expect_open_stream, note_stream};
+pub use streams::expect_open_stream;
 pub use stubs::reading_functions;
-pub use undefined::{check_skipped_call, describe_undefined_functions, is_linker_symbol};
+pub use undefined::{Treatment, describe_undefined_functions, is_linker_symbol, may_write};
 pub use usage::{Usage, usages};
 
 /// Expands a call of a function without a body; `None`, and no code, if it has no such model.

@@ -7,7 +7,7 @@ use c_syntax::ast::{Ast, Expr, ExprRef};
 use crate::format::literal_format;
 
 /// Whether a translation unit may select a locale other than "C".
-pub fn changes_locale(ast: &Ast<'_>) -> bool {
+pub(crate) fn changes_locale(ast: &Ast<'_>) -> bool {
     let mentions =
         ast.exprs.iter().filter(|(expr, _)| matches!(expr, Expr::Ident("setlocale" | "uselocale")));
     let harmless = ast.calls_by_name().filter(|(name, args)| stays_in_c(ast, name, args));

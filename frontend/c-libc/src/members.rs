@@ -39,7 +39,7 @@ pub(crate) fn check_room(out: &mut impl Caller, room: ExprId, bytes: ExprId, fau
 
 /// Checks that a model in C stays within the member array that it writes to, if its preconditions do
 /// not say how much it writes. That number is computed by `models/extents.c`.
-pub fn check_extent(out: &mut impl Caller, call: &Call<'_>, values: &[Val]) -> Option<()> {
+pub(crate) fn check_extent(out: &mut impl Caller, call: &Call<'_>, values: &[Val]) -> Option<()> {
     let name = plain_name(call.name);
     // The `swprintf` of Windows has no size parameter.
     let is_unbounded = matches!(name, "sprintf" | "vsprintf")

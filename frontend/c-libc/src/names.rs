@@ -5,23 +5,26 @@ use std::ops::RangeInclusive;
 use std::sync::LazyLock;
 
 use c_sema::types::{Type, int};
+use c_spec::{Clause, State, library};
 use cfa::{FloatTy, MachineModel, plain_name};
 use rustc_hash::FxHashSet;
+
+use crate::aliases::target_of;
 
 type Names = LazyLock<FxHashSet<&'static str>>;
 
 fn names(text: &str) -> FxHashSet<&str> {
-    text.lines().filter(|line| !line.starts_with('#')).flat_map(str::split_whitespace).collect()
+    text.split_whitespace().collect()
 }
 
 /// Whether the C library defines a function of this name.
 pub fn is_function(name: &str) -> bool {
-    static NAMES: Names = LazyLock::new(|| names(include_str!("functions.txt")));
-    NAMES.contains(plain_name(name))
+    library::defines(plain_name(name))
 }
 
-/// Whether a function returns and changes no object of a single-threaded program, except `errno`
-/// and the targets of `%n`.
+/// Whether a function changes no object of a single-threaded program, except `errno` and the targets
+/// of `%n`, and needs no model if its result is discarded. That is a fact about the models, which
+/// may keep state that an entry does not show.
 pub fn is_side_effect_free(name: &str) -> bool {
     static NAMES: Names = LazyLock::new(|| {
         names(
@@ -35,48 +38,22 @@ pub fn is_side_effect_free(name: &str) -> bool {
     NAMES.contains(name) || NAMES.contains(plain_name(name))
 }
 
-/// Whether a function, even without a pointer argument, transfers control, ends or duplicates the
-/// process, manages memory, or changes state on which models and arithmetic depend.
+/// Whether a function does something that no entry can describe, such as a jump, or changes state on
+/// which models and arithmetic depend. One that ends the process does not.
 pub fn has_global_effects(name: &str) -> bool {
-    static NAMES: Names = LazyLock::new(|| {
-        names(
-            "malloc calloc realloc alloca aligned_alloc memalign valloc pvalloc free brk sbrk mmap mmap64
-             fork vfork _Fork daemon execl execle execlp execv execve execvp execvpe fexecve syscall
-             setjmp _setjmp sigsetjmp longjmp _longjmp siglongjmp pthread_cancel dlopen clearenv
-             setenv unsetenv putenv
-             raise gsignal kill killpg tgkill pthread_kill sigqueue pause sigpause
-             sigblock sigsetmask sighold sigrelse sigignore sigset pthread_sigmask sigsuspend
-             fesetround fesetenv fesetmode feupdateenv feenableexcept",
-        )
-    });
-    NAMES.contains(plain_name(name))
+    let clauses = library::entry(target_of(name)).map_or(&[][..], |entry| &entry.clauses);
+    let is_global = |clause: &Clause| match clause {
+        Clause::Changes(state) => {
+            matches!(state, State::Environment | State::Signals | State::Rounding)
+        }
+        _ => matches!(clause, Clause::Unsupported(_)),
+    };
+    clauses.iter().any(is_global) && !clauses.contains(&Clause::NeverReturns)
 }
 
 /// Whether a compiler or a standard header may define an identifier that a program does not declare.
 pub fn may_be_predefined(name: &str) -> bool {
     matches!(name, "NULL" | "true" | "false" | "nullptr") || belongs_to_implementation(name)
-}
-
-/// The position of an argument that a function keeps, so that later calls of the library write or
-/// call through it.
-pub fn kept_argument(name: &str) -> Option<usize> {
-    match name {
-        "open_memstream" | "open_wmemstream" | "fmemopen" | "setstate" => Some(0),
-        "initstate" | "setbuf" | "setbuffer" | "setvbuf" => Some(1),
-        "fopencookie" => Some(2),
-        _ => None,
-    }
-}
-
-/// Whether a function starts a thread, or has a function called later that it finds in a structure.
-pub fn starts_concurrency(name: &str) -> bool {
-    static NAMES: Names = LazyLock::new(|| {
-        names(
-            "pthread_create thrd_create clone timer_create mq_notify getaddrinfo_a aio_read aio_write
-             aio_fsync lio_listio sigaction sigvec",
-        )
-    });
-    NAMES.contains(name)
 }
 
 /// Whether a function has a model that holds only for glibc.
@@ -164,6 +141,9 @@ pub const SAVE_SIGNAL_MASK: &str = "__save_signal_mask";
 
 /// The model that restores that set, before `longjmp` jumps.
 pub const RESTORE_SIGNAL_MASK: &str = "__restore_signal_mask";
+
+/// The model that allocates a stream.
+pub(crate) const NEW_STREAM: &str = "__allocate_stream";
 
 /// The model that closes the descriptor of a stream.
 pub const CLOSE_DESCRIPTOR: &str = "__close_descriptor_of";

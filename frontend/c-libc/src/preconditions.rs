@@ -1,20 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The preconditions of library functions (C17 7.1.4), checked at the call.
 //!
-//! They cover what a model does not access itself, and calls that are lowered without a model.
+//! They come from the entry of a function, unless its model only computes on its arguments. Such a
+//! model makes the accesses itself, and [`requirements`] adds what those do not show.
 
 use c_expand::Val;
 use c_sema::types::{Type, int};
+use c_spec::{Clause, Extent};
 use c_syntax::ast::ExprRef;
 use cfa::objects::Check;
-use cfa::{BinOp, CmpOp, ExprId, Fault, IntTy, Op, Operands, plain_name};
+use cfa::{BinOp, CmpOp, ExprId, Fault, Op, Operands, plain_name};
 
+use crate::aliases::target_of;
 use crate::caller::fail;
+use crate::entries::check_entry;
 use crate::format::format_of;
 use crate::format_checks::check_format;
 use crate::members::check_room;
 use crate::names::CHARACTERS;
-use crate::{Call, Caller, called_name};
+use crate::selection::computes_on_arguments;
+use crate::{Call, Caller, called_name, format_of};
 
 /// A requirement on the arguments at some positions.
 #[derive(Clone, Copy)]
@@ -28,43 +33,26 @@ enum Requirement {
     Capacity,
     /// The same in wide characters, unless the function is the variant of Windows without a size.
     WideCapacity,
-    /// Like `Writes(0, &[1])` with a size of type `int`, which may be negative.
-    Line,
-    /// The same in wide characters.
-    WideLine,
     /// The first two arguments do not overlap within as many bytes as the third says.
     Disjoint,
     String(usize),
-    WideString(usize),
     /// The string in the second argument can be copied to the first.
     Copies,
     /// The same as by `strncpy`.
     CopiesPadded,
     /// The same as by `strncat`.
     Appends,
-    Stream(usize),
-    /// The first argument is a stream whose lifetime ends.
-    Closes,
-    /// The requirement applies unless the argument is null.
-    Optional(usize, &'static Requirement),
     /// The first argument is an index of glibc's tables for `<ctype.h>`.
     Character,
     NonZero,
     Negatable,
-    /// The argument has no bit in common with the first argument minus one.
-    Aligned(usize),
 }
 
-/// The requirements of a function, apart from those of its format; `None` if there is no entry.
+/// What a model that computes on its arguments requires beyond its own accesses and its format; `None`
+/// for other functions.
 fn requirements(name: &str) -> Option<&'static [Requirement]> {
     use Requirement::*;
-    Some(match name.trim_end_matches("_unlocked") {
-        "getpwnam" | "getgrnam" | "execl" | "execle" | "execlp" | "execv" | "execve" | "execvp"
-        | "execvpe" => &[String(0)],
-        "realpath" => &[Optional(0, &String(0))],
-        "getcwd" => &[Optional(0, &Writes(0, &[1]))],
-        "getrandom" | "getentropy" => &[Writes(0, &[1])],
-        "setvbuf" => &[Stream(0)],
+    Some(match name {
         "memcpy" => &[NonNull(0), NonNull(1), Reads(1, &[2]), Writes(0, &[2]), Disjoint],
         "memmove" => &[NonNull(0), NonNull(1), Reads(1, &[2]), Writes(0, &[2])],
         "memset" => &[NonNull(0), Writes(0, &[2])],
@@ -77,54 +65,19 @@ fn requirements(name: &str) -> Option<&'static [Requirement]> {
         "strcpy" | "stpcpy" => &[Copies],
         "strncpy" | "stpncpy" => &[NonNull(0), NonNull(1), Writes(0, &[2]), CopiesPadded],
         "strncat" => &[NonNull(1), Appends],
-        "strspn" | "strcspn" | "strpbrk" | "strtok" | "strtok_r" | "strsep" | "fdopen" => {
-            &[String(1)]
-        }
-        "puts" | "sscanf" | "strtod" | "strtof" | "atof" | "getenv" | "secure_getenv"
-        | "unsetenv" | "open" | "open64" | "creat" | "access" | "remove" | "unlink" | "mkdir"
-        | "rmdir" | "chdir" | "chmod" | "opendir" | "stat" | "lstat" | "putenv" | "inet_addr"
-        | "inet_aton" => &[String(0)],
-        "openat" | "inet_pton" => &[String(1)],
-        "readlink" => &[String(0), Writes(1, &[2])],
-        "fopen" | "fopen64" | "popen" | "rename" | "setenv" => &[String(0), String(1)],
-        "perror" | "system" | "openlog" => &[Optional(0, &String(0))],
-        "setlocale" => &[Optional(1, &String(1))],
-        "error_at_line" => &[Optional(2, &String(2))],
+        "strspn" | "strcspn" | "strpbrk" | "strtok" | "strtok_r" | "strsep" => &[String(1)],
+        "strtod" | "strtof" | "atof" => &[String(0)],
         "snprintf" | "vsnprintf" => &[Capacity],
         "swprintf" => &[WideCapacity],
-        "read" | "pread" | "recv" | "recvfrom" => &[Writes(1, &[2])],
-        "write" | "pwrite" | "send" | "bind" | "connect" => &[Reads(1, &[2])],
-        "sendto" => &[Reads(1, &[2]), Optional(4, &Reads(4, &[5]))],
-        "setsockopt" => &[Reads(3, &[4])],
-        "fgetws" => &[Stream(2), WideLine],
-        "vfwprintf" => &[Stream(0)],
-        "fputws" => &[WideString(0), Stream(1)],
-        "fread" => &[Stream(3), Writes(0, &[1, 2])],
-        "fwrite" => &[Stream(3), Reads(0, &[1, 2])],
-        "fgets" => &[Stream(2), Line],
-        "fputs" => &[String(0), Stream(1)],
-        "fprintf" | "vfprintf" | "fscanf" | "getc" | "fgetc" | "feof" | "ferror" | "clearerr"
-        | "fileno" | "fseek" | "ftell" | "rewind" | "fwprintf" | "getwc" | "fgetwc" => &[Stream(0)],
-        "putc" | "fputc" | "putwc" | "fputwc" | "ungetc" => &[Stream(1)],
-        "getline" => &[Stream(2)],
-        "getdelim" => &[Stream(3)],
-        "fflush" => &[Optional(0, &Stream(0))],
-        "fclose" => &[Stream(0), Closes],
         "isalnum" | "isalpha" | "isblank" | "iscntrl" | "isdigit" | "isgraph" | "islower"
         | "isprint" | "ispunct" | "isspace" | "isupper" | "isxdigit" | "tolower" | "toupper" => {
             &[Character]
         }
         "clz" | "clzl" | "clzll" | "ctz" | "ctzl" | "ctzll" => &[NonZero],
         "abs" | "labs" | "llabs" | "imaxabs" => &[Negatable],
-        "memalign" => &[NonZero, Aligned(0)],
-        "aligned_alloc" => &[NonZero, Aligned(0), Aligned(1)],
+        _ if computes_on_arguments(name) => &[],
         _ => return None,
     })
-}
-
-/// Whether the preconditions of a function without a model are known.
-pub fn has_preconditions(name: &str) -> bool {
-    requirements(name).is_some()
 }
 
 /// Whether the preconditions of a model imply that all its accesses are valid.
@@ -140,15 +93,27 @@ pub fn covers_accesses(model: &str, checks_overlap: bool) -> bool {
 
 /// Whether the preconditions of a function need the address of an argument, even of a literal.
 pub fn reads_argument(name: &str, position: usize) -> bool {
-    let mut all = requirements(plain_name(name)).into_iter().flatten();
-    all.any(|one| matches!(*one, Requirement::Reads(at, _) if at == position))
+    let Some(entry) = c_spec::library::entry(plain_name(name)) else { return false };
+    entry.all_clauses().into_iter().any(|clause| match clause {
+        Clause::Reads(place) => {
+            place.pointer.operand.parameter().0 == position && place.extent != Extent::String(None)
+        }
+        _ => false,
+    })
 }
 
-/// Emits the checks of a call, given its arguments. A [`Val::Void`] stands for a string literal.
-/// What cannot be checked becomes a [`Fault::UncheckedCall`].
+/// Emits the checks of a call of a model, given its arguments. A [`Val::Void`] stands for a string
+/// literal. What cannot be checked becomes a [`Fault::UncheckedCall`].
 pub fn check_preconditions(out: &mut impl Caller, call: &Call<'_>, values: &[Val]) {
+    let name = plain_name(called_name(call.name));
+    let Some(requirements) = requirements(name) else {
+        if let Some(entry) = c_spec::library::entry(target_of(name)) {
+            check_entry(out, call, entry, values);
+        }
+        return;
+    };
     let checks_memory = out.is_selected(Fault::OutOfBoundsRead);
-    for &requirement in requirements(plain_name(called_name(call.name))).unwrap_or_default() {
+    for &requirement in requirements {
         let is_selected = match requirement {
             Requirement::Negatable => out.is_checked(Fault::SignedOverflow),
             _ => checks_memory,
@@ -189,7 +154,7 @@ fn require(
     let arg = |at: usize| *words.get(at)?;
     let first = || if let Val::Int(value, _) = values.first()? { Some(*value) } else { None };
     match requirement {
-        String(at) | WideString(at) | Optional(at, _) if matches!(values.get(at)?, Val::Void) => {}
+        String(at) if matches!(values.get(at)?, Val::Void) => {}
         // The models guard the accesses that these stand for.
         Copies | CopiesPadded | Appends if !out.is_selected(Fault::OverlappingCopy) => {}
         NonNull(_) | Capacity | WideCapacity if !out.is_selected(Fault::Precondition) => {}
@@ -212,21 +177,10 @@ fn require(
             let pointer = arg(at)?;
             check_buffer(out, call.args[at], pointer, bytes, matches!(requirement, Writes(..)));
         }
-        Line | WideLine => {
-            let (line, mut bytes) = (arg(0)?, arg(1)?);
-            let size = out.exprs().cast(bytes, IntTy::INT);
-            let positive = out.exprs().outside(size, i128::MIN, 0);
-            if matches!(requirement, WideLine) {
-                let width = out.size(wide_bytes);
-                bytes = saturating_product(out, bytes, width);
-            }
-            out.when(positive, |out| check_range(out, call.args[0], line, bytes, true));
-        }
         Disjoint => {
             out.check(Check::Disjoint { pointers: [arg(0)?, arg(1)?], bytes: [arg(2)?; 2] })
         }
         String(at) => _ = check_string(out, arg(at)?, 8, None),
-        WideString(at) => _ = check_string(out, arg(at)?, 8 * wide_bytes as u32, None),
         Copies => {
             let length = check_string(out, arg(1)?, 8, None);
             let bytes = out.exprs().binary(BinOp::Add, length, one);
@@ -247,12 +201,6 @@ fn require(
                 out.check(Check::Disjoint { pointers: [to, from], bytes: [written, read] })
             });
         }
-        Stream(at) => {
-            out.check(Check::Access { pointer: arg(at)?, bytes: one, write: false });
-            out.check(Check::Stream(arg(at)?));
-        }
-        Closes => out.emit(cfa::ObjectOp::Close(arg(0)?).into()),
-        Optional(at, inner) => out.when(arg(at)?, |out| require(out, call, *inner, values))?,
         Character => {
             let cond = out.exprs().outside(first()?, *CHARACTERS.start(), *CHARACTERS.end());
             out.guard(Fault::Precondition, cond, Operands::Value(first()?));
@@ -262,16 +210,11 @@ fn require(
             let (cond, operands) = (out.exprs().not(first()?), Operands::Value(first()?));
             out.guard(Fault::Precondition, cond, operands);
         }
-        Aligned(at) => {
-            let mask = out.exprs().binary(BinOp::Sub, arg(0)?, one);
-            let cond = out.exprs().binary(BinOp::BitAnd, arg(at)?, mask);
-            out.guard(Fault::Precondition, cond, Operands::Value(arg(at)?));
-        }
     }
     Some(())
 }
 
-fn saturating_product(out: &mut impl Caller, a: ExprId, b: ExprId) -> ExprId {
+pub(crate) fn saturating_product(out: &mut impl Caller, a: ExprId, b: ExprId) -> ExprId {
     let overflows = c_arith::overflows(out.exprs(), BinOp::Mul, a, b);
     let most = out.size(-1);
     let product = out.exprs().binary(BinOp::Mul, a, b);
@@ -284,7 +227,13 @@ fn check_buffer(out: &mut impl Caller, arg: ExprRef, pointer: ExprId, bytes: Exp
 }
 
 /// Checks that a range lies within its object, and within the member array that `arg` names.
-fn check_range(out: &mut impl Caller, arg: ExprRef, pointer: ExprId, bytes: ExprId, write: bool) {
+pub(crate) fn check_range(
+    out: &mut impl Caller,
+    arg: ExprRef,
+    pointer: ExprId,
+    bytes: ExprId,
+    write: bool,
+) {
     out.check(Check::Access { pointer, bytes, write });
     if let Some(room) = out.room_in_member(arg, pointer) {
         let fault = if write { Fault::OutOfBoundsWrite } else { Fault::OutOfBoundsRead };

@@ -52,7 +52,7 @@ fn with_any_magnitude(out: &mut impl Caller, name: &str, result: ExprId) -> Expr
 /// The result of a call, given glibc's. If the program observes more of it than C specifies,
 /// that is an assumption. GCC's builtins for `isdigit` and the comparisons return only the
 /// sign.
-pub fn unspecified_result(out: &mut impl Caller, call: &Call<'_>, glibc: ExprId) -> ExprId {
+pub(crate) fn unspecified_result(out: &mut impl Caller, call: &Call<'_>, glibc: ExprId) -> ExprId {
     let name = call.name;
     if !out.machine().has_glibc() && matches!(name, "puts" | "fputs") {
         // Success is any number that is not negative.

@@ -13,12 +13,14 @@ use std::sync::LazyLock;
 use c_sema::SemanticModel;
 use c_sema::symbols::Symbols;
 use c_sema::types::{FunctionType, Type};
+use c_spec::{Clause, Entry, Specifications, Value};
 use c_syntax::annotations::Annotation;
 use c_syntax::ast::{Ast, Expr, Item, Stmt, Storage};
 use c_syntax::tokens::tokenize;
 use cfa::{IntTy, MachineModel, Source, plain_name};
 use rustc_hash::FxHashSet;
 
+use crate::aliases::target_of;
 use crate::conditions::Uses;
 use crate::declared::{self, STRUCTURES, integer_name};
 use crate::format::literal_format;
@@ -83,6 +85,28 @@ const GLIBC_TEXTS: [&str; 8] = [
 pub(crate) fn is_model_for_glibc(name: &str) -> bool {
     static NAMES: LazyLock<FxHashSet<&str>> = LazyLock::new(|| {
         GLIBC_TEXTS.iter().flat_map(|text| text.split("\n\n")).filter_map(defined_name).collect()
+    });
+    NAMES.contains(name)
+}
+
+/// The files of the models that compute on their arguments, except for those that use streams.
+const COMPUTATIONS: [&str; 8] = [
+    include_str!("models/builtins.c"),
+    include_str!("models/ctype.c"),
+    include_str!("models/getopt.c"),
+    include_str!("models/math.c"),
+    include_str!("models/numbers.c"),
+    include_str!("models/string.c"),
+    include_str!("models/strings.c"),
+    include_str!("models/wchar.c"),
+];
+
+/// Whether a model accesses the memory of its arguments as the function does, so that the checks of
+/// its entry would only repeat that.
+pub(crate) fn computes_on_arguments(name: &str) -> bool {
+    static NAMES: LazyLock<FxHashSet<&str>> = LazyLock::new(|| {
+        let chunks = COMPUTATIONS.iter().flat_map(|text| text.split("\n\n"));
+        chunks.filter_map(defined_name).filter(|name| !names::uses_streams(name)).collect()
     });
     NAMES.contains(name)
 }
@@ -274,17 +298,15 @@ fn referenced<'a>(ast: &Ast<'a>) -> Vec<&'a str> {
         .filter_map(|function| function.name());
     let functions: FxHashSet<&str> =
         declared.map(|(name, _)| name).chain(ast.calls_by_name().map(|(name, _)| name)).collect();
-    let is_global = |name| {
-        names::GLOBALS
-            .iter()
-            .any(|(known, initial)| *known == name && *initial != names::Initial::Stream)
-    };
     let needed = ast.exprs.iter().zip(usages(ast)).filter_map(|((expr, _), usage)| match *expr {
-        Expr::Ident(name) if usage == Usage::Discarded && names::is_side_effect_free(name) => None,
+        Expr::Ident(name)
+            if usage == Usage::Discarded && names::is_side_effect_free(target_of(name)) =>
+        {
+            None
+        }
         Expr::Ident(name) if functions.contains(name) => Some(name),
         // It is a variable in avr-libc and picolibc.
         Expr::Ident("errno") => Some(names::ERRNO_LOCATION),
-        Expr::Ident(name) if is_global(name) => Some("__globals_any"),
         _ => None,
     });
     needed.collect()
@@ -309,7 +331,7 @@ pub fn forget_inline_copies(ast: &mut Ast<'_>, source: &str) {
         if copy
             && (forwards && names::is_function(name)
                 || known.contains_key(name)
-                || names::is_side_effect_free(name))
+                || c_spec::library::contains(name))
         {
             item.remove_body();
         }
@@ -383,7 +405,7 @@ fn passes_member(ast: &Ast<'_>) -> bool {
 /// discarded.
 pub(crate) fn mentions(asts: &[Ast<'_>], names: &[&str]) -> bool {
     let mut exprs = asts.iter().flat_map(|ast| &ast.exprs);
-    exprs.any(|(expr, _)| matches!(expr, Expr::Ident(name) if names.contains(name)))
+    exprs.any(|(expr, _)| matches!(expr, Expr::Ident(name) if names.contains(&target_of(name))))
 }
 
 /// The helpers for the formats of the calls of `sscanf`.
@@ -409,11 +431,24 @@ fn parsing_helpers(asts: &[Ast<'_>], machine: MachineModel) -> Vec<String> {
     formats.iter().flat_map(|format| sscanf::helpers(format, machine)).collect()
 }
 
+/// Whether the entry of a function returns or stores a new stream.
+fn opens_stream(name: &str, specifications: &Specifications) -> bool {
+    let name = specifications.alias(name).map_or(name, |alias| &alias.target);
+    let mut clauses = specifications.entry(name).into_iter().flat_map(Entry::all_clauses);
+    clauses.any(|clause| match clause {
+        Clause::Returns(values) | Clause::Stores { values, .. } => {
+            values.contains(&Value::NewStream)
+        }
+        _ => false,
+    })
+}
+
 /// A translation unit with the models that the program needs, if any.
 pub fn source(
     asts: &[Ast<'_>],
     symbols: &Symbols<'_>,
     model: &SemanticModel<'_>,
+    specifications: &Specifications,
 ) -> Option<Source> {
     let mut called: BTreeSet<&str> = BTreeSet::new();
     for (file, ast) in asts.iter().enumerate() {
@@ -421,7 +456,10 @@ pub fn source(
             symbols.definition(file, name).is_none() && !is_redirected(symbols, file, name)
         }) {
             called.insert(name);
-            called.insert(plain_name(name));
+            called.extend([plain_name(name), target_of(name)]);
+            if opens_stream(name, specifications) {
+                called.insert(names::NEW_STREAM);
+            }
         }
     }
     for &(name, needed) in NEEDS {

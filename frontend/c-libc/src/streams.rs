@@ -106,7 +106,7 @@ pub fn expect_open_stream(out: &mut impl Caller, call: &Call<'_>, values: &[Val]
 }
 
 /// Records the stream that a call of `fopen` or `fdopen` has returned.
-pub fn note_stream(out: &mut impl Caller, call: &Call<'_>, values: &[Val], stream: &Val) {
+pub(crate) fn note_stream(out: &mut impl Caller, call: &Call<'_>, values: &[Val], stream: &Val) {
     if let ("fopen" | "fdopen", [_, mode], Val::Int(..)) = (call.name, values, stream) {
         out.call_model(NOTE_STREAM, vec![stream.clone(), mode.clone()]);
         if call.name == "fopen" {
@@ -117,7 +117,7 @@ pub fn note_stream(out: &mut impl Caller, call: &Call<'_>, values: &[Val], strea
 
 /// Whether a function with these parameters may read or write the characters of a stream, as with
 /// avr-libc's `FDEV_SETUP_STREAM`: the last one is a `FILE` that has a member for such a function.
-pub fn may_serve_stream(params: &[Type], records: &[Record]) -> bool {
+pub(crate) fn may_serve_stream(params: &[Type], records: &[Record]) -> bool {
     if let Some(Type::Pointer(pointee)) = params.last()
         && let Type::Record(record) = **pointee
         && let Some(members) = &records[record].members

@@ -1,13 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Functions and objects that have neither a definition nor a model.
+//! Functions and objects that have no definition, model or entry.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use c_expand::{Assumption, Val};
 use c_sema::types::Type;
-use cfa::{Fault, Operands, UndefinedFunctions, plain_name};
+use c_syntax::ast::Expr;
+use cfa::{Construct, Fault, HavocOrigin, Operands, Options, UndefinedFunctions};
 
-use crate::{Call, Caller, check_preconditions, has_preconditions, modelled_functions, names};
+use crate::caller::clobber_errno;
+use crate::entries::is_namesake;
+use crate::{Call, Caller, call_back, may_be_written, names};
 
 /// The most functions that an assumption lists.
 const MAX_NAMES: usize = 8;
@@ -34,29 +38,140 @@ pub fn is_linker_symbol(name: &str, ty: &Type, is_taken: bool) -> bool {
     is_provided || is_address
 }
 
-/// Checks a call of such a function.
-pub fn check_skipped_call(
+/// What a call of such a function does, apart from its result.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Treatment {
+    /// It is not supported.
+    Refused,
+    /// Nothing that the program can observe; it belongs to the compiler or the verifier.
+    Harmless,
+    /// It belongs to the C library, and is assumed to change only `errno`.
+    SkippedInLibrary,
+    /// What an option says about functions without a body.
+    Assumed(UndefinedFunctions),
+}
+
+impl Treatment {
+    /// Decides about a call, and emits its checks, or the construct that refuses it.
+    pub fn begin(
+        out: &mut impl Caller,
+        call: &Call<'_>,
+        values: &[Val],
+        has_memory_checks: bool,
+    ) -> Self {
+        let treatment = Self::of(out.options(), call, values);
+        if !matches!(treatment, Self::Refused | Self::Harmless) {
+            check_skipped_call(out, call, values, has_memory_checks);
+        }
+        if treatment != Self::Harmless {
+            out.call_model("__descriptors_any", Vec::new());
+        }
+        match treatment {
+            Self::Refused => {
+                let name = call.name.into();
+                let mut construct = if is_in_library(call) {
+                    Construct::UnmodelledCall(name)
+                } else {
+                    Construct::UndefinedCall(name)
+                };
+                if values.iter().any(|value| matches!(value.pointee(), Some(Type::Function(_)))) {
+                    construct = Construct::Interfering(construct.into());
+                }
+                out.refuse(construct);
+                call_back(out, values);
+            }
+            Self::SkippedInLibrary | Self::Assumed(_) => clobber_errno(out),
+            Self::Harmless => {}
+        }
+        treatment
+    }
+
+    fn of(options: &Options, call: &Call<'_>, values: &[Val]) -> Self {
+        let (name, meaning) = (call.name, options.undefined_functions);
+        if call.declared.is_none() && names::may_be_operator(name) || names::belongs_to_cbmc(name) {
+            return Self::Refused;
+        }
+        if names::is_side_effect_free(name) && !is_namesake(call) {
+            return Self::Harmless;
+        }
+        let (in_library, firmware) = (is_in_library(call), &options.firmware);
+        let mut masks = firmware.critical_sections.iter().chain(&firmware.mask_functions);
+        let is_special = (in_library || is_reserved(name, values, meaning))
+            && !masks.any(|pair| pair.mask == name || pair.unmask == name);
+        match meaning {
+            UndefinedFunctions::Error => Self::Refused,
+            UndefinedFunctions::Havoc | UndefinedFunctions::Competition if is_special => {
+                Self::Refused
+            }
+            _ if in_library => Self::SkippedInLibrary,
+            _ => Self::Assumed(meaning),
+        }
+    }
+
+    /// The result of the call. It is an input only if the function's behaviour is assumed.
+    pub fn result(self, out: &mut impl Caller, call: &Call<'_>) -> Val {
+        let (function, machine) = (Arc::from(call.name), out.machine());
+        let ty = call.declared.as_ref().map_or(Type::int(machine), |declared| declared.ret.clone());
+        let (what, is_scalar) = (format!("result of '{function}'"), ty.storage(machine).is_some());
+        let origin = match self {
+            _ if ty == Type::Void => return Val::Void,
+            _ if ty.is_multiword() => return out.unmodelled(&what, &ty),
+            Self::Assumed(_) if is_scalar => HavocOrigin::Nondet { function },
+            Self::Assumed(_) => HavocOrigin::Output { function },
+            Self::Refused | Self::Harmless | Self::SkippedInLibrary => {
+                HavocOrigin::Unmodelled { what: what.into() }
+            }
+        };
+        out.any_value(origin, &ty)
+    }
+}
+
+fn is_in_library(call: &Call<'_>) -> bool {
+    names::is_function(call.name) && !is_namesake(call)
+}
+
+/// Whether a function may have a meaning that the implementation defines. The competition's tasks
+/// include kernel code, which uses reserved names for itself.
+fn is_reserved(name: &str, values: &[Val], meaning: UndefinedFunctions) -> bool {
+    let is_float =
+        |value: &Val| matches!(value, Val::Int(_, ty) | Val::Opaque(ty, _) if ty.is_float());
+    name.starts_with("__")
+        && (meaning != UndefinedFunctions::Competition
+            || names::belongs_to_implementation(name)
+            || values.iter().any(is_float))
+}
+
+/// Whether a function may get writable memory through an argument, even one that is a pointer cast to
+/// another type.
+pub fn may_write(out: &mut impl Caller, call: &Call<'_>, values: &[Val]) -> bool {
+    call.args.iter().zip(values).any(|(&arg, value)| {
+        let mut inner = arg;
+        while let Expr::Cast(_, below) = call.ast.expr(inner) {
+            inner = *below;
+        }
+        let is_literal = matches!(call.ast.expr(inner), Expr::Str(_) | Expr::Number(_));
+        may_be_written(call.ast, out.exprs(), arg, value)
+            || inner != arg
+                && !is_literal
+                && matches!(out.type_of(inner).decayed(), Type::Pointer(_) | Type::Unknown(_))
+    })
+}
+
+/// Checks a call that is not refused.
+fn check_skipped_call(
     out: &mut impl Caller,
     call: &Call<'_>,
     values: &[Val],
     has_memory_checks: bool,
 ) {
-    let (name, in_library) = (plain_name(call.name), names::is_function(call.name));
-    // The requirements of a modelled function omit what the model accesses.
-    let is_described = || {
-        names::is_side_effect_free(call.name)
-            || has_preconditions(name) && !modelled_functions().contains(name)
-    };
+    let in_library = is_in_library(call);
     let mut params = call.declared.iter().flat_map(|declared| &declared.params);
     let has_pointer = in_library && params.any(|ty| matches!(ty, Type::Pointer(_)))
         || values.iter().any(|value| {
             value.pointee().is_some()
                 || matches!(value, Val::Aggregate(_, Type::Record(_)) | Val::Int(_, Type::VaList))
         });
-    if in_library {
-        check_preconditions(out, call, values);
-    }
-    if has_memory_checks && has_pointer && !is_described() {
+    if has_memory_checks && has_pointer {
         if in_library {
             let always = out.exprs().truth_const(true);
             out.guard(Fault::UncheckedCall, always, Operands::None);

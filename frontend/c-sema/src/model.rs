@@ -248,6 +248,13 @@ impl<'a> SemanticModel<'a> {
         self.units.iter().filter_map(move |unit| unit.file_tags.get(name))
     }
 
+    /// Whether a name is the tag or a typedef name of a structure or union, in some unit.
+    pub fn names_record(&self, name: &str, ty: &Type) -> bool {
+        let &Type::Record(index) = ty else { return false };
+        self.tags(name).any(|tag| matches!(*tag, Tag::Record(other) if other == index))
+            || self.typedefs(name).any(|other| other == ty)
+    }
+
     /// The type of a typedef name at file scope, in each unit that declares it.
     pub fn typedefs<'m>(&'m self, name: &'m str) -> impl Iterator<Item = &'m Type> {
         self.units.iter().filter_map(move |unit| {

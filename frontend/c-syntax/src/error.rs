@@ -42,6 +42,9 @@ pub enum LoadError {
     /// A function cannot be removed, replaced or exported; the text says what to do.
     #[error("{0}")]
     Substitution(String),
+    /// A file of specifications has a mistake; the text says where, and what to do.
+    #[error("{0}")]
+    Specification(String),
     /// A source file is too long.
     #[error("{0}: the file has 2 GiB or more")]
     TooLong(String),

@@ -183,7 +183,7 @@ impl Linked<'_> {
         let Self { sources, options, asts, symbols, .. } = self;
         let model = SemanticModel::of_program(sources, &asts, options);
         let mut all = sources.to_vec();
-        all.extend(c_libc::source(&asts, &symbols, &model));
+        all.extend(c_libc::source(&asts, &symbols, &model, &c_libc::specifications(options)?));
         // The trees and the model may now borrow from the library too.
         let (mut asts, mut model) = (asts, model);
         if let Some(library) = all.get(sources.len()) {

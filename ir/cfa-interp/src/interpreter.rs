@@ -318,7 +318,9 @@ impl Interpreter {
                 Ok(Loaded::Value(value)) => return Ok(kind.wrap(value)),
                 Ok(Loaded::Undefined) => {
                     let request = self.request(pc);
-                    if self.code.storage == Storage::Poison {
+                    if self.code.storage == Storage::Poison
+                        || self.memory.is_poisoned(addr, kind.bytes())
+                    {
                         return Err(Pause::Ended(End::NeedsValue(request.edge, None)));
                     }
                     let mut byte = |addr| inputs.byte(request, addr);

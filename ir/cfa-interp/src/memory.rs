@@ -18,6 +18,8 @@ const DEFINED: u8 = 2;
 const WRITABLE: u8 = 4;
 /// It is the first byte of its object.
 const FIRST: u8 = 8;
+/// Unless it is initialised, it holds poison, which no input may replace.
+const POISONED: u8 = 16;
 /// The minimum gap between allocations, in bytes.
 const GAP: u64 = 16;
 /// The upper bound of allocated addresses.
@@ -428,13 +430,14 @@ impl Memory {
         }
     }
 
-    /// Marks bytes as uninitialised.
+    /// Stores poison: the bytes are uninitialised, and stay so until they are written.
     pub(crate) fn undefine(&mut self, addr: u64, size: usize) -> Result<(), AccessError> {
         self.version += 1;
         self.check(addr, size, WRITABLE)?;
         for at in addr..addr + size as u64 {
             if let Some(page) = self.page_for_write(at / PAGE as u64) {
-                page.state[(at % PAGE as u64) as usize] &= !DEFINED;
+                let state = &mut page.state[(at % PAGE as u64) as usize];
+                *state = *state & !DEFINED | POISONED;
             }
         }
         Ok(())
@@ -443,6 +446,12 @@ impl Memory {
     /// Whether a byte is mapped but not initialised.
     pub(crate) fn is_undefined(&self, addr: u64) -> bool {
         self.byte(addr).is_some_and(|(_, state)| state & DEFINED == 0)
+    }
+
+    /// Whether some byte of a range holds stored poison.
+    pub(crate) fn is_poisoned(&self, addr: u64, size: usize) -> bool {
+        let mut bytes = (addr..addr + size as u64).filter_map(|at| self.byte(at));
+        bytes.any(|(_, state)| state & (DEFINED | POISONED) == POISONED)
     }
 
     /// Initialises the uninitialised bytes of a range; fails if `byte` does.

@@ -379,8 +379,12 @@ impl<'p> Machine<'p> {
                     self.objects.write(to, index, self.objects.read(from, index));
                 }
             }
-            ObjectOp::Fill { to, value, size } => {
-                let (size, value) = (self.eval(size)?.number, self.eval(value)?);
+            ObjectOp::Fill { to, ref value, size } => {
+                let size = self.eval(size)?.number;
+                let value = match *value {
+                    cfa::Filling::Byte(value) => self.eval(value)?,
+                    cfa::Filling::Unmodelled { .. } => Value::default(),
+                };
                 let to = self.range(to, size, true)?;
                 self.fill(to, size, value)?;
             }

@@ -5,7 +5,9 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use cfa::objects::CopyShape;
-use cfa::{BinOp, CmpOp, ExprId, IntTy, Module, ObjectOp, Op, Region, RegionId};
+use cfa::{
+    BinOp, CmpOp, ExprId, Filling, HavocOrigin, IntTy, Module, ObjectOp, Op, Region, RegionId,
+};
 
 use crate::builder::Builder;
 
@@ -33,15 +35,40 @@ pub(crate) fn expand_unit(module: &mut Module, at: usize) -> Option<Range<usize>
                 });
             });
         }
-        Some(&ObjectOp::Fill { to, value, size }) => Builder::replace(module, at, |code| {
-            code.counted_loop(size, 1, |code, offset| {
-                let addr = code.module.exprs.offset(to, offset, 1);
-                code.emit(Op::Store { addr, value, region });
+        Some(&ObjectOp::Fill { to, ref value, size }) => {
+            let filling = value.clone();
+            let step = match filling {
+                Filling::Byte(_) => 1,
+                Filling::Unmodelled { unit, .. } => unit,
+            };
+            Builder::replace(module, at, |code| {
+                code.counted_loop(size, step.into(), |code, offset| {
+                    let (addr, value) =
+                        (code.module.exprs.offset(to, offset, 1), next(code, filling));
+                    code.emit(Op::Store { addr, value, region });
+                });
             });
-        }),
+        }
         _ => return None,
     }
     Some(first..module.graph.edges.len())
+}
+
+/// The next value that a fill stores.
+fn next(code: &mut Builder<'_>, filling: Filling) -> ExprId {
+    let (what, unit, is_partial) = match filling {
+        Filling::Byte(value) => return value,
+        Filling::Unmodelled { what, unit, is_partial, .. } => (what, unit, is_partial),
+    };
+    let ty = IntTy { bits: 8 * unit, signed: false };
+    let any = code.havoc(HavocOrigin::Unmodelled { what }, ty);
+    if !is_partial {
+        return any;
+    }
+    let (var, unwritten) = (code.temporary(ty), code.havoc(HavocOrigin::Uninitialised, ty));
+    let value = code.module.exprs.ite(any, any, unwritten);
+    code.emit(Op::Assign { var, value });
+    code.module.read(var)
 }
 
 /// Expands the copies of prefixes. Each byte stays in its region, so the types through which the

@@ -24,6 +24,7 @@ struct File {
 struct Settings {
     sources: Vec<Spanned<String>>,
     stubs: Vec<Spanned<String>>,
+    specifications: Vec<Spanned<String>>,
     include: Vec<Spanned<String>>,
     compile_commands: Option<Spanned<String>>,
     define: Vec<String>,
@@ -191,7 +192,11 @@ fn expand(directory: &Path, pattern: &Spanned<String>) -> Vec<String> {
 impl Settings {
     /// The paths other than the sources.
     fn paths(&self) -> impl Iterator<Item = &Spanned<String>> {
-        self.stubs.iter().chain(&self.include).chain(&self.compile_commands)
+        self.stubs
+            .iter()
+            .chain(&self.specifications)
+            .chain(&self.include)
+            .chain(&self.compile_commands)
     }
 }
 
@@ -200,6 +205,8 @@ fn options(defaults: &Settings, own: &Settings, uses_contracts: bool) -> Vec<Str
     let mut arguments = Vec::new();
     for settings in [defaults, own] {
         arguments.extend(settings.stubs.iter().map(|it| format!("--stub={}", it.get_ref())));
+        let specifications = settings.specifications.iter();
+        arguments.extend(specifications.map(|file| format!("--specifications={}", file.get_ref())));
         arguments.extend(settings.include.iter().map(|it| format!("-I{}", it.get_ref())));
         arguments.extend(settings.define.iter().map(|it| format!("-D{it}")));
         let replaced = settings.replace.iter();

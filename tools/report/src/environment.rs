@@ -47,10 +47,10 @@ fn literal(bytes: &[u8]) -> String {
     text + "\""
 }
 
-/// Whether an edge allocates a static object, other than the one from which a havoc copies.
+/// Whether an edge allocates a static object, whose contents are inputs.
 fn is_static(program: &Program, edge: &cfa::Edge) -> bool {
     matches!(edge.op, Op::Alloc { kind, var, .. }
-        if kind.is_supplied() && program.var(var).role != cfa::Role::HavocSource)
+        if kind.is_supplied() && !matches!(program.var(var).role, cfa::Role::HavocSource | cfa::Role::UnmodelledObject))
 }
 
 /// The objects of a run in the order of their allocation.

@@ -65,6 +65,9 @@ pub fn inputs(program: &Program, counterexample: &Counterexample) -> Vec<Input> 
 fn input(program: &Program, edge: EdgeId, step: Option<usize>, value: i128) -> Option<Input> {
     let Op::Havoc { var, origin } = &program.edge(edge).op else { return None };
     let origin = match origin {
+        HavocOrigin::Nondet { function } if Choice::of(function) == Some(Choice::StringLength) => {
+            return None;
+        }
         HavocOrigin::Nondet { function } => Choice::of(function)
             .map_or_else(|| Origin::Function(Arc::clone(function)), Origin::Library),
         HavocOrigin::Output { function } => Origin::Output(Arc::clone(function)),

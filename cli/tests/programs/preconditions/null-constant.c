@@ -1,5 +1,5 @@
-// expect: UNKNOWN
-// output: cannot be checked
+// expect: FALSE
+// output: null-dereference
 #include <math.h>
 int main(void) {
   frexp(1.0, 0);

@@ -2,10 +2,12 @@
 // Models of <stdio.h>. Streams have no contents: what is read is an input, and any operation may fail.
 // A failure may be transient, so data can follow EOF.
 
+void *__allocate_stream(void) { return __new_stream(); }
+
 void *fopen(const char *path, const char *mode) {
   __clobber_errno();
   if (__choose_open_failure()) return 0;
-  return __new_stream();
+  return __allocate_stream();
 }
 
 // The latest stream whose descriptor is known; null if there is none.

@@ -10,7 +10,7 @@ use c_sema::compatibility::Agreement;
 use cfa::assertions::AssertionFunction;
 use cfa::ids::{ExprId, FuncId, NodeId, VarId};
 use cfa::ir::{CmpOp, HavocOrigin, IntTy, Op};
-use cfa::{Construct, Fault, Mark, Operands, Roots};
+use cfa::{Construct, Fault, Mark, Operands};
 use itertools::Itertools;
 
 use crate::ast::{Expr, ExprRef, Range, Unary};
@@ -193,6 +193,7 @@ impl<'a> Lower<'a> {
         if asserts
             || self.links.is_noreturn(name)
             || names::is_function(name)
+            || self.libc.specifications.describes(name)
             || name == names::ERRNO_LOCATION
         {
             return self.call_external(call);
@@ -371,6 +372,9 @@ impl<'a> Lower<'a> {
     /// A call of a function without a body.
     pub(super) fn call_external(&mut self, call: &Call<'_, 'a>) -> Val {
         let Call { name, args, range, .. } = *call;
+        if let Some(value) = self.call_alias(call).or_else(|| self.call_users_entry(call)) {
+            return value;
+        }
         if matches!(name, "__builtin_expect" | "__builtin_expect_with_probability")
             && !args.is_empty()
         {
@@ -392,7 +396,8 @@ impl<'a> Lower<'a> {
             }
             return self.unsupported_value(format!("call of '{name}'"), range);
         }
-        self.refuse_own_system_call(name, range);
+        let (mut out, description) = self.library_call(call);
+        c_libc::refuse_own_system_call(&mut out, &description);
         if let Some(value) = self.lowered_model(call) {
             return value;
         }
@@ -431,13 +436,7 @@ impl<'a> Lower<'a> {
                 let always = self.exprs.truth_const(true);
                 self.guard(Fault::UnreachableReached, always, Operands::None, range);
             }
-            self.run_exit_handlers(name, range);
-            self.check_exit(Roots::StaticAndStack, range);
-            self.annotations
-                .sequencing
-                .exiting
-                .extend(self.checks.has_memory().then_some(self.cx.func));
-            self.cur = self.fresh();
+            self.end_process(name, range);
             return match func.map(|func| self.signatures[func.index()].ret.clone()) {
                 Some(ty) if ty.storage(self.machine).is_some() => self.constant(0, ty),
                 Some(Type::Void) => Val::Void,

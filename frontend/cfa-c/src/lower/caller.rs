@@ -2,15 +2,15 @@
 //! The lowering as a [`Caller`], for the expansion of library calls.
 
 use c_libc::{Caller, Literal, PossibleFormats};
-use c_sema::types::Type;
+use c_sema::types::{FunctionType, Type};
 use c_syntax::ast::ExprRef;
 use cfa::objects::{Check, Query};
-use cfa::{AllocKind, ExprId, Fault, HavocOrigin, IntTy, VarId};
+use cfa::{AllocKind, ExprId, Fault, FuncId, HavocOrigin, IntTy, VarId};
 
 use super::call::Call;
 use super::emitter::{Construct, forward};
 use super::lvalue::{Lvalue, Place};
-use super::{Lower, Val};
+use super::{Binding, Lower, Val};
 
 impl<'a> Lower<'a> {
     /// The arguments with which [`c_libc`] expands or checks a call.
@@ -23,13 +23,16 @@ impl<'a> Lower<'a> {
     {
         let description = c_libc::Call {
             name: call.name,
-            declared: call.func.map(|func| self.signatures[func.index()].function_type()),
+            declared: self.declared_type(call),
             dialect: self.options.dialect,
             ast: self.ast(),
             args: call.args,
             is_indirect: call.evaluated.is_some(),
             usage: call.usage,
             characters_restricted: self.libc.characters_restricted,
+            program: self.libc.program,
+            model: (self.file >= self.library).then(|| self.cx.name.clone()),
+            specifications: self.libc.specifications.clone(),
         };
         (Construct { lower: self, range: call.range, syntax: *call }, description)
     }
@@ -46,6 +49,70 @@ impl<'a> Caller for Construct<'_, 'a, Call<'_, 'a>> {
         fn havoc(origin: HavocOrigin, ty: &Type) -> Val = havoc;
         fn havoc_bytes(to: ExprId, size: ExprId, unit: u32) = havoc_bytes;
         fn room_in_member(arg: ExprRef, pointer: ExprId) -> Option<ExprId> = room_in_member;
+        fn any_value(origin: HavocOrigin, ty: &Type) -> Val = any_value;
+        fn static_object(name: &str, layout: (u64, u64)) -> ExprId = static_object;
+        fn call_function(func: FuncId, values: Vec<Val>) -> Val = call_values;
+        fn write_global(name: &str, value: Option<Val>) = write_global;
+        fn end_process(name: &str) = end_process;
+        fn note_opaque_call(values: &[Val]) = note_opaque_call;
+    }
+
+    fn prototype(&self) -> Option<FunctionType> {
+        let unit = self.lower.unit();
+        self.lower.funcs[self.syntax.func?.index()].body?;
+        match &unit.declaration(unit.at_file_scope(self.syntax.name)?).ty {
+            Type::Function(declared) if !declared.unspecified => Some((**declared).clone()),
+            _ => None,
+        }
+    }
+
+    fn is_named(&self, ty: &Type, name: &str) -> bool {
+        self.lower.model.names_record(name, ty)
+    }
+
+    fn note_type(&mut self, value: &Val) {
+        self.lower.memory.note_type(value);
+    }
+
+    fn scope_of(&self, address: ExprId) -> Option<cfa::Scope> {
+        Some(self.lower.declared_object(address)?.scope)
+    }
+
+    fn has_label(&self, function: &str, label: &str) -> bool {
+        (0..self.lower.library).any(|file| self.lower.symbols.label(file, function) == Some(label))
+    }
+
+    fn taken_functions(&self) -> Vec<FuncId> {
+        self.lower.taken_functions()
+    }
+
+    fn defined_function(&self, name: &str) -> Option<FuncId> {
+        let &Binding::Func(func) = self.lower.externals.get(name)? else { return None };
+        self.lower.symbols.defines(name).then_some(func)
+    }
+
+    fn name_of(&self, func: FuncId) -> &str {
+        &self.lower.funcs[func.index()].name
+    }
+
+    fn parameters(&self, func: FuncId) -> &[Type] {
+        &self.lower.signatures[func.index()].params
+    }
+
+    fn function_address(&mut self, func: FuncId) -> ExprId {
+        self.lower.function_address(func)
+    }
+
+    fn has_destructors(&self) -> bool {
+        self.lower.has_destructors()
+    }
+
+    fn run_destructors(&mut self) {
+        self.lower.run_hooks(true, self.range);
+    }
+
+    fn reject(&mut self, problem: String, advice: &str) {
+        self.lower.reject(self.range.0, problem, advice);
     }
 
     fn values(&mut self, params: &[Type]) -> Vec<Val> {

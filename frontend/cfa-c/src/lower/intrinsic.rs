@@ -2,12 +2,10 @@
 //! The intrinsics of the library models that need the state of the lowering. All are listed in
 //! `frontend/c-libc/src/intrinsics.rs`.
 
-use c_libc::literal_format;
-use c_libc::names::nondet_type;
 use cfa::ir::{AllocKind, HavocOrigin, Op};
 use cfa::{Scope, VarId};
 
-use crate::ast::{ExprRef, Range};
+use crate::ast::Range;
 use crate::types::Type;
 
 use super::call::Call;
@@ -26,21 +24,7 @@ impl<'a> Lower<'a> {
         if let Some(value) = c_libc::intrinsic(&mut out, &description) {
             return Some(value);
         }
-        if let Some(suffix) = name.strip_prefix("__unmodelled_") {
-            let caller = self.cx.name.clone();
-            return Some(match c_libc::called_name(&caller) {
-                "qsort" | "bsearch" if suffix == "bool" => self.choice_of_sorting(range),
-                "__accepts_binary_prefix" => self.unmodelled("strtol", &Type::Bool, range),
-                function => self.unmodelled(function, &nondet_type(suffix, self.machine)?, range),
-            });
-        }
-        let text =
-            args.first().and_then(|arg| String::from_utf8(literal_format(self.ast(), *arg)?).ok());
         match name {
-            "__set_global" | "__clobber_global" => {
-                let value = args.get(1).map(|value| self.value(*value));
-                self.write_global(&text?, value, range);
-            }
             // The values of the modes are those of x86.
             "__rounding_mode" | "__set_rounding_mode"
                 if self.machine.architecture != cfa::Architecture::X86 =>
@@ -56,14 +40,6 @@ impl<'a> Lower<'a> {
                 let value = self.convert_int(mode, &Type::Int(cfa::IntTy::INT), range);
                 self.emit(Op::Assign { var, value }, range);
             }
-            "__has_label" => {
-                let (function, wanted) = (text?, literal_format(self.ast(), args[1])?);
-                let labels =
-                    (0..self.library).filter_map(|file| self.symbols.label(file, &function));
-                let is_selected = labels.map(str::as_bytes).any(|label| label == wanted);
-                return Some(self.constant(is_selected.into(), Type::int(self.machine)));
-            }
-            "__locale_effect" => return Some(self.locale_effect(args[0], range)),
             "__has_checks" => {
                 return Some(self.constant(self.checks.has_any().into(), Type::int(self.machine)));
             }
@@ -81,19 +57,6 @@ impl<'a> Lower<'a> {
             _ => return None,
         }
         Some(Val::Void)
-    }
-
-    /// 0, or any `int` where `cond` holds and the locale may be another than "C". In a program that
-    /// stays in "C", `cond` is not evaluated.
-    fn locale_effect(&mut self, cond: ExprRef, range: Range) -> Val {
-        let mut effect = self.exprs.constant(self.machine.int(), 0);
-        if self.libc.changes_locale {
-            let cond = self.value(cond);
-            let cond = self.condition(cond, range);
-            let origin = HavocOrigin::Unmodelled { what: "a locale other than \"C\"".into() };
-            effect = c_expand::Emitter::havoc_if(&mut self.emitter(range), cond, effect, origin);
-        }
-        self.int_value(effect)
     }
 
     /// Links a new stream into a global list, as glibc does, so that it never leaks.

@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Calls of the C library: dispatch to the models, results that C specifies only in part, `div`,
-//! the tables of `<ctype.h>`, and exit handlers.
+//! Calls of the C library: dispatch to the models, `setjmp`, the tables of `<ctype.h>`, and the end
+//! of `main`.
+
+use std::rc::Rc;
 
 use c_libc::Usage;
-use c_libc::names::{self, ERRNO_LOCATION, NORETURN};
+use c_libc::names::{self, ERRNO_LOCATION};
+use c_spec::Specifications;
 use cfa::Choice;
 use cfa::ids::{ExprId, FuncId, NodeId};
 use cfa::ir::{HavocOrigin, Op, Scope as VarScope};
@@ -27,10 +30,12 @@ pub(super) struct Libc {
     pub(super) errno: Option<Place>,
     /// Whether the program uses a `scanf` format that constrains the next character of a stream.
     pub(super) characters_restricted: bool,
-    /// Whether the program may change the environment without the functions for that.
-    exposes_environment: bool,
-    /// Whether the program may select a locale other than "C".
-    pub(super) changes_locale: bool,
+    /// What else the whole program may do.
+    pub(super) program: c_libc::ProgramFacts,
+    /// The user's entries, and those of the library.
+    pub(super) specifications: Rc<Specifications>,
+    /// The objects in which entries return results, by name and layout.
+    pub(super) static_objects: FxHashMap<(String, (u64, u64)), ExprId>,
     /// The temporaries of models that point into the library's own state.
     state_pointers: FxHashSet<VarId>,
     /// The variables of [`Lower::implementation_choice`].
@@ -38,13 +43,14 @@ pub(super) struct Libc {
 }
 
 impl Libc {
-    pub(super) fn new(asts: &[Ast<'_>]) -> Self {
+    pub(super) fn new(asts: &[Ast<'_>], specifications: Rc<Specifications>) -> Self {
         Libc {
             usages: asts.iter().map(c_libc::usages).collect(),
             errno: None,
             characters_restricted: c_libc::restricts_characters(asts),
-            exposes_environment: asts.iter().any(c_libc::exposes_environment),
-            changes_locale: asts.iter().any(c_libc::changes_locale),
+            program: c_libc::ProgramFacts::new(asts, &specifications),
+            specifications,
+            static_objects: FxHashMap::default(),
             state_pointers: FxHashSet::default(),
             choices: FxHashMap::default(),
         }
@@ -52,13 +58,6 @@ impl Libc {
 }
 
 impl<'a> Lower<'a> {
-    /// Whether the model of a function, if it has one, holds for this target and program.
-    fn model_holds(&self, name: &str) -> bool {
-        let needs_other_library = !self.machine.has_glibc() && names::needs_glibc(name);
-        let is_bypassed = self.libc.exposes_environment && c_libc::uses_environment(name);
-        !(needs_other_library || is_bypassed)
-    }
-
     /// Records the pointers into the library's state. Models get them from helpers that are given no
     /// pointer, such as `__open_descriptors()`, and use them at once.
     pub(super) fn note_state_pointer(&mut self, op: &Op) {
@@ -93,90 +92,29 @@ impl<'a> Lower<'a> {
         }
     }
 
-    /// Makes a call unsupported if the library would pass it on to a function of the program: to a
-    /// system call, as newlib does, or to a stream's functions, as avr-libc and picolibc do.
-    pub(super) fn refuse_own_system_call(&mut self, name: &str, range: Range) {
-        if self.machine.has_glibc() || self.file >= self.library {
-            return;
-        }
-        let plain = cfa::plain_name(name);
-        let mut own = Vec::new();
-        for call in names::system_calls(plain) {
-            if let Some(&Binding::Func(func)) = self.externals.get(call.as_str())
-                && self.symbols.defines(&call)
-            {
-                own.push(func);
-            }
-        }
-        if names::uses_streams(plain) {
-            own.extend(self.taken_functions().into_iter().filter(|func| {
-                c_libc::may_serve_stream(&self.signatures[func.index()].params, self.records)
-            }));
-        }
-        let Some(first) = own.first() else { return };
-        let first = &self.funcs[first.index()].name;
-        let what = format!("call of '{name}', which may call the program's '{first}'");
-        self.unsupported(cfa::Construct::Interfering(Box::new(what.into())), range);
-        // Their checks are listed, as blocked.
-        let always = self.exprs.truth_const(true);
-        for func in own {
-            self.call_back_if(always, func, range);
-        }
-    }
-
     /// Lowers a call of a function that is modelled in C.
     pub(super) fn call_model(&mut self, func: FuncId, call: &Call<'_, 'a>) -> Val {
         let name = self.funcs[func.index()].name.clone();
         let call = &Call { name: &name, ..*call };
         let params = self.signatures[func.index()].params.clone();
         if call.args.len() < params.len()
-            || !self.model_holds(&name)
+            || self.libc.specifications.describes(&name)
+            || !self.libc.program.model_holds(&name, self.machine)
             || !c_libc::model_covers(self.ast(), &name, call.args)
             // A test harness replaces a function that reads inputs in all its calls.
             || (call.usage == Usage::Discarded && names::is_side_effect_free(&name) && !c_libc::reads_inputs(&name))
         {
             return self.call_external(call);
         }
-        self.refuse_own_system_call(&name, call.range);
-        names::assumption(&name)
-            .into_iter()
-            .for_each(|text| self.rely_on(Assumption::Library(text), call.range));
-        let (mut out, description) = self.library_call(call);
-        if let Some(value) = c_libc::printing(&mut out, &description)
-            .or_else(|| c_libc::variable(&mut out, &description))
-            .or_else(|| self.sorting(func, call))
-        {
+        if let Some(text) = names::assumption(&name) {
+            self.rely_on(Assumption::Library(text), call.range);
+        }
+        if let Some(value) = self.sorting(func, call) {
             return value;
         }
-        let values = self.values(call, &params);
-        // The program may have set the variable through `environ`.
-        if self.libc.exposes_environment && matches!(&*name, "getopt" | "getopt_long") {
-            let is_set = self.constant(1, Type::Bool);
-            self.call_if_linked(names::NOTE_POSIXLY_CORRECT, vec![is_set], call.range);
-        }
-        self.close_descriptor(call, &values);
-        self.check_preconditions(call, &values);
-        c_libc::check_extent(&mut self.library_call(call).0, &description, &values);
-        if self.file >= self.library {
-            return self.call_values(func, values, call.range);
-        }
-        c_libc::expect_open_stream(&mut self.library_call(call).0, &description, &values);
-        let returned = self.call_values(func, values.clone(), call.range);
-        c_libc::note_stream(&mut self.library_call(call).0, &description, &values, &returned);
-        match returned {
-            Val::Int(result, ty) => Val::Int(
-                c_libc::unspecified_result(&mut self.library_call(call).0, &description, result),
-                ty,
-            ),
-            value => value,
-        }
-    }
-
-    /// For a call of `fclose`, closes the descriptor of the stream. The stream must still be alive.
-    pub(super) fn close_descriptor(&mut self, call: &Call<'_, 'a>, values: &[Val]) {
-        if let ("fclose", [stream @ Val::Int(..), ..]) = (call.name, values) {
-            self.call_if_linked(names::CLOSE_DESCRIPTOR, vec![stream.clone()], call.range);
-        }
+        let (mut out, description) = self.library_call(call);
+        c_libc::refuse_own_system_call(&mut out, &description);
+        c_libc::call_model(&mut out, &description, func)
     }
 
     /// Lowers a call of a function that is modelled by the lowering; `None` for other functions.
@@ -208,20 +146,6 @@ impl<'a> Lower<'a> {
         self.file >= self.library
             && self.libc.characters_restricted
             && c_libc::reads_characters(&self.cx.name)
-    }
-
-    /// The effects of a library function without a model that is given nothing to write to.
-    pub(super) fn unmodelled_effects(&mut self, name: &str, side_effect_free: bool, range: Range) {
-        if self.model_holds(name)
-            && let Some(text) = names::assumption(name)
-        {
-            self.rely_on(Assumption::Library(text), range);
-        }
-        self.clobber_errno(range);
-        if !side_effect_free {
-            self.call_if_linked("__globals_any", Vec::new(), range);
-            self.rely_on(Assumption::NoModel(name.into()), range);
-        }
     }
 
     /// Whether the type of a model is compatible with the program's declaration.
@@ -358,39 +282,11 @@ impl<'a> Lower<'a> {
         self.library_function("__run_exit_handlers").is_some() || self.has_destructors()
     }
 
-    /// Runs the handlers that a call of the non-returning function `name` runs.
+    /// See [`c_libc::run_exit_handlers`].
     pub(super) fn run_exit_handlers(&mut self, name: &str, range: Range) {
-        const RUNNERS: [&str; 2] = ["__run_exit_handlers", "__run_quick_exit_handlers"];
-        match cfa::plain_name(name) {
-            plain @ ("exit" | "pthread_exit" | "thrd_exit") => {
-                if plain != "exit" {
-                    self.call_if_linked(names::RUN_KEY_DESTRUCTORS, Vec::new(), range);
-                }
-                self.call_if_linked(RUNNERS[0], Vec::new(), range);
-                self.run_hooks(true, range);
-            }
-            "quick_exit" => drop(self.call_if_linked(RUNNERS[1], Vec::new(), range)),
-            "abort" => drop(self.call_if_linked(names::HANDLE_ABORT, Vec::new(), range)),
-            _ if NORETURN.contains(name) => {}
-            // It may end the process by either function, or by neither.
-            _ => {
-                if self.has_destructors() {
-                    self.unsupported(
-                        format!("call of '{name}', which may run the destructors"),
-                        range,
-                    );
-                }
-                for runner in RUNNERS {
-                    let Some(func) = self.library_function(runner) else { continue };
-                    let what = format!("whether '{name}' runs the exit handlers").into();
-                    let runs = self.havoc(HavocOrigin::Unmodelled { what }, &Type::Bool, range);
-                    let runs = self.condition(runs, range);
-                    self.when(runs, range, |lower| {
-                        drop(lower.call_values(func, Vec::new(), range))
-                    });
-                }
-            }
-        }
+        let usage = Usage::Discarded;
+        let call = Call { name, func: None, args: &[], evaluated: None, usage, range };
+        c_libc::run_exit_handlers(&mut self.library_call(&call).0, name);
     }
 
     /// A return from `main` is a call of `exit` (C17 5.1.2.2.3).

@@ -46,6 +46,7 @@ mod restrictions;
 mod side_effects;
 mod sorting;
 mod special_symbols;
+mod specified;
 mod startup;
 mod stmt;
 mod undefined;
@@ -324,7 +325,7 @@ pub(crate) fn lower<'a>(
         checks: checks::Checks::new(&options.faults, asts),
         applications: FxHashMap::default(),
         open_contracts: contracts::OpenContracts::default(),
-        libc: libc::Libc::new(asts),
+        libc: libc::Libc::new(asts, c_libc::specifications(options)?.into()),
         formats: c_libc::FormatFlow::new(&asts[..library], symbols, model),
         options,
         plain_char: options.machine.plain_char(),

@@ -2,10 +2,7 @@
 //! Calls of `qsort` and `bsearch`.
 
 use cfa::ids::FuncId;
-use cfa::ir::{HavocOrigin, IntTy, Op};
 
-use crate::ast::Range;
-use crate::types::Type;
 use c_libc::{any_order_variant, called_name};
 
 use super::call::Call;
@@ -48,13 +45,5 @@ impl<'a> Lower<'a> {
             sorts.push((called, any_order));
         }
         Some(self.call_values(called, values, range))
-    }
-
-    /// A nondeterministic Boolean that breaks ties between equal elements.
-    pub(super) fn choice_of_sorting(&mut self, range: Range) -> Val {
-        let var = self.temporary(IntTy { bits: 8, signed: false });
-        let what = format!("choice of '{}' between equal elements", called_name(&self.cx.name));
-        self.emit(Op::Havoc { var, origin: HavocOrigin::Unmodelled { what: what.into() } }, range);
-        self.truth_of(var, Type::Bool)
     }
 }

@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Calls of functions that have neither a body nor a model, and what is assumed about them.
+//! Calls of functions that have no body, model or entry, and what is assumed about them.
 
-use c_libc::may_be_written;
-use c_libc::names::{self, is_side_effect_free};
-use cfa::ids::{ExprId, FuncId};
+use c_libc::{Treatment, names};
+use cfa::UndefinedFunctions;
 use cfa::ir::{HavocOrigin, Op};
-use cfa::{Construct, UndefinedFunctions};
 use cfa_passes::OpaqueCall;
 
-use crate::ast::{Expr, ExprRef, Range};
+use crate::ast::{ExprRef, Range};
 use crate::types::Type;
 
 use super::assumptions::Assumption;
@@ -19,143 +17,43 @@ use super::{Lower, Val};
 /// The most Booleans of one object that are restricted to 0 and 1.
 const MAX_BOOLEANS: usize = 1024;
 
-/// The origin of the values with which a function without a body calls back.
-fn callback_origin() -> HavocOrigin {
-    HavocOrigin::Unmodelled { what: "call by a function without a body".into() }
-}
-
 impl<'a> Lower<'a> {
-    /// A call of a function that has neither a body nor a model. Its result is an input, unless it
-    /// belongs to the C library.
+    /// A call of a function that has neither a body nor a model. Unless it has an entry or belongs to
+    /// the C library, its result is an input.
     pub(super) fn undefined(&mut self, call: &Call<'_, 'a>, values: &[Val]) -> Val {
-        let Call { name, func, args, range, .. } = *call;
-        let in_library = names::is_function(name);
-        let ret =
-            func.map_or(Type::int(self.machine), |func| self.signatures[func.index()].ret.clone());
-        let side_effect_free = is_side_effect_free(name);
-        let mut may_write = args
-            .iter()
-            .zip(values)
-            .any(|(arg, value)| may_be_written(self.ast(), &self.exprs, *arg, value));
-        may_write |= args.iter().any(|arg| self.is_address(*arg));
-        let is_special = names::has_global_effects(name) || self.is_reserved(name, values);
-        let meaning = if side_effect_free {
-            UndefinedFunctions::Skip
-        } else {
-            self.options.undefined_functions
-        };
-        let firmware = &self.options.firmware;
-        let mut masking = firmware.critical_sections.iter().chain(&firmware.mask_functions);
-        let is_special = is_special && !masking.any(|it| it.mask == name || it.unmask == name);
-        let supported = match meaning {
-            _ if func.is_none() && names::may_be_operator(name) => false,
-            _ if names::starts_concurrency(name) || names::belongs_to_cbmc(name) => false,
-            UndefinedFunctions::Error => false,
-            UndefinedFunctions::Havoc | UndefinedFunctions::Competition => {
-                !(is_special || in_library && may_write)
-            }
-            UndefinedFunctions::Skip => true,
-        };
-        if supported {
-            self.close_descriptor(call, values);
-            let has_memory_checks = self.checks.has_memory();
-            let (mut out, description) = self.library_call(call);
-            c_libc::check_skipped_call(&mut out, &description, values, has_memory_checks);
+        if let Some(result) = self.call_entry(call, values) {
+            return result;
         }
+        let Call { name, func, range, .. } = *call;
         self.forget_lists(values, range);
-        if !side_effect_free {
-            self.call_if_linked("__descriptors_any", Vec::new(), range);
-        }
-        if !supported {
-            let call =
-                if in_library { Construct::UnmodelledCall } else { Construct::UndefinedCall };
-            let is_function = |value: &Val| matches!(value.pointee(), Some(Type::Function(_)));
-            let mut construct = call(name.into());
-            let keeps_pointer = names::kept_argument(name).is_some_and(|at| {
-                !matches!(values.get(at), Some(Val::Int(pointer, _)) if self.exprs.as_const(*pointer) == Some(0))
-            });
-            if names::starts_concurrency(name) || keeps_pointer || values.iter().any(is_function) {
-                construct = Construct::Interfering(construct.into());
-            }
-            self.unsupported(construct, range);
-            self.call_back(values, range);
-        } else if in_library {
-            self.unmodelled_effects(name, side_effect_free, range);
-        } else if !side_effect_free {
-            self.undefined.insert(name.to_owned());
-            self.clobber_errno(range);
-            if meaning == UndefinedFunctions::Havoc {
-                if may_write {
+        let has_memory_checks = self.checks.has_memory();
+        let (mut out, description) = self.library_call(call);
+        let treatment = Treatment::begin(&mut out, &description, values, has_memory_checks);
+        match treatment {
+            Treatment::Assumed(UndefinedFunctions::Havoc) => {
+                if c_libc::may_write(&mut out, &description, values) {
                     self.rely_on(Assumption::NoRetention, range);
                 }
                 self.assume_effects(call, values);
-                self.call_back(values, range);
+                c_libc::call_back(&mut self.library_call(call).0, values);
             }
+            Treatment::Harmless | Treatment::Assumed(UndefinedFunctions::Competition) => {}
+            _ => self.note_opaque_call(values, range),
         }
-        if !in_library && let Some(func) = func {
+        if let Treatment::Assumed(_) = treatment {
+            self.undefined.insert(name.to_owned());
+        }
+        if !names::is_function(name)
+            && let Some(func) = func
+        {
             self.draft_specification(func);
         }
-        let may_call_back = match meaning {
-            _ if !supported => true,
-            UndefinedFunctions::Skip => !side_effect_free,
-            UndefinedFunctions::Havoc
-            | UndefinedFunctions::Competition
-            | UndefinedFunctions::Error => false,
-        };
-        if may_call_back {
-            self.note_opaque_call(values, range);
-        }
-        if ret == Type::Void {
-            return Val::Void;
-        }
-        if ret.is_multiword() {
-            return c_expand::words::unmodelled(
-                &mut self.emitter(range),
-                &format!("result of '{name}'"),
-                &ret,
-            );
-        }
-        if ret.storage(self.machine).is_none() {
-            let origin = if in_library {
-                HavocOrigin::Unmodelled { what: format!("result of '{name}'").into() }
-            } else {
-                HavocOrigin::Output { function: name.into() }
-            };
-            return self.any_value(origin, &ret, range);
-        }
-        if supported && in_library {
-            return self.unmodelled(name, &ret, range);
-        }
-        let var = self.typed_temporary(&ret);
-        let origin = if supported {
-            HavocOrigin::Nondet { function: name.into() }
-        } else {
-            HavocOrigin::Unmodelled { what: format!("result of '{name}'").into() }
-        };
-        self.emit(Op::Havoc { var, origin }, range);
-        if ret == Type::Bool {
-            return self.truth_of(var, ret);
-        }
-        self.read(var, &ret)
-    }
-
-    /// May call each function of the program that is among `values`, with any arguments, so that its
-    /// checks are listed. It follows the unsupported call to which they are passed.
-    fn call_back(&mut self, values: &[Val], range: Range) {
-        for value in values {
-            let Val::Int(pointer, Type::Pointer(target)) = value else { continue };
-            let Type::Function(ty) = &**target else { continue };
-            for func in self.taken_functions() {
-                if ty.unspecified || ty.params.len() == self.signatures[func.index()].params.len() {
-                    self.call_back_if_equal(*pointer, func, range);
-                }
-            }
-        }
+        treatment.result(&mut self.library_call(call).0, &description)
     }
 
     /// Records the addresses that a function without a body is given, so that a pass lists the checks
     /// of the functions which they reach.
-    fn note_opaque_call(&mut self, values: &[Val], range: Range) {
+    pub(super) fn note_opaque_call(&mut self, values: &[Val], range: Range) {
         if !self.is_evaluated() {
             return;
         }
@@ -168,52 +66,6 @@ impl<'a> Lower<'a> {
             let edge = self.marker(range);
             self.annotations.callbacks.calls.push(OpaqueCall { edge, arguments, assumed: None });
         }
-    }
-
-    /// May call `func` with any arguments, if `pointer` is its address.
-    fn call_back_if_equal(&mut self, pointer: ExprId, func: FuncId, range: Range) {
-        let address = self.function_address(func);
-        let is_equal = self.exprs.cmp(cfa::CmpOp::Eq, pointer, address);
-        if self.exprs.as_const(is_equal) == Some(0) {
-            return;
-        }
-        self.call_back_if(is_equal, func, range);
-    }
-
-    /// May call `func` with any arguments if `cond` holds.
-    pub(super) fn call_back_if(&mut self, cond: ExprId, func: FuncId, range: Range) {
-        let choice = self.any_integer(callback_origin(), cfa::IntTy::INT, range);
-        let is_chosen = self.exprs.equals(choice, 0);
-        let cond = self.exprs.and(cond, is_chosen);
-        let params = self.signatures[func.index()].params.clone();
-        self.when(cond, range, |lower| {
-            let values = params.iter().map(|ty| lower.any_value(callback_origin(), ty, range));
-            let values = Vec::from_iter(values);
-            lower.call_values(func, values, range);
-        });
-    }
-
-    /// Whether an argument may be a pointer cast to a non-pointer type.
-    fn is_address(&mut self, arg: ExprRef) -> bool {
-        let mut inner = arg;
-        while let Expr::Cast(_, below) = self.ast().expr(inner) {
-            inner = *below;
-        }
-        let literal = matches!(self.ast().expr(inner), Expr::Str(_) | Expr::Number(_));
-        inner != arg
-            && !literal
-            && matches!(self.unit().type_of(inner).decayed(), Type::Pointer(_) | Type::Unknown(_))
-    }
-
-    /// Whether a function may have a meaning that the implementation defines. The competition's
-    /// tasks include kernel code, which uses reserved names for itself.
-    fn is_reserved(&self, name: &str, values: &[Val]) -> bool {
-        name.starts_with("__")
-            && (self.options.undefined_functions != UndefinedFunctions::Competition
-                || names::belongs_to_implementation(name)
-                || values
-                    .iter()
-                    .any(|v| matches!(v, Val::Int(_, ty) | Val::Opaque(ty, _) if ty.is_float())))
     }
 
     /// Any value of a scalar or structure type.

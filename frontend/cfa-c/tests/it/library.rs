@@ -161,6 +161,8 @@ fn scanf_inputs() {
         }
     };
     let text = "result of 'scanf'";
+    let refusal =
+        "call of 'scanf' of the C library, which is not modelled (the conversions of this format)";
     for (main, expected) in [
         ("return scanf(\"%d%ld\", &x, &y);", vec!["bool", "bool", "bool", "int", "long"]),
         ("return __isoc99_fscanf(in, \"%lf\", &d);", vec!["bool", "bool", "double"]),
@@ -184,14 +186,8 @@ fn scanf_inputs() {
             vec!["bool", "bool", "call of 'scanf' with an argument that does not fit its format"],
         ),
         ("return scanf(\"%d\");", vec!["call of 'scanf' with too few arguments"]),
-        (
-            "return scanf(\"%n\", &x);",
-            vec!["call of 'scanf' of the C library, which is not modelled", text],
-        ),
-        (
-            "return scanf(b, &x);",
-            vec!["call of 'scanf' of the C library, which is not modelled", text],
-        ),
+        ("return scanf(\"%n\", &x);", vec![refusal, text]),
+        ("return scanf(b, &x);", vec![refusal, text]),
     ] {
         let mut found = origins(main);
         others(&mut found, &["bool", "char", text, text]);

@@ -104,5 +104,10 @@ fn names_of_the_compiler() {
 #[test]
 fn floating_point_traps() {
     let text = "extern int feenableexcept(int); int main(int x) { feenableexcept(8); if (0.1 + x < 0.3) reach_error(); }";
-    assert_eq!(found(text).0, ["call of 'feenableexcept' of the C library, which is not modelled"]);
+    assert_eq!(
+        found(text).0,
+        [
+            "call of 'feenableexcept' of the C library, which is not modelled (a change of the rounding mode)"
+        ]
+    );
 }

@@ -54,7 +54,6 @@ impl Compiler<'_> {
                 let addr = self.address(*addr, kind)?;
                 if let Some(var) = stored_copy(self.program, op)
                     && self.uninit_reads.contains(&var)
-                    && self.setup.storage == Storage::Poison
                 {
                     let flag = self.registers.flag(var).expect("doubtful variables have flags");
                     let (good, end) = (self.label(), self.label());

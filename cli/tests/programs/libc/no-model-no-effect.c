@@ -1,6 +1,6 @@
 // expect: TRUE
 // run: --64
-// output: Assumed: 'sync' of the C library
+// no-output: Assumed:
 #include <unistd.h>
 void reach_error(void);
 int main(void) {

@@ -1,5 +1,5 @@
-// expect: UNKNOWN
-// output: arguments cannot be checked
+// expect: FALSE
+// output: write-to-constant
 #include <stdlib.h>
 int main(void) {
   mkstemp("aXXXXXX");

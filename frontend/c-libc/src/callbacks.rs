@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Calls of the program's functions by the library and by other code without a body.
+
+use c_expand::Val;
+use c_sema::types::Type;
+use cfa::{CmpOp, Construct, ExprId, FuncId, HavocOrigin};
+
+use crate::streams::may_serve_stream;
+use crate::{Call, Caller, names};
+
+/// Each function of the program that a pointer may point to, with the condition on which it does.
+/// `count` is the number of its parameters, if that is known.
+fn candidates(
+    out: &mut impl Caller,
+    pointer: ExprId,
+    count: Option<usize>,
+) -> Vec<(FuncId, ExprId)> {
+    let mut found = Vec::new();
+    for func in out.taken_functions() {
+        if count.is_none_or(|count| out.parameters(func).len() == count) {
+            let address = out.function_address(func);
+            let is_equal = out.exprs().cmp(CmpOp::Eq, pointer, address);
+            if out.exprs().as_const(is_equal) != Some(0) {
+                found.push((func, is_equal));
+            }
+        }
+    }
+    found
+}
+
+/// Calls a function of the program through a pointer, and discards the result.
+pub(crate) fn call_through(out: &mut impl Caller, pointer: ExprId, values: &[Val]) {
+    let after = out.fresh();
+    for (func, is_called) in candidates(out, pointer, Some(values.len())) {
+        let other = out.enter_if(is_called);
+        out.call_function(func, values.to_vec());
+        out.flow_to(after);
+        out.resume(other);
+    }
+    out.refuse("callback that is no function of the program with these parameters");
+    out.flow_to(after);
+}
+
+/// May call each function of the program that is among `values`, with any arguments, so that its
+/// checks are listed. It follows the call to which they are passed.
+pub fn call_back(out: &mut impl Caller, values: &[Val]) {
+    for value in values {
+        let Val::Int(pointer, Type::Pointer(target)) = value else { continue };
+        let Type::Function(ty) = &**target else { continue };
+        let count = (!ty.unspecified).then_some(ty.params.len());
+        for (func, is_equal) in candidates(out, *pointer, count) {
+            call_back_if(out, is_equal, func);
+        }
+    }
+}
+
+/// May call `func` with any arguments if `cond` holds.
+fn call_back_if(out: &mut impl Caller, cond: ExprId, func: FuncId) {
+    let origin = HavocOrigin::Unmodelled { what: "call by a function without a body".into() };
+    let choice = out.havoc(origin.clone(), &Type::Int(cfa::IntTy::INT));
+    let choice = out.integer(choice).0;
+    let is_chosen = out.exprs().equals(choice, 0);
+    let cond = out.exprs().and(cond, is_chosen);
+    out.when(cond, |out| {
+        let params = out.parameters(func).to_vec();
+        let values = Vec::from_iter(params.iter().map(|ty| out.any_value(origin.clone(), ty)));
+        out.call_function(func, values);
+    });
+}
+
+/// Makes a call unsupported if the library would pass it on to a function of the program: to a
+/// system call, as newlib does, or to a stream's functions, as avr-libc and picolibc do.
+pub fn refuse_own_system_call(out: &mut impl Caller, call: &Call<'_>) {
+    if out.machine().has_glibc() || call.model.is_some() {
+        return;
+    }
+    let (name, plain) = (call.name, cfa::plain_name(call.name));
+    let system_calls = names::system_calls(plain);
+    let mut own = Vec::from_iter(system_calls.iter().filter_map(|name| out.defined_function(name)));
+    if names::uses_streams(plain) {
+        let serves = |func: &FuncId| may_serve_stream(out.parameters(*func), out.records());
+        own.extend(out.taken_functions().into_iter().filter(serves));
+    }
+    let Some(&first) = own.first() else { return };
+    let what = format!("call of '{name}', which may call the program's '{}'", out.name_of(first));
+    out.refuse(Construct::Interfering(Box::new(what.into())));
+    // Their checks are listed, as blocked.
+    let always = out.exprs().truth_const(true);
+    for func in own {
+        call_back_if(out, always, func);
+    }
+}

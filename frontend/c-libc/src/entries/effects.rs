@@ -1,0 +1,244 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The effects of an entry, in their order: callbacks, the result, writes, ends of lifetimes, and
+//! the state of the library.
+
+use c_expand::{Assumption, Val};
+use c_sema::types::Type;
+use c_spec::{Clause, Expr, Keeping, Resource, State, Timing, Value};
+use cfa::{CmpOp, ExprId, ObjectOp, Op};
+
+use super::Expansion;
+use super::operands::Scalar;
+use super::values::Subject;
+use super::writes::Written;
+use crate::callbacks::call_through;
+use crate::caller::clobber_errno;
+use crate::{Caller, Usage, names};
+
+/// The models that know the handlers and the mask of signals.
+const SIGNAL_MODELS: [&str; 4] = ["signal", "sigaction", "sigprocmask", "raise"];
+
+/// The models whose inputs depend on the state of a stream.
+const STREAM_MODELS: [&str; 7] =
+    ["getchar", "getwchar", "fgets", "fread", "getdelim", "ftell", "__scan_word"];
+
+impl<'e, C: Caller> Expansion<'e, '_, C> {
+    pub(super) fn effects(&mut self, clauses: &[&'e Clause]) -> Option<Val> {
+        let mut written = Vec::new();
+        for clause in clauses {
+            self.refuse_what_is_not_modelled(clause)?;
+            written.extend(self.written_by(clause)?);
+        }
+        self.call_back(clauses, &written)?;
+        if clauses.contains(&&Clause::Exits) || clauses.contains(&&Clause::NeverReturns) {
+            self.out.end_process(if clauses.contains(&&Clause::Exits) { "exit" } else { "_Exit" });
+            return Some(self.any_result());
+        }
+        let result = self.choose_result(clauses)?;
+        // Nothing is written until all that depends on the memory before the call is known.
+        let (mut conditions, mut stores, mut frees) = (Vec::new(), Vec::new(), Vec::new());
+        for place in &written {
+            conditions.push(match place.condition {
+                Some(condition) => self.condition(condition)?,
+                None => self.has_succeeded(),
+            });
+        }
+        for clause in clauses {
+            match clause {
+                Clause::Stores { values, target, member, condition } => {
+                    let holds = self.optional_condition(condition.as_ref())?;
+                    stores.extend(self.stored(
+                        clauses,
+                        values,
+                        target,
+                        member.as_deref(),
+                        holds,
+                    )?);
+                }
+                Clause::Frees(resource, pointer, condition)
+                    if !self.is_number(resource, pointer)? =>
+                {
+                    let holds = self.optional_condition(condition.as_ref())?;
+                    frees.push((resource, self.address(pointer)?, holds));
+                }
+                _ => {}
+            }
+        }
+        for (place, holds) in written.iter().zip(conditions) {
+            self.write(place, holds)?;
+        }
+        for store in stores {
+            self.perform(&store)?;
+        }
+        for (resource, address, holds) in frees {
+            let ends = self.out.exprs().and(address.is_present, holds);
+            self.when(ends, |this| {
+                if *resource != Resource::Stream {
+                    this.out.emit(Op::Free { addr: address.start });
+                } else if this.checks_memory {
+                    this.out.emit(ObjectOp::Close(address.start).into());
+                }
+                Some(())
+            })?;
+        }
+        self.change_state(clauses);
+        Some(result)
+    }
+
+    fn optional_condition(&mut self, condition: Option<&Expr>) -> Option<ExprId> {
+        match condition {
+            Some(condition) => self.condition(condition),
+            None => Some(self.out.exprs().truth_const(true)),
+        }
+    }
+
+    /// Whether the result is neither -1 nor a null pointer.
+    fn has_succeeded(&mut self) -> ExprId {
+        let exprs = self.out.exprs();
+        match self.result {
+            Some(Scalar { value, ty: Type::Pointer(_) }) => exprs.truth(value),
+            Some(Scalar { value, ty: Type::Int(ty) }) => {
+                let failure = exprs.constant(ty, -1);
+                exprs.cmp(CmpOp::Ne, value, failure)
+            }
+            _ => exprs.truth_const(true),
+        }
+    }
+
+    fn choose_result(&mut self, clauses: &[&'e Clause]) -> Option<Val> {
+        // That of a case follows the common one, and replaces it.
+        let values = clauses.iter().rev().find_map(|clause| match clause {
+            Clause::Returns(values) => Some(&values[..]),
+            _ => None,
+        });
+        let ty = self.result_type();
+        self.result = None;
+        if !matches!(ty, Type::Int(_) | Type::Bool | Type::Pointer(_)) {
+            if self.is_users() && values.is_some_and(|values| values != [Value::Any]) {
+                return self.mismatch("it has 'returns', but the result is no integer or pointer");
+            }
+            return Some(self.any_result());
+        }
+        let what = format!("result of '{}'", self.name);
+        let is_followed = self.call.usage == Usage::Value;
+        let subject = Subject { what: &what, storage: "result", clauses, depth: 0, is_followed };
+        let value = self.one_of(values.unwrap_or(&[Value::Any]), &ty, subject)?;
+        self.result = Some(Scalar { value, ty: ty.clone() });
+        Some(Val::Int(value, ty))
+    }
+
+    /// Makes the call unsupported where a clause needs what the analyses cannot represent.
+    fn refuse_what_is_not_modelled(&mut self, clause: &Clause) -> Option<()> {
+        let (pointer, reason) = match clause {
+            Clause::Keeps(Keeping::Writable(place)) => {
+                (&place.pointer, "memory that later calls of the library write")
+            }
+            Clause::Calls { timing: Timing::Later, function, .. } => {
+                (function, "a function that is called later")
+            }
+            Clause::Calls { timing: Timing::Concurrently, function, .. } => {
+                (function, "a function that runs in a thread or as a handler")
+            }
+            _ => {
+                let tracks_signals = SIGNAL_MODELS.iter().any(|model| self.out.is_linked(model));
+                let reason = match clause {
+                    Clause::Scans(_) => "the conversions of this format",
+                    Clause::Changes(State::Environment) => "a change of the environment",
+                    Clause::Changes(State::Rounding) => "a change of the rounding mode",
+                    Clause::Changes(State::Signals) if tracks_signals => {
+                        "its effect on the program's handling of signals"
+                    }
+                    _ => return Some(()),
+                };
+                self.refuse(reason, false);
+                return None;
+            }
+        };
+        let is_present = self.address(pointer)?.is_present;
+        self.when(is_present, |this| {
+            this.refuse(reason, true);
+            Some(())
+        })
+    }
+
+    /// Calls the callbacks any number of times, in any order, between any of the writes.
+    fn call_back(&mut self, clauses: &[&'e Clause], written: &[Written<'e>]) -> Option<()> {
+        let mut callbacks = Vec::new();
+        for clause in clauses {
+            if let Clause::Calls { timing: Timing::During, function, arguments } = clause {
+                let address = self.address(function)?;
+                if self.out.exprs().as_truth(address.is_present) != Some(false) {
+                    callbacks.push((address, arguments));
+                }
+            }
+        }
+        if callbacks.is_empty() {
+            return Some(());
+        }
+        let what = format!("calls that '{}' makes", self.name);
+        let subject =
+            Subject { what: &what, storage: "argument", clauses, depth: 0, is_followed: true };
+        self.repeat(None, |this, _| {
+            for (address, arguments) in callbacks {
+                let Type::Function(callee) = &address.pointee else {
+                    return this.mismatch("what it calls is not a function");
+                };
+                if callee.params.len() != arguments.len() {
+                    return this.mismatch("a callback has another number of parameters");
+                }
+                let is_chosen = this.unmodelled(&what, &Type::Bool);
+                let is_called = this.out.exprs().and(address.is_present, is_chosen);
+                this.when(is_called, |this| {
+                    let never = this.out.exprs().truth_const(false);
+                    for place in written {
+                        this.write(place, never)?;
+                    }
+                    let mut passed = Vec::new();
+                    for (values, ty) in arguments.iter().zip(&callee.params) {
+                        passed.push(this.value(values, ty, subject)?);
+                    }
+                    clobber_errno(this.out);
+                    call_through(this.out, address.start, &passed);
+                    Some(())
+                })?;
+            }
+            Some(this.unmodelled(&what, &Type::Bool))
+        })
+    }
+
+    fn change_state(&mut self, clauses: &[&Clause]) {
+        let name = self.name;
+        // The models account for these functions wherever they matter.
+        let is_accounted_for = names::is_side_effect_free(name) && !self.is_users();
+        for clause in clauses {
+            match clause {
+                Clause::Sets(variable) => self.out.write_global(variable, None),
+                Clause::Changes(State::Descriptors) if !is_accounted_for => {
+                    self.out.call_model("__descriptors_any", Vec::new());
+                }
+                Clause::Changes(State::Streams)
+                    if !is_accounted_for
+                        && STREAM_MODELS.iter().any(|model| self.out.is_linked(model)) =>
+                {
+                    self.over_approximate(&format!("state in which '{name}' leaves a stream"));
+                }
+                Clause::Changes(State::Signals) => {
+                    self.over_approximate(&format!("whether the process goes on after '{name}'"));
+                }
+                Clause::Keeps(_) if self.checks_leaks() => {
+                    self.over_approximate(&format!("how long '{name}' keeps a pointer"));
+                }
+                _ => {}
+            }
+        }
+        if !clauses.contains(&&Clause::KeepsErrno) {
+            clobber_errno(self.out);
+        }
+        if let Some(text) = names::assumption(name)
+            && self.out.machine().has_glibc()
+            && is_accounted_for
+        {
+            self.out.rely_on(Assumption::Library(text));
+        }
+    }
+}

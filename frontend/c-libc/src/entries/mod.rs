@@ -1,0 +1,393 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The expansion of a [`c_spec::Entry`] at a call: checks of what it requires, then its effects.
+//!
+//! What an entry leaves open is an unmodelled value, which proofs cover and on which no
+//! counterexample may depend. The effects select among such values by conditional expressions and
+//! not by branches, so that an execution passes the call without knowing them.
+//!
+//! | Module | Role |
+//! |---|---|
+//! | `operands` | arguments, expressions and places, as they are before the call |
+//! | `requirements` | the checks |
+//! | `effects` | the order of the effects, callbacks, and the state of the library |
+//! | `values` | results and stored values |
+//! | `writes` | the contents of written memory |
+
+mod effects;
+mod operands;
+mod requirements;
+mod values;
+mod writes;
+
+use c_expand::{Assumption, Val};
+use c_sema::types::{FunctionType, Type};
+use c_spec::{Alias, Clause, Entry, Expr, Keeping, Specifications, State, Structure, Timing};
+use c_syntax::error::LoadError;
+use cfa::{
+    BinOp, CmpOp, Construct, ExprId, Fault, HavocOrigin, Op, Options, UndefinedFunctions,
+    plain_name,
+};
+
+use self::operands::Scalar;
+use crate::aliases::target_of;
+use crate::caller::{fail, only_if};
+use crate::model_calls::close_descriptor;
+use crate::{Call, Caller, called_name, names};
+
+pub(crate) use self::values::keeps_static_results;
+
+/// The user's entries over those of the library.
+///
+/// # Errors
+///
+/// A mistake in one of the user's files.
+pub fn specifications(options: &Options) -> Result<Specifications, LoadError> {
+    let mut all = Specifications::default();
+    for file in &options.specifications {
+        all.add(&file.name, &file.text)
+            .map_err(|error| LoadError::Specification(error.to_string()))?;
+    }
+    Ok(all)
+}
+
+/// The entry by which a call of a function without a body or a model is expanded.
+pub fn entry_for<'s>(
+    specifications: &'s Specifications,
+    name: &str,
+    meaning: UndefinedFunctions,
+) -> Option<&'s Entry> {
+    if specifications.describes(name) {
+        return specifications.entry(name);
+    }
+    let entry = c_spec::library::entry(target_of(name))?;
+    let starts_thread =
+        |clause| matches!(clause, &Clause::Calls { timing: Timing::Concurrently, .. });
+    let is_refused = |clause: &Clause| match clause {
+        Clause::Changes(state) => matches!(state, State::Environment | State::Rounding),
+        _ => matches!(clause, Clause::Unsupported(_) | Clause::Scans(_)) || acts_later(clause),
+    };
+    // What the user asks to skip is not refused, unless it may start a thread.
+    let is_skipped = meaning == UndefinedFunctions::Skip
+        && entry.clauses.iter().any(is_refused)
+        && !entry.clauses.iter().any(starts_thread);
+    (!is_skipped).then_some(entry)
+}
+
+/// What a name stands for, which may have the prefix of a builtin.
+pub fn alias_for<'s>(specifications: &'s Specifications, name: &str) -> Option<&'s Alias> {
+    specifications.alias(if specifications.describes(name) { name } else { plain_name(name) })
+}
+
+/// Whether a function only has the name of one of the library, since it has another number of
+/// parameters: `int read(void)`.
+pub(crate) fn is_namesake(call: &Call<'_>) -> bool {
+    let entry = c_spec::library::entry(plain_name(call.name));
+    let (Some(entry), Some(declared)) = (entry, &call.declared) else { return false };
+    let count = declared.params.len();
+    !declared.unspecified
+        && !declared.variadic
+        && (count < entry.required || count > entry.required && !entry.is_variadic)
+        && !call.specifications.describes(call.name)
+        && !names::has_global_effects(call.name)
+}
+
+/// Expands a call by its entry, given its arguments; `None`, and no code, if it has none. A
+/// [`Val::Void`] stands for a string literal.
+pub fn expand_entry(out: &mut impl Caller, call: &Call<'_>, values: &[Val]) -> Option<Val> {
+    let entry = entry_for(&call.specifications, call.name, out.options().undefined_functions)?;
+    // An alias gets here only with too few arguments.
+    if is_namesake(call) || alias_for(&call.specifications, call.name).is_some() {
+        return None;
+    }
+    close_descriptor(out, call, values);
+    let mut expansion = Expansion::new(out, call, entry, values, Extent::Effects);
+    if expansion.is_users() {
+        expansion.out.rely_on(Assumption::Specified(call.name.into(), entry.position.to_string()));
+    }
+    let mut clauses = Vec::from_iter(&entry.clauses);
+    if entry.needs_glibc && !expansion.out.machine().has_glibc() {
+        if !clauses.iter().all(|clause| is_portable(clause)) {
+            expansion.refuse("a function that is specified only for glibc", false);
+            return Some(expansion.any_result());
+        }
+        clauses.retain(|clause| !matches!(clause, Clause::Returns(_)));
+    }
+    let result = expansion.check_head().and_then(|()| expansion.block(&clauses));
+    Some(result.unwrap_or_else(|| expansion.any_result()))
+}
+
+/// Emits the checks of an entry for a call of a model, which has the effects.
+pub(crate) fn check_entry(out: &mut impl Caller, call: &Call<'_>, entry: &Entry, values: &[Val]) {
+    let mut expansion = Expansion::new(out, call, entry, values, Extent::Checks);
+    let prints = entry.clauses.iter().any(|clause| matches!(clause, Clause::Prints(_)));
+    if (expansion.checks_memory || prints) && expansion.check_head().is_some() {
+        expansion.block(&Vec::from_iter(&entry.clauses));
+    }
+}
+
+/// Whether a clause for glibc may be kept for another library, or only narrows the result.
+fn is_portable(clause: &Clause) -> bool {
+    matches!(
+        clause,
+        Clause::Reads(_)
+            | Clause::Uses(..)
+            | Clause::Returns(_)
+            | Clause::Changes(State::Streams)
+            | Clause::KeepsErrno
+    )
+}
+
+/// How much of an entry is expanded.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Extent {
+    Checks,
+    /// The checks and the effects.
+    Effects,
+}
+
+/// One call that is being expanded. A method returns `None` after it has refused the call, or
+/// reported that the entry does not fit it.
+struct Expansion<'e, 'c, C> {
+    out: &'e mut C,
+    call: &'e Call<'c>,
+    /// The name for messages.
+    name: &'e str,
+    entry: &'e Entry,
+    arguments: &'e [Val],
+    /// The type of the function, unless it is declared implicitly.
+    declared: Option<FunctionType>,
+    extent: Extent,
+    checks_memory: bool,
+    /// The operands and lengths of strings that have been computed on every path to here.
+    known: Vec<(Expr, Scalar)>,
+    /// Whether an operand is only evaluated on a condition, so that its pointer may be null.
+    is_guarded: bool,
+    /// The result, once it is chosen and if it is a scalar.
+    result: Option<Scalar>,
+}
+
+impl<'e, 'c, C: Caller> Expansion<'e, 'c, C> {
+    fn new(
+        out: &'e mut C,
+        call: &'e Call<'c>,
+        entry: &'e Entry,
+        arguments: &'e [Val],
+        extent: Extent,
+    ) -> Self {
+        Expansion {
+            name: plain_name(called_name(call.name)),
+            declared: out.prototype().or_else(|| call.declared.clone()),
+            checks_memory: out.is_selected(Fault::OutOfBoundsRead),
+            out,
+            call,
+            entry,
+            arguments,
+            extent,
+            known: Vec::new(),
+            is_guarded: false,
+            result: None,
+        }
+    }
+
+    fn is_users(&self) -> bool {
+        self.extent == Extent::Effects && self.call.specifications.describes(self.call.name)
+    }
+
+    fn result_type(&self) -> Type {
+        let implicit = Type::int(self.out.machine());
+        self.declared.as_ref().map_or(implicit, |declared| declared.ret.clone())
+    }
+
+    fn any_result(&mut self) -> Val {
+        let (what, ty) = (format!("result of '{}'", self.name), self.result_type());
+        match ty {
+            Type::Void => Val::Void,
+            _ if ty.is_multiword() => self.out.unmodelled(&what, &ty),
+            _ => self.out.any_value(HavocOrigin::Unmodelled { what: what.into() }, &ty),
+        }
+    }
+
+    fn check_head(&mut self) -> Option<()> {
+        let (required, given) = (self.entry.required, self.arguments.len());
+        if self.is_users()
+            && let Some(declared) = &self.declared
+            && !declared.unspecified
+        {
+            let count = declared.params.len();
+            if count != required {
+                return self.mismatch(format!("it has {required} parameters instead of {count}"));
+            }
+            if declared.variadic != self.entry.is_variadic {
+                return self.mismatch("only one of the two has '...'");
+            }
+        }
+        if given < required {
+            return self.mismatch(format!("it has {required} parameters, and the call {given}"));
+        }
+        Some(())
+    }
+
+    /// Reports that the entry does not fit the call. `why` is a clause about the entry.
+    fn mismatch<T>(&mut self, why: impl AsRef<str>) -> Option<T> {
+        let (name, why) = (self.name, why.as_ref());
+        if self.is_users() {
+            let position = &self.entry.position;
+            let problem = format!("the entry at {position} does not fit '{name}': {why}");
+            self.out.reject(problem, "correct the entry or the declaration");
+        } else if self.extent == Extent::Effects {
+            self.refuse(&format!("its specification does not fit: {why}"), false);
+        } else {
+            fail(self.out, Fault::UncheckedCall);
+        }
+        None
+    }
+
+    /// Makes the call unsupported. `acts_later` says that it has effects after it has returned.
+    fn refuse(&mut self, reason: &str, acts_later: bool) {
+        let name = self.name.into();
+        let call = if self.is_users() {
+            Construct::UndefinedCall(name)
+        } else {
+            Construct::UnmodelledCall(name)
+        };
+        let mut construct = Construct::Explained(call.into(), reason.into());
+        let is_function = |value: &Val| matches!(value.pointee(), Some(Type::Function(_)));
+        if acts_later || self.arguments.iter().any(is_function) {
+            construct = Construct::Interfering(construct.into());
+        }
+        self.out.refuse(construct);
+        crate::call_back(self.out, self.arguments);
+        self.out.note_opaque_call(self.arguments);
+    }
+
+    /// Expands clauses that apply together, and returns the result.
+    fn block(&mut self, clauses: &[&'e Clause]) -> Option<Val> {
+        for (at, &clause) in clauses.iter().enumerate() {
+            if let Clause::When { cases, otherwise } = clause {
+                let others = [&clauses[..at], &clauses[at + 1..]].concat();
+                return self.cases(&others, cases, otherwise);
+            }
+        }
+        for clause in clauses {
+            self.require(clause)?;
+        }
+        if self.extent == Extent::Checks {
+            return Some(Val::Void);
+        }
+        for clause in clauses {
+            if let Clause::Unsupported(reason) = clause {
+                self.refuse(reason, clauses.iter().any(|clause| acts_later(clause)));
+                return Some(self.any_result());
+            }
+        }
+        self.effects(clauses)
+    }
+
+    /// Expands `common` together with the first of the cases that holds.
+    fn cases(
+        &mut self,
+        common: &[&'e Clause],
+        cases: &'e [c_spec::Case],
+        otherwise: &'e [Clause],
+    ) -> Option<Val> {
+        let with = |own: &'e [Clause]| Vec::from_iter(common.iter().copied().chain(own));
+        let Some((first, rest)) = cases.split_first() else { return self.block(&with(otherwise)) };
+        let cond = self.condition(&first.condition)?;
+        match self.out.exprs().as_truth(cond) {
+            Some(true) => return self.block(&with(&first.clauses)),
+            Some(false) => return self.cases(common, rest, otherwise),
+            None => {}
+        }
+        let (known, no) = (self.known.len(), self.out.enter_if(cond));
+        let (one, end) = (self.block(&with(&first.clauses)), self.out.current());
+        self.known.truncate(known);
+        self.out.resume(no);
+        let other = self.cases(common, rest, otherwise);
+        self.known.truncate(known);
+        if let (Some(Val::Int(one, ty)), Some(Val::Int(other, _))) = (&one, &other) {
+            let here = self.out.current();
+            return Some(Val::Int(self.out.join((end, *one), (here, *other), ty), ty.clone()));
+        }
+        let after = self.out.fresh();
+        self.out.flow_to(after);
+        self.out.resume(end);
+        self.out.flow_to(after);
+        Some(if self.extent == Extent::Checks { Val::Void } else { self.any_result() })
+    }
+
+    /// Emits `then` on the branch where `cond` holds.
+    fn when(&mut self, cond: ExprId, then: impl FnOnce(&mut Self) -> Option<()>) -> Option<()> {
+        match self.out.exprs().as_truth(cond) {
+            Some(true) => then(self),
+            Some(false) => Some(()),
+            None => {
+                let (known, after) = (self.known.len(), self.out.enter_if(cond));
+                let outcome = then(self);
+                self.known.truncate(known);
+                self.out.flow_to(after);
+                outcome
+            }
+        }
+    }
+
+    /// Emits a loop over the indices below `limit`. `body` returns the condition on which it goes on.
+    fn repeat(
+        &mut self,
+        limit: Option<ExprId>,
+        body: impl FnOnce(&mut Self, ExprId) -> Option<ExprId>,
+    ) -> Option<()> {
+        let word = self.out.machine().size_type();
+        let (var, [zero, one]) =
+            (self.out.integer_temporary(word), [0, 1].map(|n| self.out.size(n)));
+        let index = self.out.exprs().var(var, word);
+        self.out.emit(Op::Assign { var, value: zero });
+        let [head, inside, next, after] = [(); 4].map(|()| self.out.fresh());
+        self.out.flow_to(head);
+        let more = limit.map_or(one, |limit| self.out.exprs().cmp(CmpOp::Lt, index, limit));
+        self.out.branch(more, inside, after);
+        self.out.resume(inside);
+        let (known, goes_on) = (self.known.len(), body(self, index));
+        self.known.truncate(known);
+        self.out.branch(goes_on.unwrap_or(zero), next, after);
+        self.out.resume(next);
+        let value = self.out.exprs().binary(BinOp::Add, index, one);
+        self.out.emit(Op::Assign { var, value });
+        self.out.flow_to(head);
+        self.out.resume(after);
+        goes_on.map(drop)
+    }
+
+    /// Any value of a scalar type, on which no counterexample may depend.
+    fn unmodelled(&mut self, what: &str, ty: &Type) -> ExprId {
+        let value = self.out.any_value(HavocOrigin::Unmodelled { what: what.into() }, ty);
+        self.out.integer(value).0
+    }
+
+    /// Lets proofs cover what follows, but no counterexample pass.
+    fn over_approximate(&mut self, what: &str) {
+        let passes = self.unmodelled(what, &Type::Bool);
+        only_if(self.out, passes);
+    }
+
+    /// The entry for a structure.
+    fn structure_of(&self, ty: &Type) -> Option<&'e Structure> {
+        let specifications = &self.call.specifications;
+        let mut names = specifications.structure_names().into_iter();
+        let structure =
+            specifications.structure(names.find(|name| self.out.is_named(ty, name))?)?;
+        (!structure.needs_glibc || self.out.machine().has_glibc()).then_some(structure)
+    }
+
+    fn checks_leaks(&self) -> bool {
+        self.out.is_checked(Fault::MemoryLeak) || self.out.is_checked(Fault::UnfreedMemory)
+    }
+}
+
+/// Whether a clause lets the library write memory or call functions after the call has returned.
+fn acts_later(clause: &Clause) -> bool {
+    matches!(
+        clause,
+        Clause::Keeps(Keeping::Writable(_))
+            | Clause::Calls { timing: Timing::Later | Timing::Concurrently, .. }
+    )
+}

@@ -1,0 +1,266 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The checks of what an entry requires of the arguments (C17 7.1.4).
+
+use c_expand::Val;
+use c_sema::types::Type;
+use c_spec::{Clause, Expr, Extent, Keeping, Operand, Place, Pointer, Resource};
+use cfa::objects::{Check, Query};
+use cfa::{ExprId, Fault, ObjectOp, Operands, Scope};
+
+use super::Expansion;
+use super::operands::{Address, Range};
+use crate::Caller;
+use crate::caller::fail;
+use crate::format_checks::check_format;
+use crate::preconditions::{check_range, check_string};
+
+impl<C: Caller> Expansion<'_, '_, C> {
+    pub(super) fn require(&mut self, clause: &Clause) -> Option<()> {
+        // The stores of `%n` happen whatever is checked.
+        if let Clause::Prints(format) = clause {
+            let (at, is_present) = (format.operand.parameter().0, self.address(format)?.is_present);
+            return self.when(is_present, |this| {
+                check_format(this.out, this.call, this.arguments, at);
+                Some(())
+            });
+        }
+        if !self.checks_memory {
+            return Some(());
+        }
+        // A model makes its own accesses, which are checked.
+        let has_model = self.extent == super::Extent::Checks;
+        match clause {
+            Clause::Reads(place) => self.require_place(place, false)?,
+            Clause::Writes(place, _) | Clause::Updates(place, _) => {
+                self.require_place(place, true)?
+            }
+            Clause::MayRead(place) | Clause::MayWrite(place) if has_model => {
+                self.require_non_null(place)?;
+            }
+            Clause::MayRead(place) => self.test_place(place, false)?,
+            Clause::MayWrite(place) => self.test_place(place, true)?,
+            Clause::ReadsVariableStrings => self.require_variable_strings(),
+            Clause::Stores { target, member, .. } if !has_model => {
+                let target = self.address(target)?;
+                self.when(target.is_present, |this| {
+                    let (pointer, ty) =
+                        this.part(target.start, &target.pointee, member.as_deref())?;
+                    let (size, _) = this.layout(&ty)?;
+                    let bytes = this.out.size(size.into());
+                    this.out.check(Check::Access { pointer, bytes, write: true });
+                    Some(())
+                })?;
+            }
+            Clause::Uses(resource, pointer) => self.require_resource(resource, pointer, false)?,
+            Clause::Frees(resource, pointer, _) => {
+                self.require_resource(resource, pointer, true)?
+            }
+            Clause::Keeps(Keeping::Readable(place)) if !has_model => self.require_lasting(place)?,
+            Clause::Requires(condition, _) => {
+                let holds = self.condition(condition)?;
+                let fails = self.out.exprs().not(holds);
+                self.out.guard(Fault::Precondition, fails, Operands::None);
+            }
+            Clause::Disjoint(one, other) if self.out.is_selected(Fault::OverlappingCopy) => {
+                let (one, other) = (self.range(one)?, self.range(other)?);
+                let pointers = [one.address.start, other.address.start];
+                self.out.check(Check::Disjoint { pointers, bytes: [one.bytes, other.bytes] });
+            }
+            Clause::Unchecked(_) if !has_model => fail(self.out, Fault::UncheckedCall),
+            _ => {}
+        }
+        Some(())
+    }
+
+    fn guard_non_null(&mut self, address: &Address) {
+        if self.out.is_selected(Fault::Precondition) {
+            let is_null = self.out.exprs().not(address.start);
+            let fails = self.out.exprs().and(address.is_present, is_null);
+            self.out.guard(Fault::NullDereference, fails, Operands::None);
+        }
+    }
+
+    /// Checks that the pointer of a place is not null, even if nothing is accessed.
+    fn require_non_null(&mut self, place: &Place) -> Option<()> {
+        if !place.may_be_absent && !place.pointer.may_be_null {
+            let address = self.address(&place.pointer)?;
+            self.guard_non_null(&address);
+        }
+        Some(())
+    }
+
+    fn require_place(&mut self, place: &Place, write: bool) -> Option<()> {
+        let operand = &place.pointer.operand;
+        match &place.extent {
+            Extent::String(_) if !write && self.is_literal(operand) => Some(()),
+            Extent::String(None) if !write => self.length(operand, None).map(drop),
+            Extent::String(Some(limit)) if !write => {
+                self.require_non_null(place)?;
+                self.length(operand, Some(limit)).map(drop)
+            }
+            Extent::Strings if !write => self.require_strings(&place.pointer),
+            Extent::Each { count, base, length } => {
+                let (vector, count) = (self.address(&place.pointer)?, self.size(count)?);
+                self.when(vector.is_present, |this| {
+                    this.repeat(Some(count), |this, index| {
+                        let (pointer, bytes) =
+                            this.buffer(&vector, index, base, length.as_deref())?;
+                        this.out
+                            .when(bytes, |out| out.check(Check::Access { pointer, bytes, write }));
+                        Some(this.out.exprs().truth_const(true))
+                    })
+                })
+            }
+            _ => {
+                let Range { address, bytes, count, .. } = self.range(place)?;
+                if self.out.exprs().as_truth(count) != Some(true) {
+                    self.require_non_null(place)?;
+                }
+                let is_accessed = self.out.exprs().and(address.is_present, bytes);
+                self.when(is_accessed, |this| {
+                    let pointer = address.start;
+                    if let Operand::Argument(at) = operand {
+                        check_range(this.out, this.call.args[at.0], pointer, bytes, write);
+                    } else {
+                        this.out.check(Check::Access { pointer, bytes, write });
+                    }
+                    Some(())
+                })
+            }
+        }
+    }
+
+    /// Makes the call unchecked unless all of a place may be accessed.
+    fn test_place(&mut self, place: &Place, write: bool) -> Option<()> {
+        self.require_non_null(place)?;
+        if let (Extent::String(limit), false) = (&place.extent, write) {
+            return self.test_string(&place.pointer, limit.as_ref());
+        }
+        let Range { address, bytes, .. } = self.range(place)?;
+        let is_accessed = self.out.exprs().and(address.is_present, bytes);
+        self.when(is_accessed, |this| {
+            this.test_access(address.start, bytes, write);
+            Some(())
+        })
+    }
+
+    /// Makes the call unchecked unless some bytes may be accessed, and returns whether they may.
+    fn test_access(&mut self, start: ExprId, bytes: ExprId, write: bool) -> ExprId {
+        let is_valid = self.out.query(Query::Accessible { bytes, write }, start);
+        let is_invalid = self.out.exprs().not(is_valid);
+        self.out.guard(Fault::UncheckedCall, is_invalid, Operands::None);
+        is_valid
+    }
+
+    fn test_string(&mut self, pointer: &Pointer, limit: Option<&Expr>) -> Option<()> {
+        if self.is_literal(&pointer.operand) {
+            return Some(());
+        }
+        let Address { start, pointee, is_present } = self.address(pointer)?;
+        let limit = match limit {
+            Some(limit) => Some(self.size(limit)?),
+            None => None,
+        };
+        let character = self.character(&pointee);
+        let width = i64::from(character.bits / 8);
+        self.when(is_present, |this| {
+            this.repeat(limit, |this, index| {
+                let address = this.out.exprs().offset(start, index, width);
+                let bytes = this.out.size(width.into());
+                let is_valid = this.test_access(address, bytes, false);
+                let invalid = this.out.enter_if(is_valid);
+                let loaded = this.load(address, &Type::Int(character));
+                let (read, zero) =
+                    ((this.out.current(), loaded), this.out.exprs().constant(character, 0));
+                Some(this.out.join(read, (invalid, zero), &Type::Int(character)))
+            })
+        })
+    }
+
+    fn require_strings(&mut self, pointer: &Pointer) -> Option<()> {
+        let Address { start, pointee, is_present } = self.address(pointer)?;
+        let element = match pointee {
+            Type::Pointer(_) => pointee,
+            Type::Void => Type::Pointer(Type::Void.into()),
+            _ => return self.mismatch("a vector of strings has elements that are not pointers"),
+        };
+        let (stride, _) = self.layout(&element)?;
+        self.when(is_present, |this| {
+            this.repeat(None, |this, index| {
+                let address = this.out.exprs().offset(start, index, stride as i64);
+                let text = this.load(address, &element);
+                this.out.when(text, |out| check_string(out, text, 8, None));
+                Some(text)
+            })
+        })
+    }
+
+    /// Checks that the variable arguments are strings up to a null pointer.
+    fn require_variable_strings(&mut self) {
+        let end = self.out.fresh();
+        for argument in &self.arguments[self.entry.required..] {
+            match *argument {
+                Val::Void => {}
+                Val::Int(text, Type::Pointer(_)) => {
+                    let next = self.out.fresh();
+                    self.out.branch(text, next, end);
+                    self.out.resume(next);
+                    check_string(self.out, text, 8, None);
+                }
+                _ => {
+                    // An `int` may pass for a null pointer, depending on the calling convention.
+                    fail(self.out, Fault::UncheckedCall);
+                    return self.out.flow_to(end);
+                }
+            }
+        }
+        fail(self.out, Fault::Precondition);
+        self.out.flow_to(end);
+    }
+
+    /// Checks that a stream or a handle is live. A block is checked when it is freed.
+    fn require_resource(
+        &mut self,
+        resource: &Resource,
+        pointer: &Pointer,
+        ends: bool,
+    ) -> Option<()> {
+        if self.is_number(resource, pointer)? {
+            return Some(());
+        }
+        let address = self.address(pointer)?;
+        if *resource == Resource::Block {
+            self.guard_non_null(&address);
+            return Some(());
+        }
+        self.when(address.is_present, |this| {
+            let (pointer, bytes) = (address.start, this.out.size(1));
+            this.out.check(Check::Access { pointer, bytes, write: false });
+            if *resource == Resource::Stream {
+                this.out.check(Check::Stream(pointer));
+                // The model of `fclose` leaves that to its caller.
+                if ends && this.extent == super::Extent::Checks {
+                    this.out.emit(ObjectOp::Close(pointer).into());
+                }
+            }
+            Some(())
+        })
+    }
+
+    /// Whether a resource is a handle of an integer type, whose lifetime is not tracked.
+    pub(super) fn is_number(&mut self, resource: &Resource, pointer: &Pointer) -> Option<bool> {
+        let is_integer = self.operand(&pointer.operand)?.ty.integer().is_some();
+        Some(is_integer && matches!(resource, Resource::Handle(_)))
+    }
+
+    /// Makes the call unchecked unless a place that later calls read has static storage duration.
+    fn require_lasting(&mut self, place: &Place) -> Option<()> {
+        if !self.is_literal(&place.pointer.operand) {
+            let address = self.address(&place.pointer)?;
+            if self.out.scope_of(address.start) != Some(Scope::Global) {
+                self.out.guard(Fault::UncheckedCall, address.is_present, Operands::None);
+            }
+        }
+        Some(())
+    }
+}

@@ -1,0 +1,417 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The values that a function returns, stores and passes to callbacks.
+//!
+//! A result in static storage may be an object that later calls overwrite, as with `localtime`, or
+//! one that differs from all later results, as with `nl_langinfo`. So it is either a new object, or
+//! one shared object of its type, which each such call overwrites.
+
+use c_expand::{Assumption, Val};
+use c_sema::layout::size_align;
+use c_sema::types::{Type, int};
+use c_spec::{Clause, Expr, Extent, Operand, Pointer, Specifications, Storage, Value};
+use c_syntax::ast::{self, Ast};
+use cfa::{
+    AllocKind, BinOp, Choice, CmpOp, ExprId, ExprKind, HavocOrigin, IntTy, Op, RegionId, Role,
+};
+
+use super::Expansion;
+use super::operands::place_of;
+use crate::intrinsics::choose;
+use crate::{Caller, Usage, names};
+
+/// The most characters of a shared string whose entry gives no bound.
+const SHARED_LENGTH: u64 = 255;
+
+/// The depth of pointers from which on those in the library's structures are unknown.
+const MAX_DEPTH: usize = 2;
+
+const SHARING: &str = "static results of the library stay valid; of those in use at one time, only one \
+    object of each type is returned twice or overwritten, and only by calls that may return it";
+
+/// What a value is for.
+#[derive(Clone, Copy)]
+pub(super) struct Subject<'s> {
+    /// Its description: "result of 'getlogin'".
+    pub(super) what: &'s str,
+    /// Tells the shared strings apart: the name of a member, or of another role.
+    pub(super) storage: &'s str,
+    /// The clauses that apply.
+    pub(super) clauses: &'s [&'s Clause],
+    /// How many pointers lead to it.
+    pub(super) depth: usize,
+    /// Whether the program may access memory through it.
+    pub(super) is_followed: bool,
+}
+
+/// Whether a program may use a pointer to static storage that an entry describes. If not, a call need
+/// not overwrite such storage.
+pub(crate) fn keeps_static_results(asts: &[Ast<'_>], specifications: &Specifications) -> bool {
+    let is_static = |values: &[Value]| values.iter().any(|value| matches!(value, Value::Static(_)));
+    asts.iter().any(|ast| {
+        ast.exprs.iter().zip(crate::usages(ast)).any(|((expr, _), usage)| {
+            let ast::Expr::Ident(name) = *expr else { return false };
+            let name = specifications.alias(name).map_or(name, |alias| &alias.target);
+            let Some(entry) = specifications.entry(name) else { return false };
+            let mut clauses = entry.all_clauses().into_iter();
+            clauses.any(|clause| match clause {
+                Clause::Returns(values) => usage == Usage::Value && is_static(values),
+                Clause::Stores { values, .. } => is_static(values),
+                _ => false,
+            })
+        })
+    })
+}
+
+/// Whether a value is a pointer to a new object that the program must release.
+pub(super) fn is_owned(value: &Value) -> bool {
+    matches!(value, Value::New(_) | Value::NewHandle(_))
+}
+
+impl<C: Caller> Expansion<'_, '_, C> {
+    /// One of some values, of any type.
+    pub(super) fn value(
+        &mut self,
+        values: &[Value],
+        ty: &Type,
+        subject: Subject<'_>,
+    ) -> Option<Val> {
+        if matches!(ty, Type::Int(_) | Type::Bool | Type::Pointer(_)) {
+            return Some(Val::Int(self.one_of(values, ty, subject)?, ty.clone()));
+        }
+        Some(self.out.any_value(HavocOrigin::Unmodelled { what: subject.what.into() }, ty))
+    }
+
+    /// One of some values, of an integer or pointer type.
+    pub(super) fn one_of(
+        &mut self,
+        values: &[Value],
+        ty: &Type,
+        subject: Subject<'_>,
+    ) -> Option<ExprId> {
+        let Type::Pointer(pointee) = ty else {
+            let number = self.one_of_numbers(values, ty, subject.what)?;
+            return Some(self.in_variable(number, ty));
+        };
+        let is_exact = matches!(values, [Value::Null | Value::Exactly(_)]);
+        let may_be_heap = |value: &Value| {
+            is_owned(value) || matches!(value, Value::Into(_) | Value::Exactly(Expr::Operand(_)))
+        };
+        if !is_exact && self.checks_leaks() && values.iter().any(may_be_heap) {
+            // Whether an object leaks depends on the choice, even if the program ignores it.
+            self.over_approximate(subject.what);
+        }
+        let mut pointer = self.one_of_pointers(values, pointee, subject)?;
+        if !is_exact && values.len() == 1 {
+            pointer = self.concealed(pointer, ty, subject.what);
+        }
+        Some(self.in_variable(pointer, ty))
+    }
+
+    /// A value as a constant or a temporary, which is unmodelled if any part of the value is.
+    pub(super) fn in_variable(&mut self, mut value: ExprId, ty: &Type) -> ExprId {
+        let is_temporary = match self.out.exprs().get(value).kind {
+            ExprKind::Var(var) => self.out.variable(var).temporary,
+            _ => false,
+        };
+        if !is_temporary && !self.out.exprs().is_constant(value) {
+            value = self.out.saved_as(value, ty);
+        }
+        self.out.note_type(&Val::Int(value, ty.clone()));
+        value
+    }
+
+    /// The same value, but no counterexample may depend on it.
+    pub(super) fn concealed(&mut self, value: ExprId, ty: &Type, what: &str) -> ExprId {
+        let (copy, choice) = (self.out.saved_as(value, ty), self.unmodelled(what, &int(8, false)));
+        self.out.exprs().ite(choice, copy, value)
+    }
+
+    fn one_of_numbers(&mut self, values: &[Value], ty: &Type, what: &str) -> Option<ExprId> {
+        let storage = ty.storage(self.out.machine())?;
+        if let [Value::Exactly(only)] = values {
+            let only = self.number(only)?;
+            return Some(self.out.exprs().cast(only, storage));
+        }
+        let any = self.unmodelled(what, ty);
+        let (mut is_listed, mut listed) = (self.out.exprs().truth_const(false), None);
+        for value in values {
+            let (contains, member) = match value {
+                Value::Any | Value::NewHandle(_) | Value::Range(None, None) => return Some(any),
+                Value::Exactly(expr) => {
+                    let number = self.number(expr)?;
+                    let number = self.out.exprs().cast(number, storage);
+                    (self.out.exprs().cmp(CmpOp::Eq, any, number), number)
+                }
+                Value::Range(low, high) => self.in_range(any, low.as_ref(), high.as_ref())?,
+                _ => return self.mismatch(format!("it makes the {what} a pointer")),
+            };
+            is_listed = self.out.exprs().or(is_listed, contains);
+            listed.get_or_insert(member);
+        }
+        Some(self.out.exprs().ite(is_listed, any, listed?))
+    }
+
+    /// Whether a number lies in a range, and an end of that range.
+    fn in_range(
+        &mut self,
+        number: ExprId,
+        low: Option<&Expr>,
+        high: Option<&Expr>,
+    ) -> Option<(ExprId, ExprId)> {
+        let ty = self.out.exprs().ty(number);
+        let (mut contains, mut end) = (self.out.exprs().truth_const(true), number);
+        if let Some(high) = high {
+            let high = self.number(high)?;
+            (contains, end) = (self.compare(CmpOp::Le, number, high), self.saturated(high, ty));
+        }
+        if let Some(low) = low {
+            let low = self.number(low)?;
+            let is_above = self.compare(CmpOp::Le, low, number);
+            (contains, end) = (self.out.exprs().and(contains, is_above), self.saturated(low, ty));
+            // The negative part of a range wraps around in an unsigned type.
+            let exprs = self.out.exprs();
+            if let Some(negative @ ..0) = exprs.as_const(low)
+                && !ty.signed
+            {
+                let wraps = exprs.outside(number, i128::MIN, (ty.max() + negative).max(0));
+                contains = exprs.or(contains, wraps);
+            }
+        }
+        Some((contains, end))
+    }
+
+    fn one_of_pointers(
+        &mut self,
+        values: &[Value],
+        pointee: &Type,
+        subject: Subject<'_>,
+    ) -> Option<ExprId> {
+        let (last, others) = values.split_last()?;
+        if others.is_empty() {
+            return self.pointer(last, pointee, subject);
+        }
+        let ty = Type::Pointer(pointee.clone().into());
+        let is_last = self.unmodelled(subject.what, &int(8, false));
+        // An object that is not chosen is harmless, unless it can leak or be too large.
+        let size = match last {
+            Value::New(Storage::Elements(count)) => Some(self.size_of_new(count, pointee)?),
+            _ => None,
+        };
+        if size.is_none() && !(self.checks_leaks() && values.iter().any(is_owned)) {
+            let other = self.one_of_pointers(others, pointee, subject)?;
+            let last = self.pointer(last, pointee, subject)?;
+            // The interpreter would turn a nested conditional expression into branches.
+            let [last, other] = [last, other].map(|pointer| self.in_variable(pointer, &ty));
+            return Some(self.out.exprs().ite(is_last, last, other));
+        }
+        let (largest, size) = (self.out.machine().largest_object(), size.unwrap_or(is_last));
+        let too_large = self.out.exprs().outside(size, 0, largest.into());
+        let fits = self.out.exprs().not(too_large);
+        let is_last = self.out.exprs().and(is_last, fits);
+        let (known, no, null) = (self.known.len(), self.out.enter_if(is_last), self.out.size(0));
+        let (last, end) = (self.pointer(last, pointee, subject), self.out.current());
+        self.known.truncate(known);
+        self.out.resume(no);
+        let (other, here) = (self.one_of_pointers(others, pointee, subject), self.out.current());
+        self.known.truncate(known);
+        let joined = self.out.join((end, last.unwrap_or(null)), (here, other.unwrap_or(null)), &ty);
+        last.and(other).and(Some(joined))
+    }
+
+    fn size_of_new(&mut self, count: &Expr, pointee: &Type) -> Option<ExprId> {
+        let (count, (width, _)) = (self.size(count)?, self.layout(pointee)?);
+        Some(self.scaled(count, width))
+    }
+
+    fn pointer(&mut self, value: &Value, pointee: &Type, subject: Subject<'_>) -> Option<ExprId> {
+        let (word, ty) = (self.out.machine().size_type(), Type::Pointer(pointee.clone().into()));
+        let layout = size_align(pointee, self.out.records(), self.out.machine())
+            .filter(|_| *pointee != Type::Void);
+        match (value, layout) {
+            (Value::Null, _) => Some(self.out.size(0)),
+            (Value::Exactly(Expr::Operand(operand)), _) if self.is_literal(operand) => {
+                self.mismatch("it passes on a string literal")
+            }
+            (Value::Exactly(expr), _) => {
+                let value = self.number(expr)?;
+                Some(self.out.exprs().cast(value, word))
+            }
+            (Value::Range(..), _) => {
+                self.mismatch(format!("it makes the {} a number", subject.what))
+            }
+            (Value::Any, _) => Some(self.unmodelled(subject.what, &ty)),
+            _ if subject.depth >= MAX_DEPTH => Some(self.unmodelled(subject.what, &ty)),
+            (Value::Into(operand), _) => self.pointer_into(operand, &ty, subject),
+            (Value::NewStream, _) if !subject.is_followed => {
+                Some(self.new_object(1, AllocKind::Static))
+            }
+            (Value::NewStream, _) => match self.out.call_model(names::NEW_STREAM, Vec::new()) {
+                Some(stream) => Some(self.out.integer(stream).0),
+                None => Some(self.unmodelled(subject.what, &ty)),
+            },
+            (Value::Static(_), _)
+                if !subject.is_followed && !self.call.program.keeps_static_results =>
+            {
+                Some(self.new_object(1, AllocKind::Static))
+            }
+            (Value::Static(Storage::String(most)), _) => {
+                self.static_string(most.as_ref(), pointee, subject)
+            }
+            (Value::Static(Storage::Object), Some(layout)) => {
+                let name = self.structure_of(pointee).map_or("object", |structure| &structure.name);
+                let shared = self.shared_object(name, layout);
+                let own = self.new_object(layout.0, AllocKind::Static);
+                self.initialise(&[own, shared], pointee, subject)?;
+                let is_shared = self.unmodelled(subject.what, &int(8, false));
+                Some(self.out.exprs().ite(is_shared, shared, own))
+            }
+            (Value::New(Storage::String(most)), _) => {
+                self.new_string(most.as_ref(), pointee, AllocKind::Heap)
+            }
+            (Value::New(Storage::Elements(count)), _) => {
+                let size = self.size_of_new(count, pointee)?;
+                let size = self.out.saved(size);
+                let start = self.out.allocate(size, AllocKind::Heap, None);
+                self.overwrite(start, size, pointee, subject.what)?;
+                Some(start)
+            }
+            (Value::New(Storage::Object) | Value::NewHandle(_), Some((size @ 1.., _))) => {
+                let start = self.new_object(size, AllocKind::Heap);
+                self.initialise(&[start], pointee, subject)?;
+                Some(start)
+            }
+            (Value::NewHandle(_), _) => Some(self.new_object(1, AllocKind::Heap)),
+            // No analysis can describe such a vector, or an object without a size.
+            (Value::Static(_) | Value::New(_), _) => Some(self.unmodelled(subject.what, &ty)),
+        }
+    }
+
+    fn new_object(&mut self, size: u64, kind: AllocKind) -> ExprId {
+        let size = self.out.size(size.into());
+        self.allocate(size, kind)
+    }
+
+    fn allocate(&mut self, size: ExprId, kind: AllocKind) -> ExprId {
+        let start = self.out.allocate(size, kind, None);
+        if let (AllocKind::Static, Some(var)) = (kind, self.out.exprs().converted_var(start)) {
+            self.out.variable(var).role = Role::UnmodelledObject;
+        }
+        start
+    }
+
+    /// Any number of characters below `limit`, which must not be 0. It is an input, so that an execution
+    /// can go on; the caller must conceal all that depends on it.
+    pub(super) fn any_length(&mut self, limit: ExprId) -> ExprId {
+        let any = choose(self.out, Choice::StringLength);
+        let (any, zero) = (self.out.integer(any).0, self.out.size(0));
+        let exprs = self.out.exprs();
+        let length = match exprs.as_const(limit) {
+            // A remainder saves abstract interpretation a case distinction.
+            Some(count @ 1..=0xffff) => {
+                let short = IntTy { bits: 32, signed: false };
+                let (any, count) = (exprs.cast(any, short), exprs.constant(short, count));
+                let remainder = exprs.binary(BinOp::Rem, any, count);
+                exprs.cast(remainder, exprs.ty(limit))
+            }
+            _ => {
+                let fits = exprs.cmp(CmpOp::Lt, any, limit);
+                exprs.ite(fits, any, zero)
+            }
+        };
+        self.out.saved(length)
+    }
+
+    /// A new object that ends with a terminator. A string may end before its object does. No fault is
+    /// lost, since the exact size is possible too.
+    fn new_string(
+        &mut self,
+        most: Option<&Expr>,
+        pointee: &Type,
+        kind: AllocKind,
+    ) -> Option<ExprId> {
+        let character = self.character(pointee);
+        let width = u64::from(character.bits / 8);
+        let one = self.out.size(1);
+        // A mask saves abstract interpretation a case distinction.
+        let mask = (1u64 << (self.out.machine().largest_object() / width).max(1).ilog2()) - 1;
+        let (mask, any) = (self.out.size(mask.into()), choose(self.out, Choice::StringLength));
+        let (any, step) = (self.out.integer(any).0, self.out.size(width.into()));
+        let mut length = self.out.exprs().binary(BinOp::BitAnd, any, mask);
+        if let Some(most) = most {
+            let most = self.size(most)?;
+            let is_less = self.out.exprs().cmp(CmpOp::Lt, length, most);
+            length = self.out.exprs().ite(is_less, length, most);
+        }
+        let length = self.out.saved(length);
+        let count = self.out.exprs().binary(BinOp::Add, length, one);
+        let size = self.out.exprs().binary(BinOp::Mul, count, step);
+        let start = self.allocate(size, kind);
+        self.terminate(start, length, character);
+        Some(start)
+    }
+
+    fn terminate(&mut self, start: ExprId, length: ExprId, character: IntTy) {
+        let addr = self.out.exprs().offset(start, length, (character.bits / 8).into());
+        let value = self.out.exprs().constant(character, 0);
+        self.out.emit(Op::Store { addr, value, region: RegionId::SHARED });
+    }
+
+    fn static_string(
+        &mut self,
+        most: Option<&Expr>,
+        pointee: &Type,
+        subject: Subject<'_>,
+    ) -> Option<ExprId> {
+        let own = self.new_string(most, pointee, AllocKind::Static)?;
+        let character = self.character(pointee);
+        let length = match most {
+            Some(&Expr::Integer(most @ 0..=0xffff)) => most as u64,
+            _ => SHARED_LENGTH,
+        };
+        let width = u64::from(character.bits / 8);
+        let shared = self.shared_object(subject.storage, ((length + 1) * width, width));
+        let [length, bytes] = [length, length * width].map(|size| self.out.size(size.into()));
+        self.fill(shared, bytes, &Type::Int(character), subject.what, false)?;
+        self.terminate(shared, length, character);
+        let is_shared = self.unmodelled(subject.what, &int(8, false));
+        Some(self.out.exprs().ite(is_shared, shared, own))
+    }
+
+    fn shared_object(&mut self, name: &str, layout: (u64, u64)) -> ExprId {
+        if self.out.options().has_frames {
+            self.refuse("static storage of the library in a program with frame conditions", false);
+        }
+        self.out.rely_on(Assumption::Library(SHARING));
+        self.out.static_object(&format!("(static {name})"), layout)
+    }
+
+    /// A pointer into the place of an operand, or to its end.
+    fn pointer_into(
+        &mut self,
+        operand: &Operand,
+        ty: &Type,
+        subject: Subject<'_>,
+    ) -> Option<ExprId> {
+        let mut places = subject.clauses.iter().filter_map(|clause| place_of(clause));
+        let Some(place) = places.find(|place| place.pointer.operand == *operand) else {
+            return Some(self.unmodelled(subject.what, ty));
+        };
+        let address = self.address(&Pointer { operand: operand.clone(), may_be_null: true })?;
+        let is_read = subject.clauses.contains(&&Clause::Reads(place.clone()));
+        let (count, element) = match &place.extent {
+            Extent::String(limit) if is_read => {
+                (self.length(operand, limit.as_ref())?, Type::Int(self.character(&address.pointee)))
+            }
+            Extent::String(None) | Extent::Strings | Extent::Each { .. } => {
+                return Some(self.unmodelled(subject.what, ty));
+            }
+            _ => self.range(place).map(|range| (range.count, range.element))?,
+        };
+        let word = Type::Int(self.out.machine().size_type());
+        let (any, zero) = (self.unmodelled(subject.what, &word), self.out.size(0));
+        let is_inside = self.out.exprs().cmp(CmpOp::Le, any, count);
+        let index = self.out.exprs().ite(is_inside, any, zero);
+        let (index, (width, _)) = (self.out.saved(index), self.layout(&element)?);
+        Some(self.out.exprs().offset(address.start, index, width as i64))
+    }
+}

@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The handlers that run when the process ends (C17 7.22.4).
+
+use c_sema::types::Type;
+use cfa::plain_name;
+
+use crate::Caller;
+use crate::names::{HANDLE_ABORT, NORETURN, RUN_KEY_DESTRUCTORS};
+
+/// The models that run the handlers of `atexit` and of `at_quick_exit`.
+const RUNNERS: [&str; 2] = ["__run_exit_handlers", "__run_quick_exit_handlers"];
+
+/// Runs the handlers that a call of the non-returning function `name` runs.
+pub fn run_exit_handlers(out: &mut impl Caller, name: &str) {
+    match plain_name(name) {
+        plain @ ("exit" | "pthread_exit" | "thrd_exit") => {
+            if plain != "exit" {
+                out.call_model(RUN_KEY_DESTRUCTORS, Vec::new());
+            }
+            out.call_model(RUNNERS[0], Vec::new());
+            out.run_destructors();
+        }
+        "quick_exit" => drop(out.call_model(RUNNERS[1], Vec::new())),
+        "abort" => drop(out.call_model(HANDLE_ABORT, Vec::new())),
+        _ if NORETURN.contains(name) => {}
+        // It may end the process by either function, or by neither.
+        _ => {
+            if out.has_destructors() {
+                out.refuse(format!("call of '{name}', which may run the destructors"));
+            }
+            for runner in RUNNERS {
+                if out.is_linked(runner) {
+                    let what = format!("whether '{name}' runs the exit handlers");
+                    let runs = out.unmodelled(&what, &Type::Bool);
+                    let runs = out.condition(runs);
+                    out.when(runs, |out| out.call_model(runner, Vec::new()));
+                }
+            }
+        }
+    }
+}

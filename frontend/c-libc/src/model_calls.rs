@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Calls of the models in C, with the checks and the bookkeeping around them.
+
+use c_expand::Val;
+use c_sema::types::Type;
+use c_syntax::ast::Ast;
+use cfa::{FuncId, MachineModel};
+
+use crate::environment::{exposes_environment, uses_environment, variable};
+use crate::locale::changes_locale;
+use crate::members::check_extent;
+use crate::results::unspecified_result;
+use crate::streams::{expect_open_stream, note_stream};
+use crate::{Call, Caller, check_preconditions, names, printing};
+
+/// What a program may do anywhere that matters for single calls of the library.
+#[derive(Clone, Copy)]
+pub struct ProgramFacts {
+    /// Whether it may change the environment without the functions for that.
+    pub exposes_environment: bool,
+    /// Whether it may select a locale other than "C".
+    pub changes_locale: bool,
+    /// Whether it may use a pointer to static storage that an entry describes.
+    pub keeps_static_results: bool,
+}
+
+impl ProgramFacts {
+    /// The facts about some translation units.
+    pub fn new(asts: &[Ast<'_>], specifications: &c_spec::Specifications) -> Self {
+        ProgramFacts {
+            exposes_environment: asts.iter().any(exposes_environment),
+            changes_locale: asts.iter().any(changes_locale),
+            keeps_static_results: crate::entries::keeps_static_results(asts, specifications),
+        }
+    }
+
+    /// Whether the model of a function, if it has one, holds for a target and this program.
+    pub fn model_holds(self, name: &str, machine: MachineModel) -> bool {
+        let needs_other_library = !machine.has_glibc() && names::needs_glibc(name);
+        let is_bypassed = self.exposes_environment && uses_environment(name);
+        !(needs_other_library || is_bypassed)
+    }
+}
+
+/// Calls the model `func`.
+pub fn call_model(out: &mut impl Caller, call: &Call<'_>, func: FuncId) -> Val {
+    if let Some(value) = printing(out, call).or_else(|| variable(out, call)) {
+        return value;
+    }
+    let (name, params) = (call.name, out.parameters(func).to_vec());
+    let values = out.values(&params);
+    // The program may have set the variable through `environ`.
+    if call.program.exposes_environment && matches!(name, "getopt" | "getopt_long") {
+        let is_set = out.constant(1, Type::Bool);
+        out.call_model(names::NOTE_POSIXLY_CORRECT, vec![is_set]);
+    }
+    close_descriptor(out, call, &values);
+    check_preconditions(out, call, &values);
+    check_extent(out, call, &values);
+    if call.model.is_some() {
+        return out.call_function(func, values);
+    }
+    expect_open_stream(out, call, &values);
+    let returned = out.call_function(func, values.clone());
+    note_stream(out, call, &values, &returned);
+    match returned {
+        Val::Int(result, ty) => Val::Int(unspecified_result(out, call, result), ty),
+        value => value,
+    }
+}
+
+/// For a call of `fclose`, closes the descriptor of the stream. The stream must still be alive.
+pub(crate) fn close_descriptor(out: &mut impl Caller, call: &Call<'_>, values: &[Val]) {
+    if let ("fclose", [stream @ Val::Int(..), ..]) = (call.name, values) {
+        out.call_model(names::CLOSE_DESCRIPTOR, vec![stream.clone()]);
+    }
+}

@@ -1,0 +1,74 @@
+# SPDX-License-Identifier: Apache-2.0
+# <sys/wait.h>, <sys/resource.h>, <ulimit.h>, <sys/utsname.h>, <sched.h>, <spawn.h> and <dlfcn.h>.
+
+struct utsname: sysname string; nodename string; release string; version string; machine string
+
+wait(status): writes *status?; returns -1 or 1..
+waitpid(process, status, options): writes *status?; returns -1..
+waitid(type, id, information, options): writes *information?; returns -1..0
+wait3(status, options, usage): writes *status?; writes *usage? if result > 0; returns -1..
+wait4(process, status, options, usage): writes *status?; writes *usage? if result > 0; returns -1..
+
+getrlimit(resource, limit): writes *limit; returns -1..0
+setrlimit(resource, limit): reads *limit; returns -1..0
+prlimit(process, resource, limit, old): reads *limit?; writes *old?; returns -1..0
+getrusage(who, usage): writes *usage; returns -1..0
+getpriority(which, who): returns -20..19
+setpriority(which, who, priority): returns -1..0
+ulimit(command, ... limit):
+uname(names): writes *names; returns -1..0
+
+# Scheduling
+sched_yield(): returns -1..0
+sched_get_priority_max, sched_get_priority_min, sched_getscheduler(which): returns -1..
+sched_getparam(process, parameters): writes *parameters; returns -1..0
+sched_setparam(process, parameters): reads *parameters; returns -1..0
+sched_setscheduler(process, policy, parameters): reads *parameters; returns -1..
+sched_rr_get_interval(process, interval): writes *interval; returns -1..0
+sched_getaffinity(process, size, set): writes set[size bytes]; returns -1..0
+sched_setaffinity(process, size, set): reads set[size bytes]; returns -1..0
+sched_getcpu(): returns -1..
+getcpu(processor, node): writes *processor?; writes *node?; returns -1..0
+__sched_cpucount(size, set): reads set[size bytes]; returns 0..size * 8; keeps errno
+# The block may be smaller than the declared type.
+__sched_cpualloc(count): returns any
+__sched_cpufree(set): frees set?
+unshare(flags): returns -1..0
+setns(file, type): returns -1..0
+clone(function, stack, flags, argument, ...): calls concurrently function(argument); keeps stack;
+    unsupported "a process that may share memory"
+
+# Spawning
+posix_spawn, posix_spawnp(process, path, actions, attributes, arguments, environment):
+    writes *process?; reads string path; reads *actions?; reads *attributes?; reads strings arguments;
+    reads strings environment?; returns 0..
+posix_spawn_file_actions_init, posix_spawnattr_init(object): writes *object; returns 0..
+posix_spawn_file_actions_destroy, posix_spawnattr_destroy(object): updates *object; returns 0..
+posix_spawn_file_actions_addclose, posix_spawn_file_actions_addfchdir,
+    posix_spawn_file_actions_addfchdir_np, posix_spawn_file_actions_addclosefrom_np,
+    posix_spawn_file_actions_addtcsetpgrp_np(actions, file): updates *actions; returns 0..
+posix_spawn_file_actions_adddup2(actions, file, copy): updates *actions; returns 0..
+posix_spawn_file_actions_addopen(actions, file, path, flags, mode): updates *actions;
+    reads string path; returns 0..
+posix_spawn_file_actions_addchdir, posix_spawn_file_actions_addchdir_np(actions, path):
+    updates *actions; reads string path; returns 0..
+posix_spawnattr_getflags, posix_spawnattr_getpgroup, posix_spawnattr_getschedparam,
+    posix_spawnattr_getschedpolicy, posix_spawnattr_getsigdefault,
+    posix_spawnattr_getsigmask(attributes, value): reads *attributes; writes *value; returns 0..
+posix_spawnattr_setflags, posix_spawnattr_setpgroup, posix_spawnattr_setschedpolicy(attributes, value):
+    updates *attributes; returns 0..
+posix_spawnattr_setschedparam, posix_spawnattr_setsigdefault,
+    posix_spawnattr_setsigmask(attributes, value): updates *attributes; reads *value; returns 0..
+
+# Code that is loaded at run time can reach every exported name of the program.
+dlopen(path, flags): reads string path?; unsupported "the loading of code at run time"
+dlsym(library, name): reads string name; unsupported "the address of a symbol by its name"
+dlvsym(library, name, version): reads string name; reads string version;
+    unsupported "the address of a symbol by its name"
+dlclose(library): unsupported "the unloading of code at run time"
+dlerror(): returns null or static string
+dladdr(address, information): keeps address; writes *information
+
+alias getrlimit64 = getrlimit
+alias setrlimit64 = setrlimit
+alias prlimit64 = prlimit

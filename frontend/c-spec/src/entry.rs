@@ -1,0 +1,399 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Entries as typed data. Each variant is documented with the text that it stands for.
+
+use crate::Position;
+
+/// The specification of a function, or of several that behave alike.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Entry {
+    /// The functions that it describes.
+    pub names: Vec<String>,
+    /// The names of the parameters, followed by those of the optional variable arguments.
+    pub parameters: Vec<String>,
+    /// How many of `parameters` precede `...`; all of them if there is none.
+    pub required: usize,
+    /// Whether the head has `...`.
+    pub is_variadic: bool,
+    /// What a call requires and does.
+    pub clauses: Vec<Clause>,
+    /// Whether the entry holds only for glibc on Linux.
+    pub needs_glibc: bool,
+    /// Where the entry starts.
+    pub position: Position,
+}
+
+impl Entry {
+    /// The clauses, including those inside every case of a `when`.
+    pub fn all_clauses(&self) -> Vec<&Clause> {
+        let mut all: Vec<&Clause> = self.clauses.iter().collect();
+        let mut next = 0;
+        while let Some(&clause) = all.get(next) {
+            if let Clause::When { cases, otherwise } = clause {
+                all.extend(cases.iter().flat_map(|case| &case.clauses).chain(otherwise));
+            }
+            next += 1;
+        }
+        all
+    }
+
+    /// The name of a parameter of this entry.
+    pub fn name_of(&self, parameter: Parameter) -> &str {
+        &self.parameters[parameter.0]
+    }
+}
+
+/// A parameter, by its position in the head, counted from 0.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub struct Parameter(pub usize);
+
+/// A value that a function is given, directly or in memory. It is taken before the call.
+#[derive(Clone, PartialEq, Eq, Hash, Debug)]
+pub enum Operand {
+    /// `p`
+    Argument(Parameter),
+    /// `*p` in an expression, and `(*p)` as a pointer.
+    Pointee(Parameter),
+    /// `p->member`
+    Member(Parameter, String),
+}
+
+impl Operand {
+    /// The parameter through which the operand is reached.
+    pub fn parameter(&self) -> Parameter {
+        let (Self::Argument(parameter) | Self::Pointee(parameter) | Self::Member(parameter, _)) =
+            self;
+        *parameter
+    }
+}
+
+/// An operand that is a pointer: `p`, or `p?`.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Pointer {
+    /// The operand.
+    pub operand: Operand,
+    /// Whether it may be null, in which case nothing is accessed.
+    pub may_be_null: bool,
+}
+
+/// Memory that an argument points to.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Place {
+    /// Where it starts.
+    pub pointer: Pointer,
+    /// How far it reaches.
+    pub extent: Extent,
+    /// `p[SIZE]?`: whether the pointer may be null if the size is 0.
+    pub may_be_absent: bool,
+}
+
+/// How far a [`Place`] reaches. Sizes count elements of the declared type, and bytes for `void`.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Extent {
+    /// `*p`
+    Object,
+    /// `p[SIZE]`
+    Elements(Expr),
+    /// `p[SIZE bytes]`
+    Bytes(Expr),
+    /// `string p`, or `string p[SIZE]`
+    String(Option<Expr>),
+    /// `strings p`: a vector of strings that ends with a null pointer.
+    Strings,
+    /// `each p[COUNT].base[.length]`: the buffers that the elements of a vector describe.
+    Each {
+        /// The number of elements of the vector.
+        count: Expr,
+        /// The member that points to a buffer.
+        base: String,
+        /// The member that gives the size of the buffer; without it, the buffer is one object.
+        length: Option<String>,
+    },
+}
+
+/// An expression over mathematical integers, which do not wrap around. A null pointer is 0.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Expr {
+    /// A number, in decimal, octal or hexadecimal notation as in C.
+    Integer(i128),
+    /// `p`, `*p`, `p->member`
+    Operand(Operand),
+    /// `result`
+    Result,
+    /// `strlen(p)` or `strnlen(p, LIMIT)`, before the call.
+    Length(Operand, Option<Box<Expr>>),
+    /// `sizeof *p`
+    SizeOfPointee(Operand),
+    /// An operator with its operands.
+    Binary(Operator, Box<Expr>, Box<Expr>),
+}
+
+impl Expr {
+    /// Whether the expression depends on the result of the call.
+    pub fn mentions_result(&self) -> bool {
+        match self {
+            Expr::Result => true,
+            Expr::Binary(_, left, right) => left.mentions_result() || right.mentions_result(),
+            Expr::Length(_, limit) => limit.as_deref().is_some_and(Expr::mentions_result),
+            Expr::Integer(_) | Expr::Operand(_) | Expr::SizeOfPointee(_) => false,
+        }
+    }
+}
+
+/// A binary operator. Unlike in C, `&` and `|` bind more tightly than a comparison.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Operator {
+    /// `+`
+    Add,
+    /// `-`
+    Subtract,
+    /// `*`
+    Multiply,
+    /// `/`
+    Divide,
+    /// `%`
+    Remainder,
+    /// `|`
+    BitOr,
+    /// `&`
+    BitAnd,
+    /// `==`
+    Equal,
+    /// `!=`
+    NotEqual,
+    /// `<`
+    Less,
+    /// `<=`
+    LessOrEqual,
+    /// `>`
+    Greater,
+    /// `>=`
+    GreaterOrEqual,
+    /// `&&`
+    And,
+    /// `||`
+    Or,
+}
+
+/// A set of values that a function returns, stores or passes to a callback.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Value {
+    /// A number, a parameter or another expression.
+    Exactly(Expr),
+    /// `LOW..HIGH`, inclusive. A missing end is that of the type.
+    Range(Option<Expr>, Option<Expr>),
+    /// `null`
+    Null,
+    /// `into p`: a pointer into the place of `p`, or to its end.
+    Into(Operand),
+    /// `static ..`: storage of the library, which later calls may overwrite.
+    Static(Storage),
+    /// `new string`, `new object`, `new [SIZE]`: storage that the caller passes to `free`.
+    New(Storage),
+    /// `new handle NAME`
+    NewHandle(String),
+    /// `new stream`
+    NewStream,
+    /// `any`
+    Any,
+}
+
+/// What a pointer from the library points to.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Storage {
+    /// `string`, or `string[MAX]` for at most `MAX` characters.
+    String(Option<Expr>),
+    /// `strings`
+    Strings,
+    /// `object`
+    Object,
+    /// `[SIZE]`
+    Elements(Expr),
+}
+
+/// What a function uses or releases.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Resource {
+    /// A block from `malloc`.
+    Block,
+    /// `stream`
+    Stream,
+    /// `handle NAME`
+    Handle(String),
+}
+
+/// What the library keeps for later calls.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Keeping {
+    /// `readable PLACE`
+    Readable(Place),
+    /// `writable PLACE`
+    Writable(Place),
+    /// `p`: a cookie that is only handed back.
+    Cookie(Operand),
+}
+
+/// When a callback runs.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Timing {
+    /// Any number of times during the call.
+    During,
+    /// `later`: in a later call, or at exit.
+    Later,
+    /// `concurrently`: in a thread or a signal handler.
+    Concurrently,
+}
+
+/// State of the process that models track.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum State {
+    /// `descriptors`
+    Descriptors,
+    /// `streams`
+    Streams,
+    /// `environment`
+    Environment,
+    /// `locale`
+    Locale,
+    /// `signals`
+    Signals,
+    /// `rounding`
+    Rounding,
+}
+
+/// One statement of an entry.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Clause {
+    /// `reads PLACE`
+    Reads(Place),
+    /// `writes PLACE`, with the condition under which it is terminated or its members are in range.
+    Writes(Place, Option<Expr>),
+    /// `updates PLACE`: both reads and writes it.
+    Updates(Place, Option<Expr>),
+    /// `may read PLACE`: reads at most the place, so a smaller object need not be an error.
+    MayRead(Place),
+    /// `may write PLACE`: the same for a write, which promises nothing about the contents.
+    MayWrite(Place),
+    /// `reads strings ...`: the variable arguments, up to a null pointer.
+    ReadsVariableStrings,
+    /// `returns VALUE or VALUE`
+    Returns(Vec<Value>),
+    /// `stores VALUE or VALUE in *p if CONDITION`
+    Stores {
+        /// The alternatives.
+        values: Vec<Value>,
+        /// The output parameter.
+        target: Pointer,
+        /// The member, if the text is `in p->member`.
+        member: Option<String>,
+        /// When the stored value is one of `values`.
+        condition: Option<Expr>,
+    },
+    /// `uses stream p`, `uses handle NAME p`
+    Uses(Resource, Pointer),
+    /// `frees p`, `frees stream p`, `frees handle NAME p`, with an optional `if CONDITION`.
+    Frees(Resource, Pointer, Option<Expr>),
+    /// `keeps readable PLACE`, `keeps writable PLACE`, `keeps p`
+    Keeps(Keeping),
+    /// `calls f(VALUE, ..)`
+    Calls {
+        /// When it is called.
+        timing: Timing,
+        /// The callback.
+        function: Pointer,
+        /// The alternatives for each argument.
+        arguments: Vec<Vec<Value>>,
+    },
+    /// `prints format`
+    Prints(Pointer),
+    /// `scans format`
+    Scans(Pointer),
+    /// `requires CONDITION`, with the text of the condition.
+    Requires(Expr, String),
+    /// `requires disjoint(PLACE, PLACE)`
+    Disjoint(Place, Place),
+    /// `sets NAME`: a variable of the library.
+    Sets(String),
+    /// `changes STATE`
+    Changes(State),
+    /// `keeps errno`
+    KeepsErrno,
+    /// `never returns`: ends the process without running exit handlers.
+    NeverReturns,
+    /// `exits`: ends the process after running exit handlers.
+    Exits,
+    /// `when CONDITION { .. }`, any number of times, and then `otherwise { .. }`.
+    When {
+        /// The cases, of which the first whose condition holds applies.
+        cases: Vec<Case>,
+        /// What applies if no condition holds.
+        otherwise: Vec<Clause>,
+    },
+    /// `unchecked "noun phrase"`: the function requires more than the entry says.
+    Unchecked(String),
+    /// `unsupported "noun phrase"`
+    Unsupported(String),
+}
+
+/// `when CONDITION { CLAUSE; .. }`
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Case {
+    /// A condition on the arguments.
+    pub condition: Expr,
+    /// What applies in addition to the clauses around it.
+    pub clauses: Vec<Clause>,
+}
+
+/// `struct NAME: member VALUE; ..`: what holds whenever the library writes or returns one.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Structure {
+    /// The tag, or the name of a `typedef` of a structure without a tag.
+    pub name: String,
+    /// The members about which something is known.
+    pub members: Vec<(String, Member)>,
+    /// Whether the entry holds only for glibc on Linux.
+    pub needs_glibc: bool,
+    /// Where the entry starts.
+    pub position: Position,
+}
+
+/// What holds for a member of a [`Structure`].
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Member {
+    /// `string`: an array that contains a terminator.
+    Terminated,
+    /// `VALUE or VALUE`
+    OneOf(Vec<Value>),
+}
+
+/// `alias NAME = TARGET`: another name of a function.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Alias {
+    /// The other names.
+    pub names: Vec<String>,
+    /// The function that they stand for.
+    pub target: String,
+    /// How the arguments are passed on; `None` if they stay as they are.
+    pub arguments: Option<Arguments>,
+    /// Where the entry starts.
+    pub position: Position,
+}
+
+/// The arguments that an [`Alias`] passes to its target.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Arguments {
+    /// The number of parameters of the alias, without `...`.
+    pub arity: usize,
+    /// For each parameter of the target, the parameter of the alias that it receives.
+    pub passed: Vec<Parameter>,
+    /// Whether the variable arguments follow.
+    pub is_variadic: bool,
+}
+
+impl Arguments {
+    /// The positions of the arguments that a call with `count` of them passes on; `None` if it has
+    /// too few.
+    pub fn positions(&self, count: usize) -> Option<Vec<usize>> {
+        let variable = if self.is_variadic { self.arity..count } else { 0..0 };
+        (count >= self.arity).then(|| self.passed.iter().map(|at| at.0).chain(variable).collect())
+    }
+}
