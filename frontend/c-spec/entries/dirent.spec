@@ -51,10 +51,10 @@ wordfree(words): updates *words; unchecked "the words of an earlier call"
 
 # Regular expressions. REG_STARTEND is 4. With REG_NOSUB, the matches are ignored.
 regcomp(regex, pattern, flags): reads string pattern; writes *regex
-regexec(regex, text, count, matches, flags): reads *regex; may write matches?[count];
+regexec(regex, text, count, matches, flags): reads *regex;
     unchecked "whether the pattern is compiled";
-    when (flags & 4) == 0 { reads string text };
-    otherwise { reads *matches; may read text[matches->rm_eo] }
+    when (flags & 4) != 0 { reads *matches; may read text[matches->rm_eo]; may write matches[count] };
+    when matches != 0 { reads string text; may write matches[count] }; otherwise { reads string text }
 regerror(error, regex, text, size): may read *regex?; writes string text[size]? if size > 0;
     returns 1..
 regfree(regex): updates *regex; unchecked "whether the pattern is compiled"

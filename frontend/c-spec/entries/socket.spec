@@ -19,7 +19,7 @@ accept4(socket, address, length, flags): returns -1..; changes descriptors;
     when address != 0 { updates *length; may write address[*length bytes] }
 getsockname, getpeername(socket, address, length): updates *length; may write address[*length bytes]?;
     returns -1..0
-getsockopt(socket, level, name, value, length): updates *length; may write value?[*length];
+getsockopt(socket, level, name, value, length): updates *length; may write value[*length]?;
     returns -1..0
 setsockopt(socket, level, name, value, length): reads value[length]?; returns -1..0
 sockatmark(socket): returns -1..1

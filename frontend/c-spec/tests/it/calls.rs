@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The real functions behave as their entries say. `samples.txt` lists the calls, `generator` writes
+//! them in C, and `runtime.c` runs each in a process and a temporary directory of its own.
+
+use std::process::Command;
+
+use c_spec::{Entry, library};
+
+use crate::generator::{Defaults, generate};
+use crate::headers::{PROTOTYPES, all_includes};
+use crate::{assert_none, entry_in};
+
+/// A call to try.
+struct Sample<'a> {
+    name: &'a str,
+    entry: &'a Entry,
+    /// Statements that change the default arguments.
+    setup: String,
+}
+
+/// The contents of `samples.txt`.
+struct Samples {
+    defaults: Defaults,
+    calls: Vec<Sample<'static>>,
+}
+
+fn samples() -> Samples {
+    let mut samples = Samples { defaults: Defaults::new(), calls: Vec::new() };
+    let text = include_str!("samples.txt").replace("\n    ", " ").leak();
+    for line in text.lines().filter(|line| !line.is_empty() && !line.starts_with('#')) {
+        let (names, setup) = line.split_once(':').unwrap_or((line, ""));
+        if let ["default", kind, parameters @ ..] = &Vec::from_iter(names.split(' '))[..] {
+            samples
+                .defaults
+                .extend(parameters.iter().map(|name| (format!("{kind} {name}"), setup)));
+            continue;
+        }
+        for name in names.split_whitespace() {
+            let target = library::alias(name).map_or(name, |alias| &alias.target);
+            let entry = library::entry(target).unwrap_or_else(|| panic!("{name} has no entry"));
+            samples.calls.push(Sample { name, entry, setup: setup.to_owned() });
+        }
+    }
+    samples
+}
+
+/// Makes the calls, and returns a line for each way in which one contradicts its entry.
+fn contradictions(calls: &[Sample<'_>], defaults: &Defaults) -> Vec<String> {
+    let mut program = all_includes() + include_str!("runtime.c");
+    let mut list = String::new();
+    for (number, Sample { name, entry, setup }) in calls.iter().enumerate() {
+        let prototype = PROTOTYPES.get(*name).unwrap_or_else(|| panic!("{name} is not declared"));
+        let body = generate(name, entry, prototype, defaults, setup);
+        program += &format!("static void sample_{number}(int unused, ...) {{\n{body}}}\n");
+        list += &format!("  try_sample(\"{name}\", sample_{number});\n");
+    }
+    program += &format!("int main(void) {{\n{list}}}\n");
+
+    let folder = tempfile::tempdir().unwrap();
+    std::fs::write(folder.path().join("calls.c"), program).unwrap();
+    // Only the sanitizer's allocator and its wrappers of library functions are needed, so the
+    // generated code is not instrumented.
+    for arguments in [
+        "-D_GNU_SOURCE -w -fno-builtin -c calls.c",
+        "-no-pie -fsanitize=address calls.o -o calls -lm",
+    ] {
+        let mut gcc = Command::new("gcc");
+        let output = gcc.args(arguments.split(' ')).current_dir(&folder).output().unwrap();
+        assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    }
+    let output = Command::new(folder.path().join("calls"))
+        .current_dir(&folder)
+        .env_clear()
+        .env("ASAN_OPTIONS", "detect_leaks=0:handle_segv=0:symbolize=0")
+        .env("TZ", "EST5EDT,M3.2.0,M11.1.0")
+        .output()
+        .unwrap();
+    assert!(output.status.success(), "{}", String::from_utf8_lossy(&output.stderr));
+    String::from_utf8_lossy(&output.stdout).lines().map(str::to_owned).collect()
+}
+
+#[test]
+fn functions_behave_as_their_entries_say() {
+    let Samples { defaults, calls } = samples();
+    assert_none(&contradictions(&calls, &defaults));
+}
+
+#[test]
+fn wrong_entries_are_noticed() {
+    let wrong = [
+        ("pipe(ends): writes ends[1]", "pipe: accesses memory outside its places"),
+        ("fstat(file, status): reads *status", "fstat: accesses memory outside its places"),
+        ("ctime_r(time, text): reads *time; writes text[25]", "ctime_r: ends abnormally"),
+        ("strlen(text): reads string text?", "strlen with null pointers: ends abnormally"),
+        ("getpagesize(): returns 0..100", "getpagesize: has another result"),
+        ("memset(to, byte, size): writes string to[size]", "memset: leaves no terminator"),
+        ("strdup(text): reads string text; returns into text", "strdup: has another result"),
+        ("ftell(stream): frees stream stream", "ftell: does not free its argument"),
+        ("dup(file):", "dup: changes the descriptors"),
+        ("tzset():", "tzset: sets the time zone"),
+        ("log(x): keeps errno", "log: changes errno"),
+        (
+            "strptime(text, format, parts): reads string text; reads string format; writes *parts if 1",
+            "strptime: contradicts the entry of struct tm",
+        ),
+    ];
+    let entries = wrong.map(|(text, _)| entry_in(text));
+    let calls = entries.each_ref().map(|entry| {
+        let name = entry.names[0].as_str();
+        let setup = if name == "log" { "x = -1" } else { "" };
+        Sample { name, entry, setup: setup.to_owned() }
+    });
+    let found = contradictions(&calls, &samples().defaults);
+    for (text, expected) in wrong {
+        assert!(found.iter().any(|line| line.starts_with(expected)), "{text}\n{found:#?}");
+    }
+}
