@@ -26,9 +26,9 @@ alphasort, versionsort(left, right): reads *left; reads *right;
 
 # Trees of directories
 ftw(path, visit, limit): reads string path; calls visit(static string, static object, 0..6);
-    changes descriptors
+    changes descriptors; glibc
 nftw(path, visit, limit, flags): reads string path;
-    calls visit(static string, static object, 0..6, static object); changes descriptors
+    calls visit(static string, static object, 0..6, static object); changes descriptors; glibc
 fts_open(paths, options, compare): reads strings paths; calls later compare?(any, any);
     returns null or new handle FTS; changes descriptors
 fts_read(tree): uses handle FTS tree; returns any; changes descriptors
@@ -41,20 +41,22 @@ fnmatch(pattern, text, flags): reads string pattern; reads string text
 glob(pattern, flags, on_error, found): reads string pattern; calls on_error?(static string, any);
     writes *found; returns -1..4;
     when (flags & 512) != 0 { unsupported "a search through directory functions of the program" };
-    when (flags & 32) != 0 { unchecked "the paths of an earlier call" }
+    when (flags & 32) != 0 { unchecked "the paths of an earlier call" }; glibc
 globfree(found): updates *found; unchecked "the paths of an earlier call"
 glob_pattern_p(pattern, quote): reads string pattern; returns 0..1
 wordexp(text, words, flags): reads string text; writes *words; sets environ; changes environment;
     # WRDE_APPEND or WRDE_REUSE
-    when (flags & 10) != 0 { unchecked "the words of an earlier call" }
+    when (flags & 10) != 0 { unchecked "the words of an earlier call" }; glibc
 wordfree(words): updates *words; unchecked "the words of an earlier call"
 
 # Regular expressions. REG_STARTEND is 4. With REG_NOSUB, the matches are ignored.
 regcomp(regex, pattern, flags): reads string pattern; writes *regex
 regexec(regex, text, count, matches, flags): reads *regex;
     unchecked "whether the pattern is compiled";
-    when (flags & 4) != 0 { reads *matches; may read text[matches->rm_eo]; may write matches[count] };
-    when matches != 0 { reads string text; may write matches[count] }; otherwise { reads string text }
+    when (flags & 4) != 0 {
+        reads *matches; may read text[matches->rm_eo]; may write matches[count] };
+    when matches != 0 { reads string text; may write matches[count] };
+    otherwise { reads string text }; glibc
 regerror(error, regex, text, size): may read *regex?; writes string text[size]? if size > 0;
     returns 1..
 regfree(regex): updates *regex; unchecked "whether the pattern is compiled"

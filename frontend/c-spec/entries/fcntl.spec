@@ -29,7 +29,8 @@ fcntl(file, command, ... argument):
     # F_GETOWN gives a process group as a negative number.
     when command == 9 { returns any };
     # F_GETLK, F_GETLK64, F_OFD_GETLK
-    when command == 5 || command == 12 || command == 36 { may write argument[32 bytes]; returns -1..0 };
+    when command == 5 || command == 12 || command == 36 {
+        may write argument[32 bytes]; returns -1..0 };
     # F_SETLK, F_SETLKW and the same variants
     when command == 6 || command == 7 || command == 13 || command == 14 || command == 37
         || command == 38 { may read argument[32 bytes]; returns -1..0 };
@@ -61,8 +62,8 @@ ioctl(file, request, ... argument):
     when request == 0x5412 { reads argument[1 bytes]; returns -1..0 };
     # BLKGETSIZE64
     when request == 0x80081272 || request == 0x80041272 { writes argument[8 bytes]; returns -1..0 };
-    # TCSBRK, TCXONC, TCFLSH, TIOCEXCL, TIOCNXCL, TIOCSCTTY, TIOCNOTTY, TIOCSBRK, TIOCCBRK, FIONCLEX,
-    # FIOCLEX, BLKRRPART, BLKFLSBUF, FICLONE
+    # TCSBRK, TCXONC, TCFLSH, TIOCEXCL, TIOCNXCL, TIOCSCTTY, TIOCNOTTY, TIOCSBRK, TIOCCBRK,
+    # FIONCLEX, FIOCLEX, BLKRRPART, BLKFLSBUF, FICLONE
     when request >= 0x5409 && request <= 0x540e || request == 0x5422 || request == 0x5427
         || request == 0x5428 || request == 0x5450 || request == 0x5451 || request == 0x125f
         || request == 0x1261 || request == 0x40049409 { returns -1..0 };

@@ -13,12 +13,12 @@ mlock2(address, size, flags): returns -1..0
 mlockall(flags): returns -1..0
 munlockall(): returns -1..0
 posix_madvise(address, size, advice): returns 0..;
-    when advice < 0 || advice > 4 { unsupported "advice that may discard memory" }
+    when advice < 0 || advice > 4 { unsupported "advice that may discard memory" }; glibc
 # The harmless kinds are those of POSIX without MADV_DONTNEED, and those from MADV_MERGEABLE to
 # MADV_DODUMP.
 madvise(address, size, advice): returns -1..0;
     when advice < 0 || advice > 3 && advice < 12 || advice > 17 {
-        unsupported "advice that may discard memory" }
+        unsupported "advice that may discard memory" }; glibc
 # A page has at least 4096 bytes.
 mincore(address, size, pages): may write pages[(size + 4095) / 4096]; returns -1..0
 shm_open(name, flags, mode): reads string name; returns -1..; changes descriptors
@@ -36,15 +36,17 @@ msgsnd(queue, message, size, flags): reads message[size + 4]; may read message[s
     returns -1..0
 msgrcv(queue, message, size, type, flags): may write message[size + 8]; returns -1..size
 msgctl, shmctl(id, command, status): returns -1..;
-    when command == 0 { }; when command == 1 { reads *status }; when command == 2 { writes *status };
-    otherwise { may write *status? }
+    when command == 0 { }; when command == 1 { reads *status };
+    when command == 2 { writes *status };
+    otherwise { may write *status? }; glibc
 semget(key, count, flags): returns -1..
 semop(set, operations, count): reads operations[count]?; returns -1..0
-semtimedop(set, operations, count, timeout): reads operations[count]?; reads *timeout?; returns -1..0
+semtimedop(set, operations, count, timeout): reads operations[count]?; reads *timeout?;
+    returns -1..0
 semctl(set, number, command, ... argument): returns -1..;
     # IPC_RMID, GETPID, GETVAL, GETNCNT, GETZCNT, SETVAL
     when command == 0 || command == 11 || command == 12 || command >= 14 && command <= 16 { };
-    otherwise { unsupported "a pointer in the union of 'semctl'" }
+    otherwise { unsupported "a pointer in the union of 'semctl'" }; glibc
 shmget(key, size, flags): returns -1..
 shmat(id, address, flags): returns any;
     when address != 0 { unsupported "a mapping at a fixed address" }
@@ -52,20 +54,21 @@ shmdt(address): unsupported "the removal of a mapping"
 
 # Message queues. O_CREAT is 64 and SIGEV_THREAD is 2.
 mq_open(name, flags, ...): reads string name; returns -1..; changes descriptors;
-    when (flags & 64) != 0 { unchecked "the attributes of a new queue" }
+    when (flags & 64) != 0 { unchecked "the attributes of a new queue" }; glibc
 mq_close(queue): returns -1..0; changes descriptors
 mq_getattr(queue, attributes): writes *attributes; returns -1..0
 mq_setattr(queue, attributes, old): reads *attributes; writes *old?; returns -1..0
 mq_send(queue, message, size, priority): reads message[size]; returns -1..0
 mq_timedsend(queue, message, size, priority, deadline): reads message[size]; reads *deadline;
     returns -1..0
-mq_receive(queue, message, size, priority): writes message[size]; writes *priority?; returns -1..size
+mq_receive(queue, message, size, priority): writes message[size]; writes *priority?;
+    returns -1..size
 mq_timedreceive(queue, message, size, priority, deadline): writes message[size]; writes *priority?;
     reads *deadline; returns -1..size
 mq_notify(queue, event): reads *event?; returns -1..0;
     when event != 0 && event->sigev_notify == 2 { keeps event->sival_ptr;
         calls concurrently event->_function(any) };
-    when event != 0 { keeps event->sival_ptr }
+    when event != 0 { keeps event->sival_ptr }; glibc
 
 # Asynchronous transfers access their buffers at any time, not only during calls of the library.
 aio_read, aio_write(request): calls concurrently request->_function?(any);

@@ -4,7 +4,8 @@
 # Descriptors for events
 epoll_create, epoll_create1, inotify_init1(argument): returns -1..; changes descriptors
 inotify_init(): returns -1..; changes descriptors
-eventfd, timerfd_create, pidfd_open, fanotify_init(argument, flags): returns -1..; changes descriptors
+eventfd, timerfd_create, pidfd_open, fanotify_init(argument, flags): returns -1..;
+    changes descriptors
 epoll_ctl(poller, operation, file, event): returns -1..0;
     # EPOLL_CTL_DEL ignores the event.
     when operation != 2 { reads *event; keeps event->ptr }
@@ -26,8 +27,8 @@ get_nprocs, get_nprocs_conf(): returns 0..
 get_phys_pages, get_avphys_pages():
 getauxval(type):
 gnu_get_libc_version, gnu_get_libc_release(): returns static string; keeps errno
-mount(source, target, type, flags, data): reads string source?; reads string target; reads string type?;
-    returns -1..0; when data != 0 { unchecked "the options of a file system" }
+mount(source, target, type, flags, data): reads string source?; reads string target;
+    reads string type?; returns -1..0; when data != 0 { unchecked "the options of a file system" }
 umount, swapoff(path): reads string path; returns -1..0
 umount2, swapon(path, flags): reads string path; returns -1..0
 pivot_root(root, old): reads string root; reads string old; returns -1..0
@@ -53,8 +54,8 @@ prctl(option, ... argument):
     # PR_SET_PDEATHSIG, and the options for dumps, capabilities, secure bits, the slack of timers,
     # reaping and new privileges, all of which take numbers
     when option == 1 || option == 3 || option == 4 || option == 7 || option == 8 || option == 23
-        || option == 24 || option >= 27 && option <= 30 || option == 36 || option == 38 || option == 39
-        || option == 47 { returns any };
+        || option == 24 || option >= 27 && option <= 30 || option == 36 || option == 38
+        || option == 39 || option == 47 { returns any };
     otherwise { unsupported "an option of 'prctl' that has no specification" }
 ptrace(request, ...): unsupported "the tracing of a process"
 

@@ -13,7 +13,8 @@ setlocale(category, name): reads string name?; returns any;
 localeconv(): returns static object
 newlocale(categories, name, base): reads string name; frees handle locale_t base? if result != 0;
     returns null or new handle locale_t
-duplocale(locale): returns null or new handle locale_t; when locale != -1 { uses handle locale_t locale }
+duplocale(locale): returns null or new handle locale_t;
+    when locale != -1 { uses handle locale_t locale }
 freelocale(locale): frees handle locale_t locale
 uselocale(locale): returns any; when locale == -1 { changes locale };
     when locale != 0 { uses handle locale_t locale; keeps locale; changes locale }
@@ -74,7 +75,8 @@ iconv_open(to, from): reads string to; reads string from; returns -1 or new hand
 iconv_close(converter): returns -1..0; when converter != -1 { frees handle iconv_t converter }
 iconv(converter, input, input_left, output, output_left): uses handle iconv_t converter;
     reads *input?; reads *output?;
-    when input != 0 && *input != 0 { reads (*input)[*input_left]?; may write (*output)[*output_left]?;
+    when input != 0 && *input != 0 {
+        reads (*input)[*input_left]?; may write (*output)[*output_left]?;
         stores into (*input) in *input; stores 0..*input_left in *input_left;
         stores into (*output) in *output; stores 0..*output_left in *output_left };
     when output != 0 && *output != 0 { may write (*output)[*output_left]?;

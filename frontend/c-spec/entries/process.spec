@@ -40,8 +40,8 @@ clone(function, stack, flags, argument, ...): calls concurrently function(argume
 
 # Spawning
 posix_spawn, posix_spawnp(process, path, actions, attributes, arguments, environment):
-    writes *process?; reads string path; reads *actions?; reads *attributes?; reads strings arguments;
-    reads strings environment?; returns 0..
+    writes *process?; reads string path; reads *actions?; reads *attributes?;
+    reads strings arguments; reads strings environment?; returns 0..
 posix_spawn_file_actions_init, posix_spawnattr_init(object): writes *object; returns 0..
 posix_spawn_file_actions_destroy, posix_spawnattr_destroy(object): updates *object; returns 0..
 posix_spawn_file_actions_addclose, posix_spawn_file_actions_addfchdir,
@@ -55,8 +55,8 @@ posix_spawn_file_actions_addchdir, posix_spawn_file_actions_addchdir_np(actions,
 posix_spawnattr_getflags, posix_spawnattr_getpgroup, posix_spawnattr_getschedparam,
     posix_spawnattr_getschedpolicy, posix_spawnattr_getsigdefault,
     posix_spawnattr_getsigmask(attributes, value): reads *attributes; writes *value; returns 0..
-posix_spawnattr_setflags, posix_spawnattr_setpgroup, posix_spawnattr_setschedpolicy(attributes, value):
-    updates *attributes; returns 0..
+posix_spawnattr_setflags, posix_spawnattr_setpgroup,
+    posix_spawnattr_setschedpolicy(attributes, value): updates *attributes; returns 0..
 posix_spawnattr_setschedparam, posix_spawnattr_setsigdefault,
     posix_spawnattr_setsigmask(attributes, value): updates *attributes; reads *value; returns 0..
 

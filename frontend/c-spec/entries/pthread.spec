@@ -6,8 +6,8 @@
 pthread_create(thread, attributes, start, argument): writes *thread; reads *attributes?;
     keeps argument; calls concurrently start(argument); returns 0..
 pthread_join, pthread_tryjoin_np(thread, value): stores any in *value? if result == 0; returns 0..
-pthread_timedjoin_np(thread, value, deadline): stores any in *value? if result == 0; reads *deadline?;
-    returns 0..
+pthread_timedjoin_np(thread, value, deadline): stores any in *value? if result == 0;
+    reads *deadline?; returns 0..
 pthread_detach(thread): returns 0..
 pthread_exit(value): keeps value; exits
 pthread_self(): keeps errno
@@ -41,8 +41,9 @@ pthread_setspecific(key, value): keeps value; returns 0..
 # Attributes
 pthread_attr_init, pthread_barrierattr_init, pthread_condattr_init, pthread_mutexattr_init,
     pthread_rwlockattr_init(attributes): writes *attributes; returns 0..
-pthread_attr_destroy, pthread_barrierattr_destroy, pthread_condattr_destroy, pthread_mutexattr_destroy,
-    pthread_rwlockattr_destroy(attributes): updates *attributes; returns 0..
+pthread_attr_destroy, pthread_barrierattr_destroy, pthread_condattr_destroy,
+    pthread_mutexattr_destroy, pthread_rwlockattr_destroy(attributes): updates *attributes;
+    returns 0..
 pthread_attr_getdetachstate, pthread_attr_getguardsize, pthread_attr_getinheritsched,
     pthread_attr_getschedparam, pthread_attr_getschedpolicy, pthread_attr_getscope,
     pthread_attr_getstacksize, pthread_barrierattr_getpshared, pthread_condattr_getclock,
@@ -56,9 +57,10 @@ pthread_attr_setdetachstate, pthread_attr_setguardsize, pthread_attr_setinherits
     pthread_mutexattr_setprioceiling, pthread_mutexattr_setprotocol, pthread_mutexattr_setpshared,
     pthread_mutexattr_setrobust, pthread_mutexattr_settype, pthread_rwlockattr_setpshared,
     pthread_rwlockattr_setkind_np(attributes, value): updates *attributes; returns 0..
-pthread_attr_setschedparam(attributes, parameters): updates *attributes; reads *parameters; returns 0..
-pthread_attr_getstack(attributes, stack, size): reads *attributes; stores any in *stack; writes *size;
+pthread_attr_setschedparam(attributes, parameters): updates *attributes; reads *parameters;
     returns 0..
+pthread_attr_getstack(attributes, stack, size): reads *attributes; stores any in *stack;
+    writes *size; returns 0..
 pthread_attr_setstack(attributes, stack, size): updates *attributes; keeps writable stack[size];
     returns 0..
 pthread_attr_getstackaddr(attributes, stack): reads *attributes; stores any in *stack; returns 0..
@@ -73,13 +75,14 @@ pthread_mutex_init, pthread_rwlock_init, pthread_cond_init(object, attributes): 
     reads *attributes?; returns 0..
 pthread_spin_init(lock, shared): writes *lock; returns 0..
 pthread_mutex_destroy, pthread_mutex_lock, pthread_mutex_trylock, pthread_mutex_unlock,
-    pthread_mutex_consistent, pthread_rwlock_destroy, pthread_rwlock_rdlock, pthread_rwlock_tryrdlock,
-    pthread_rwlock_wrlock, pthread_rwlock_trywrlock, pthread_rwlock_unlock, pthread_spin_destroy,
-    pthread_spin_lock, pthread_spin_trylock, pthread_spin_unlock(lock): updates *lock; returns 0..
+    pthread_mutex_consistent, pthread_rwlock_destroy, pthread_rwlock_rdlock,
+    pthread_rwlock_tryrdlock, pthread_rwlock_wrlock, pthread_rwlock_trywrlock,
+    pthread_rwlock_unlock, pthread_spin_destroy, pthread_spin_lock, pthread_spin_trylock,
+    pthread_spin_unlock(lock): updates *lock; returns 0..
 pthread_mutex_timedlock, pthread_rwlock_timedrdlock, pthread_rwlock_timedwrlock(lock, deadline):
     updates *lock; reads *deadline; returns 0..
-pthread_mutex_clocklock, pthread_rwlock_clockrdlock, pthread_rwlock_clockwrlock(lock, clock, deadline):
-    updates *lock; reads *deadline; returns 0..
+pthread_mutex_clocklock, pthread_rwlock_clockrdlock,
+    pthread_rwlock_clockwrlock(lock, clock, deadline): updates *lock; reads *deadline; returns 0..
 pthread_mutex_getprioceiling(lock, ceiling): reads *lock; writes *ceiling; returns 0..
 pthread_mutex_setprioceiling(lock, ceiling, old): updates *lock; writes *old; returns 0..
 
@@ -87,8 +90,8 @@ pthread_mutex_setprioceiling(lock, ceiling, old): updates *lock; writes *old; re
 pthread_cond_destroy, pthread_cond_signal, pthread_cond_broadcast(condition): updates *condition;
     returns 0..
 pthread_cond_wait(condition, lock): updates *condition; updates *lock; returns 0..
-pthread_cond_timedwait(condition, lock, deadline): updates *condition; updates *lock; reads *deadline;
-    returns 0..
+pthread_cond_timedwait(condition, lock, deadline): updates *condition; updates *lock;
+    reads *deadline; returns 0..
 pthread_cond_clockwait(condition, lock, clock, deadline): updates *condition; updates *lock;
     reads *deadline; returns 0..
 pthread_barrier_init(barrier, attributes, count): writes *barrier; reads *attributes?; returns 0..
@@ -106,7 +109,8 @@ sem_close(semaphore): may write *semaphore; returns -1..0
 sem_unlink(name): reads string name; returns -1..0
 
 # The threads of C11. The codes of the results are defined by the implementation.
-thrd_create(thread, start, argument): writes *thread; keeps argument; calls concurrently start(argument)
+thrd_create(thread, start, argument): writes *thread; keeps argument;
+    calls concurrently start(argument)
 thrd_join(thread, value): writes *value?
 thrd_detach(thread):
 thrd_exit(value): exits
@@ -128,5 +132,6 @@ tss_set(key, value): keeps value
 
 # <stdatomic.h> has these as functions as well as macros. Its other operations are only macros.
 atomic_flag_clear, atomic_flag_test_and_set(flag): updates *flag; keeps errno
-atomic_flag_clear_explicit, atomic_flag_test_and_set_explicit(flag, order): updates *flag; keeps errno
+atomic_flag_clear_explicit, atomic_flag_test_and_set_explicit(flag, order): updates *flag;
+    keeps errno
 atomic_signal_fence, atomic_thread_fence(order): keeps errno

@@ -15,9 +15,11 @@ struct mntent: mnt_fsname static string; mnt_dir static string; mnt_type static 
 getpwnam, getgrnam, getspnam, getttynam(name): reads string name; returns null or static object
 getpwuid, getgrgid(id): returns null or static object
 getpwent, getgrent, getspent, getttyent(): returns null or static object; changes descriptors
-setpwent, endpwent, setgrent, endgrent, setspent, endspent, setttyent, endttyent(): changes descriptors
+setpwent, endpwent, setgrent, endgrent, setspent, endspent, setttyent, endttyent():
+    changes descriptors
 getpwnam_r, getgrnam_r, getspnam_r(name, entry, buffer, size, found): reads string name;
-    writes *entry if 0; writes buffer[size]; keeps buffer; stores null or entry in *found; returns 0..
+    writes *entry if 0; writes buffer[size]; keeps buffer; stores null or entry in *found;
+    returns 0..
 getpwuid_r, getgrgid_r(id, entry, buffer, size, found): writes *entry if 0; writes buffer[size];
     keeps buffer; stores null or entry in *found; returns 0..
 getpwent_r, getgrent_r, getspent_r(entry, buffer, size, found): writes *entry if 0;
@@ -51,8 +53,8 @@ setmntent(path, mode): reads string path; reads string mode; returns null or new
     changes descriptors
 endmntent(stream): frees stream stream?; returns 1; changes descriptors
 getmntent(stream): uses stream stream; returns null or static object; changes streams
-getmntent_r(stream, entry, buffer, size): uses stream stream; writes *entry if 0; writes buffer[size];
-    keeps buffer; returns null or entry; changes streams
+getmntent_r(stream, entry, buffer, size): uses stream stream; writes *entry if 0;
+    writes buffer[size]; keeps buffer; returns null or entry; changes streams
 addmntent(stream, entry): uses stream stream; reads *entry; reads string entry->mnt_fsname;
     reads string entry->mnt_dir; reads string entry->mnt_type; reads string entry->mnt_opts;
     returns 0..1; changes streams

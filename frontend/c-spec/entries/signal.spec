@@ -13,7 +13,8 @@ siginterrupt(number, interrupts): returns -1..0; changes signals
 sigignore, sighold, sigrelse(number): returns -1..0; changes signals
 # SS_DISABLE is 2.
 sigaltstack(stack, old): reads *stack?; writes *old?; returns -1..0;
-    when stack != 0 && (stack->ss_flags & 2) == 0 { keeps writable stack->ss_sp[stack->ss_size] }
+    when stack != 0 && (stack->ss_flags & 2) == 0 { keeps writable stack->ss_sp[stack->ss_size] };
+    glibc
 
 # Sending
 raise(number): changes signals; glibc
@@ -39,7 +40,8 @@ sigpending(set): writes *set; returns -1..0
 # Waiting
 sigsuspend(mask): reads *mask; returns -1; changes signals
 sigpause, __xpg_sigpause(number): returns -1; changes signals
-sigwait(set, number): reads *set; stores 1..127 in *number if result == 0; returns 0..; changes signals
+sigwait(set, number): reads *set; stores 1..127 in *number if result == 0; returns 0..;
+    changes signals
 sigwaitinfo(set, information): reads *set; writes *information?; returns -1..127; changes signals
 sigtimedwait(set, information, timeout): reads *set; writes *information?; reads *timeout?;
     returns -1..127; changes signals

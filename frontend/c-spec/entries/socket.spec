@@ -1,6 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-# <sys/socket.h>, <arpa/inet.h>, <netdb.h>, <net/if.h>, <ifaddrs.h> and <endian.h>. AF_INET is 2 and
-# AF_INET6 is 10.
+# <sys/socket.h>, <arpa/inet.h>, <netdb.h>, <net/if.h>, <ifaddrs.h> and <endian.h>. AF_INET is 2.
 
 struct hostent: h_name static string; h_aliases static strings
 struct netent: n_name static string; n_aliases static strings
@@ -17,8 +16,8 @@ accept(socket, address, length): returns -1..; changes descriptors;
     when address != 0 { updates *length; may write address[*length bytes] }
 accept4(socket, address, length, flags): returns -1..; changes descriptors;
     when address != 0 { updates *length; may write address[*length bytes] }
-getsockname, getpeername(socket, address, length): updates *length; may write address[*length bytes]?;
-    returns -1..0
+getsockname, getpeername(socket, address, length): updates *length;
+    may write address[*length bytes]?; returns -1..0
 getsockopt(socket, level, name, value, length): updates *length; may write value[*length]?;
     returns -1..0
 setsockopt(socket, level, name, value, length): reads value[length]?; returns -1..0
@@ -46,8 +45,8 @@ sendmsg(socket, message, flags): reads *message; reads message->msg_iov[message-
 sendmmsg(socket, messages, count, flags): unsupported "a vector of messages"
 recvmmsg(socket, messages, count, flags, timeout): unsupported "a vector of messages"
 __cmsg_nxthdr(message, header): reads *message; reads *header;
-    returns null or into message->msg_control; may read message->msg_control[message->msg_controllen];
-    keeps errno
+    may read message->msg_control[message->msg_controllen];
+    returns null or into message->msg_control; keeps errno
 
 # Byte order and addresses
 htonl, htons, ntohl, ntohs, be16toh, be32toh, be64toh, htobe16, htobe32, htobe64, htole16, htole32,
@@ -58,9 +57,9 @@ inet_ntoa(address): returns static string[15]
 inet_lnaof, inet_netof(address): keeps errno
 inet_makeaddr(network, host): keeps errno
 inet_pton(family, text, address): reads string text; returns -1..1;
-    when family == 2 { writes address[4] }; when family == 10 { writes address[16] }
+    when family == 2 { writes address[4] }; otherwise { may write address[16] }
 inet_ntop(family, address, text, size): may write text[size]; returns null or text;
-    when family == 2 { reads address[4] }; when family == 10 { reads address[16] }
+    when family == 2 { reads address[4] }; otherwise { may read address[16] }
 
 # Names
 getaddrinfo(host, service, hints, list): reads string host?; reads string service?; reads *hints?;
@@ -80,12 +79,15 @@ gethostbyaddr(address, length, family): reads address[length]; returns null or s
 gethostbyname_r(name, entry, buffer, size, found, error): reads string name; writes *entry if 0;
     writes buffer[size]; keeps buffer; stores null or entry in *found; writes *error
 gethostbyname2_r(name, family, entry, buffer, size, found, error): reads string name;
-    writes *entry if 0; writes buffer[size]; keeps buffer; stores null or entry in *found; writes *error
+    writes *entry if 0; writes buffer[size]; keeps buffer; stores null or entry in *found;
+    writes *error
 gethostbyaddr_r(address, length, family, entry, buffer, size, found, error): reads address[length];
-    writes *entry if 0; writes buffer[size]; keeps buffer; stores null or entry in *found; writes *error
+    writes *entry if 0; writes buffer[size]; keeps buffer; stores null or entry in *found;
+    writes *error
 getnetbyaddr(network, family): returns null or static object
 getprotobynumber(number): returns null or static object
-getservbyname(name, protocol): reads string name; reads string protocol?; returns null or static object
+getservbyname(name, protocol): reads string name; reads string protocol?;
+    returns null or static object
 getservbyport(port, protocol): reads string protocol?; returns null or static object
 gethostent, getnetent, getprotoent, getservent(): returns null or static object; changes descriptors
 sethostent, setnetent, setprotoent, setservent(stay_open): changes descriptors

@@ -2,7 +2,8 @@
 # <stdio.h> and <stdio_ext.h>. EOF is -1, BUFSIZ is 8192 and L_tmpnam is 20.
 
 # Opening and closing
-fopen(path, mode): reads string path; reads string mode; returns null or new stream; changes descriptors
+fopen(path, mode): reads string path; reads string mode; returns null or new stream;
+    changes descriptors
 fdopen(file, mode): reads string mode; returns null or new stream; changes descriptors
 freopen(path, mode, stream): reads string path?; reads string mode; uses stream stream;
     returns null or stream; changes descriptors; changes streams
@@ -72,13 +73,15 @@ __overflow(stream, character): uses stream stream; returns -1..255
 putw(word, stream): uses stream stream
 fputs(text, stream): reads string text; uses stream stream; returns -1..
 puts(text): reads string text; returns -1..
-fwrite(buffer, size, count, stream): uses stream stream; reads buffer[size * count]?; returns 0..count
+fwrite(buffer, size, count, stream): uses stream stream; reads buffer[size * count]?;
+    returns 0..count
 perror(prefix): reads string prefix?
 printf(format, ...): prints format
 fprintf(stream, format, ...): uses stream stream; prints format
 dprintf(file, format, ...): prints format
 sprintf(text, format, ...): prints format; unsupported "formatted output of unknown length"
-snprintf(text, size, format, ...): writes string text[size]? if result >= 0 && size > 0; prints format
+snprintf(text, size, format, ...): writes string text[size]? if result >= 0 && size > 0;
+    prints format
 asprintf(text, format, ...): prints format; stores new string in *text if result >= 0; returns -1..
 vprintf(format, arguments): prints format
 vfprintf(stream, format, arguments): uses stream stream; prints format
@@ -96,13 +99,14 @@ renameat(old_directory, old, new_directory, new): reads string old; reads string
 renameat2(old_directory, old, new_directory, new, flags): reads string old; reads string new;
     returns -1..0
 tmpnam(name): when name != 0 { writes string name[20]; returns null or name };
-    otherwise { returns null or static string }
-tmpnam_r(name): writes string name?[20]; returns null or name
-tempnam(directory, prefix): reads string directory?; reads string prefix?; returns null or new string
+    otherwise { returns null or static string }; glibc
+tmpnam_r(name): writes string name?[20]; returns null or name; glibc
+tempnam(directory, prefix): reads string directory?; reads string prefix?;
+    returns null or new string
 ctermid(name): when name != 0 { writes string name[9]; returns name };
-    otherwise { returns static string }
+    otherwise { returns static string }; glibc
 cuserid(name): when name != 0 { writes name[9]; returns null or name };
-    otherwise { returns null or static string }
+    otherwise { returns null or static string }; glibc
 
 alias fopen64 = fopen
 alias freopen64 = freopen

@@ -9,8 +9,9 @@ realloc(old, size): frees old? if result != 0 || size == 0; returns null or new 
 reallocarray(old, count, size): frees old? if result != 0 || count == 0 || size == 0;
     returns null or new [count * size]
 free(object): frees object?
-aligned_alloc(alignment, size): requires alignment != 0; requires (alignment & (alignment - 1)) == 0;
-    requires (size & (alignment - 1)) == 0; returns null or new [size]
+aligned_alloc(alignment, size): requires alignment != 0;
+    requires (alignment & (alignment - 1)) == 0; requires (size & (alignment - 1)) == 0;
+    returns null or new [size]
 memalign(alignment, size): requires alignment != 0; requires (alignment & (alignment - 1)) == 0;
     returns null or new [size]
 posix_memalign(object, alignment, size): stores null or new [size] in *object if result == 0;
@@ -119,7 +120,7 @@ mkdtemp, mktemp(template): reads string template; writes template[strlen(templat
     returns null or template
 realpath(path, resolved): reads string path?;
     when resolved != 0 { writes string resolved[4096]; returns null or resolved };
-    otherwise { returns null or new string }
+    otherwise { returns null or new string }; glibc
 canonicalize_file_name(path): reads string path; returns null or new string
 posix_openpt(flags): returns -1..; changes descriptors
 getpt(): returns -1..; changes descriptors

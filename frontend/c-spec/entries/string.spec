@@ -34,13 +34,15 @@ strncpy(to, from, size): reads string from[size]; writes to[size]; returns to; k
 stpncpy(to, from, size): reads string from[size]; writes to[size]; returns into to; keeps errno;
     when strnlen(from, size) < size { requires disjoint(to[size], from[strnlen(from, size) + 1]) };
     otherwise { requires disjoint(to[size], from[size]) }
-strcat(to, from): reads string to; reads string from; writes string to[strlen(to) + strlen(from) + 1];
+strcat(to, from): reads string to; reads string from;
+    writes string to[strlen(to) + strlen(from) + 1];
     requires disjoint(to[strlen(to) + strlen(from) + 1], from[strlen(from) + 1]); returns to;
     keeps errno
 strncat(to, from, size): reads string to; reads string from[size];
     writes string to[strlen(to) + strnlen(from, size) + 1]; returns to; keeps errno;
     when strnlen(from, size) < size {
-        requires disjoint(to[strlen(to) + strnlen(from, size) + 1], from[strnlen(from, size) + 1]) };
+        requires disjoint(to[strlen(to) + strnlen(from, size) + 1],
+            from[strnlen(from, size) + 1]) };
     otherwise { requires disjoint(to[strlen(to) + size + 1], from[size]) }
 strlcpy(to, from, size): reads string from; may write to[size]?; returns strlen(from)..strlen(from);
     keeps errno
@@ -66,7 +68,8 @@ strncasecmp_l(left, right, size, locale): may read string left[size]; may read s
 strchr, strrchr, index, rindex(text, character): reads string text; returns null or into text;
     keeps errno
 strchrnul(text, character): reads string text; returns into text; keeps errno
-strspn, strcspn(text, set): reads string text; reads string set; returns 0..strlen(text); keeps errno
+strspn, strcspn(text, set): reads string text; reads string set; returns 0..strlen(text);
+    keeps errno
 strpbrk, strstr, strcasestr(text, wanted): reads string text; reads string wanted;
     returns null or into text; keeps errno
 

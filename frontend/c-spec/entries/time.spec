@@ -51,8 +51,9 @@ strftime_l(text, size, format, parts, locale): writes string text[size]? if resu
 # Only the members that the format names are set.
 strptime(text, format, parts): reads string text; reads string format; updates *parts if 0;
     returns null or into text; sets tzname; sets timezone; sets daylight
-strptime_l(text, format, parts, locale): reads string text; reads string format; updates *parts if 0;
-    uses handle locale_t locale; returns null or into text; sets tzname; sets timezone; sets daylight
+strptime_l(text, format, parts, locale): reads string text; reads string format;
+    updates *parts if 0; uses handle locale_t locale; returns null or into text; sets tzname;
+    sets timezone; sets daylight
 getdate(text): reads string text; returns null or static object; sets getdate_err; sets tzname;
     sets timezone; sets daylight
 getdate_r(text, parts): reads string text; writes *parts if result == 0; returns 0..8; sets tzname;
@@ -64,7 +65,7 @@ setitimer(which, value, old): reads *value?; writes *old?; returns -1..0
 timer_create(clock, event, timer): reads *event?; writes *timer; returns -1..0;
     when event != 0 && event->sigev_notify == 2 { keeps event->sival_ptr;
         calls concurrently event->_function(any) };
-    when event != 0 { keeps event->sival_ptr }
+    when event != 0 { keeps event->sival_ptr }; glibc
 timer_delete(timer): returns -1..0
 timer_getoverrun(timer): returns -1..
 timer_gettime(timer, value): writes *value; returns -1..0

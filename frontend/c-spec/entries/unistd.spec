@@ -60,7 +60,7 @@ truncate(path, length): reads string path; returns -1..0
 getcwd(path, size): when path != 0 { writes string path[size]; returns null or path };
     when size == 0 { returns null or new string }; otherwise { returns null or new [size] }
 get_current_dir_name(): returns null or new string
-getwd(path): writes string path[4096]; returns null or path
+getwd(path): writes string path[4096]; returns null or path; glibc
 acct(path): reads string path?; returns -1..0
 
 # Processes. The identifier of a parent or a group in another namespace is 0.
@@ -75,9 +75,10 @@ daemon(keep_directory, keep_files): returns -1..0; changes descriptors; changes 
 execv, execvp(path, arguments): reads string path; reads strings arguments?; returns -1
 execve, execvpe(path, arguments, environment): reads string path; reads strings arguments?;
     reads strings environment?; returns -1
-fexecve(file, arguments, environment): reads strings arguments?; reads strings environment?; returns -1
-execveat(directory, path, arguments, environment, flags): reads string path; reads strings arguments?;
-    reads strings environment?; returns -1
+fexecve(file, arguments, environment): reads strings arguments?; reads strings environment?;
+    returns -1
+execveat(directory, path, arguments, environment, flags): reads string path;
+    reads strings arguments?; reads strings environment?; returns -1
 execl, execlp(path, first, ...): reads string path; returns -1;
     when first != 0 { reads string first; reads strings ... }
 execle(path, first, ...): reads string path; reads string first?; returns -1;

@@ -16,7 +16,8 @@ wcsncpy(to, from, count): reads string from[count]; writes to[count];
     requires disjoint(to[count], from[strnlen(from, count)]); returns to; keeps errno
 wcpncpy(to, from, count): reads string from[count]; writes to[count];
     requires disjoint(to[count], from[strnlen(from, count)]); returns into to; keeps errno
-wcscat(to, from): reads string to; reads string from; writes string to[strlen(to) + strlen(from) + 1];
+wcscat(to, from): reads string to; reads string from;
+    writes string to[strlen(to) + strlen(from) + 1];
     requires disjoint(to[strlen(to) + strlen(from) + 1], from[strlen(from) + 1]); returns to;
     keeps errno
 wcsncat(to, from, count): reads string to; reads string from[count];
@@ -40,11 +41,12 @@ wcsncmp, wcsncasecmp(left, right, count): may read string left[count]; may read 
 wcscoll(left, right): reads string left; reads string right
 wcscoll_l, wcscasecmp_l(left, right, locale): reads string left; reads string right;
     uses handle locale_t locale
-wcsncasecmp_l(left, right, count, locale): may read string left[count]; may read string right[count];
-    uses handle locale_t locale
+wcsncasecmp_l(left, right, count, locale): may read string left[count];
+    may read string right[count]; uses handle locale_t locale
 wcschr, wcsrchr(text, character): reads string text; returns null or into text; keeps errno
 wcschrnul(text, character): reads string text; returns into text; keeps errno
-wcsspn, wcscspn(text, set): reads string text; reads string set; returns 0..strlen(text); keeps errno
+wcsspn, wcscspn(text, set): reads string text; reads string set; returns 0..strlen(text);
+    keeps errno
 wcspbrk, wcsstr, wcswcs(text, wanted): reads string text; reads string wanted;
     returns null or into text; keeps errno
 wcstok(text, delimiters, rest): reads string delimiters;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The real functions behave as their entries say. `samples.txt` lists the calls, `generator` writes
-//! them in C, and `runtime.c` runs each in a process and a temporary directory of its own.
+//! The real functions behave as their entries say. `samples.txt` lists the calls, `generator`
+//! writes them in C, and `runtime.c` runs each in a process and a temporary directory of its own.
 
 use std::process::Command;
 
@@ -100,7 +100,8 @@ fn wrong_entries_are_noticed() {
         ("tzset():", "tzset: sets the time zone"),
         ("log(x): keeps errno", "log: changes errno"),
         (
-            "strptime(text, format, parts): reads string text; reads string format; writes *parts if 1",
+            "strptime(text, format, parts): reads string text; reads string format; \
+             writes *parts if 1",
             "strptime: contradicts the entry of struct tm",
         ),
     ];

@@ -37,7 +37,11 @@ fn compare(name: &str, entry: &Entry, prototype: &Prototype) -> Vec<Difference> 
     comparison.differences
 }
 
-impl<'a> Comparison<'a> {
+fn writes(clause: &Clause) -> bool {
+    access_of(clause).is_some_and(|access| access.writes)
+}
+
+impl Comparison<'_> {
     fn differ(&mut self, topic: &str, parameter: Option<Parameter>, explanation: &'static str) {
         let mut key = format!("{topic}:{}", self.name);
         if let Some(parameter) = parameter {
@@ -63,9 +67,10 @@ impl<'a> Comparison<'a> {
         let is_dereferenced = self.has(|clause| {
             pointer_of(clause).is_some_and(|pointer| pointer.operand.parameter() == parameter)
         });
-        let is_called = self.has(
-            |clause| matches!(clause, Clause::Calls { function, .. } if function.operand == argument),
-        );
+        let is_called = self.has(|clause| match clause {
+            Clause::Calls { function, .. } => function.operand == argument,
+            _ => false,
+        });
         let is_handed_on = self.has(|clause| match clause {
             Clause::Keeps(Keeping::Cookie(cookie)) => *cookie == argument,
             Clause::Calls { arguments, .. } => {
@@ -147,10 +152,8 @@ impl<'a> Comparison<'a> {
                     self.differ("format", Some(positions[0]), "it is a format");
                 }
             }
-            ("pure" | "const", _) => {
-                if self.has(|clause| access_of(clause).is_some_and(|access| access.writes)) {
-                    self.differ("pure", None, "the entry writes, but the function is pure");
-                }
+            ("pure" | "const", _) if self.has(writes) => {
+                self.differ("pure", None, "the entry writes, but the function is pure");
             }
             _ => {}
         }

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-// What the generated calls need. Neither glibc nor the kernel is instrumented by AddressSanitizer, so
-// each place ends at an inaccessible page and follows guard bytes, and one that is only read lies in
-// read-only pages. The sanitizer tells which results are blocks of the heap, and which are freed.
+// What the generated calls need. Neither glibc nor the kernel is instrumented by AddressSanitizer,
+// so each place ends at an inaccessible page and follows guard bytes, and one that is only read
+// lies in read-only pages. The sanitizer tells which results are blocks of the heap, and which are
+// freed.
 
 #include <sanitizer/asan_interface.h>
 #include <stdarg.h>
@@ -24,7 +25,8 @@ static bool has_optional_pointer;
 static bool may_fail;
 
 static void expect(bool holds, const char *complaint) {
-  if (!holds) dprintf(report, "%s%s: %s\n", sample_name, passes_null ? " with null pointers" : "", complaint);
+  const char *variant = passes_null ? " with null pointers" : "";
+  if (!holds) dprintf(report, "%s%s: %s\n", sample_name, variant, complaint);
 }
 
 // Places
@@ -65,17 +67,17 @@ static void check_guard(const struct place *place) {
   expect(*byte == GUARD, "writes before a place");
 }
 
-static bool is_into(const struct place *place, const void *pointer) {
-  return place->start && (const char *)pointer >= place->start && (const char *)pointer <= place->start + place->size;
+static bool is_into(const struct place *place, const char *pointer) {
+  return place->start && pointer >= place->start && pointer <= place->start + place->size;
 }
 
 // Strings and vectors, whose elements have `width` bytes
 
 // The number of elements before the first that is zero, or `limit`.
-static integer length_of(const void *start, size_t width, integer limit) {
+static integer length_of(const char *start, size_t width, integer limit) {
   static const char zero[16];
   integer count = 0;
-  while (start && count < limit && memcmp((const char *)start + count * width, zero, width)) count++;
+  while (start && count < limit && memcmp(start + count * width, zero, width)) count++;
   return count;
 }
 
@@ -111,7 +113,8 @@ static wchar_t *wide_text_of(const wchar_t *text) { return wcscpy(blank(), text)
 
 // Fills an argument with a string of its own type of characters.
 #define TEXT(argument, text) \
-  (sizeof *(argument) == sizeof(wchar_t) ? memcpy((void *)(argument), L##text, sizeof L##text) : memcpy((void *)(argument), text, sizeof text))
+  (sizeof *(argument) == sizeof(wchar_t) ? memcpy(argument, L##text, sizeof L##text) \
+                                         : memcpy(argument, text, sizeof text))
 
 static int sample_file(void) { return open("file", O_RDWR); }
 static FILE *sample_stream(void) { return fopen("file", "r+"); }
