@@ -42,12 +42,14 @@ asctime_r(parts, text): reads *parts; writes string text[26]; returns null or te
 ctime(time): reads *time; returns null or static string; sets tzname; sets timezone; sets daylight
 ctime_r(time, text): reads *time; writes string text[26]; returns null or text; sets tzname;
     sets timezone; sets daylight
+# `%Z` prints the name of the zone.
 strftime(text, size, format, parts): writes string text[size]? if result > 0; reads string format;
-    reads *parts; sets tzname; sets timezone; sets daylight;
+    reads *parts; may read string parts->tm_zone?; sets tzname; sets timezone; sets daylight;
     when size > 0 { returns 0..size - 1 }; otherwise { returns any }
 strftime_l(text, size, format, parts, locale): writes string text[size]? if result > 0;
-    reads string format; reads *parts; uses handle locale_t locale; sets tzname; sets timezone;
-    sets daylight; when size > 0 { returns 0..size - 1 }; otherwise { returns any }
+    reads string format; reads *parts; may read string parts->tm_zone?; uses handle locale_t locale;
+    sets tzname; sets timezone; sets daylight;
+    when size > 0 { returns 0..size - 1 }; otherwise { returns any }
 # Only the members that the format names are set.
 strptime(text, format, parts): reads string text; reads string format; updates *parts if 0;
     returns null or into text; sets tzname; sets timezone; sets daylight

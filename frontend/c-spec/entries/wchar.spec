@@ -67,7 +67,7 @@ wcstol, wcstoll, wcstoul, wcstoull, wcstoimax, wcstoumax(text, end, base): reads
 wcstol_l, wcstoll_l, wcstoul_l, wcstoull_l(text, end, base, locale): reads string text;
     stores into text in *end? if base == 0 || base >= 2 && base <= 36; uses handle locale_t locale
 wcsftime(text, count, format, parts): writes string text[count]? if result > 0; reads string format;
-    reads *parts; sets tzname; sets timezone; sets daylight;
+    reads *parts; may read string parts->tm_zone?; sets tzname; sets timezone; sets daylight;
     when count > 0 { returns 0..count - 1 }; otherwise { returns any }
 
 # Conversions. A result of type `size_t` may be one of the codes -1, -2 and -3.
