@@ -94,8 +94,6 @@ pub trait Caller: Emitter + Sized {
     fn is_named(&self, ty: &Type, name: &str) -> bool;
     /// Any value of any type.
     fn any_value(&mut self, origin: HavocOrigin, ty: &Type) -> Val;
-    /// Tells the points-to analysis whether a value has pointer type.
-    fn note_type(&mut self, value: &Val);
     /// The address of an object that starts as zeros. All calls share that of one name and layout.
     fn static_object(&mut self, name: &str, size_and_alignment: (u64, u64)) -> ExprId;
     /// The scope of the declared object at a constant address.

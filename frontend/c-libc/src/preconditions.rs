@@ -19,7 +19,7 @@ use crate::format_checks::check_format;
 use crate::members::check_room;
 use crate::names::CHARACTERS;
 use crate::selection::computes_on_arguments;
-use crate::{Call, Caller, called_name, format_of};
+use crate::{Call, Caller, called_name};
 
 /// A requirement on the arguments at some positions.
 #[derive(Clone, Copy)]

@@ -14,9 +14,10 @@ use crate::caller::only_if;
 use crate::format::{Count, Size, Specification, format_of, literal_format, wide_format};
 use crate::format_cases::{Format, Translations, by_cases};
 use crate::format_checks;
+use crate::members::check_extent;
 use crate::members::check_room;
 use crate::preconditions::word_argument;
-use crate::{Call, Caller, Literal, Usage, check_extent, check_preconditions, expect_open_stream};
+use crate::{Call, Caller, Literal, Usage, check_preconditions, expect_open_stream};
 
 /// The output of a format that may be more literals than this is any string. Abstract
 /// interpretation of a helper takes a time that is quadratic in its cases.

@@ -40,7 +40,7 @@ const HIDDEN: &str = "__hidden_";
 /// The prefix of the helpers in `models/extents.c`.
 pub(crate) const EXTENT: &str = "__extent_";
 
-const TEXTS: [&str; 25] = [
+const TEXTS: [&str; 26] = [
     include_str!("models/builtins.c"),
     include_str!("models/complex.c"),
     include_str!("models/ctype.c"),

@@ -70,10 +70,6 @@ impl<'a> Caller for Construct<'_, 'a, Call<'_, 'a>> {
         self.lower.model.names_record(name, ty)
     }
 
-    fn note_type(&mut self, value: &Val) {
-        self.lower.memory.note_type(value);
-    }
-
     fn scope_of(&self, address: ExprId) -> Option<cfa::Scope> {
         Some(self.lower.declared_object(address)?.scope)
     }

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Calls of `qsort` and `bsearch`.
 
-use cfa::ids::FuncId;
-
-use c_libc::{any_order_variant, called_name};
+use c_libc::any_order_variant;
+use cfa::{FuncId, IntTy};
 
 use super::call::Call;
 use super::{Lower, Val};
