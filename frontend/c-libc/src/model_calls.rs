@@ -22,6 +22,8 @@ pub struct ProgramFacts {
     pub changes_locale: bool,
     /// Whether it may use a pointer to static storage that an entry describes.
     pub keeps_static_results: bool,
+    /// Whether it calls `setjmp`.
+    pub has_jump_target: bool,
 }
 
 impl ProgramFacts {
@@ -31,6 +33,8 @@ impl ProgramFacts {
             exposes_environment: asts.iter().any(exposes_environment),
             changes_locale: asts.iter().any(changes_locale),
             keeps_static_results: crate::entries::keeps_static_results(asts, specifications),
+            has_jump_target: (asts.iter().flat_map(|ast| ast.calls_by_name()))
+                .any(|(name, _)| names::SETJMP.contains(&cfa::plain_name(name))),
         }
     }
 

@@ -9,7 +9,7 @@ static void restart(int number) { siglongjmp(start, 1); }
 
 static volatile int calls;
 static int next(void) {
-  calls = 1;
+  calls = !calls;
   return 2;
 }
 

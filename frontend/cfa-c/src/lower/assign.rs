@@ -66,6 +66,10 @@ impl Lower<'_> {
         if self.exprs.ty(value) != data.ty || is_checked {
             return false;
         }
+        // A call that is left by `longjmp` assigns nothing.
+        if self.libc.program.has_jump_target && matches!(self.graph.edges[edge].op, Op::Call { .. }) {
+            return false;
+        }
         // The size of an object is still needed after its allocation.
         if let Op::Alloc { size, .. } = self.graph.edges[edge].op
             && self.exprs.vars(size).contains(&var)

@@ -23,7 +23,7 @@
 //! | `assume_contract("f", "c")`, `unsupported("what")` | an assumption; an unsupported edge |
 
 use c_expand::{Assumption, Emitter};
-use c_libc::names::{DELIVER_SIGNAL, LONGJMP, NORETURN, SETJMP};
+use c_libc::names::{DELIVER_SIGNAL, LONGJMP, NORETURN};
 use cfa::objects::{CopyShape, Query};
 use cfa::{
     AllocKind, BinOp, CmpOp, ExprId, Fault, HavocOrigin, ObjectOp, Op, Operands, Role, Scope, VarId,
@@ -290,10 +290,7 @@ impl<'a> Lower<'a> {
 
     /// No contract describes the state in which a call jumps to a `setjmp`.
     fn refuse_replaced_jump(&mut self, range: Range) {
-        let has_target = self.asts.iter().any(|ast| {
-            ast.calls_by_name().any(|(name, _)| SETJMP.contains(&cfa::plain_name(name)))
-        });
-        if has_target {
+        if self.libc.program.has_jump_target {
             self.unsupported("replaced call that may leave by 'longjmp'", range);
         }
     }
