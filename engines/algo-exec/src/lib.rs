@@ -22,6 +22,7 @@
 
 mod fuzzer;
 mod progress;
+mod signals;
 mod verdicts;
 
 pub use fuzzer::{Fuzzer, FuzzerCounters, FuzzerOptions, sample_runs};

@@ -46,6 +46,7 @@ impl Problem {
         memory: BTreeMap<u64, u8>,
     ) -> Result<Verdict, Stop> {
         let Problem { program, max_bytes, .. } = self;
+        let values = self.without_late_signals(cx, target, values, &memory)?;
         let reason =
             match counterexample(cx, program, target, values, memory, *max_bytes, u64::MAX)? {
                 None => "the inputs do not reproduce the error".to_string(),
