@@ -62,6 +62,7 @@ pub fn needs_glibc(name: &str) -> bool {
         names(
             "signal raise sigaction sigprocmask sigemptyset sigfillset sigaddset sigdelset sigismember
              kill killpg pause sigsuspend pthread_sigmask sigblock sigsetmask siginterrupt
+             alarm ualarm setitimer
              getopt getopt_long getline getdelim getwchar getwc fgetwc fgetws strerror
              setenv unsetenv putenv towlower towupper iswalnum iswalpha iswblank iswcntrl iswgraph
              iswlower iswprint iswpunct iswspace iswupper",

@@ -12,6 +12,13 @@ use crate::selection::{closure, mentions};
 /// The spellings of `setjmp` that may save the set of blocked signals.
 const SAVING: [&str; 3] = ["setjmp", "sigsetjmp", "__sigsetjmp"];
 
+/// The functions by which a program may wait for some time, or learn that time has passed.
+const WAITING: &str = "sleep usleep nanosleep clock_nanosleep thrd_sleep select pselect poll ppoll
+    epoll_wait epoll_pwait epoll_pwait2 sigtimedwait sigwait sigwaitinfo sem_wait sem_timedwait
+    sem_clockwait semop semtimedop pthread_cond_timedwait pthread_mutex_timedlock cnd_timedwait
+    mtx_timedlock mq_timedreceive mq_timedsend timerfd_settime system popen wait waitpid waitid wait3
+    wait4 time clock times gettimeofday clock_gettime timespec_get ftime getrusage getitimer";
+
 /// Changes the `definitions` of the models, and the names of those that are `needed`.
 pub(crate) fn adapt<'t>(
     asts: &[Ast<'_>],
@@ -22,6 +29,7 @@ pub(crate) fn adapt<'t>(
     let linked = closure(definitions, needed.clone());
     let (has_mask, sends) =
         (linked.contains_key("__blocked_signals"), linked.contains_key("raise"));
+    let has_timer = linked.contains_key("__start_timer");
     if has_mask && machine.has_glibc() && mentions(asts, &SAVING) {
         needed.extend([names::SAVE_SIGNAL_MASK, names::RESTORE_SIGNAL_MASK]);
     }
@@ -30,5 +38,8 @@ pub(crate) fn adapt<'t>(
     if !sends {
         let nothing = "static void __take_pending_signals(void) { return; }";
         definitions.insert("__take_pending_signals", vec![nothing]);
+    }
+    if has_timer && !mentions(asts, &Vec::from_iter(WAITING.split_whitespace())) {
+        definitions.insert("__start_timer", vec!["static void __start_timer(void) { return; }"]);
     }
 }

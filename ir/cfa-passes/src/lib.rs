@@ -190,7 +190,7 @@ fn run(
     let mut assumptions = Vec::from_iter(strings);
     assertions::keep_continuations(&mut module, &annotations.failures, &sites);
     assumptions.extend(callbacks::add(&mut module, &mut annotations, options));
-    let jumps = long_jumps::expand(&mut module, &annotations, options);
+    let mut jumps = long_jumps::expand(&mut module, &annotations, options);
     assumptions.extend(jumps.iter().flat_map(|jumps| jumps.assumptions.clone()));
     overflows::continue_if_certain(&mut module);
     // Loop sites require each loop to be contained in its source statement.
@@ -198,7 +198,7 @@ fn run(
         tail_recursion::eliminate(&mut module);
     }
     let preemption =
-        firmware::add_handlers(&mut module, &mut annotations, &mut sites, jumps.as_ref(), options);
+        firmware::add_handlers(&mut module, &mut annotations, &mut sites, jumps.as_mut(), options);
     addresses::place(&mut module);
     let asks_liveness = |edge: &cfa::Edge| {
         matches!(edge.op.as_object(), Some(ObjectOp::Query { query: Query::Accessible { .. }, .. }))
@@ -215,15 +215,21 @@ fn run(
         preemption.as_ref(),
         options,
     )?);
-    let landings = preemption.map_or(Vec::new(), |preemption| preemption.unwind(&mut module));
+    let (mut landings, mut dynamic) = (Vec::new(), Vec::new());
+    if let Some(preemption) = preemption {
+        landings = preemption.unwind(&mut module);
+        dynamic = preemption.reentered_objects(&module);
+    }
     if tracks_lifetimes {
         lifetimes::mark_ends(&mut module, &annotations.scopes, landings);
-        let escaping = lifetimes::escaping_objects(&module, &annotations, options)?;
-        if !escaping.is_empty() {
-            let images = lifetimes::allocate_dynamically(&mut module, &escaping);
-            stubs::substitute(&mut module, &mut annotations.stubs, &images);
-            annotations.substitute(&images);
-        }
+        dynamic.extend(lifetimes::escaping_objects(&module, &annotations, options)?);
+    }
+    if !dynamic.is_empty() {
+        dynamic.sort();
+        dynamic.dedup();
+        let images = lifetimes::allocate_dynamically(&mut module, &dynamic);
+        stubs::substitute(&mut module, &mut annotations.stubs, &images);
+        annotations.substitute(&images);
     }
     let mut flattened = flatten(module, &annotations, sites, options, tracks_lifetimes)?;
     flattened.assumptions.extend(assumptions);

@@ -17,7 +17,7 @@ use cfa::{
     RegionId, Scope, Span, VarId,
 };
 use cfa_analysis::CallGraph;
-use rustc_hash::FxHashSet;
+use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::Annotations;
 use crate::builder::Builder;
@@ -92,12 +92,46 @@ impl Expansion {
         self.exits.landings.keys().copied()
     }
 
-    /// Continues the jumps out of a function that runs handlers, in all that call it.
+    /// Takes note of copies of functions. Each map leads from the original to its copy.
+    pub(crate) fn add_copies(
+        &mut self,
+        funcs: &BTreeMap<FuncId, FuncId>,
+        vars: &FxHashMap<VarId, VarId>,
+        nodes: &FxHashMap<NodeId, NodeId>,
+        edges: &BTreeMap<usize, usize>,
+    ) {
+        for (original, &copy) in funcs {
+            let Some(landings) = self.exits.landings.get(original) else { continue };
+            let copies = landings.iter().map(|landing| Landing {
+                number: landing.number,
+                node: nodes[&landing.node],
+                activation: vars[&landing.activation],
+            });
+            let copies = copies.collect();
+            self.exits.landings.insert(copy, copies);
+        }
+        for (original, &copy) in edges {
+            if self.calls.contains(original) {
+                self.calls.insert(copy);
+            }
+            for set in [&mut self.numbering, &mut self.local_writes] {
+                if set.contains(original) {
+                    set.insert(copy);
+                }
+            }
+        }
+    }
+
+    /// Continues the jumps out of the functions that run handlers, in all that call them.
     ///
     /// Returns the new edges by which jumps land.
-    pub(crate) fn leave_handlers(&self, module: &mut Module, dispatcher: FuncId) -> Vec<usize> {
+    pub(crate) fn leave_handlers(
+        &self,
+        module: &mut Module,
+        dispatchers: impl IntoIterator<Item = FuncId>,
+    ) -> Vec<usize> {
         let first = module.graph.edges.len();
-        for &call in unwinding_calls(module, [dispatcher]).difference(&self.calls) {
+        for &call in unwinding_calls(module, dispatchers).difference(&self.calls) {
             self.exits.unwind_after(module, call);
         }
         let landings =

@@ -29,7 +29,7 @@ pub(crate) fn describe(
             Some(format!("{source} read in {at} yields {shown}"))
         }
         External::Interrupt(name) => (value != 0).then(|| format!("{name}() interrupts{after}")),
-        External::SignalNumber => Some(format!("signal {value} arrives{after}")),
+        External::SignalNumber => (value != 0).then(|| format!("signal {value} arrives{after}")),
         External::SignalArrives | External::HighPartFirst => None,
     }
 }

@@ -1,4 +1,5 @@
 // expect: FALSE
+// run: --stop-on-fail
 // output: signal 2 arrives after `first = 1`
 // The handler accesses neither variable.
 #include <assert.h>

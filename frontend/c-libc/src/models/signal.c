@@ -6,6 +6,12 @@ static void __begin_atomic(void) { return; }
 
 static void __end_atomic(void) { return; }
 
+// Between the calls of these two, no signal interrupts a handler. Either all that have a handler are
+// blocked, or one is just being entered or left, and the signal could as well arrive before or after.
+static void __hold_signals(void) { return; }
+
+static void __admit_signals(void) { return; }
+
 // The handler that takes only the number of its signal, or a null pointer.
 static void **__plain_handler(int number) {
   static void *handlers[64];
@@ -43,6 +49,12 @@ static unsigned long long *__blocked_signals(void) {
 static unsigned long long *__handled_signals(void) {
   static unsigned long long handled;
   return &handled;
+}
+
+// A superset of the signals that some handler leaves unblocked.
+static unsigned long long *__nesting_signals(void) {
+  static unsigned long long nesting;
+  return &nesting;
 }
 
 // The signals that the program has sent to itself and that are not yet delivered.
@@ -123,6 +135,11 @@ static void *__disposition(int number) {
   return handler ? handler : *__detailed_handler(number);
 }
 
+// The signals that a handler blocks. They include its own, except with SA_NODEFER.
+static unsigned long long __blocked_by(int number, unsigned flags, unsigned long long mask) {
+  return flags & 0x40000000 ? mask : mask | __signal_bit(number);
+}
+
 static void __set_action(int number, void *handler, int flags, unsigned long long mask) {
   *__plain_handler(number) = 0;
   *__detailed_handler(number) = 0;
@@ -131,6 +148,8 @@ static void __set_action(int number, void *handler, int flags, unsigned long lon
     if (flags & 4) *__detailed_handler(number) = handler;
     else *__plain_handler(number) = handler;
     *__handled_signals() |= __signal_bit(number);
+    *__nesting_signals() |= ~__blocked_by(number, flags, mask);
+    __admit_signals();
   } else {
     *__handled_signals() &= ~__signal_bit(number);
     if (handler || __is_ignored_by_default(number)) *__pending_signals() &= ~__signal_bit(number);
@@ -200,9 +219,8 @@ int sigaction(int number, const void *action, void *old) {
 
 // The members of `siginfo_t` from `si_errno` to `si_value` are inputs.
 static void __call_detailed(void *handler, int number) {
-  static int info[32];
+  int info[32] = {number};
   static long context[128];
-  info[0] = number;
   for (int i = 1; i < 8; i++) info[i] = __choose_implementation();
   ((void (*)(int, void *, void *))handler)(number, info, context);
 }
@@ -211,16 +229,19 @@ static int __has_handler(int number) { return *__plain_handler(number) || *__det
 
 // Ends the atomic operation of its caller, and runs the handler of a signal as SA_NODEFER and
 // SA_RESETHAND say. It runs with the signals in `mask` blocked too. If it leaves by `longjmp`, all
-// stay blocked.
+// stay blocked. If it returns, signals are held.
 static void __run_handler(int number, unsigned long long mask) {
   void *plain = *__plain_handler(number), *detailed = *__detailed_handler(number);
   unsigned flags = *__signal_flags(number);
   unsigned long long blocked = *__blocked_signals();
-  *__blocked_signals() = mask | *__handler_mask(number) | (flags & 0x40000000 ? 0 : __signal_bit(number));
+  *__blocked_signals() = mask | __blocked_by(number, flags, *__handler_mask(number));
+  if (*__handled_signals() & *__nesting_signals()) __admit_signals();
+  else __hold_signals();
   if (flags & 0x80000000) *__plain_handler(number) = 0, *__detailed_handler(number) = 0;
   __end_atomic();
   if (plain) ((void (*)(int))plain)(number);
-  else __call_detailed(detailed, number);
+  else if (detailed) __call_detailed(detailed, number);
+  __hold_signals();
   *__blocked_signals() = blocked;
 }
 
@@ -250,23 +271,35 @@ static int __act_on_signal(int number, unsigned long long mask) {
 
 static void __take_pending_signals(void) {
   while (*__pending_signals() & ~*__blocked_signals()) {
+    // A signal from outside may come first, and the pending ones are then taken after its handler.
+    __admit_signals();
     __begin_atomic();
-    __take_signal(*__blocked_signals());
+    if (*__pending_signals() & ~*__blocked_signals()) __take_signal(*__blocked_signals());
+    else __end_atomic();
   }
 }
 
-// Runs the handler of a signal from outside that is not in `mask`. Pending signals come first.
+// Follows each step of the program that may unblock a signal or run a handler.
+static void __resume_signals(void) {
+  __take_pending_signals();
+  __admit_signals();
+}
+
+// Runs the handler of a signal from outside that is not in `mask`.
 static void __receive_signal(int number, unsigned long long mask) {
   __VERIFIER_assume(number >= 1 && number <= 64);
   __begin_atomic();
   unsigned long long possible = *__handled_signals() & ~mask;
   __VERIFIER_assume(possible != 0 && (possible & __signal_bit(number)) != 0);
-  __VERIFIER_assume(__has_handler(number) && (*__pending_signals() & ~mask) == 0);
+  __VERIFIER_assume(__has_handler(number));
   __run_handler(number, mask);
-  __take_pending_signals();
 }
 
-void __deliver_signal(int number) { __receive_signal(number, *__blocked_signals()); }
+// The caller holds signals meanwhile.
+void __deliver_signal(int number) {
+  __receive_signal(number, *__blocked_signals());
+  __take_pending_signals();
+}
 
 // `abort` overrides the blocking of SIGABRT (POSIX.1-2024).
 void __handle_abort(void) {
@@ -274,12 +307,16 @@ void __handle_abort(void) {
   __begin_atomic();
   if (__has_handler(6)) __run_handler(6, *__blocked_signals());
   else __end_atomic();
+  __admit_signals();
 }
 
 int raise(int number) {
   if (number == 0) return 0;
   if (!__is_signal(number)) return -1;
   __begin_atomic();
+  // SIGCONT and the signals from SIGSTOP to SIGTTOU discard each other.
+  if (number == 18) *__pending_signals() &= ~0x3c0000ULL;
+  if (number >= 19 && number <= 22) *__pending_signals() &= ~__signal_bit(18);
   if (*__blocked_signals() & __signal_bit(number)) {
     if (!(*__pending_signals() & __signal_bit(number))) *__queued_signals(number) = 0;
     else if (number > 31) ++*__queued_signals(number);
@@ -287,7 +324,7 @@ int raise(int number) {
     __end_atomic();
   } else {
     __act_on_signal(number, *__blocked_signals());
-    __take_pending_signals();
+    __resume_signals();
   }
   return 0;
 }
@@ -346,22 +383,31 @@ static void __await_signal(unsigned long long mask) {
 
 int pause(void) {
   __await_signal(*__blocked_signals());
+  __resume_signals();
   __set_errno(4); // EINTR
   return -1;
 }
 
-// Once a handler has run, further pending signals may wait for the old mask to let them through.
+// A signal from outside may come before a pending one. Once a handler has run, further pending
+// signals may wait for the old mask to let them through.
 int sigsuspend(const void *set) {
   unsigned long long mask = __blockable(__read_signals(set));
   int is_interrupted = 0;
   __begin_atomic();
   while (*__pending_signals() & ~mask && !(is_interrupted && __choose_implementation())) {
-    is_interrupted |= __take_signal(mask);
+    int arriving = __arriving_signal();
+    if (arriving) {
+      __end_atomic();
+      __receive_signal(arriving, mask);
+      is_interrupted = 1;
+    } else {
+      is_interrupted |= __take_signal(mask);
+    }
     __begin_atomic();
   }
   __end_atomic();
-  if (is_interrupted) __take_pending_signals();
-  else __await_signal(mask);
+  if (!is_interrupted) __await_signal(mask);
+  __resume_signals();
   __set_errno(4); // EINTR
   return -1;
 }
@@ -379,7 +425,7 @@ int pthread_sigmask(int how, const void *set, void *old) {
   unsigned long long blocked = set ? __change_mask(how, __read_signals(set)) : *__blocked_signals();
   if (old) __write_signals(old, blocked);
   __end_atomic();
-  __take_pending_signals();
+  if (set && how != 0) __resume_signals();
   return 0;
 }
 
@@ -393,7 +439,7 @@ int sigblock(int signals) { return __change_mask(0, (unsigned)signals); }
 
 int sigsetmask(int signals) {
   int blocked = __change_mask(2, (unsigned)signals);
-  __take_pending_signals();
+  __resume_signals();
   return blocked;
 }
 
@@ -408,5 +454,51 @@ void __save_signal_mask(void *buffer, int saves) {
 void __restore_signal_mask(const void *buffer) {
   if (!((const int *)buffer)[3]) return;
   *__blocked_signals() = __read_signals((const char *)buffer + 16);
-  __take_pending_signals();
+  __resume_signals();
+}
+
+// Time is not modelled. The signal of a timer may arrive at any time if it has a handler, and
+// otherwise never does. An execution in which it comes late is real only if nothing waits for it.
+static void __start_timer(void) { __over_approximate("whether a timer expires while the program waits"); }
+
+// Whether the program has ever started a timer.
+static char *__has_timer(void) {
+  static char has_timer;
+  return &has_timer;
+}
+
+// Starts or stops a timer. Returns whether one may have been running.
+static int __set_timer(int starts) {
+  int had_timer = *__has_timer();
+  if (starts) {
+    *__has_timer() = 1;
+    __start_timer();
+  }
+  return had_timer;
+}
+
+unsigned alarm(unsigned seconds) { return __set_timer(seconds != 0) ? __unmodelled_int() : 0; }
+
+unsigned ualarm(unsigned microseconds, unsigned interval) {
+  if (microseconds < 1000000 && interval < 1000000) return __set_timer(microseconds != 0) ? __unmodelled_int() : 0;
+  __set_errno(22);
+  return -1;
+}
+
+// The structure has the seconds and microseconds of the interval, and then those of the first expiry.
+int setitimer(int which, const void *value, void *old) {
+  const long *given = value;
+  int starts = 0, is_valid = which >= 0 && which <= 2;
+  if (given) {
+    starts = given[2] != 0 || given[3] != 0;
+    is_valid &= given[0] >= 0 && given[2] >= 0 && (unsigned long)given[1] < 1000000 && (unsigned long)given[3] < 1000000;
+  }
+  if (!is_valid) {
+    __set_errno(22);
+    return -1;
+  }
+  int had_timer = __set_timer(starts);
+  if (old)
+    for (int i = 0; i < 4; i++) ((long *)old)[i] = had_timer ? __unmodelled_longlong() : 0;
+  return 0;
 }

@@ -2,6 +2,7 @@
 #include "observe.h"
 #include <setjmp.h>
 #include <signal.h>
+#include <sys/time.h>
 #include <unistd.h>
 
 static const int numbers[] = {-1, 0, 1, SIGKILL, SIGUSR1, SIGSTOP, 31, 32, 34, 64, 65};
@@ -53,6 +54,10 @@ static void cases(void) {
   CASE signal(SIGUSR1, plain), see(CALL(getpid) > 0), SEE(kill, getpid(), SIGUSR1), SEE(kill, getpid(), 0), SEE(kill, getpid(), 65);
   CASE SEE(kill, INT_MAX, 0), SEE(killpg, -1, 0), SEE(killpg, 0, 0);
   CASE signal(SIGALRM, plain), alarm(1), SEE(pause);
+  CASE SEE(alarm, 0), SEE(alarm, 100), SEE(alarm, 0);
+  CASE SEE(ualarm, 0, 0), SEE(ualarm, 1000000, 0), SEE(ualarm, 0, 1000000);
+  CASE { struct itimerval value = {{0, 0}, {100, 0}}, old; SEE(setitimer, 3, &value, 0), SEE(setitimer, ITIMER_REAL, &value, &old), see(old.it_value.tv_sec); }
+  CASE { struct itimerval value = {{0, 0}, {0, 1000000}}; SEE(setitimer, ITIMER_REAL, &value, 0); }
   CASE signal(SIGUSR1, plain), block(SIGUSR1), block(SIGUSR2), raise(SIGUSR1), sigemptyset(&set), SEE(sigsuspend, &set), see_blocked();
   CASE { signal(SIGUSR1, jump), block(SIGUSR2); if (!sigsetjmp(target, 1)) sigsetmask(0), raise(SIGUSR1); see_blocked(); }
   CASE { signal(SIGUSR1, jump), block(SIGUSR2); if (!sigsetjmp(target, 0)) sigsetmask(0), raise(SIGUSR1); see_blocked(); }

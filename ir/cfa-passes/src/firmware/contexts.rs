@@ -2,7 +2,8 @@
 //! Execution contexts: the program itself, and the handlers of each priority.
 //!
 //! A function that runs in several contexts is copied for each. So an interrupted function is never
-//! entered again, its local objects stay apart, and the dispatchers add no recursion.
+//! entered again, its local objects stay apart, and the dispatchers add no recursion. The one
+//! exception is the context of the signal handlers that interrupt others; see [`super::nesting`].
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,17 +14,25 @@ use cfa::{
     ObjectId, ObjectOp, Op, Scope, Span, VarId,
 };
 use cfa_analysis::CallGraph;
+use itertools::Itertools;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::masks::Masks;
+use super::nesting::{INNER, OUTER};
 use crate::builder::Builder;
+use crate::long_jumps::Expansion;
 use crate::{Annotations, Local, Operand, Sites, Unsequenced};
 
 /// The code that runs at one priority.
+#[derive(Default)]
 pub(super) struct Context {
     pub(super) functions: BTreeSet<FuncId>,
     /// The dispatcher of the handlers that may interrupt it, if there are any.
     pub(super) dispatcher: Option<Dispatcher>,
+    /// Whether its own handlers are among those.
+    pub(super) is_reentrant: bool,
+    /// The global temporaries in which its copies of functions return structures.
+    pub(super) returned_parts: Vec<VarId>,
 }
 
 /// A function that runs handlers.
@@ -35,7 +44,7 @@ pub(super) struct Dispatcher {
 }
 
 impl Dispatcher {
-    fn call(self) -> Op {
+    pub(super) fn call(self) -> Op {
         Op::Call { callee: self.func, args: Vec::new(), result: None }
     }
 
@@ -65,25 +74,42 @@ pub(super) fn separate(
     module: &mut Module,
     annotations: &mut Annotations,
     sites: &mut Sites,
+    mut jumps: Option<&mut Expansion>,
     masks: &Masks,
 ) -> Vec<Context> {
     let mut levels = levels(module, annotations, sites, masks);
     let mut taken = call_graph(module).reachable([module.main]);
-    let mut contexts = vec![Context { functions: taken.clone(), dispatcher: None }];
+    let mut contexts = vec![Context { functions: taken.clone(), ..Context::default() }];
     for roots in &mut levels {
         let needed = call_graph(module).reachable(roots.iter().map(|root| root.func));
         let mut renaming = Renaming::new(module, needed.intersection(&taken).copied());
         renaming.apply(module, &needed);
         renaming.annotate(module, annotations, sites);
+        if let Some(jumps) = &mut jumps {
+            jumps.add_copies(&renaming.funcs, &renaming.vars, &renaming.nodes, &renaming.edges);
+        }
         roots.iter_mut().for_each(|root| root.func = renaming.func(root.func));
         let functions = BTreeSet::from_iter(needed.into_iter().map(|func| renaming.func(func)));
         taken.extend(&functions);
-        contexts.push(Context { functions, dispatcher: None });
+        let is_global = |var: &VarId| module.vars[var.index()].scope == Scope::Global;
+        let returned_parts = renaming.vars.values().copied().filter(is_global).sorted().collect();
+        contexts.push(Context { functions, returned_parts, ..Context::default() });
     }
-    for (at, context) in contexts.iter_mut().enumerate().take(levels.len()) {
-        let dispatcher = dispatcher(module, &levels[at..].concat(), masks);
+    let has_signals = annotations.interrupts.signals.is_some();
+    for at in 0..levels.len() {
+        if has_signals && at == INNER {
+            continue;
+        }
+        // Of the two copies of the signal handlers, a dispatcher runs only the first that follows.
+        let skipped = if has_signals && at == 0 { 2 } else { 1 };
+        let roots = [levels[at].clone(), levels[at + skipped..].concat()].concat();
+        let dispatcher = dispatcher(module, &roots, masks);
         annotations.sequencing.dispatchers.push(dispatcher.func);
-        context.dispatcher = Some(dispatcher);
+        contexts[at].dispatcher = Some(dispatcher);
+    }
+    if has_signals {
+        contexts[INNER].dispatcher = contexts[OUTER].dispatcher;
+        contexts[INNER].is_reentrant = true;
     }
     let entry = module.funcs[module.main.index()].body.expect("it is the entry function").entry;
     let call = contexts[0].dispatcher.expect("there is a handler").call();
@@ -100,7 +126,7 @@ pub(super) fn call_graph(module: &Module) -> CallGraph {
     CallGraph::from_operations(module.funcs.len(), operations)
 }
 
-/// The handlers by priority, the least urgent first.
+/// The handlers by priority, the least urgent first. Those of signals come twice.
 fn levels(
     module: &Module,
     annotations: &Annotations,
@@ -121,9 +147,12 @@ fn levels(
         let mut calls = sites.calls.iter();
         let installation = calls.find(|(name, ..)| matches!(&**name, "signal" | "sigaction"));
         let span = installation.map_or(module.funcs[module.main.index()].span, |call| call.2);
-        vec![Root { func, cause: External::SignalArrives, mask: None, is_unmaskable: false, span }]
+        // The program itself does not test the mask, which only serves to avoid needless nesting.
+        [None, masks.of_signals].map(|mask| {
+            vec![Root { func, cause: External::SignalArrives, mask, is_unmaskable: false, span }]
+        })
     });
-    signals.into_iter().chain(by_priority.into_values()).collect()
+    signals.into_iter().flatten().chain(by_priority.into_values()).collect()
 }
 
 /// Generates a function that runs any sequence of the `roots` that the masks permit.
@@ -176,7 +205,8 @@ fn dispatcher(module: &mut Module, roots: &[Root], masks: &Masks) -> Dispatcher 
 }
 
 fn run(code: &mut Builder<'_>, root: &Root, masks: &Masks) {
-    let mask = masks.set_in_handlers(code.module);
+    let is_signal = root.cause == External::SignalArrives;
+    let mask = if is_signal { masks.of_signals } else { masks.set_in_handlers(code.module) };
     let set_mask = |code: &mut Builder<'_>, value| {
         if let Some(var) = mask {
             let value = code.module.exprs.constant(code.module.vars[var.index()].ty, value);
@@ -184,7 +214,7 @@ fn run(code: &mut Builder<'_>, root: &Root, masks: &Masks) {
         }
     };
     let mut args = Vec::new();
-    if root.cause == External::SignalArrives {
+    if is_signal {
         let origin = HavocOrigin::External(External::SignalNumber);
         let number = code.havoc(origin, IntTy { bits: 8, signed: false });
         args.push(code.module.exprs.cast(number, code.module.machine.int()));

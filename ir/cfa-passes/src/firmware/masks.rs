@@ -17,6 +17,8 @@ const FLAG: IntTy = IntTy { bits: 8, signed: false };
 const COMPETITION_SECTION: [&str; 2] = ["__VERIFIER_atomic_begin", "__VERIFIER_atomic_end"];
 /// The functions that delimit an atomic operation in the library models.
 const LIBRARY_OPERATION: [&str; 2] = ["__begin_atomic", "__end_atomic"];
+/// The functions by which those set and clear the mask of signals.
+const SIGNAL_MASK: [&str; 2] = ["__hold_signals", "__admit_signals"];
 
 /// The number of the global interrupt enable bit in AVR's status register.
 const SREG_I: u32 = 7;
@@ -58,6 +60,9 @@ pub(super) struct Masks {
     has_unmaskable: bool,
     /// Those of the NVIC, by handler.
     pub(super) of_irq: BTreeMap<u16, VarId>,
+    /// That of the signals which would interrupt a signal handler. The models keep the set of those
+    /// that the program has blocked.
+    pub(super) of_signals: Option<VarId>,
     pub(super) register_bits: Vec<RegisterBit>,
 }
 
@@ -103,7 +108,7 @@ impl Masks {
         let named = firmware.critical_sections.iter().map(|pair| [&*pair.mask, &*pair.unmask]);
         let sections = Brackets::of_calls(sites, named.chain([COMPETITION_SECTION]));
         global.extend(sections.count(module, "(critical sections)", &mut updates));
-        for MaskFunctions { mask, unmask } in &firmware.mask_functions {
+        let mut switched_by = |mask: &str, unmask: &str| {
             let var = module.ghost(&format!("(masked by {mask})"), FLAG, Scope::Global);
             for (name, value) in [(mask, 1), (unmask, 0)] {
                 let value = module.exprs.constant(FLAG, value);
@@ -111,15 +116,19 @@ impl Masks {
                     updates.entry(node).or_default().push(Op::Assign { var, value });
                 }
             }
-            global.push(var);
+            var
+        };
+        for MaskFunctions { mask, unmask } in &firmware.mask_functions {
+            global.push(switched_by(mask, unmask));
         }
+        let of_signals = interrupts.signals.map(|_| switched_by(SIGNAL_MASK[0], SIGNAL_MASK[1]));
         Builder::at_nodes(module, updates);
         let has_unmaskable = interrupts.handlers.iter().any(|(_, handler)| handler.is_unmaskable);
-        Self { processor, operations, global, has_unmaskable, of_irq, register_bits }
+        Self { processor, operations, global, has_unmaskable, of_irq, of_signals, register_bits }
     }
 
     pub(super) fn all(&self) -> impl Iterator<Item = VarId> {
-        self.global.iter().chain(self.of_irq.values()).copied()
+        self.global.iter().chain(self.of_irq.values()).chain(&self.of_signals).copied()
     }
 
     /// Whether no mask for all maskable handlers is set.

@@ -13,6 +13,7 @@
 //! | `survey` | the regions that each edge accesses |
 //! | `devices` | accesses to device memory |
 //! | `preemption` | the calls of the dispatchers; accesses that are not atomic |
+//! | `nesting` | signal handlers that interrupt each other |
 //! | `jumps` | the steps whose effects outlast a `longjmp` out of a signal handler |
 //! | `unmodelled` | vector tables, priorities that the program sets, and the start of SysTick |
 
@@ -20,17 +21,19 @@ mod contexts;
 mod devices;
 mod jumps;
 mod masks;
+mod nesting;
 mod preemption;
 mod unmodelled;
 
 use std::collections::BTreeSet;
 
 use cfa::firmware::{Firmware, Handler, MaskFunctions};
-use cfa::{Architecture, Construct, FuncId, Module, NodeId, Op, Options, VarId};
+use cfa::{Architecture, Construct, FuncId, Module, NodeId, ObjectId, Op, Options, VarId};
 use itertools::Itertools;
 
 use self::contexts::Context;
 use self::masks::Masks;
+use self::nesting::Nesting;
 use crate::builder::Builder;
 use crate::long_jumps::Expansion;
 use crate::{Annotations, NeedsExternalsInMemory, Sites, addresses, callbacks};
@@ -58,6 +61,8 @@ pub(crate) struct Preemption<'j> {
     masks: Masks,
     /// The program itself, and then the handlers in ascending order of urgency.
     contexts: Vec<Context>,
+    /// How signal handlers interrupt each other, if the program has any.
+    nesting: Option<Nesting>,
     /// The jumps of the program, if one of them may leave a signal handler.
     jumps: Option<&'j Expansion>,
 }
@@ -66,9 +71,18 @@ impl Preemption<'_> {
     /// Lets jumps out of signal handlers go on in the interrupted code, after [`interleave`]. Returns
     /// the edges by which they land.
     pub(crate) fn unwind(&self, module: &mut Module) -> Vec<usize> {
-        match (self.jumps, self.contexts[0].dispatcher) {
-            (Some(jumps), Some(dispatcher)) => jumps.leave_handlers(module, dispatcher.func),
-            _ => Vec::new(),
+        let Some(jumps) = self.jumps else { return Vec::new() };
+        let contexts = &self.contexts[..nesting::INNER];
+        let dispatchers = contexts.iter().filter_map(|context| context.dispatcher);
+        jumps.leave_handlers(module, dispatchers.map(|dispatcher| dispatcher.func))
+    }
+
+    /// The local objects of the functions that may interrupt themselves, after [`interleave`]. Each
+    /// activation needs its own.
+    pub(crate) fn reentered_objects(&self, module: &Module) -> Vec<ObjectId> {
+        match self.nesting {
+            Some(_) => nesting::reentered_objects(module, &self.contexts[nesting::INNER]),
+            None => Vec::new(),
         }
     }
 }
@@ -78,7 +92,7 @@ pub(crate) fn add_handlers<'j>(
     module: &mut Module,
     annotations: &mut Annotations,
     sites: &mut Sites,
-    jumps: Option<&'j Expansion>,
+    mut jumps: Option<&'j mut Expansion>,
     options: &Options,
 ) -> Option<Preemption<'j>> {
     if let Some(code) = unmodelled::unknown_code(module, &annotations.interrupts, sites) {
@@ -111,7 +125,7 @@ pub(crate) fn add_handlers<'j>(
         return None;
     }
     let priorities = BTreeSet::from_iter(handlers.iter().map(|(_, handler)| handler.urgency()));
-    if !addresses::have_room(module, priorities.len() + usize::from(signals.is_some())) {
+    if !addresses::have_room(module, priorities.len() + signals.map_or(0, |_| nesting::INNER)) {
         refuse(module, "handlers whose local objects exceed the address space", place);
         return None;
     }
@@ -120,11 +134,13 @@ pub(crate) fn add_handlers<'j>(
         module,
         &annotations.interrupts,
         sites,
-        jumps.map(Expansion::in_progress),
+        jumps.as_deref().map(Expansion::in_progress),
         &options.firmware,
     );
-    let contexts = contexts::separate(module, annotations, sites, &masks);
-    Some(Preemption { masks, contexts, jumps: if leaves_handler { jumps } else { None } })
+    let contexts = contexts::separate(module, annotations, sites, jumps.as_deref_mut(), &masks);
+    let nesting = annotations.interrupts.signals.map(|_| Nesting::new(module, &contexts));
+    let jumps = if leaves_handler { jumps.map(|jumps| &*jumps) } else { None };
+    Some(Preemption { masks, contexts, nesting, jumps })
 }
 
 /// Redirects the accesses to device memory, and calls the dispatchers. Returns what is assumed.
@@ -201,8 +217,8 @@ fn about_handlers(module: &Module, interrupts: &Interrupts, firmware: &Firmware)
     )];
     if interrupts.signals.is_some() {
         assumptions.push(
-            "a signal that has a handler and is not blocked may arrive at any time, except while \
-             another one that has arrived is handled; the context that a handler gets is zeros"
+            "a signal that has a handler and is not blocked may arrive at any time; the context \
+             that a handler gets is zeros"
                 .into(),
         );
     }

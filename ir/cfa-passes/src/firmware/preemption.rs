@@ -16,6 +16,7 @@ use super::Preemption;
 use super::contexts::{Context, Dispatcher};
 use super::jumps::Survivors;
 use super::masks::Masks;
+use super::nesting::{self, INNER};
 use crate::builder::Builder;
 use crate::survey::Survey;
 use crate::{Annotations, NeedsExternalsInMemory};
@@ -31,11 +32,20 @@ pub(super) fn atomic_bits(module: &Module) -> u32 {
 pub(super) fn insert(
     module: &mut Module,
     annotations: &mut Annotations,
-    Preemption { masks, contexts, jumps }: &Preemption<'_>,
+    Preemption { masks, contexts, nesting, jumps }: &Preemption<'_>,
     options: &Options,
 ) -> Result<(), NeedsExternalsInMemory> {
     let survey = Survey::new(module, annotations, options)?;
-    let conflicts = Conflicts::new(&survey, annotations, masks, contexts, options);
+    let mut conflicts = Conflicts::new(&survey, annotations, masks, contexts, options);
+    if let Some(nesting) = nesting {
+        nesting.remove_anchor(module);
+        if annotations.interrupts.handlers.is_empty()
+            && jumps.is_none()
+            && nesting::is_serialisable(&survey.module, contexts, |at| conflicts.has_conflict(at))
+        {
+            conflicts.context_of.retain(|_, context| *context == 0);
+        }
+    }
     let survivors = jumps.map(|jumps| Survivors::new(&survey, jumps));
     let is_point = |at| {
         let is_numbering = jumps.is_some_and(|jumps| jumps.numbering.contains(&at));
@@ -70,7 +80,7 @@ struct Conflicts<'s> {
     survey: &'s Survey,
     masks: &'s Masks,
     context_of: FxHashMap<FuncId, usize>,
-    /// For each context, what the more urgent ones access.
+    /// For each context, what the ones that may interrupt it access.
     handlers: Vec<Effects>,
     /// For each context, whether those may access an object that is not static and not their own.
     see_lifetimes: Vec<bool>,
@@ -107,7 +117,8 @@ impl<'s> Conflicts<'s> {
         for at in module.reachable_edges() {
             let (func, effects) = (module.func_of(at), this.effects(at));
             let context = this.context_of.get(&func).copied().unwrap_or(0);
-            this.handlers[..context].iter_mut().for_each(|handlers| handlers.add(&effects));
+            let interrupted = ..context + usize::from(contexts[context].is_reentrant);
+            this.handlers[interrupted].iter_mut().for_each(|handlers| handlers.add(&effects));
             this.stubs.entry(func).and_modify(|stub| stub.add(&effects));
             let op = &module.graph.edges[at].op;
             if matches!(*op, Op::Alloc { kind, .. } if kind != AllocKind::Heap) {
@@ -116,11 +127,13 @@ impl<'s> Conflicts<'s> {
             if matches!(op.as_object(), Some(ObjectOp::Check(Check::NoLeaks(_))))
                 && options.faults.contains(&Fault::UnfreedMemory)
             {
-                this.see_allocations[..context].fill(true);
+                this.see_allocations[interrupted].fill(true);
             }
         }
-        for handlers in &mut this.handlers[..contexts.len() - 1] {
-            handlers.reads.extend(masks.all());
+        for (handlers, context) in this.handlers.iter_mut().zip(contexts) {
+            if context.dispatcher.is_some() {
+                handlers.reads.extend(masks.all());
+            }
         }
         this.see_lifetimes = (0..contexts.len()).map(|at| this.sees_lifetimes(at)).collect();
         this
@@ -172,7 +185,7 @@ impl<'s> Conflicts<'s> {
     /// Whether a signal handler may follow an edge, and its jump would not undo the effect of that.
     fn outlasts_jump(&self, survivors: &Survivors<'_>, at: usize) -> bool {
         let module = &self.survey.module;
-        self.context_of.get(&module.func_of(at)) == Some(&0)
+        self.context_of.get(&module.func_of(at)).is_some_and(|&context| context <= INNER)
             && !self.masks.is_set_by(module, &module.graph.edges[at].op)
             && survivors.include(at, &self.step(at))
     }

@@ -1,0 +1,16 @@
+// expect: FALSE
+// The handler unblocks its own signal.
+#include <assert.h>
+#include <signal.h>
+
+static volatile sig_atomic_t is_busy;
+static void work(int number) {
+  assert(!is_busy);
+  is_busy = 1;
+  sigset_t none;
+  sigemptyset(&none);
+  sigprocmask(SIG_SETMASK, &none, 0);
+  is_busy = 0;
+}
+
+int main(void) { signal(SIGINT, work); }

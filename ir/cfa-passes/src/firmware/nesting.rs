@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Signal handlers that interrupt each other, to any depth.
+//!
+//! They have two contexts. The *outer* one interrupts the program, and is not recursive. The *inner*
+//! one interrupts the outer one and itself. So an analysis meets recursion only if it cannot exclude
+//! that a signal arrives in a handler.
+
+use std::collections::BTreeSet;
+
+use cfa::{FuncId, Module, NodeId, ObjectId, Op, Scope, VarId};
+
+use super::contexts::{Context, call_graph};
+use super::preemption::atomic_bits;
+use crate::builder::Builder;
+
+/// The indices of the two contexts, in a program with signal handlers.
+pub(super) const OUTER: usize = 1;
+pub(super) const INNER: usize = 2;
+
+/// The inner context before it is known where it runs.
+pub(super) struct Nesting {
+    /// The edge of a provisional call of its dispatcher, by which the points-to analysis finds it.
+    anchor: usize,
+}
+
+impl Nesting {
+    pub(super) fn new(module: &mut Module, contexts: &[Context]) -> Self {
+        let dispatcher = contexts[INNER].dispatcher.expect("it is reentrant");
+        preserve(module, dispatcher.func, &contexts[INNER].returned_parts);
+        let entry = module.funcs[module.main.index()].body.expect("it is the entry function").entry;
+        let anchor = module.graph.edges.len();
+        Builder::at_nodes(module, [(entry, vec![dispatcher.call()])].into());
+        Self { anchor }
+    }
+
+    pub(super) fn remove_anchor(&self, module: &mut Module) {
+        module.graph.edges[self.anchor].op = Op::Skip;
+    }
+}
+
+/// Makes a function restore some global variables when it returns.
+fn preserve(module: &mut Module, func: FuncId, globals: &[VarId]) {
+    if globals.is_empty() {
+        return;
+    }
+    let (mut resets, mut saves, mut restores) = (Vec::new(), Vec::new(), Vec::new());
+    for &global in globals {
+        let cfa::Var { ty, float, .. } = module.vars[global.index()];
+        let local = module.temporary("saved", ty, Scope::Local(func));
+        module.vars[local.index()].float = float;
+        let (current, saved) = (module.read(global), module.read(local));
+        if module.pointers.contains(&current) {
+            module.pointers.insert(saved);
+        }
+        resets.push(Op::Assign { var: global, value: module.exprs.constant(ty, 0) });
+        saves.push(Op::Assign { var: local, value: current });
+        restores.push(Op::Assign { var: global, value: saved });
+    }
+    Builder::at_startup(module, resets);
+    let body = module.funcs[func.index()].body.expect("it is a dispatcher");
+    Builder::at_nodes(module, [(body.entry, saves)].into());
+    let end = module.graph.node(func, false);
+    for edge in module.graph.edges.iter_mut().filter(|edge| edge.dst == body.exit) {
+        edge.dst = end;
+    }
+    let span = module.funcs[func.index()].span;
+    let mut code = Builder::new(module, end, span);
+    restores.into_iter().for_each(|restore| code.emit(restore));
+    code.flow_to(body.exit);
+}
+
+/// Whether a handler that interrupts another could as well run before or after that. It could if
+/// the only steps with a conflict are atomic stores with which a handler ends, as in
+/// `void stop(int number) { is_stopped = 1; }`.
+pub(super) fn is_serialisable(
+    module: &Module,
+    contexts: &[Context],
+    has_conflict: impl Fn(usize) -> bool,
+) -> bool {
+    let (graph, functions) = (call_graph(module), &contexts[OUTER].functions);
+    let users = BTreeSet::from_iter(functions.iter().filter(|&&func| !module.is_model(func)));
+    let called = graph.reachable(users.iter().flat_map(|&&func| graph.callees(func)).copied());
+    let leaving = module.graph.leaving();
+    let is_final_store = |at: usize| {
+        let (edge, func) = (&module.graph.edges[at], module.func_of(at));
+        let Op::Store { value, .. } = edge.op else { return false };
+        let skip = |node: &NodeId| match *leaving.of(node.index()) {
+            [next] if module.graph.edges[next as usize].op == Op::Skip => {
+                Some(module.graph.edges[next as usize].dst)
+            }
+            _ => None,
+        };
+        // The bound ends the search in an empty loop.
+        let mut following = std::iter::successors(Some(edge.dst), skip).take(module.graph.len());
+        let exit = module.funcs[func.index()].body.expect("it has edges").exit;
+        !called.contains(&func)
+            && module.exprs.ty(value).bits <= atomic_bits(module)
+            && following.any(|node| node == exit)
+    };
+    module.reachable_edges().into_iter().all(|at| {
+        let func = module.func_of(at);
+        let is_in_handler = users.contains(&func) || called.contains(&func);
+        !is_in_handler || !has_conflict(at) || is_final_store(at)
+    })
+}
+
+/// The local objects of the inner context, if anything runs it.
+pub(super) fn reentered_objects(module: &Module, inner: &Context) -> Vec<ObjectId> {
+    let running = call_graph(module).reachable([module.main]);
+    let is_reentered = |object: &ObjectId| match module.objects[object.index()].scope {
+        Scope::Local(func) => inner.functions.contains(&func) && running.contains(&func),
+        Scope::Global => false,
+    };
+    (0..module.objects.len()).map(ObjectId::new).filter(is_reentered).collect()
+}
