@@ -327,13 +327,13 @@ fn counterexamples_through_posix_are_confirmed() {
 
 #[test]
 fn a_possible_violation_has_its_needs_in_each_format() {
-    let text = "int getpid(void); void reach_error(void);
-        int main(void) { if (getpid() == 4000000) reach_error(); }";
+    let text = "int getpgrp(void); void reach_error(void);
+        int main(void) { if (getpgrp() == 7000000) reach_error(); }";
     let parse = |flag| serde_json::from_str::<serde_json::Value>(&verify(text, &[flag])).unwrap();
     let (json, sarif) = (parse("--json"), parse("--sarif"));
     let (check, result) = (&json["checks"][0], &sarif["runs"][0]["results"][0]);
     assert_eq!([&check["status"], &check["cause"]], ["unknown", "possible-violation"]);
-    assert!(check["needs"][0]["message"].as_str().unwrap().ends_with("returns 4000000"), "{check}");
+    assert!(check["needs"][0]["message"].as_str().unwrap().ends_with("returns 7000000"), "{check}");
     assert!(check["possible_violation"]["steps"].is_array() && check["confirmed"] == false);
     assert!(result["kind"] == "review" && result["codeFlows"].is_array(), "{result}");
     assert_eq!(result["properties"]["needs"][0]["location"]["line"], 2);

@@ -67,7 +67,8 @@ impl Lower<'_> {
             return false;
         }
         // A call that is left by `longjmp` assigns nothing.
-        if self.libc.program.has_jump_target && matches!(self.graph.edges[edge].op, Op::Call { .. }) {
+        if self.libc.program.has_jump_target && matches!(self.graph.edges[edge].op, Op::Call { .. })
+        {
             return false;
         }
         // The size of an object is still needed after its allocation.
