@@ -9,7 +9,8 @@
 //!
 //! It is left out unless the program names one of the listed functions or variables, so that other
 //! programs pay neither for it nor for the helpers that it calls. `ANY_WITHOUT_MODEL` in the list stands
-//! for the functions without a model that may read or move a stream.
+//! for the functions without a model that may read or move a stream, and `ANY_FORK` for those whose
+//! entries say `changes process`.
 
 use c_sema::symbols::Symbols;
 use c_syntax::ast::{Ast, Expr, ExprRef};
@@ -46,6 +47,8 @@ pub(crate) struct Uses<'a> {
     names: FxHashSet<&'a str>,
     /// Those that are functions.
     functions: Vec<&'a str>,
+    /// Whether one of them may return in a new process.
+    forks: bool,
 }
 
 impl<'a> Uses<'a> {
@@ -61,7 +64,7 @@ impl<'a> Uses<'a> {
         names.retain(|name| !symbols.defines(name));
         let is_function = |name: &&str| called.contains(name) || names::is_function(name);
         let functions = names.iter().copied().filter(is_function).collect();
-        Self { names, functions }
+        Self { names, functions, forks: called.contains(&names::MAY_BECOME_CHILD) }
     }
 
     /// A definition without its conditions, and without the lines whose conditions do not hold; `None` if it
@@ -87,6 +90,7 @@ impl<'a> Uses<'a> {
     fn contains(&self, name: &str) -> bool {
         match name {
             "ANY_WITHOUT_MODEL" => self.lacks_model(),
+            "ANY_FORK" => self.forks,
             _ => self.names.contains(name),
         }
     }

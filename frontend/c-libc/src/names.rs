@@ -146,6 +146,9 @@ pub const RESTORE_SIGNAL_MASK: &str = "__restore_signal_mask";
 /// The model that allocates a stream.
 pub(crate) const NEW_STREAM: &str = "__allocate_stream";
 
+/// The model for a call that may return in a new child process.
+pub(crate) const MAY_BECOME_CHILD: &str = "__may_become_child";
+
 /// The model that closes the descriptor of a stream.
 pub const CLOSE_DESCRIPTOR: &str = "__close_descriptor_of";
 
@@ -230,6 +233,14 @@ pub fn assumption(name: &str) -> Option<&'static str> {
         "getpwnam" | "getpwuid" | "getgrnam" | "getgrgid" => {
             "a string in the entry of a user or a group has less than 131072 bytes, and so have the \
              names of a group's members together"
+        }
+        "getpwent" | "getgrent" | "getspent" => {
+            "the files of users and groups have no lines for NIS, which start with '+' or '-' and \
+             yield null pointers in place of strings"
+        }
+        "gmtime" | "gmtime_r" | "timegm" => {
+            "the process does not start in a time zone that counts leap seconds, as those below \
+             'right/' do"
         }
         "mmap" | "mmap64" => {
             "a file that is mapped reaches into the last page of the mapping, and is not changed \

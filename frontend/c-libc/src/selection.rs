@@ -13,7 +13,7 @@ use std::sync::LazyLock;
 use c_sema::SemanticModel;
 use c_sema::symbols::Symbols;
 use c_sema::types::{FunctionType, Type};
-use c_spec::{Clause, Entry, Specifications, Value};
+use c_spec::{Clause, Entry, Specifications, State, Value};
 use c_syntax::annotations::Annotation;
 use c_syntax::ast::{Ast, Expr, Item, Stmt, Storage};
 use c_syntax::tokens::tokenize;
@@ -431,16 +431,18 @@ fn parsing_helpers(asts: &[Ast<'_>], machine: MachineModel) -> Vec<String> {
     formats.iter().flat_map(|format| sscanf::helpers(format, machine)).collect()
 }
 
-/// Whether the entry of a function returns or stores a new stream.
-fn opens_stream(name: &str, specifications: &Specifications) -> bool {
+/// The helpers that the expansion of the entry of a function calls.
+fn helpers_of_entry(name: &str, specifications: &Specifications) -> Vec<&'static str> {
     let name = specifications.alias(name).map_or(name, |alias| &alias.target);
-    let mut clauses = specifications.entry(name).into_iter().flat_map(Entry::all_clauses);
-    clauses.any(|clause| match clause {
+    let clauses = specifications.entry(name).into_iter().flat_map(Entry::all_clauses);
+    let helpers = clauses.filter_map(|clause| match clause {
         Clause::Returns(values) | Clause::Stores { values, .. } => {
-            values.contains(&Value::NewStream)
+            values.contains(&Value::NewStream).then_some(names::NEW_STREAM)
         }
-        _ => false,
-    })
+        Clause::Changes(State::Process) => Some(names::MAY_BECOME_CHILD),
+        _ => None,
+    });
+    helpers.collect()
 }
 
 /// A translation unit with the models that the program needs, if any.
@@ -457,9 +459,7 @@ pub fn source(
         }) {
             called.insert(name);
             called.extend([plain_name(name), target_of(name)]);
-            if opens_stream(name, specifications) {
-                called.insert(names::NEW_STREAM);
-            }
+            called.extend(helpers_of_entry(name, specifications));
         }
     }
     for &(name, needed) in NEEDS {

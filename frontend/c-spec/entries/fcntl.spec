@@ -4,7 +4,8 @@
 open(path, flags, ... mode): reads string path; returns -1..; changes descriptors
 openat(directory, path, flags, ... mode): reads string path; returns -1..; changes descriptors
 creat(path, mode): reads string path; returns -1..; changes descriptors
-flock(file, operation): returns -1..0
+# LOCK_NB is 4, and LOCK_UN is 8.
+flock(file, operation): returns -1..0; when (operation & 12) == 0 { may block }
 posix_fadvise(file, offset, length, advice): returns 0..
 posix_fallocate(file, offset, length): returns 0..
 fallocate(file, mode, offset, length): returns -1..0
@@ -31,9 +32,12 @@ fcntl(file, command, ... argument):
     # F_GETLK, F_GETLK64, F_OFD_GETLK
     when command == 5 || command == 12 || command == 36 {
         may write argument[32 bytes]; returns -1..0 };
-    # F_SETLK, F_SETLKW and the same variants
-    when command == 6 || command == 7 || command == 13 || command == 14 || command == 37
-        || command == 38 { may read argument[32 bytes]; returns -1..0 };
+    # F_SETLK and the same variants
+    when command == 6 || command == 13 || command == 37 {
+        may read argument[32 bytes]; returns -1..0 };
+    # F_SETLKW and the same variants
+    when command == 7 || command == 14 || command == 38 {
+        may read argument[32 bytes]; returns -1..0; may block };
     otherwise { unsupported "a command of 'fcntl' that has no specification" };
     glibc
 
@@ -73,7 +77,8 @@ posix_devctl(file, command, data, size, information): unsupported "a command for
 
 # The kernel accesses only the words of a set that `count` covers, and Linux updates the timeout.
 select(count, readable, writable, exceptional, timeout): updates *timeout? if 0; returns -1..;
-    when count <= 1024 { may write *readable?; may write *writable?; may write *exceptional? };
+    when count <= 1024 { may write *readable?; may write *writable?; may write *exceptional?;
+        when timeout == 0 { may block } };
     otherwise { unsupported "a set of more than FD_SETSIZE descriptors" }
 pselect(count, readable, writable, exceptional, timeout, mask): reads *timeout?; reads *mask?;
     returns -1..; changes signals;
@@ -81,9 +86,10 @@ pselect(count, readable, writable, exceptional, timeout, mask): reads *timeout?;
     otherwise { unsupported "a set of more than FD_SETSIZE descriptors" }
 __fdelt_chk, __fdelt_warn(file): requires file >= 0 && file < 1024;
     returns 0..31; keeps errno
-poll(files, count, timeout): updates files[count]?; returns -1..count
+poll(files, count, timeout): updates files[count]?; returns -1..count;
+    when timeout < 0 { may block }
 ppoll(files, count, timeout, mask): updates files[count]?; reads *timeout?; reads *mask?;
-    returns -1..count; changes signals
+    returns -1..count; changes signals; when timeout == 0 { may block }
 
 alias open64 = open
 alias openat64 = openat

@@ -33,16 +33,16 @@ posix_typed_mem_open(name, flags, type): reads string name; returns -1..; change
 ftok(path, project): reads string path
 msgget(key, flags): returns -1..
 msgsnd(queue, message, size, flags): reads message[size + 4]; may read message[size + 8];
-    returns -1..0
-msgrcv(queue, message, size, type, flags): may write message[size + 8]; returns -1..size
+    returns -1..0; may block
+msgrcv(queue, message, size, type, flags): may write message[size + 8]; returns -1..size; may block
 msgctl, shmctl(id, command, status): returns -1..;
     when command == 0 { }; when command == 1 { reads *status };
     when command == 2 { writes *status };
     otherwise { may write *status? }; glibc
 semget(key, count, flags): returns -1..
-semop(set, operations, count): reads operations[count]?; returns -1..0
+semop(set, operations, count): reads operations[count]?; returns -1..0; may block
 semtimedop(set, operations, count, timeout): reads operations[count]?; reads *timeout?;
-    returns -1..0
+    returns -1..0; when timeout == 0 { may block }
 semctl(set, number, command, ... argument): returns -1..;
     # IPC_RMID, GETPID, GETVAL, GETNCNT, GETZCNT, SETVAL
     when command == 0 || command == 11 || command == 12 || command >= 14 && command <= 16 { };
@@ -58,11 +58,11 @@ mq_open(name, flags, ...): reads string name; returns -1..; changes descriptors;
 mq_close(queue): returns -1..0; changes descriptors
 mq_getattr(queue, attributes): writes *attributes; returns -1..0
 mq_setattr(queue, attributes, old): reads *attributes; writes *old?; returns -1..0
-mq_send(queue, message, size, priority): reads message[size]; returns -1..0
+mq_send(queue, message, size, priority): reads message[size]; returns -1..0; may block
 mq_timedsend(queue, message, size, priority, deadline): reads message[size]; reads *deadline;
     returns -1..0
 mq_receive(queue, message, size, priority): writes message[size]; writes *priority?;
-    returns -1..size
+    returns -1..size; may block
 mq_timedreceive(queue, message, size, priority, deadline): writes message[size]; writes *priority?;
     reads *deadline; returns -1..size
 mq_notify(queue, event): reads *event?; returns -1..0;
@@ -81,7 +81,7 @@ aio_error(request): reads *request; returns -1..
 aio_return(request): updates *request; returns -1..
 aio_cancel(file, request): updates *request?; returns -1..2
 aio_suspend(requests, count, timeout): reads requests[count]; reads *timeout?; returns -1..0;
-    unchecked "the requests of a list"
+    unchecked "the requests of a list"; may block
 
 alias mmap64 = mmap
 alias aio_read64 = aio_read

@@ -9,11 +9,12 @@ eventfd, timerfd_create, pidfd_open, fanotify_init(argument, flags): returns -1.
 epoll_ctl(poller, operation, file, event): returns -1..0;
     # EPOLL_CTL_DEL ignores the event.
     when operation != 2 { reads *event; keeps event->ptr }
-epoll_wait(poller, events, count, timeout): writes events[count]; returns -1 or 0..count
+epoll_wait(poller, events, count, timeout): writes events[count]; returns -1 or 0..count;
+    when timeout < 0 { may block }
 epoll_pwait(poller, events, count, timeout, mask): writes events[count]; reads *mask?;
-    returns -1 or 0..count; changes signals
-eventfd_read(file, value): writes *value; returns -1..0
-eventfd_write(file, value): returns -1..0
+    returns -1 or 0..count; changes signals; when timeout < 0 { may block }
+eventfd_read(file, value): writes *value; returns -1..0; may block
+eventfd_write(file, value): returns -1..0; may block
 inotify_add_watch(file, path, mask): reads string path; returns -1..
 inotify_rm_watch(file, watch): returns -1..0
 signalfd(file, mask, flags): reads *mask; returns -1..; changes descriptors; changes signals

@@ -3,11 +3,13 @@
 
 struct utsname: sysname string; nodename string; release string; version string; machine string
 
-wait(status): writes *status?; returns -1 or 1..
-waitpid(process, status, options): writes *status?; returns -1..
-waitid(type, id, information, options): writes *information?; returns -1..0
-wait3(status, options, usage): writes *status?; writes *usage? if result > 0; returns -1..
-wait4(process, status, options, usage): writes *status?; writes *usage? if result > 0; returns -1..
+wait(status): writes *status?; returns -1 or 1..; may block
+waitpid(process, status, options): writes *status?; returns -1..; may block
+waitid(type, id, information, options): writes *information?; returns -1..0; may block
+wait3(status, options, usage): writes *status?; writes *usage? if result > 0; returns -1..;
+    may block
+wait4(process, status, options, usage): writes *status?; writes *usage? if result > 0; returns -1..;
+    may block
 
 getrlimit(resource, limit): writes *limit; returns -1..0
 setrlimit(resource, limit): reads *limit; returns -1..0

@@ -5,14 +5,15 @@
 # Threads
 pthread_create(thread, attributes, start, argument): writes *thread; reads *attributes?;
     keeps argument; calls concurrently start(argument); returns 0..
-pthread_join, pthread_tryjoin_np(thread, value): stores any in *value? if result == 0; returns 0..
+pthread_tryjoin_np(thread, value): stores any in *value? if result == 0; returns 0..
+pthread_join(thread, value): stores any in *value? if result == 0; returns 0..; may block
 pthread_timedjoin_np(thread, value, deadline): stores any in *value? if result == 0;
-    reads *deadline?; returns 0..
+    reads *deadline?; returns 0..; when deadline == 0 { may block }
 pthread_detach(thread): returns 0..
 pthread_exit(value): keeps value; exits
 pthread_self(): keeps errno
 pthread_equal(left, right): keeps errno
-pthread_once(control, initialise): updates *control; calls initialise(); returns 0..
+pthread_once(control, initialise): updates *control; calls initialise(); returns 0..; may block
 pthread_atfork(prepare, parent, child): calls later prepare?(); calls later parent?();
     calls later child?(); returns 0..
 pthread_cancel(thread): unsupported "the cancellation of a thread"
@@ -74,33 +75,35 @@ pthread_attr_setaffinity_np(attributes, size, set): updates *attributes; reads s
 pthread_mutex_init, pthread_rwlock_init, pthread_cond_init(object, attributes): writes *object;
     reads *attributes?; returns 0..
 pthread_spin_init(lock, shared): writes *lock; returns 0..
-pthread_mutex_destroy, pthread_mutex_lock, pthread_mutex_trylock, pthread_mutex_unlock,
-    pthread_mutex_consistent, pthread_rwlock_destroy, pthread_rwlock_rdlock,
-    pthread_rwlock_tryrdlock, pthread_rwlock_wrlock, pthread_rwlock_trywrlock,
-    pthread_rwlock_unlock, pthread_spin_destroy, pthread_spin_lock, pthread_spin_trylock,
-    pthread_spin_unlock(lock): updates *lock; returns 0..
+pthread_mutex_destroy, pthread_mutex_trylock, pthread_mutex_unlock, pthread_mutex_consistent,
+    pthread_rwlock_destroy, pthread_rwlock_tryrdlock, pthread_rwlock_trywrlock,
+    pthread_rwlock_unlock, pthread_spin_destroy, pthread_spin_trylock, pthread_spin_unlock(lock):
+    updates *lock; returns 0..
+pthread_mutex_lock, pthread_rwlock_rdlock, pthread_rwlock_wrlock, pthread_spin_lock(lock):
+    updates *lock; returns 0..; may block
 pthread_mutex_timedlock, pthread_rwlock_timedrdlock, pthread_rwlock_timedwrlock(lock, deadline):
     updates *lock; reads *deadline; returns 0..
 pthread_mutex_clocklock, pthread_rwlock_clockrdlock,
     pthread_rwlock_clockwrlock(lock, clock, deadline): updates *lock; reads *deadline; returns 0..
 pthread_mutex_getprioceiling(lock, ceiling): reads *lock; writes *ceiling; returns 0..
-pthread_mutex_setprioceiling(lock, ceiling, old): updates *lock; writes *old; returns 0..
+pthread_mutex_setprioceiling(lock, ceiling, old): updates *lock; writes *old; returns 0..; may block
 
 # Conditions and barriers. PTHREAD_BARRIER_SERIAL_THREAD is -1.
 pthread_cond_destroy, pthread_cond_signal, pthread_cond_broadcast(condition): updates *condition;
     returns 0..
-pthread_cond_wait(condition, lock): updates *condition; updates *lock; returns 0..
+pthread_cond_wait(condition, lock): updates *condition; updates *lock; returns 0..; may block
 pthread_cond_timedwait(condition, lock, deadline): updates *condition; updates *lock;
     reads *deadline; returns 0..
 pthread_cond_clockwait(condition, lock, clock, deadline): updates *condition; updates *lock;
     reads *deadline; returns 0..
 pthread_barrier_init(barrier, attributes, count): writes *barrier; reads *attributes?; returns 0..
 pthread_barrier_destroy(barrier): updates *barrier; returns 0..
-pthread_barrier_wait(barrier): updates *barrier; returns -1..
+pthread_barrier_wait(barrier): updates *barrier; returns -1..; may block
 
 # Semaphores. Opening one name twice gives the same address, so it is not a new handle.
 sem_init(semaphore, shared, value): writes *semaphore; returns -1..0
-sem_destroy, sem_post, sem_wait, sem_trywait(semaphore): updates *semaphore; returns -1..0
+sem_destroy, sem_post, sem_trywait(semaphore): updates *semaphore; returns -1..0
+sem_wait(semaphore): updates *semaphore; returns -1..0; may block
 sem_timedwait(semaphore, deadline): updates *semaphore; reads *deadline; returns -1..0
 sem_clockwait(semaphore, clock, deadline): updates *semaphore; reads *deadline; returns -1..0
 sem_getvalue(semaphore, value): reads *semaphore; writes *value; returns -1..0
@@ -111,19 +114,20 @@ sem_unlink(name): reads string name; returns -1..0
 # The threads of C11. The codes of the results are defined by the implementation.
 thrd_create(thread, start, argument): writes *thread; keeps argument;
     calls concurrently start(argument)
-thrd_join(thread, value): writes *value?
+thrd_join(thread, value): writes *value?; may block
 thrd_detach(thread):
 thrd_exit(value): exits
 thrd_current, thrd_yield():
 thrd_equal(left, right): keeps errno
 thrd_sleep(duration, remaining): reads *duration; writes *remaining? if 0; returns ..0
-call_once(flag, initialise): updates *flag; calls initialise()
+call_once(flag, initialise): updates *flag; calls initialise(); may block
 mtx_init(lock, type): writes *lock
 cnd_init(condition): writes *condition
-mtx_destroy, mtx_lock, mtx_trylock, mtx_unlock, cnd_destroy, cnd_signal, cnd_broadcast(object):
+mtx_destroy, mtx_trylock, mtx_unlock, cnd_destroy, cnd_signal, cnd_broadcast(object):
     updates *object
+mtx_lock(object): updates *object; may block
 mtx_timedlock(lock, deadline): updates *lock; reads *deadline
-cnd_wait(condition, lock): updates *condition; updates *lock
+cnd_wait(condition, lock): updates *condition; updates *lock; may block
 cnd_timedwait(condition, lock, deadline): updates *condition; updates *lock; reads *deadline
 tss_create(key, destroy): writes *key; calls later destroy?(any)
 tss_delete(key):

@@ -38,13 +38,14 @@ siggetmask():
 sigpending(set): writes *set; returns -1..0
 
 # Waiting
-sigsuspend(mask): reads *mask; returns -1; changes signals
-sigpause, __xpg_sigpause(number): returns -1; changes signals
+sigsuspend(mask): reads *mask; returns -1; changes signals; may block
+sigpause, __xpg_sigpause(number): returns -1; changes signals; may block
 sigwait(set, number): reads *set; stores 1..127 in *number if result == 0; returns 0..;
-    changes signals
-sigwaitinfo(set, information): reads *set; writes *information?; returns -1..127; changes signals
+    changes signals; may block
+sigwaitinfo(set, information): reads *set; writes *information?; returns -1..127; changes signals;
+    may block
 sigtimedwait(set, information, timeout): reads *set; writes *information?; reads *timeout?;
-    returns -1..127; changes signals
+    returns -1..127; changes signals; when timeout == 0 { may block }
 
 # Names. SIG2STR_MAX is defined by the implementation.
 psignal(number, prefix): reads string prefix?

@@ -18,7 +18,7 @@ open_memstream, open_wmemstream(text, size): keeps writable *text; keeps writabl
 fopencookie(cookie, mode, functions): reads string mode; keeps cookie;
     unsupported "a stream that calls functions of the program"
 fclose(stream): frees stream stream; returns -1..0; changes descriptors
-pclose(stream): frees stream stream; returns -1..; changes descriptors
+pclose(stream): frees stream stream; returns -1..; changes descriptors; may block
 fcloseall(): unsupported "the closing of all streams at once"
 
 # Buffers

@@ -16,5 +16,5 @@ cfmakeraw(settings): updates *settings; keeps errno
 openpty(master, slave, name, settings, size): writes *master; writes *slave; may write name?[4096];
     reads *settings?; reads *size?; returns -1..0; changes descriptors
 forkpty(master, name, settings, size): writes *master; may write name?[4096]; reads *settings?;
-    reads *size?; returns -1..; changes descriptors; changes signals
+    reads *size?; returns -1..; changes descriptors; changes signals; changes process
 login_tty(file): returns -1..0; changes descriptors

@@ -39,7 +39,8 @@ pipe2(ends, flags): writes ends[2]; returns -1..0; changes descriptors
 fsync, fdatasync, syncfs, fchdir(file): returns -1..0
 sync():
 ftruncate(file, length): returns -1..0
-lockf(file, command, length): returns -1..0
+# F_LOCK is 1.
+lockf(file, command, length): returns -1..0; when command == 1 { may block }
 fchown(file, owner, group): returns -1..0
 getdtablesize(): returns 0..
 
@@ -69,9 +70,10 @@ getppid, getpgrp(): returns 0..; keeps errno
 getpgid, getsid(process): returns -1..
 setpgid(process, group): returns -1..0
 setpgrp, setsid(): returns -1..
-fork, _Fork(): returns -1..; changes signals
+fork, _Fork(): returns -1..; changes signals; changes process
 vfork(): unsupported "a child process that shares the memory of its parent"
-daemon(keep_directory, keep_files): returns -1..0; changes descriptors; changes signals
+daemon(keep_directory, keep_files): returns -1..0; changes descriptors; changes signals;
+    changes process
 execv, execvp(path, arguments): reads string path; reads strings arguments?; returns -1
 execve, execvpe(path, arguments, environment): reads string path; reads strings arguments?;
     reads strings environment?; returns -1
@@ -87,7 +89,7 @@ _exit(status): never returns
 nice(increment): returns -20..19
 alarm(seconds): keeps errno
 ualarm(delay, interval):
-pause(): returns -1; changes signals
+pause(): returns -1; changes signals; may block
 sleep(seconds): returns 0..seconds
 usleep(microseconds): returns -1..0
 brk(end): unsupported "a change of the program break"

@@ -5,16 +5,17 @@ use crate::lexer::Parser;
 use crate::{Case, Clause, Error, Expr, Keeping, Operand, Resource, State, Timing, Value};
 
 const CLAUSES: &str = "a clause (reads, writes, updates, may read, may write, returns, stores, \
-    uses, frees, keeps, calls, prints, scans, requires, sets, changes, never returns, exits, when, \
-    unchecked, unsupported)";
+    uses, frees, keeps, calls, prints, scans, requires, sets, changes, \
+    may block, never returns, exits, when, unchecked, unsupported)";
 
-const STATES: [(&str, State); 6] = [
+const STATES: [(&str, State); 7] = [
     ("descriptors", State::Descriptors),
     ("streams", State::Streams),
     ("environment", State::Environment),
     ("locale", State::Locale),
     ("signals", State::Signals),
     ("rounding", State::Rounding),
+    ("process", State::Process),
 ];
 
 impl Parser<'_> {
@@ -71,7 +72,8 @@ impl Parser<'_> {
             }
             "may" if self.eat("read") => Clause::MayRead(self.place()?),
             "may" if self.eat("write") => Clause::MayWrite(self.place()?),
-            "may" => return Err(self.expected("'read' or 'write'")),
+            "may" if self.eat("block") => Clause::MayBlock,
+            "may" => return Err(self.expected("'read', 'write' or 'block'")),
             "reads" => Clause::Reads(self.place()?),
             "writes" => Clause::Writes(self.place()?, self.condition()?),
             "updates" => Clause::Updates(self.place()?, self.condition()?),

@@ -258,6 +258,8 @@ pub enum State {
     Signals,
     /// `rounding`
     Rounding,
+    /// `process`: the call may return in a new child process.
+    Process,
 }
 
 /// One statement of an entry.
@@ -317,6 +319,8 @@ pub enum Clause {
     Changes(State),
     /// `keeps errno`
     KeepsErrno,
+    /// `may block`: the call may wait forever for something that only the program can do.
+    MayBlock,
     /// `never returns`: ends the process without running exit handlers.
     NeverReturns,
     /// `exits`: ends the process after running exit handlers.

@@ -225,6 +225,13 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
                 Clause::Changes(State::Signals) => {
                     self.over_approximate(&format!("whether the process goes on after '{name}'"));
                 }
+                Clause::Changes(State::Process) => {
+                    self.over_approximate(&format!("the process in which '{name}' returns"));
+                    self.out.call_model(names::MAY_BECOME_CHILD, Vec::new());
+                }
+                Clause::MayBlock => {
+                    self.over_approximate(&format!("whether '{name}' waits forever"));
+                }
                 Clause::Keeps(_) if self.checks_leaks() => {
                     self.over_approximate(&format!("how long '{name}' keeps a pointer"));
                 }
@@ -236,7 +243,7 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
         }
         if let Some(text) = names::assumption(name)
             && self.out.machine().has_glibc()
-            && is_accounted_for
+            && !self.is_users()
         {
             self.out.rely_on(Assumption::Library(text));
         }

@@ -162,18 +162,32 @@ void **__key_destructor(unsigned key) {
   return &destructors[key % 1024];
 }
 
+_Bool *__key_is_deleted(unsigned key) {
+  static _Bool is_deleted[1024];
+  return &is_deleted[key % 1024];
+}
+
+// Takes the least key that has been deleted, as glibc does, or else the next new one.
+unsigned __reuse_key(void) {
+  unsigned key = 0;
+  while (key < *__key_count() && !*__key_is_deleted(key)) key++;
+  *__key_is_deleted(key) = 0;
+  return key;
+}
+
 int pthread_key_create(unsigned *key, void (*destructor)(void *)) {
   unsigned next = *__key_count();
-  IF_USED(pthread_key_delete tss_delete) if (next >= 1024) __unsupported("more than 1024 keys of threads");
+  IF_USED(pthread_key_delete tss_delete) next = __reuse_key();
   if (next >= 1024) return 11;
   IF_USED(pthread_exit thrd_exit) *__key_destructor(next) = destructor;
-  *__key_count() = next + 1;
+  if (next == *__key_count()) *__key_count() = next + 1;
   *key = next;
   return 0;
 }
 
 int pthread_key_delete(unsigned key) {
-  if (key >= *__key_count()) return __unspecified("result of 'pthread_key_delete' for a key that the program has not created");
+  if (key >= *__key_count() || *__key_is_deleted(key)) return __unspecified("result of 'pthread_key_delete' for a key that the program has not created");
+  *__key_is_deleted(key) = 1;
   *__key_value(key) = 0;
   IF_USED(pthread_exit thrd_exit) *__key_destructor(key) = 0;
   return 0;
@@ -181,6 +195,7 @@ int pthread_key_delete(unsigned key) {
 
 // glibc allocates memory for the keys from 32 on.
 int pthread_setspecific(unsigned key, const void *value) {
+  IF_USED(pthread_key_delete tss_delete) if (*__key_is_deleted(key)) return __unspecified("result of 'pthread_setspecific' for this key");
   int error = key >= *__key_count() || key >= 32 ? __unspecified("result of 'pthread_setspecific' for this key") : 0;
   if (!error) *__key_value(key) = (void *)value;
   return error;

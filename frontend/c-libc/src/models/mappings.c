@@ -9,7 +9,7 @@ size_t __rest_of_page(size_t length) { return -length & 4095; }
 void __expect_stable_file(int file, _Bool writes_through) {
   static _Bool has_mapping, has_writing_mapping;
   if (has_writing_mapping || (has_mapping && writes_through)) __interfering("a shared mapping that writes to a file, beside another mapping of a file");
-  IF_USED(write pwrite pwrite64 writev pwritev ftruncate ftruncate64 fdopen) if (__descriptor_entry(file) == 3) __interfering("a mapping of a file that the program may also write to");
+  IF_USED(write pwrite pwrite64 writev pwritev pwritev64 pwritev2 pwritev64v2 dprintf vdprintf __dprintf_chk __vdprintf_chk ftruncate ftruncate64 fallocate fallocate64 posix_fallocate posix_fallocate64 copy_file_range sendfile sendfile64 splice fdopen fileno fileno_unlocked) if (__descriptor_entry(file) != 1) __interfering("a mapping of a file that the program may also write to");
   has_mapping = 1;
   has_writing_mapping = writes_through;
 }
@@ -25,11 +25,12 @@ void *__map(size_t length, int protection, int flags, int file, int64_t offset) 
   }
   if (is_anonymous ? __status() : __status_of(file)) return (void *)-1;
   if (length > (sizeof(size_t) > 4 ? 1ull << 47 : 0x7ffff000)) {
+    if (sizeof(size_t) == 4 && length <= 0xfffff000 && __is_unusual()) __interfering("a mapping of half the address space or more");
     __set_errno(12); // ENOMEM
     return (void *)-1;
   }
   IF_USED(mprotect pkey_mprotect mremap) __interfering("a mapping in a program that calls 'mprotect' or 'mremap'");
-  IF_USED(fork _Fork clone) if (is_shared) __interfering("a shared mapping in a program that calls 'fork'");
+  IF_USED(ANY_FORK clone) if (is_shared) __interfering("a shared mapping in a program that calls 'fork' or the like");
   if (flags & 0x140110) __interfering("a mapping at a fixed address, of a stack or of huge pages");
   if (!is_writable && (is_anonymous || !(protection & 1))) __interfering("a mapping that only reserves addresses");
   size_t size = length + __rest_of_page(length);

@@ -20,10 +20,22 @@ int __any_process(void) {
   return process < 2 ? 2 : process;
 }
 
+// Notes a range of new identifiers. In a counterexample they lie outside all earlier ones, so that no
+// two processes have the same, and none is 1.
+void __note_processes(int first, int last) {
+  static int least, greatest;
+  if (first < 2 || (first <= greatest && last >= least)) __over_approximate("whether two processes have the same identifier");
+  if (!least || first < least) least = first;
+  if (last > greatest) greatest = last;
+}
+
 // Returns the identifier of a new child.
 int __new_child(void) {
   static unsigned count;
-  if (!*__first_child()) *__first_child() = __any_process();
+  if (!*__first_child()) {
+    *__first_child() = __any_process();
+    IF_USED(getpid kill killpg) __note_processes(*__first_child(), *__first_child() + 63);
+  }
   if (count >= 64 || *__first_child() + count > 0x3fffff || (count > 0 && __is_unusual())) {
     __over_approximate("whether children have consecutive identifiers");
     return __any_process();
@@ -39,14 +51,23 @@ void __forget_signals_of_parent(void) {
 }
 
 // The child has no children, and its thread owns no lock.
+void __become_child(void) {
+  *__children() = 0;
+  *__thread_number() += 1;
+  __forget_signals_of_parent();
+}
+
 int fork(void) {
   IF_USED(pthread_atfork shmat) __interfering("'fork' in a program that calls 'pthread_atfork' or 'shmat'");
   if (__status()) return -1;
   if (!__VERIFIER_nondet_bool()) return __new_child();
-  *__children() = 0;
-  *__thread_number() += 1;
-  __forget_signals_of_parent();
+  __become_child();
   return 0;
+}
+
+// The effect of `changes process` in an entry.
+void __may_become_child(void) {
+  if (__unmodelled_bool()) __become_child();
 }
 
 // The child runs in the memory of the parent, which waits until it calls `exec` or ends.

@@ -339,6 +339,7 @@ static int *__own_process(void) {
 int getpid(void) {
   if (*__own_process() == 0) {
     int process = __VERIFIER_nondet_int() & 0x3fffff;
+    IF_USED(fork vfork) __note_processes(process, process);
     // A handler may have asked meanwhile.
     __sync_bool_compare_and_swap(__own_process(), 0, process ? process : 1);
   }

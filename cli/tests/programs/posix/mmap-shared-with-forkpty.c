@@ -1,0 +1,15 @@
+// expect: UNKNOWN
+// output: a shared mapping
+#include <assert.h>
+#include <pty.h>
+#include <sys/mman.h>
+#include <sys/wait.h>
+#include <unistd.h>
+int main(void) {
+  int *flag = mmap(NULL, 4, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+  if (flag == MAP_FAILED) return 1;
+  int terminal;
+  if (forkpty(&terminal, NULL, NULL, NULL) == 0) return *flag = 1;
+  wait(NULL);
+  assert(*flag == 0);
+}

@@ -1,0 +1,15 @@
+// expect: UNKNOWN
+// output: may also write to
+#include <assert.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <sys/mman.h>
+int main(void) {
+  int file = open("data", O_RDWR);
+  if (file < 0) return 0;
+  char *bytes = mmap(NULL, 1, PROT_READ, MAP_SHARED, file, 0);
+  if (bytes == MAP_FAILED) return 0;
+  char before = bytes[0];
+  dprintf(file, "%c", before ^ 1);
+  assert(bytes[0] == before);
+}
