@@ -134,6 +134,7 @@ impl Explorer<'_> {
             saved: Vec::new(),
             bytes: BTreeMap::new(),
             origins: Vec::new(),
+            choice: None,
             branches: 0,
             has_tainted_operand: false,
         };
@@ -185,6 +186,9 @@ struct Tracker<'a> {
     bytes: BTreeMap<Location, Taint>,
     /// Each with whether it has mattered.
     origins: Vec<(Origin, bool)>,
+    /// The current edge and the taint of the jumps that have chosen among the values of its conditional
+    /// expressions. The results have that taint, as they would after a `Select`.
+    choice: Option<(EdgeId, Taint)>,
     branches: usize,
     has_tainted_operand: bool,
 }
@@ -209,6 +213,7 @@ impl Tracker<'_> {
     fn step(&mut self) {
         use Instr::*;
         let edge = self.machine.code.places[self.machine.pc];
+        self.choice.take_if(|(chosen_at, _)| *chosen_at != edge);
         match self.machine.code.instrs[self.machine.pc] {
             Copy(d, a) => {
                 self.assign(d, &[a]);
@@ -318,7 +323,8 @@ impl Tracker<'_> {
     }
 
     fn assign(&mut self, target: Reg, operands: &[Reg]) {
-        self.registers[target as usize] = self.taint_of(operands);
+        let taints = [self.taint_of(operands), self.choice.map(|(_, taint)| taint)];
+        self.registers[target as usize] = self.union(taints);
     }
 
     /// A conjunction or a disjunction, which an untainted operand with the value `deciding` settles.
@@ -375,9 +381,14 @@ impl Tracker<'_> {
     /// Executes a conditional jump to `destination`.
     fn branch(&mut self, operands: &[Reg], destination: u32) {
         let (next, destination) = (self.machine.pc + 1, destination as usize);
+        let edge = self.machine.code.places[self.machine.pc];
         self.machine.single_step(&mut self.inputs);
         let Some(taint) = self.taint_of(operands) else { return };
         self.mark(taint);
+        if !matches!(self.program.edge(edge).op, Op::Assume { .. }) {
+            let taints = [Some(taint), self.choice.map(|(_, earlier)| earlier)];
+            self.choice = self.union(taints).map(|taint| (edge, taint));
+        }
         if self.inverted.contains(&self.branches) {
             self.machine.pc = if self.machine.pc == next { destination } else { next };
         }
