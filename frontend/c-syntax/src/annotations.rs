@@ -14,6 +14,8 @@ pub enum Annotation {
     Alias(Range),
     /// `int f(void) __asm__("g");`, with the location of `g`.
     Label(Range),
+    /// `weakref("g")`, with the location of `g`. It comes with [`Self::Unsupported`].
+    WeakReference(Range),
     /// `cleanup(f)`, with the offset of `f`.
     Cleanup(u32),
     Hook(Hook),
@@ -99,15 +101,22 @@ pub(crate) fn read(source: &str, found: &[(usize, usize)]) -> Vec<(u32, Annotati
             ["asm" | "__asm" | "__asm__", ..] => {
                 add(Annotation::Unsupported("an assembler label in several pieces".into()))
             }
-            _ => words
-                .iter()
-                .filter_map(|word| {
+            _ => {
+                for word in &words {
                     let after = word.as_ptr().addr() - text.as_ptr().addr() + word.len();
-                    let name = word.trim_matches('_');
-                    implicit_call(name, &text[after..], end)
-                        .or_else(|| attribute(name, source, &operands(&text[after..], end)))
-                })
-                .for_each(add),
+                    let (name, rest) = (word.trim_matches('_'), &text[after..]);
+                    let found = implicit_call(name, rest, end)
+                        .or_else(|| attribute(name, source, &operands(rest, end)));
+                    if let Some(annotation) = found {
+                        add(annotation);
+                    }
+                    if name == "weakref"
+                        && let [target] = operands(rest, end)[..]
+                    {
+                        add(Annotation::WeakReference(target));
+                    }
+                }
+            }
         }
     }
     links

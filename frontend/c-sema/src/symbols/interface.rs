@@ -143,6 +143,15 @@ fn references(
         };
         found.insert(symbol.to_owned(), reference);
     }
+    for (_, link) in &ast.links {
+        if let &Annotation::WeakReference((start, end)) = link {
+            let target = &source.text[start as usize..end as usize];
+            if unit.get(target).is_none_or(|entry| entry.definition.is_none()) {
+                let reference = Reference { is_weak: true, is_from_system: false };
+                found.entry(target.to_owned()).or_insert(reference);
+            }
+        }
+    }
     found
 }
 
@@ -181,6 +190,12 @@ mod tests {
              }",
         );
         assert_eq!(Vec::from_iter(found.references.keys()), ["implicit", "label", "used"]);
+    }
+
+    #[test]
+    fn the_target_of_a_weakref_is_a_weak_reference() {
+        let found = interface("static int f(void) __attribute__((weakref(\"target\")));");
+        assert!(found.references["target"].is_weak);
     }
 
     #[test]
