@@ -4,6 +4,8 @@
 use std::fmt;
 use std::sync::Arc;
 
+use crate::libc::{is_dynamic_linking, is_long_jump, returns_twice};
+
 /// The construct of an [`Unsupported`](crate::Op::Unsupported) edge. It displays as a noun phrase.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Construct {
@@ -36,18 +38,50 @@ impl Construct {
         matches!(self, Self::Callback { .. } | Self::Interfering(_))
     }
 
-    /// Whether it is a call of code outside the program that returns at most once. Such code changes
-    /// the program's own storage only through addresses, and by calling functions whose addresses are
-    /// taken. Any other construct may change everything.
+    /// The same construct, after which functions of the program may run at any time.
+    pub fn interfering(self) -> Self {
+        if self.may_interfere() { self } else { Self::Interfering(self.into()) }
+    }
+
+    /// The construct without what is known about its cause and its later effects.
+    pub fn innermost(&self) -> &Self {
+        match self {
+            Self::Interfering(construct) | Self::Explained(construct, _) => construct.innermost(),
+            _ => self,
+        }
+    }
+
+    /// Whether it is a call of code outside the program that returns at most once. Unless it is
+    /// [foreign](Self::is_foreign), such code changes the program's own storage only through
+    /// addresses, and by calling functions whose addresses are taken. Any other construct may change
+    /// everything.
     pub fn is_call(&self) -> bool {
         match self {
             Self::UndefinedCall(name)
             | Self::UnmodelledCall(name)
-            | Self::Callback { function: name, .. } => !crate::libc::returns_twice(name),
+            | Self::Callback { function: name, .. } => !returns_twice(name),
             Self::InvalidCallee => true,
             Self::Interfering(construct) | Self::Explained(construct, _) => construct.is_call(),
             Self::Other(_) => false,
         }
+    }
+
+    /// Whether it may run code that belongs neither to the program nor to the C library, as `dlopen`
+    /// does. Such code can also name the program's variables and functions with external linkage.
+    pub fn is_foreign(&self) -> bool {
+        match self.innermost() {
+            Self::UndefinedCall(_) | Self::InvalidCallee => true,
+            Self::UnmodelledCall(name) => is_dynamic_linking(name),
+            // Apart from its callback, that function is assumed to keep to its arguments.
+            Self::Callback { .. } => false,
+            Self::Interfering(_) | Self::Explained(..) | Self::Other(_) => false,
+        }
+    }
+
+    /// Whether it is a call that may go on at an earlier call of `setjmp` instead of returning.
+    pub fn may_jump(&self) -> bool {
+        self.is_foreign()
+            || matches!(self.innermost(), Self::UnmodelledCall(name) if is_long_jump(name))
     }
 }
 

@@ -497,6 +497,8 @@ pub struct Var {
     pub truth: bool,
     /// Whether it is a temporary that only holds the state of checks, such as the bounds of a pointer.
     pub ghost: bool,
+    /// Whether it has external linkage, so that code outside the program can name it.
+    pub is_external: bool,
     /// What it holds.
     pub role: Role,
     /// The path of the member that it is, such as `.x`, if a structure is split into variables.
@@ -514,6 +516,7 @@ impl Var {
             temporary: true,
             truth: false,
             ghost: false,
+            is_external: false,
             role: Role::Ordinary,
             member: None,
         }

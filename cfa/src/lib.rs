@@ -68,7 +68,7 @@ pub use ir::{
     AllocKind, BinOp, Body, CmpOp, Edge, Expr, ExprKind, FloatFn, FloatOp, FloatTy, Function,
     HavocOrigin, IntTy, Linkage, Node, Object, Op, Region, Roots, Scope, Span, UnOp, Var,
 };
-pub use libc::{Choice, VERSIONS, is_long_jump, plain_name};
+pub use libc::{Choice, VERSIONS, is_dynamic_linking, is_long_jump, plain_name, returns_twice};
 pub use location::Location;
 pub use loops::{Loop, Loops};
 pub use machine_model::{

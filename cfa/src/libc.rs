@@ -95,8 +95,13 @@ pub fn is_long_jump(name: &str) -> bool {
     matches!(name, "longjmp" | "siglongjmp" | "longjmp_chk" | "setcontext" | "swapcontext")
 }
 
+/// Whether a function of the library links code to the running program, or looks up its symbols.
+pub fn is_dynamic_linking(name: &str) -> bool {
+    matches!(plain_name(name), "dlopen" | "dlmopen" | "dlclose" | "dlsym" | "dlvsym")
+}
+
 /// Whether a call of a function of the library may return a second time, after its caller has gone on.
-pub(crate) fn returns_twice(name: &str) -> bool {
+pub fn returns_twice(name: &str) -> bool {
     let name = plain_name(name).trim_start_matches('_');
     matches!(name, "setjmp" | "sigsetjmp" | "savectx" | "vfork" | "getcontext" | "swapcontext")
 }

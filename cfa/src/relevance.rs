@@ -62,9 +62,8 @@ impl Program {
 /// Whether an unsupported construct may execute code of the program that is on no edge.
 /// `indirect` says whether the address of some function is taken.
 fn may_call(construct: &Construct, indirect: bool) -> bool {
-    if let Construct::Explained(call, _) = construct {
-        return may_call(call, indirect);
-    }
     // The C library calls the program only through pointers.
-    indirect || !matches!(construct, Construct::UnmodelledCall(_))
+    indirect
+        || construct.may_interfere()
+        || !matches!(construct.innermost(), Construct::UnmodelledCall(_))
 }

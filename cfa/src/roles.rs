@@ -15,6 +15,8 @@ pub enum Role {
     StringLiteral,
     /// `errno`.
     Errno,
+    /// Other state of the C library, such as `optind` or the rounding mode.
+    Library,
     /// The processor's interrupt mask.
     InterruptMask,
     /// A pointer that is kept only so that its object does not count as leaked.

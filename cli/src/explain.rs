@@ -78,10 +78,7 @@ fn advice(reason: &Reason) -> &'static [&'static str] {
         Reason::Stopped(Stop::Cancelled) => &["running it to completion"],
         Reason::Stopped(Stop::GaveUp(_)) => &["another analysis, see --print-presets"],
         Reason::Stopped(Stop::Internal(_)) => &["reporting this bug in cpa-verify"],
-        Reason::Unsupported {
-            construct: cfa::Construct::UndefinedCall(_) | cfa::Construct::Callback { .. },
-            ..
-        } => &[
+        Reason::Unsupported { construct, .. } if lacks_definition(construct) => &[
             "a definition of the function",
             "--undefined-functions skip: assumes that such calls have no side effects",
         ],
@@ -96,6 +93,16 @@ fn advice(reason: &Reason) -> &'static [&'static str] {
         ],
         Reason::NotSound(_) => {
             &["a larger cpa.loopbound.maxLoopIterationsUpperBound, or --preset kinduction"]
+        }
+    }
+}
+
+/// Whether a construct is a call of a function of the user that has neither a body nor an entry.
+fn lacks_definition(construct: &cfa::Construct) -> bool {
+    match construct {
+        cfa::Construct::Interfering(call) => lacks_definition(call),
+        _ => {
+            matches!(construct, cfa::Construct::UndefinedCall(_) | cfa::Construct::Callback { .. })
         }
     }
 }

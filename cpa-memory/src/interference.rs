@@ -29,10 +29,8 @@ impl State {
 
     /// The effect of an unsupported construct.
     pub(crate) fn pass_construct(&mut self, context: &Context, construct: &Construct) {
-        if construct.is_call() {
-            self.clobber(context, Damage::Call);
-        } else {
-            self.clobber(context, Damage::All);
+        self.clobber(context, Damage::of(construct));
+        if !construct.is_call() {
             *self.frame_mut() = Default::default();
         }
         self.end_lifetimes(context, &Targets::ALL, Flags::FREED);
@@ -47,7 +45,7 @@ impl State {
         let may_free = match self.concurrent {
             Damage::None | Damage::Pointer => false,
             Damage::Call => context.tables.interference.may_free(),
-            Damage::Thread | Damage::All => true,
+            Damage::Foreign | Damage::Thread | Damage::All => true,
         };
         if may_free {
             self.end_lifetimes(context, &Targets::ALL, Flags::FREED);

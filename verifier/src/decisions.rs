@@ -13,9 +13,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use cfa::{Fault, Mark, NodeId, Op, Program, Property};
-use cfa_analysis::{CallGraph, Interference};
+use cfa_analysis::{CallGraph, Interference, entry_points};
 use cpa_core::{Check, CheckId, CheckKind, Outcome, Reason, Verdict};
-use itertools::Itertools;
 
 use crate::Observer;
 use crate::paths::Paths;
@@ -221,12 +220,9 @@ fn after_cut_loops(program: &Program, checks: &[Check]) -> Vec<Check> {
     checks.iter().filter(|check| is_momentary(check) && follows(check)).cloned().collect()
 }
 
-/// The locations of the functions that may be called through a pointer, and of their callees.
+/// The locations of the functions that code outside the program may call, and of their callees.
 fn callable_from_outside(program: &Program) -> impl Iterator<Item = NodeId> {
-    let functions = program.objects.iter().filter(|object| object.size == 0);
-    let taken = BTreeSet::from_iter(functions.map(|object| &object.name));
-    let roots = program.funcs.iter().positions(|func| taken.contains(&func.name));
-    let callable = CallGraph::new(program).reachable(roots.map(cfa::FuncId::new));
+    let callable = CallGraph::new(program).reachable(entry_points(&program.derivation.module));
     program.node_ids().filter(move |&node| callable.contains(&program.node(node).func))
 }
 

@@ -2,6 +2,7 @@
 //! Calls of the program's functions by the library and by other code without a body.
 
 use c_expand::Val;
+use c_sema::layout::leads_to_function;
 use c_sema::types::Type;
 use cfa::{CmpOp, Construct, ExprId, FuncId, HavocOrigin};
 
@@ -52,6 +53,25 @@ pub fn call_back(out: &mut impl Caller, values: &[Val]) {
             call_back_if(out, is_equal, func);
         }
     }
+}
+
+/// Emits an unsupported call with the arguments `values`, and what it may do besides returning.
+pub(crate) fn refuse_call(out: &mut impl Caller, mut call: Construct, values: &[Val]) {
+    let mut given = values.to_vec();
+    if let Construct::UnmodelledCall(name) = call.innermost() {
+        // The library takes functions only from pointers of their types, unless it has no types.
+        if &**name != "syscall" {
+            given.retain(|value| match value {
+                Val::Int(_, ty) | Val::Aggregate(_, ty) => leads_to_function(ty, out.records()),
+                _ => false,
+            });
+        }
+        if cfa::is_dynamic_linking(name) {
+            call = call.interfering();
+        }
+    }
+    out.refuse_call(call, &given);
+    call_back(out, values);
 }
 
 /// May call `func` with any arguments if `cond` holds.

@@ -121,8 +121,8 @@ pub trait Caller: Emitter + Sized {
     fn run_destructors(&mut self);
     /// Ends the process as the named function of the library does.
     fn end_process(&mut self, name: &str);
-    /// Keeps the functions that code without a body reaches from some values.
-    fn note_opaque_call(&mut self, values: &[Val]);
+    /// Emits an unsupported call, which may end the process and call what it finds from `values`.
+    fn refuse_call(&mut self, call: cfa::Construct, values: &[Val]);
     /// Reports a mistake of the user at the call, with what to do about it.
     fn reject(&mut self, problem: String, advice: &str);
 

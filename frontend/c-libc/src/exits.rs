@@ -10,6 +10,25 @@ use crate::names::{HANDLE_ABORT, NORETURN, RUN_KEY_DESTRUCTORS};
 /// The models that run the handlers of `atexit` and of `at_quick_exit`.
 const RUNNERS: [&str; 2] = ["__run_exit_handlers", "__run_quick_exit_handlers"];
 
+/// Adds a path on which an unsupported call ends the process, as `argp_parse` does for `--help`, so
+/// that the handlers are analysed in the state of that moment.
+pub fn may_end_process(out: &mut impl Caller) {
+    let mut runners = vec![RUN_KEY_DESTRUCTORS, RUNNERS[0], RUNNERS[1]];
+    runners.retain(|runner| out.is_linked(runner));
+    if runners.is_empty() && !out.has_destructors() {
+        return;
+    }
+    let ends = out.unmodelled("whether the call ends the process", &Type::Bool);
+    let ends = out.condition(ends);
+    let returns = out.enter_if(ends);
+    // The state of the models is unknown after the call, so each may find no handler.
+    for runner in runners {
+        out.call_model(runner, Vec::new());
+    }
+    out.run_destructors();
+    out.resume(returns);
+}
+
 /// Runs the handlers that a call of the non-returning function `name` runs.
 pub fn run_exit_handlers(out: &mut impl Caller, name: &str) {
     match plain_name(name) {

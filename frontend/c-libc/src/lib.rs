@@ -91,7 +91,7 @@ pub use cprover::{compare_structures, cprover};
 pub use declared::imported_types;
 pub use drafts::draft_specification;
 pub use entries::{alias_for, entry_for, expand_entry, specifications};
-pub use exits::run_exit_handlers;
+pub use exits::{may_end_process, run_exit_handlers};
 pub use format::{literal_format, may_be_written};
 pub use format_flow::{FormatFlow, Literal, PossibleFormats};
 pub use getopt::OPTION_INVARIANT;

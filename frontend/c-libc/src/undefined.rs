@@ -9,9 +9,10 @@ use c_sema::types::Type;
 use c_syntax::ast::Expr;
 use cfa::{Construct, Fault, HavocOrigin, Operands, Options, UndefinedFunctions};
 
+use crate::callbacks::refuse_call;
 use crate::caller::clobber_errno;
 use crate::entries::is_namesake;
-use crate::{Call, Caller, call_back, may_be_written, names};
+use crate::{Call, Caller, may_be_written, names};
 
 /// The most functions that an assumption lists.
 const MAX_NAMES: usize = 8;
@@ -69,16 +70,17 @@ impl Treatment {
         match treatment {
             Self::Refused => {
                 let name = call.name.into();
-                let mut construct = if is_in_library(call) {
+                let construct = if is_in_library(call) {
                     Construct::UnmodelledCall(name)
+                } else if out.options().undefined_functions == UndefinedFunctions::Error
+                    && !names::belongs_to_implementation(call.name)
+                {
+                    // Nothing is assumed, so it may start a thread with any function that it can name.
+                    Construct::UndefinedCall(name).interfering()
                 } else {
                     Construct::UndefinedCall(name)
                 };
-                if values.iter().any(|value| matches!(value.pointee(), Some(Type::Function(_)))) {
-                    construct = Construct::Interfering(construct.into());
-                }
-                out.refuse(construct);
-                call_back(out, values);
+                refuse_call(out, construct, values);
             }
             Self::SkippedInLibrary | Self::Assumed(_) => clobber_errno(out),
             Self::Harmless => {}

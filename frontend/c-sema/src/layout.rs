@@ -21,6 +21,22 @@ pub struct Record {
     pub layout: Option<Layout>,
 }
 
+/// Whether a type leads to a function through pointers, elements and members, as `struct argp *` does.
+pub fn leads_to_function(ty: &Type, records: &[Record]) -> bool {
+    let (mut open, mut seen) = (vec![ty], std::collections::BTreeSet::new());
+    while let Some(ty) = open.pop() {
+        match ty {
+            Type::Function(_) => return true,
+            Type::Pointer(inner) | Type::Array(inner, _) | Type::Vla(inner, _) => open.push(inner),
+            Type::Record(index) if seen.insert(*index) => {
+                open.extend(records[*index].members.iter().flatten().map(|member| &member.ty));
+            }
+            _ => {}
+        }
+    }
+    false
+}
+
 /// A member; an anonymous structure or union and an unnamed bit-field have no name.
 #[derive(Clone, Debug)]
 pub struct Member {

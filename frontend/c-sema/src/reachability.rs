@@ -63,7 +63,13 @@ pub fn prune<'a>(
 ) -> Vec<Vec<Range>> {
     let mut all: Vec<_> =
         asts.iter().enumerate().map(|(file, ast)| sections(file, ast, symbols)).collect();
-    let live = live_symbols(asts, &all, symbols, roots);
+    let mut live = live_symbols(asts, &all, symbols, roots);
+    // Code that is loaded at run time may refer to any external symbol.
+    if live.iter().any(|symbol| symbol.unit.is_none() && cfa::is_dynamic_linking(symbol.name)) {
+        let external = all.iter().flatten().filter(|one| one.symbol.unit.is_none());
+        let names = external.map(|one| one.symbol.name).chain(roots.iter().copied());
+        live = live_symbols(asts, &all, symbols, &Vec::from_iter(names));
+    }
     let objects: FxHashSet<_> = all
         .iter()
         .flatten()

@@ -8,8 +8,8 @@
 use std::collections::BTreeSet;
 
 use cfa::{
-    Construct, ExprId, ExprKind, FuncId, Module, ObjectId, ObjectOp, Op, PointerExpr, Program,
-    Role, Scope, VarId, is_long_jump,
+    Construct, ExprId, ExprKind, FuncId, Linkage, Module, ObjectId, ObjectOp, Op, PointerExpr,
+    Program, Role, Scope, VarId, is_long_jump, returns_twice,
 };
 use fixedbitset::FixedBitSet;
 use rustc_hash::FxHashSet;
@@ -27,10 +27,24 @@ pub enum Damage {
     /// What a call of code outside the program can: also the state of the library, and what the
     /// [callable](Interference::is_callable) functions write.
     Call,
+    /// What [foreign](Construct::is_foreign) code can: also the variables with external linkage,
+    /// and what the functions with external linkage write.
+    Foreign,
     /// What another thread can, which may be the main one: also every global that is ever written.
     Thread,
     /// All global variables and all objects.
     All,
+}
+
+impl Damage {
+    /// What an unsupported construct may change before execution goes on after it.
+    pub fn of(construct: &Construct) -> Self {
+        match (construct.is_call(), construct.is_foreign()) {
+            (true, false) => Self::Call,
+            (true, true) => Self::Foreign,
+            (false, _) => Self::All,
+        }
+    }
 }
 
 /// What code outside the graph of a module can do.
@@ -58,6 +72,14 @@ struct Writes {
 }
 
 impl Writes {
+    fn has_variable(&self, var: VarId) -> bool {
+        self.has_unknown || self.variables.contains(&var)
+    }
+
+    fn has_object(&self, object: ObjectId) -> bool {
+        self.has_unknown || self.objects.contains(&object)
+    }
+
     fn add(&mut self, module: &Module, op: &Op) {
         self.variables.extend(op.written());
         let mut address = None;
@@ -93,12 +115,36 @@ impl Interference {
         let operations = edges.iter().map(|edge| (module.graph.func(edge.src), &edge.op));
         let calls = CallGraph::from_operations(module.funcs.len(), operations);
         let taken = taken_functions(module);
-        let callable = calls.reachable(taken.iter().copied());
+        let reachable = module.reachable_edges();
+        let (mut starts, mut foreign_callers) = (Vec::new(), BTreeSet::new());
+        for &at in &reachable {
+            if matches!(&edges[at].op, Op::Unsupported { construct } if Self::is_start(construct)) {
+                starts.push(at);
+            }
+        }
+        for (at, edge) in edges.iter().enumerate() {
+            // A model calls through no pointers but those that the program has given it.
+            if matches!(&edge.op, Op::Unsupported { construct } if construct.is_foreign())
+                && !module.is_model(module.func_of(at))
+            {
+                foreign_callers.insert(module.func_of(at));
+            }
+        }
+        let has_foreign = reachable.iter().any(|&at| foreign_callers.contains(&module.func_of(at)));
+        let callable = calls.reachable(entry_points(module));
+        let exported = calls.reachable(external_functions(module));
+        // Any call may lead to foreign code, if that lasts or a callable function runs some.
+        let is_lasting = starts.iter().any(|&at| starts_foreign_code(&edges[at].op));
+        let by_name = if is_lasting || !callable.is_disjoint(&foreign_callers) {
+            Damage::Call
+        } else {
+            Damage::Foreign
+        };
 
         let mut startup = FixedBitSet::with_capacity(edges.len());
         startup.extend(module.startup_edges());
         let mut defined = FxHashSet::default();
-        let [mut by_callable, mut by_any] = [Writes::default(), Writes::default()];
+        let [mut by_callable, mut by_exported, mut by_any]: [Writes; 3] = Default::default();
         for (at, edge) in edges.iter().enumerate() {
             let func = module.graph.func(edge.src);
             if startup.contains(at) {
@@ -110,6 +156,9 @@ impl Interference {
                 continue;
             }
             by_any.add(module, &edge.op);
+            if has_foreign && exported.contains(&func) {
+                by_exported.add(module, &edge.op);
+            }
             // The library may write what its models do.
             if callable.contains(&func) {
                 by_callable.add(module, &edge.op);
@@ -123,9 +172,11 @@ impl Interference {
             let is_own = defined.contains(&id)
                 && !var.temporary
                 && matches!(var.role, Role::Ordinary | Role::StaticLocal);
-            if !is_own || by_callable.has_unknown || by_callable.variables.contains(&id) {
+            if !is_own || by_callable.has_variable(id) {
                 Damage::Call
-            } else if by_any.has_unknown || by_any.variables.contains(&id) {
+            } else if has_foreign && var.is_external || by_exported.has_variable(id) {
+                by_name
+            } else if by_any.has_variable(id) {
                 Damage::Thread
             } else {
                 Damage::All
@@ -138,21 +189,17 @@ impl Interference {
                 Damage::Pointer
             } else if object.scope != Scope::Global {
                 Damage::All
-            } else if object.visible.is_none()
-                || by_callable.has_unknown
-                || by_callable.objects.contains(&id)
-            {
+            } else if object.visible.is_none() || by_callable.has_object(id) {
                 Damage::Call
+            } else if by_exported.has_object(id) {
+                by_name
             } else {
                 Damage::Thread
             }
         };
 
-        let starts = Vec::from_iter(module.reachable_edges().into_iter().filter(|&at| {
-            matches!(&edges[at].op, Op::Unsupported { construct } if Self::is_start(construct))
-        }));
         // A function of the library that is passed on may be `free`, or `longjmp`.
-        let is_foreign = |func: &FuncId| module.funcs[func.index()].body.is_none();
+        let is_undefined = |func: &FuncId| module.funcs[func.index()].body.is_none();
         let is_jump = |(name, func): &(std::sync::Arc<str>, FuncId)| {
             callable.contains(func) && is_long_jump(name)
         };
@@ -161,8 +208,9 @@ impl Interference {
             objects: module.objects.iter().enumerate().map(of_object).collect(),
             later: calls.reachable(called_after(module, &starts)),
             has_start: !starts.is_empty(),
-            may_free: by_callable.frees || taken.iter().any(is_foreign),
+            may_free: is_lasting || by_callable.frees || taken.iter().any(is_undefined),
             may_jump: program.mentions.iter().any(is_jump)
+                || is_lasting && program.mentions.iter().any(|(name, _)| returns_twice(name))
                 || taken.iter().any(|func| is_long_jump(&module.funcs[func.index()].name)),
             callable,
         }
@@ -184,7 +232,8 @@ impl Interference {
         damage >= self.objects[object.index()]
     }
 
-    /// Whether code outside the program can run a function: its address or that of a caller is taken.
+    /// Whether code outside the program can run a function: it or a caller is an [entry
+    /// point](entry_points).
     pub fn is_callable(&self, func: FuncId) -> bool {
         self.callable.contains(&func)
     }
@@ -220,6 +269,35 @@ impl Interference {
     pub fn may_jump(&self) -> bool {
         self.may_jump
     }
+}
+
+/// Whether an operation lets foreign code run at any later time, as a call of `dlopen` does.
+pub fn starts_foreign_code(op: &Op) -> bool {
+    matches!(op, Op::Unsupported { construct }
+        if Interference::is_start(construct) && construct.is_foreign())
+}
+
+/// The functions that a thread, a handler or a library may call at any time: those whose addresses are
+/// taken, and those with external linkage if [foreign code is started](starts_foreign_code).
+pub fn entry_points(module: &Module) -> Vec<FuncId> {
+    let mut found = taken_functions(module);
+    let starts = |at: usize| starts_foreign_code(&module.graph.edges[at].op);
+    if (0..module.graph.edges.len()).any(starts) && module.reachable_edges().into_iter().any(starts)
+    {
+        found.extend(external_functions(module));
+    }
+    found
+}
+
+/// The user's functions with external linkage, except for the entry function.
+fn external_functions(module: &Module) -> impl Iterator<Item = FuncId> {
+    (0..module.funcs.len()).map(FuncId::new).filter(|&func| {
+        let function = &module.funcs[func.index()];
+        function.linkage == Linkage::External
+            && function.body.is_some()
+            && !module.is_model(func)
+            && func != module.main
+    })
 }
 
 /// The functions whose addresses are taken. They are the objects without a size.

@@ -11,17 +11,19 @@
 //!   call that is given it is unsupported. So that its checks are listed, it gets a call that no
 //!   execution makes, after that one.
 //!
-//! The client of a library may call any function with external linkage, or whose address is taken.
+//! The client of a library may call any function with external linkage, or whose address is taken. So
+//! may the code that `dlopen` loads.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use cfa::pointees::{Pointee, PointeeId, Pointees};
 use cfa::{
-    Body, FuncId, Function, HavocOrigin, IntTy, Linkage, Module, ObjectId, Op, Options, Scope,
-    Span, VarId,
+    Body, Construct, FuncId, Function, HavocOrigin, IntTy, Linkage, Module, ObjectId, Op, Options,
+    Scope, Span, VarId,
 };
 use cfa_analysis::memory::{self, Callback, Escape};
+use cfa_analysis::starts_foreign_code;
 use itertools::Itertools;
 use rustc_hash::{FxHashMap, FxHashSet};
 
@@ -49,8 +51,33 @@ pub struct OpaqueCall {
     pub edge: usize,
     /// Its arguments that may be addresses.
     pub arguments: Vec<Escape>,
-    /// What is needed to let it call hooks, if its effects are assumed.
-    pub assumed: Option<AssumedCall>,
+    /// What is known about its effects.
+    pub effects: Effects,
+}
+
+/// How the effects of an [`OpaqueCall`] are treated.
+#[derive(Clone)]
+pub enum Effects {
+    /// They are left out.
+    Skipped,
+    /// They are unsupported, by the edge with this index.
+    Refused(usize),
+    /// They are what the arguments permit.
+    Assumed(AssumedCall),
+}
+
+impl OpaqueCall {
+    fn assumed(&self) -> Option<&AssumedCall> {
+        match &self.effects {
+            Effects::Assumed(call) => Some(call),
+            Effects::Skipped | Effects::Refused(_) => None,
+        }
+    }
+
+    /// Whether the analysis allows for calls of the functions that it finds.
+    fn may_call_back(&self) -> bool {
+        !matches!(self.effects, Effects::Skipped)
+    }
 }
 
 /// A call of a function without a body that does what its arguments permit.
@@ -75,15 +102,31 @@ pub(crate) fn add(
     // Contracts and loop summaries have accounted for the writes of each loop already.
     let models_hooks = !options.has_frames && !options.loop_sites;
     let (mut hooks, mut given) = (None::<Hooks>, BTreeSet::new());
-    let mut kept = FxHashSet::default();
+    let (mut kept, mut has_foreign_client) = (FxHashSet::default(), false);
     loop {
         let reachable = module.reachable_edges();
+        if !has_foreign_client
+            && let Some(&at) =
+                reachable.iter().find(|&&at| starts_foreign_code(&module.graph.edges[at].op))
+        {
+            call_library(module, &annotations.callbacks, at);
+            has_foreign_client = true;
+            continue;
+        }
         let mut called = FxHashSet::from_iter(reachable.iter().map(|&at| module.func_of(at)));
         let mut has_changed = false;
         for (index, callback) in reached(module, annotations, options, &reachable, &called) {
             let Annotations { callbacks, stubs, .. } = annotations;
             let (call, func) = (&callbacks.calls[index], callbacks.functions[&callback.object]);
-            if let Some(assumed) = &call.assumed
+            if let Effects::Refused(at) = call.effects
+                && is_users(module, func)
+                && let Op::Unsupported { construct } = &mut module.graph.edges[at].op
+                && !construct.may_interfere()
+            {
+                *construct = construct.clone().interfering();
+                has_changed = true;
+            }
+            if let Some(assumed) = call.assumed()
                 && models_hooks
                 && callback.is_typed
                 && may_be_hook(module, func)
@@ -99,7 +142,7 @@ pub(crate) fn add(
                     has_changed = true;
                 }
             } else if is_users(module, func)
-                && (called.insert(func) || call.assumed.is_some())
+                && (called.insert(func) || call.may_call_back())
                 && kept.insert(func)
             {
                 // Even if the program calls it too, the passes must allow for any arguments.
@@ -108,7 +151,9 @@ pub(crate) fn add(
             }
         }
         if !has_changed {
-            return hooks.map(|hooks| hooks.describe(module));
+            let hooks = hooks?;
+            hooks.call_from_foreign_code(module);
+            return Some(hooks.describe(module));
         }
     }
 }
@@ -145,7 +190,7 @@ impl Hooks {
         let has_any = new_flag(module, "(a hook is given)");
         let mut hooks =
             Self { dispatch, has_any, is_given: BTreeMap::new(), stubs: FxHashMap::default() };
-        for call in calls.iter().filter_map(|call| call.assumed.as_ref()) {
+        for call in calls.iter().filter_map(OpaqueCall::assumed) {
             hooks.wrap(module, call, dispatcher);
         }
         hooks
@@ -209,6 +254,17 @@ impl Hooks {
         self.stubs.get(&at).copied()
     }
 
+    /// Lets the unsupported calls of foreign code call the hooks too. One round covers any number,
+    /// since nothing that hooks write is known after such a call.
+    fn call_from_foreign_code(&self, module: &mut Module) {
+        let callee = module.func_of(self.dispatch);
+        for at in refused_calls(module, Construct::is_foreign) {
+            Builder::after(module, at, |code| {
+                code.emit(Op::Call { callee, args: Vec::new(), result: None });
+            });
+        }
+    }
+
     fn describe(&self, module: &Module) -> String {
         let names =
             self.is_given.keys().map(|hook| format!("'{}'", module.funcs[hook.index()].name));
@@ -221,6 +277,15 @@ impl Hooks {
              another thread or a handler"
         )
     }
+}
+
+/// The indices of the unsupported edges of some kind in the user's functions.
+pub(crate) fn refused_calls(module: &Module, is_of_kind: fn(&Construct) -> bool) -> Vec<usize> {
+    let is_wanted = |&at: &usize| {
+        matches!(&module.graph.edges[at].op, Op::Unsupported { construct } if is_of_kind(construct))
+            && !module.is_model(module.func_of(at))
+    };
+    (0..module.graph.edges.len()).filter(is_wanted).collect()
 }
 
 /// A function without parameters and edges.
@@ -275,7 +340,7 @@ fn call_library(module: &mut Module, callbacks: &Callbacks, at: usize) {
 }
 
 /// The functions that the opaque calls on `reachable` edges can reach, each after the index of its
-/// call. It is empty if types exclude that an assumed call finds one, and all are `called` anyway.
+/// call. It is empty if types exclude that such a call runs one, and all are `called` anyway.
 fn reached(
     module: &Module,
     annotations: &Annotations,
@@ -290,7 +355,7 @@ fn reached(
             indices.extend(std::iter::repeat_n(index, call.arguments.len()));
             arguments.extend(call.arguments.iter().copied());
             may_find = may_find
-                || call.assumed.is_some()
+                || call.may_call_back()
                     && call
                         .arguments
                         .iter()

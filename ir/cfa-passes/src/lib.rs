@@ -74,7 +74,7 @@ use cfa_analysis::memory::{self, Environment};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 pub use assertions::Failure;
-pub use callbacks::{AssumedCall, Callbacks, OpaqueCall};
+pub use callbacks::{AssumedCall, Callbacks, Effects, OpaqueCall};
 pub use cfa_analysis::memory::{Assumption, Escape};
 pub use cfa_shadow::{Local, Scopes};
 pub use firmware::Interrupts;

@@ -6,6 +6,8 @@
 //! once, until the activation with that number continues after that call. If the entry function is
 //! passed, the buffer was not set or its function has returned.
 //!
+//! An unsupported call of foreign code may jump to any active call of `setjmp`.
+//!
 //! A signal handler may jump too. Once the pass `firmware` has decided where handlers run,
 //! [`Expansion::leave_handlers`] lets the interrupted code unwind from there.
 
@@ -13,14 +15,15 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use cfa::objects::Check;
 use cfa::{
-    BinOp, CmpOp, ExprId, Fault, FuncId, HavocOrigin, IntTy, Module, NodeId, Op, Operands, Options,
-    RegionId, Scope, Span, VarId,
+    BinOp, CmpOp, Construct, ExprId, Fault, FuncId, HavocOrigin, IntTy, Module, NodeId, Op,
+    Operands, Options, RegionId, Scope, Span, VarId,
 };
 use cfa_analysis::CallGraph;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::Annotations;
 use crate::builder::Builder;
+use crate::callbacks::refused_calls;
 
 /// The type of the numbers of activations, which never wrap around.
 const ACTIVATION: IntTy = IntTy { bits: 64, signed: false };
@@ -171,8 +174,10 @@ pub(crate) fn expand(
         target: global("(longjmp target)", CALL),
         value: global("(longjmp value)", int),
     };
-    let calls = unwinding_calls(module, jumps.iter().map(|jump| module.func_of(jump.edge)));
+    let mut calls = unwinding_calls(module, jumps.iter().map(|jump| module.func_of(jump.edge)));
     let assumptions = assumptions(annotations, &calls);
+    let refused = refused_calls(module, Construct::may_jump);
+    calls.extend(unwinding_calls(module, refused.iter().map(|&at| module.func_of(at))));
 
     let mut activations = BTreeMap::new();
     let mut landings: BTreeMap<FuncId, Vec<Landing>> = BTreeMap::new();
@@ -212,6 +217,15 @@ pub(crate) fn expand(
         Builder::after(module, jump.edge, |code| {
             exits.unwinding.start(code, jump, number);
             exits.unwind(code);
+        });
+    }
+    for at in refused {
+        Builder::after(module, at, |code| {
+            let is_left = code.havoc(unknown_jump(), FLAG);
+            code.when(is_left, |code| {
+                exits.unwinding.start_anywhere(code, jumps.len() as i128 + 1);
+                exits.unwind(code);
+            });
         });
     }
     for &call in &calls {
@@ -394,6 +408,18 @@ impl Unwinding {
         let value = exprs.ite(is_valid, call.value, one);
         code.emit(Op::Assign { var: self.value, value });
     }
+
+    /// Starts a jump with any target and any value. `number` is that of no call of `longjmp`.
+    fn start_anywhere(&self, code: &mut Builder<'_>, number: i128) {
+        assign(code, self.origin, number);
+        for var in [self.activation, self.target, self.value] {
+            code.emit(Op::Havoc { var, origin: unknown_jump() });
+        }
+    }
+}
+
+fn unknown_jump() -> HavocOrigin {
+    HavocOrigin::Unmodelled { what: "'longjmp' by a function without a body".into() }
 }
 
 /// The ways in which a jump leaves a location.
@@ -444,7 +470,7 @@ impl Exits {
 
     /// Ends a jump that has found no target.
     fn reject(&self, code: &mut Builder<'_>) {
-        if self.is_checked {
+        if self.is_checked || self.origins.is_empty() {
             for (number, &span) in (1..).zip(&self.origins) {
                 let origin = code.module.read(self.unwinding.origin);
                 let cond = code.module.exprs.equals(origin, number);

@@ -251,13 +251,10 @@ impl<'e, 'c, C: Caller> Expansion<'e, 'c, C> {
             Construct::UnmodelledCall(name)
         };
         let mut construct = Construct::Explained(call.into(), reason.into());
-        let is_function = |value: &Val| matches!(value.pointee(), Some(Type::Function(_)));
-        if acts_later || self.arguments.iter().any(is_function) {
-            construct = Construct::Interfering(construct.into());
+        if acts_later {
+            construct = construct.interfering();
         }
-        self.out.refuse(construct);
-        crate::call_back(self.out, self.arguments);
-        self.out.note_opaque_call(self.arguments);
+        crate::callbacks::refuse_call(self.out, construct, self.arguments);
     }
 
     /// Expands clauses that apply together, and returns the result.

@@ -172,7 +172,7 @@ impl<'a> Lower<'a> {
         if self.calls_foreign_pointers() {
             self.foreign_call(result.as_ref(), &ty.ret, range);
         } else {
-            self.unsupported(Construct::InvalidCallee, range);
+            self.refuse_callee(&values, range);
         }
         self.edge(self.cur, after, Op::Skip, range);
         self.cur = after;

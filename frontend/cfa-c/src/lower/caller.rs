@@ -54,7 +54,7 @@ impl<'a> Caller for Construct<'_, 'a, Call<'_, 'a>> {
         fn call_function(func: FuncId, values: Vec<Val>) -> Val = call_values;
         fn write_global(name: &str, value: Option<Val>) = write_global;
         fn end_process(name: &str) = end_process;
-        fn note_opaque_call(values: &[Val]) = note_opaque_call;
+        fn refuse_call(call: cfa::Construct, values: &[Val]) = refuse_call;
     }
 
     fn prototype(&self) -> Option<FunctionType> {

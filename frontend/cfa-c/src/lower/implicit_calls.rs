@@ -90,8 +90,15 @@ impl<'a> Lower<'a> {
         self.asts.iter().flat_map(|ast| &ast.hooks).any(|(_, hook)| hook.at_exit)
     }
 
-    /// Calls the constructors by priority and then in link order, or the destructors in reverse.
-    pub(super) fn run_hooks(&mut self, at_exit: bool, range: Range) {
+    /// Takes the addresses of the destructors, so that code which may run at any time can call them.
+    pub(super) fn expose_destructors(&mut self) {
+        for (func, ..) in self.hooks(true) {
+            self.function_address(func);
+        }
+    }
+
+    /// The constructors or destructors in ascending order, with their priorities, files and offsets.
+    fn hooks(&self, at_exit: bool) -> Vec<(cfa::FuncId, u64, usize, u32)> {
         let mut hooks = Vec::new();
         for (file, ast) in self.asts.iter().enumerate() {
             for &(name, hook) in ast.hooks.iter().filter(|(_, hook)| hook.at_exit == at_exit) {
@@ -107,6 +114,12 @@ impl<'a> Lower<'a> {
         hooks.sort_unstable();
         hooks.dedup_by_key(|(func, ..)| *func);
         hooks.sort_unstable_by_key(|&(_, priority, file, start)| (priority, file, start));
+        hooks
+    }
+
+    /// Calls the constructors by priority and then in link order, or the destructors in reverse.
+    pub(super) fn run_hooks(&mut self, at_exit: bool, range: Range) {
+        let mut hooks = self.hooks(at_exit);
         if hooks.windows(2).any(|pair| pair[0].1 == pair[1].1) {
             let order =
                 "constructors of equal priority run in link order, and destructors in reverse";

@@ -289,6 +289,16 @@ impl<'a> Lower<'a> {
         c_libc::run_exit_handlers(&mut self.library_call(&call).0, name);
     }
 
+    /// See [`c_libc::may_end_process`].
+    pub(super) fn may_end_process(&mut self, range: Range) {
+        let usage = Usage::Discarded;
+        let call = Call { name: "exit", func: None, args: &[], evaluated: None, usage, range };
+        // The models that run the handlers have unsupported calls of their own.
+        if self.file < self.library {
+            c_libc::may_end_process(&mut self.library_call(&call).0);
+        }
+    }
+
     /// A return from `main` is a call of `exit` (C17 5.1.2.2.3).
     pub(super) fn end_of_main(&mut self, exit: NodeId, range: Range) {
         if self.cur == exit {

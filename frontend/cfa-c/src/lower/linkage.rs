@@ -232,6 +232,15 @@ impl<'a> Lower<'a> {
         let more = flexible_room(unit, &ty, declaration.initialiser);
         let binding =
             self.static_binding(key.name, key.name, ty, taken, more, unit.requested_alignment(id));
+        if key.unit.is_none() {
+            for var in binding.vars() {
+                self.vars[var.index()].is_external = true;
+            }
+            // The library also uses a definition by the program, which overrides its own.
+            if is_libc() {
+                self.set_role(&binding, cfa::Role::Library);
+            }
+        }
         let is_public =
             key.unit.is_none() || self.symbols.get(key).is_some_and(|it| it.is_returned);
         if let Binding::Place(Place::Memory(address), _) = binding

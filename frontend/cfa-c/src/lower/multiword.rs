@@ -85,6 +85,7 @@ impl Lower<'_> {
             return var;
         }
         let var = self.new_var("(rounding mode)", IntTy::INT, Scope::Global, false);
+        self.vars[var.index()].role = cfa::Role::Library;
         let ops = vec![Op::Assign { var, value: self.exprs.constant(IntTy::INT, 0) }];
         self.inits.push(Init { ops, rank: Rank::Explicit, span: self.span(range) });
         *self.multiword.rounding.insert(var)

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use c_sema::pointees::{Access, PointeeBuilder};
 use cfa::ir::{Body, Function, Linkage};
 use cfa::{Construct, ExprId, FuncId, HavocOrigin, IntTy, Op, Scope};
-use cfa_passes::{AssumedCall, Escape, OpaqueCall, Stub, StubArgument as Argument};
+use cfa_passes::{AssumedCall, Effects, Escape, OpaqueCall, Stub, StubArgument as Argument};
 
 use crate::ast::Range;
 use crate::layout::leaves;
@@ -57,7 +57,7 @@ impl<'a> Lower<'a> {
         for (at, (&arg, value)) in args.iter().zip(values).enumerate() {
             let value = self.with_array_type(arg, value);
             let Some(mut found) = self.possible_addresses(&value, range) else {
-                return self.unsupported(Construct::UndefinedCall(name.into()), range);
+                return self.refuse_call(Construct::UndefinedCall(name.into()), values, range);
             };
             if let [Argument { escape, is_pointer: true, .. }] = &mut found[..] {
                 let parameter = params.as_ref().and_then(|params| params.get(at));
@@ -74,8 +74,9 @@ impl<'a> Lower<'a> {
         // Even without arguments, it may call what an earlier call has been given.
         if stub.is_some() || !self.taken_functions().is_empty() {
             let edge = self.marker(range);
-            let assumed = Some(AssumedCall { function: name.into(), edge: stub.unwrap_or(edge) });
-            self.annotations.callbacks.calls.push(OpaqueCall { edge, arguments: escapes, assumed });
+            let call = AssumedCall { function: name.into(), edge: stub.unwrap_or(edge) };
+            let effects = Effects::Assumed(call);
+            self.annotations.callbacks.calls.push(OpaqueCall { edge, arguments: escapes, effects });
         }
     }
 

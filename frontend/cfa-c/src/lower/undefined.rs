@@ -2,9 +2,9 @@
 //! Calls of functions that have no body, model or entry, and what is assumed about them.
 
 use c_libc::{Treatment, names};
-use cfa::UndefinedFunctions;
 use cfa::ir::{HavocOrigin, Op};
-use cfa_passes::OpaqueCall;
+use cfa::{Construct, UndefinedFunctions};
+use cfa_passes::{Effects, OpaqueCall};
 
 use crate::ast::{ExprRef, Range};
 use crate::types::Type;
@@ -37,8 +37,10 @@ impl<'a> Lower<'a> {
                 self.assume_effects(call, values);
                 c_libc::call_back(&mut self.library_call(call).0, values);
             }
-            Treatment::Harmless | Treatment::Assumed(UndefinedFunctions::Competition) => {}
-            _ => self.note_opaque_call(values, range),
+            Treatment::Refused
+            | Treatment::Harmless
+            | Treatment::Assumed(UndefinedFunctions::Competition) => {}
+            _ => self.note_opaque_call(values, Effects::Skipped, range),
         }
         if let Treatment::Assumed(_) = treatment {
             self.undefined.insert(name.to_owned());
@@ -51,9 +53,33 @@ impl<'a> Lower<'a> {
         treatment.result(&mut self.library_call(call).0, &description)
     }
 
-    /// Records the addresses that a function without a body is given, so that a pass lists the checks
-    /// of the functions which they reach.
-    pub(super) fn note_opaque_call(&mut self, values: &[Val], range: Range) {
+    /// Emits an unsupported call. It may end the process, and at any time call the functions that it
+    /// finds from `values`.
+    pub(super) fn refuse_call(&mut self, mut call: Construct, values: &[Val], range: Range) {
+        if values.iter().any(|value| matches!(value.pointee(), Some(Type::Function(_)))) {
+            call = call.interfering();
+        }
+        if call.is_foreign() && call.may_interfere() {
+            self.expose_destructors();
+        }
+        self.unsupported(call, range);
+        let refusal = self.graph.edges.len() - 1;
+        self.note_opaque_call(values, Effects::Refused(refusal), range);
+        self.may_end_process(range);
+    }
+
+    /// Emits the case of a call through a pointer in which that points to no function of the program.
+    pub(super) fn refuse_callee(&mut self, values: &[Val], range: Range) {
+        self.unsupported(Construct::InvalidCallee, range);
+        let usage = c_libc::Usage::Discarded;
+        let call = Call { name: "", func: None, args: &[], evaluated: None, usage, range };
+        c_libc::call_back(&mut self.library_call(&call).0, values);
+        self.may_end_process(range);
+    }
+
+    /// Records the addresses that a function without a body is given, so that a pass finds the
+    /// functions which they reach.
+    fn note_opaque_call(&mut self, values: &[Val], effects: Effects, range: Range) {
         if !self.is_evaluated() {
             return;
         }
@@ -64,7 +90,7 @@ impl<'a> Lower<'a> {
         }
         if !arguments.is_empty() {
             let edge = self.marker(range);
-            self.annotations.callbacks.calls.push(OpaqueCall { edge, arguments, assumed: None });
+            self.annotations.callbacks.calls.push(OpaqueCall { edge, arguments, effects });
         }
     }
 

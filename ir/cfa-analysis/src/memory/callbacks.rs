@@ -5,7 +5,7 @@
 //! the cases to which the pointer may point.
 
 use cfa::builder::Adjacency;
-use cfa::{CmpOp, ExprId, ExprKind, FuncId, FunctionRole, Module, NodeId, ObjectId, Op};
+use cfa::{CmpOp, Construct, ExprId, ExprKind, FuncId, FunctionRole, Module, NodeId, ObjectId, Op};
 use rustc_hash::FxHashSet;
 
 use super::provenance::{Provenance, Tag};
@@ -36,6 +36,10 @@ pub fn nodes_called_by(
                 {
                     continue;
                 }
+            }
+            // What follows a call through an invalid pointer is undefined.
+            if matches!(edge.op, Op::Unsupported { construct: Construct::InvalidCallee }) {
+                continue;
             }
             todo.push(edge.dst);
             if let Op::Call { callee, .. } = edge.op

@@ -102,7 +102,7 @@ fn written_global<'m>(module: &'m Module, functions: &BTreeSet<FuncId>) -> Optio
             return (object.scope == Scope::Global).then_some(&*object.name);
         }
         let var = &module.vars[edge.op.written()?.index()];
-        let is_named = !var.temporary && var.role == Role::Ordinary;
+        let is_named = !var.temporary && matches!(var.role, Role::Ordinary | Role::Library);
         (var.scope == Scope::Global && is_named).then_some(&*var.name)
     })
 }
