@@ -70,7 +70,8 @@ impl Construct {
     /// does. Such code can also name the program's variables and functions with external linkage.
     pub fn is_foreign(&self) -> bool {
         match self.innermost() {
-            Self::UndefinedCall(_) | Self::InvalidCallee => true,
+            Self::UndefinedCall(name) => !name.starts_with("__builtin_"),
+            Self::InvalidCallee => true,
             Self::UnmodelledCall(name) => is_dynamic_linking(name),
             // Apart from its callback, that function is assumed to keep to its arguments.
             Self::Callback { .. } => false,

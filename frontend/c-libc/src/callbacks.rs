@@ -58,17 +58,19 @@ pub fn call_back(out: &mut impl Caller, values: &[Val]) {
 /// Emits an unsupported call with the arguments `values`, and what it may do besides returning.
 pub(crate) fn refuse_call(out: &mut impl Caller, mut call: Construct, values: &[Val]) {
     let mut given = values.to_vec();
-    if let Construct::UnmodelledCall(name) = call.innermost() {
-        // The library takes functions only from pointers of their types, unless it has no types.
-        if &**name != "syscall" {
-            given.retain(|value| match value {
-                Val::Int(_, ty) | Val::Aggregate(_, ty) => leads_to_function(ty, out.records()),
-                _ => false,
-            });
-        }
-        if cfa::is_dynamic_linking(name) {
-            call = call.interfering();
-        }
+    let name = match call.innermost() {
+        Construct::UnmodelledCall(name) => &**name,
+        _ => "",
+    };
+    // The library and the builtins take functions only from pointers of their types.
+    if !call.is_foreign() && name != "syscall" {
+        given.retain(|value| match value {
+            Val::Int(_, ty) | Val::Aggregate(_, ty) => leads_to_function(ty, out.records()),
+            _ => false,
+        });
+    }
+    if cfa::is_dynamic_linking(name) {
+        call = call.interfering();
     }
     out.refuse_call(call, &given);
     call_back(out, values);

@@ -12,7 +12,7 @@ static int table[4], own;
 static int get(int index) { return table[index]; }
 int main(void) {
   Visitor visit = find_visitor();
-  if (!visit) return 0;
+  if (!visit || visit == (Visitor)get) return 0;
   own = 1;
   get(0);
   visit(get);
