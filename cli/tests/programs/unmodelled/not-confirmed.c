@@ -4,7 +4,7 @@
 #include <unistd.h>
 
 int main(void) {
-  if (getpid() != 7000000) return 0;
+  if (getpgrp() != 7000000) return 0;
   int *nothing = 0;
   return *nothing;
 }

@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 int main(void) {
-  int first[2] = {0, getpid()}, second[2];
+  int first[2] = {0, getpgrp()}, second[2];
   memcpy(second, first, sizeof first);
   assert(second[1] != 7000000);
 }
