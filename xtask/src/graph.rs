@@ -27,7 +27,8 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("c-harness", &["cfa", "c-syntax", "c-sema"]),
     ("c-expand", &["cfa", "c-syntax", "c-sema"]),
     ("c-arith", &["cfa", "c-syntax", "c-sema", "c-expand"]),
-    ("c-libc", &["cfa", "c-syntax", "c-sema", "c-spec", "c-expand", "c-arith"]),
+    ("c-formats", &["cfa", "c-syntax", "c-sema", "c-spec"]),
+    ("c-libc", &["cfa", "c-syntax", "c-sema", "c-spec", "c-formats", "c-expand", "c-arith"]),
     (
         "cfa-c",
         &[

@@ -7,15 +7,6 @@ use c_syntax::ast::{Ast, Expr, ExprRef};
 use c_syntax::strings;
 use cfa::{Exprs, IntTy, MachineModel};
 
-/// The index of the argument of a function of the library that is a format of `printf`, if any.
-pub(crate) fn format_of(name: &str) -> Option<usize> {
-    let entry = c_spec::library::entry(cfa::plain_name(name))?;
-    entry.all_clauses().into_iter().find_map(|clause| match clause {
-        c_spec::Clause::Prints(format) => Some(format.operand.parameter().0),
-        _ => None,
-    })
-}
-
 /// The bytes of a format argument, if it is a literal.
 pub fn literal_format(ast: &Ast<'_>, arg: ExprRef) -> Option<Vec<u8>> {
     let Expr::Str(text) = ast.expr(arg) else { return None };

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! A case split on the literals that a format may be.
 //!
-//! If `format_flow` finds three literals, and the first two take the same arguments, the code is
+//! If `c-formats` finds three literals, and the first two take the same arguments, the code is
 //!
 //! ```c
 //! if (format == "no %s" || format == "bad %s") { /* as for "%s" */ }
@@ -13,11 +13,11 @@
 //! compared through a ghost variable: what matters is which literal it is derived from, and not
 //! whether literals share their storage.
 
+use c_formats::{Literal, PossibleFormats};
 use c_sema::types::Type;
 use cfa::{CmpOp, ExprId, NodeId};
 
 use crate::Caller;
-use crate::format_flow::{Literal, PossibleFormats};
 use crate::translations::LastTranslation;
 
 /// A longer copy of a literal is not recognised, since its characters are compared one by one.

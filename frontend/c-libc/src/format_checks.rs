@@ -7,6 +7,7 @@
 
 use c_expand::Val;
 use c_expand::variadic::{self, Mismatch};
+use c_formats::Literal;
 use c_sema::types::{Type, int};
 use c_syntax::ast::{Expr, ExprRef};
 use c_syntax::strings;
@@ -17,7 +18,6 @@ use crate::caller::fail;
 use crate::format::{Count, MODIFIERS, Size, Specification, contains_percent_n};
 use crate::format::{is_universal_length, may_be_written};
 use crate::format_cases::{Format, Translations, by_cases};
-use crate::format_flow::Literal;
 use crate::preconditions::{check_string, scan_string, word_argument};
 use crate::{Call, Caller};
 

@@ -32,7 +32,7 @@
 //! | `callbacks`, `exits` | calls of the program by the library, also when the process ends |
 //! | `heap`, `intrinsics` | `malloc` and its relatives; what models in C cannot express |
 //! | `printf`, `scanf`, `sscanf`, `format` | formatted output and input |
-//! | `format_flow`, `format_cases`, `translations` | formats that are not literals; `gettext` |
+//! | `format_cases`, `translations` | formats that are not literals; `gettext` |
 //! | `math`, `builtins`, `bits`, `overflow`, `atomic` | `<math.h>`, `<stdbit.h>` and type-generic builtins |
 //! | `cprover`, `cprover_arrays` | CBMC's predicates, uninterpreted functions and functions on arrays |
 //! | `preconditions`, `format_checks`, `members` | checks of arguments |
@@ -54,7 +54,6 @@ mod exits;
 mod format;
 mod format_cases;
 mod format_checks;
-mod format_flow;
 mod getopt;
 mod heap;
 mod intrinsics;
@@ -84,6 +83,7 @@ use c_expand::Val;
 
 pub use aliases::{aliased_type, has_same_representation};
 pub use atomic::atomic;
+pub use c_formats::{FormatFlow, Literal, PossibleFormats};
 pub use callbacks::{call_back, refuse_own_system_call};
 pub use caller::{Call, Caller};
 pub use conditions::model_covers;
@@ -93,7 +93,6 @@ pub use drafts::draft_specification;
 pub use entries::{alias_for, entry_for, expand_entry, specifications};
 pub use exits::{may_end_process, run_exit_handlers};
 pub use format::{literal_format, may_be_written};
-pub use format_flow::{FormatFlow, Literal, PossibleFormats};
 pub use getopt::OPTION_INVARIANT;
 pub use heap::allocation;
 pub use intrinsics::intrinsic;

@@ -6,6 +6,7 @@ use c_sema::types::Type;
 use c_syntax::ast::Ast;
 use cfa::{FuncId, MachineModel};
 
+use crate::entries::invalidate_results;
 use crate::environment::{exposes_environment, uses_environment, variable};
 use crate::locale::changes_locale;
 use crate::members::check_extent;
@@ -67,6 +68,7 @@ pub fn call_model(out: &mut impl Caller, call: &Call<'_>, func: FuncId) -> Val {
     expect_open_stream(out, call, &values);
     let returned = out.call_function(func, values.clone());
     note_stream(out, call, &values, &returned);
+    invalidate_results(out, call, &values);
     match returned {
         Val::Int(result, ty) => Val::Int(unspecified_result(out, call, result), ty),
         value => value,

@@ -5,6 +5,7 @@
 //! model makes the accesses itself, and [`requirements`] adds what those do not show.
 
 use c_expand::Val;
+use c_formats::format_of;
 use c_sema::types::{Type, int};
 use c_spec::{Clause, Extent};
 use c_syntax::ast::ExprRef;
@@ -14,7 +15,6 @@ use cfa::{BinOp, CmpOp, ExprId, Fault, Op, Operands, plain_name};
 use crate::aliases::target_of;
 use crate::caller::fail;
 use crate::entries::check_entry;
-use crate::format::format_of;
 use crate::format_checks::check_format;
 use crate::members::check_room;
 use crate::names::CHARACTERS;

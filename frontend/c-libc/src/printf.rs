@@ -7,11 +7,12 @@
 
 use c_expand::Val;
 use c_expand::variadic::{self, Mismatch};
+use c_formats::format_of;
 use c_sema::types::{Type, int};
 use cfa::{BinOp, CmpOp, ExprId, Fault, IntTy, MachineModel, Op};
 
 use crate::caller::only_if;
-use crate::format::{Count, Size, Specification, format_of, literal_format, wide_format};
+use crate::format::{Count, Size, Specification, literal_format, wide_format};
 use crate::format_cases::{Format, Translations, by_cases};
 use crate::format_checks;
 use crate::members::check_extent;

@@ -10,6 +10,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::LazyLock;
 
+use c_formats::{TRANSLATING, message_arguments};
 use c_sema::SemanticModel;
 use c_sema::symbols::Symbols;
 use c_sema::types::{FunctionType, Type};
@@ -25,7 +26,7 @@ use crate::conditions::Uses;
 use crate::declared::{self, STRUCTURES, integer_name};
 use crate::format::literal_format;
 use crate::locale::changes_locale;
-use crate::translations::{TRANSLATE, TRANSLATING, message_arguments};
+use crate::translations::TRANSLATE;
 use crate::usage::{Usage, usages};
 use crate::{
     environment, getopt, heap, math, member_in, names, printf, scanf, signals, sscanf, streams,

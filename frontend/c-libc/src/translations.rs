@@ -4,11 +4,10 @@
 //! In the locale "C" they return the message itself. In a program that may select another locale, the
 //! result may also be any other string. As a format, it is assumed to take the same arguments.
 
-use std::ops::Range;
-
 use c_expand::{Assumption, Val};
+use c_formats::message_arguments;
 use c_sema::types::Type;
-use cfa::{ExprId, Fault, Op, VarId, plain_name};
+use cfa::{ExprId, Fault, Op, VarId};
 
 use crate::preconditions::{check_string, word_argument};
 use crate::{Call, Caller};
@@ -16,25 +15,8 @@ use crate::{Call, Caller};
 /// The model that returns a translation. It is linked only if the program may leave the locale "C".
 pub(crate) const TRANSLATE: &str = "__translate";
 
-/// The functions, each with the positions of its message and of the plural, if there is one. A domain may
-/// precede these, and a count follows a plural.
-pub(crate) const TRANSLATING: [(&str, Range<usize>); 6] = [
-    ("gettext", 0..1),
-    ("dgettext", 1..2),
-    ("dcgettext", 1..2),
-    ("ngettext", 0..2),
-    ("dngettext", 1..3),
-    ("dcngettext", 1..3),
-];
-
 const ASSUMPTION: &str = "a translation by 'gettext' has less than 131072 bytes and, as a format, the \
                           conversions of its message, as 'msgfmt --check' demands";
-
-/// The positions of the messages, if a function is one of [`TRANSLATING`].
-pub(crate) fn message_arguments(function: &str) -> Option<Range<usize>> {
-    let found = TRANSLATING.into_iter().find(|(name, _)| *name == plain_name(function));
-    found.map(|(_, positions)| positions)
-}
 
 /// The ghost variables that hold the latest translation that may be used as a format, and its message.
 pub(crate) struct LastTranslation {

@@ -7,10 +7,12 @@ struct FTW: base 0..; level 0..
 
 opendir(path): reads string path; returns null or new handle DIR; changes descriptors
 fdopendir(file): returns null or new handle DIR; changes descriptors
-closedir(directory): frees handle DIR directory; returns -1..0; changes descriptors
-readdir(directory): uses handle DIR directory; returns null or static object
+closedir(directory): frees handle DIR directory; returns -1..0; changes descriptors;
+    invalidates directories
+readdir(directory): uses handle DIR directory; returns null or static object; lends directories;
+    invalidates directories
 readdir_r(directory, entry, found): uses handle DIR directory; may write *entry;
-    stores null or entry in *found; returns 0..
+    stores null or entry in *found; returns 0..; invalidates directories
 rewinddir(directory): uses handle DIR directory
 seekdir(directory, position): uses handle DIR directory
 telldir(directory): uses handle DIR directory
@@ -31,8 +33,8 @@ nftw(path, visit, limit, flags): reads string path;
     calls visit(static string, static object, 0..6, static object); changes descriptors; glibc
 fts_open(paths, options, compare): reads strings paths; calls later compare?(any, any);
     returns null or new handle FTS; changes descriptors
-fts_read(tree): uses handle FTS tree; returns any; changes descriptors
-fts_children(tree, options): uses handle FTS tree; returns any
+fts_read(tree): uses handle FTS tree; returns any; changes descriptors; may write *tree
+fts_children(tree, options): uses handle FTS tree; returns any; may write *tree
 fts_set(tree, entry, instruction): uses handle FTS tree; updates *entry
 fts_close(tree): frees handle FTS tree; returns -1..0; changes descriptors
 

@@ -7,28 +7,27 @@ struct lconv: decimal_point static string; thousands_sep static string; grouping
     negative_sign static string
 
 # Locales. LC_GLOBAL_LOCALE is -1.
-# The next call may free the result, which static storage could not show.
-setlocale(category, name): reads string name?; returns any;
-    when name != 0 { changes locale }
-localeconv(): returns static object
+setlocale(category, name): reads string name?; returns null or static string; lends setlocale;
+    invalidates setlocale; when name != 0 { changes locale; invalidates locale }
+localeconv(): returns static object; lends locale
 newlocale(categories, name, base): reads string name; frees handle locale_t base? if result != 0;
-    returns null or new handle locale_t
+    returns null or new handle locale_t; invalidates locale
 duplocale(locale): returns null or new handle locale_t;
     when locale != -1 { uses handle locale_t locale }
-freelocale(locale): frees handle locale_t locale
+freelocale(locale): frees handle locale_t locale; invalidates locale
 uselocale(locale): returns any; when locale == -1 { changes locale };
     when locale != 0 { uses handle locale_t locale; keeps locale; changes locale }
 getlocalename_l(category, locale): returns null or static string;
-    when locale != -1 { uses handle locale_t locale }
+    when locale != -1 { uses handle locale_t locale }; lends locale
 # Outside the items of POSIX, some of glibc's are numbers or tables.
 nl_langinfo(item): when item == 14 || item >= 0x10000 && item <= 0x10002
         || item >= 0x20000 && item <= 0x2002c || item == 0x2006c || item == 0x4000f
-        || item >= 0x50000 && item <= 0x50003 { returns static string };
+        || item >= 0x50000 && item <= 0x50003 { returns static string; lends locale };
     otherwise { returns any }
 nl_langinfo_l(item, locale): uses handle locale_t locale;
     when item == 14 || item >= 0x10000 && item <= 0x10002 || item >= 0x20000 && item <= 0x2002c
         || item == 0x2006c || item == 0x4000f || item >= 0x50000 && item <= 0x50003 {
-        returns static string };
+        returns static string; lends locale };
     otherwise { returns any }
 strfmon(text, size, format, ...): writes string text[size]; reads string format; returns -1..size;
     unchecked "the arguments of a monetary format"
@@ -60,15 +59,18 @@ dngettext_l(domain, singular, plural, count, locale): reads string domain?; read
 dcngettext_l(domain, singular, plural, count, category, locale): reads string domain?;
     reads string singular; reads string plural; uses handle locale_t locale;
     returns singular or plural or static string
-textdomain(domain): reads string domain?; returns null or static string
+textdomain(domain): reads string domain?; returns null or static string; lends domains;
+    invalidates domains
 bindtextdomain, bind_textdomain_codeset(domain, value): reads string domain?; reads string value?;
-    returns null or static string
+    returns null or static string; lends domains; invalidates domains
 
 # Catalogues. Programs pass on the -1 of a failed `catopen`, which glibc accepts.
 catopen(name, flags): reads string name; returns -1 or new handle nl_catd
 catgets(catalogue, set, number, fallback): may read string fallback?;
-    returns fallback or static string; when catalogue != -1 { uses handle nl_catd catalogue }
-catclose(catalogue): returns -1..0; when catalogue != -1 { frees handle nl_catd catalogue }
+    returns fallback or static string; when catalogue != -1 { uses handle nl_catd catalogue };
+    lends catalogues
+catclose(catalogue): returns -1..0; when catalogue != -1 { frees handle nl_catd catalogue };
+    invalidates catalogues
 
 # Conversions. Without input, `iconv` returns to the initial state.
 iconv_open(to, from): reads string to; reads string from; returns -1 or new handle iconv_t

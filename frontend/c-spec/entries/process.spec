@@ -68,7 +68,7 @@ dlsym(library, name): reads string name; unsupported "the address of a symbol by
 dlvsym(library, name, version): reads string name; reads string version;
     unsupported "the address of a symbol by its name"
 dlclose(library): unsupported "the unloading of code at run time"
-dlerror(): returns null or static string
+dlerror(): returns null or static string; lends dlerror; invalidates dlerror
 dladdr(address, information): keeps address; writes *information
 
 alias getrlimit64 = getrlimit

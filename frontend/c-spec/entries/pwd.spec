@@ -12,11 +12,24 @@ struct spwd: sp_namp static string; sp_pwdp null or static string
 struct mntent: mnt_fsname static string; mnt_dir static string; mnt_type static string;
     mnt_opts static string
 
-getpwnam, getgrnam, getspnam, getttynam(name): reads string name; returns null or static object
-getpwuid, getgrgid(id): returns null or static object
-getpwent, getgrent, getspent, getttyent(): returns null or static object; changes descriptors
-setpwent, endpwent, setgrent, endgrent, setspent, endspent, setttyent, endttyent():
-    changes descriptors
+getttynam(name): reads string name; returns null or static object; lends terminals;
+    invalidates terminals
+getspnam(name): reads string name; returns null or static object; lends passwords;
+    invalidates passwords
+getgrnam(name): reads string name; returns null or static object; lends groups; invalidates groups
+getpwnam(name): reads string name; returns null or static object; lends users; invalidates users
+getgrgid(id): returns null or static object; lends groups; invalidates groups
+getpwuid(id): returns null or static object; lends users; invalidates users
+getttyent(): returns null or static object; changes descriptors; lends terminals;
+    invalidates terminals
+getspent(): returns null or static object; changes descriptors; lends passwords;
+    invalidates passwords
+getgrent(): returns null or static object; changes descriptors; lends groups; invalidates groups
+getpwent(): returns null or static object; changes descriptors; lends users; invalidates users
+setttyent, endttyent(): changes descriptors; invalidates terminals
+setspent, endspent(): changes descriptors; invalidates passwords
+setgrent, endgrent(): changes descriptors; invalidates groups
+setpwent, endpwent(): changes descriptors; invalidates users
 getpwnam_r, getgrnam_r, getspnam_r(name, entry, buffer, size, found): reads string name;
     writes *entry if 0; writes buffer[size]; keeps buffer; stores null or entry in *found;
     returns 0..
@@ -36,12 +49,14 @@ initgroups(user, group): reads string user; returns -1..0
 setgroups(count, groups): reads groups[count]?; returns -1..0
 
 # Logins. The arrays of a record need not have terminators.
-getutxent, getutent(): returns null or static object; changes descriptors
+getutxent, getutent(): returns null or static object; changes descriptors; lends logins;
+    invalidates logins
 getutxid, getutxline, getutid, getutline(wanted): reads *wanted; returns null or static object;
-    changes descriptors
+    changes descriptors; lends logins; invalidates logins
 pututxline, pututline(record): reads *record; returns null or record or static object;
-    changes descriptors
-setutxent, endutxent, setutent, endutent(): changes descriptors
+    changes descriptors; lends logins; invalidates logins
+setutxent, setutent(): changes descriptors
+endutxent, endutent(): changes descriptors; invalidates logins
 utmpxname, utmpname(path): reads string path; returns -1..0; changes descriptors
 updwtmpx, updwtmp(path, record): reads string path; reads *record
 login(record): reads *record
@@ -51,8 +66,9 @@ logwtmp(line, name, host): reads string line; reads string name; reads string ho
 # Mounted file systems
 setmntent(path, mode): reads string path; reads string mode; returns null or new stream;
     changes descriptors
-endmntent(stream): frees stream stream?; returns 1; changes descriptors
-getmntent(stream): uses stream stream; returns null or static object; changes streams
+endmntent(stream): frees stream stream?; returns 1; changes descriptors; invalidates mounts
+getmntent(stream): uses stream stream; returns null or static object; changes streams; lends mounts;
+    invalidates mounts
 getmntent_r(stream, entry, buffer, size): uses stream stream; writes *entry if 0;
     writes buffer[size]; keeps buffer; returns null or entry; changes streams
 addmntent(stream, entry): uses stream stream; reads *entry; reads string entry->mnt_fsname;

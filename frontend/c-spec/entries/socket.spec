@@ -8,7 +8,8 @@ struct servent: s_name static string; s_aliases static strings; s_proto static s
 
 # Sockets
 socket(domain, type, protocol): returns -1..; changes descriptors
-socketpair(domain, type, protocol, ends): writes ends[2]; returns -1..0; changes descriptors
+socketpair(domain, type, protocol, ends): writes ends[2]; returns -1..0; changes descriptors;
+    may block
 bind, connect(socket, address, length): reads address[length bytes]?; returns -1..0;
     changes descriptors
 listen, shutdown(socket, argument): returns -1..0; changes descriptors
@@ -72,10 +73,17 @@ getaddrinfo_a(mode, requests, count, event): calls concurrently event->_function
     unsupported "an asynchronous request"
 gai_strerror, hstrerror(error): returns static string
 herror(prefix): reads string prefix?
-__h_errno_location(): returns static object; keeps errno
-gethostbyname, getnetbyname, getprotobyname(name): reads string name; returns null or static object
-gethostbyname2(name, family): reads string name; returns null or static object
-gethostbyaddr(address, length, family): reads address[length]; returns null or static object
+__h_errno_location(): unsupported "the variable h_errno, which the resolver changes"
+getprotobyname(name): reads string name; returns null or static object; lends protocols;
+    invalidates protocols
+getnetbyname(name): reads string name; returns null or static object; lends networks;
+    invalidates networks
+gethostbyname(name): reads string name; returns null or static object; lends hosts;
+    invalidates hosts
+gethostbyname2(name, family): reads string name; returns null or static object; lends hosts;
+    invalidates hosts
+gethostbyaddr(address, length, family): reads address[length]; returns null or static object;
+    lends hosts; invalidates hosts
 gethostbyname_r(name, entry, buffer, size, found, error): reads string name; writes *entry if 0;
     writes buffer[size]; keeps buffer; stores null or entry in *found; writes *error
 gethostbyname2_r(name, family, entry, buffer, size, found, error): reads string name;
@@ -84,14 +92,27 @@ gethostbyname2_r(name, family, entry, buffer, size, found, error): reads string 
 gethostbyaddr_r(address, length, family, entry, buffer, size, found, error): reads address[length];
     writes *entry if 0; writes buffer[size]; keeps buffer; stores null or entry in *found;
     writes *error
-getnetbyaddr(network, family): returns null or static object
-getprotobynumber(number): returns null or static object
+getnetbyaddr(network, family): returns null or static object; lends networks; invalidates networks
+getprotobynumber(number): returns null or static object; lends protocols; invalidates protocols
 getservbyname(name, protocol): reads string name; reads string protocol?;
-    returns null or static object
-getservbyport(port, protocol): reads string protocol?; returns null or static object
-gethostent, getnetent, getprotoent, getservent(): returns null or static object; changes descriptors
-sethostent, setnetent, setprotoent, setservent(stay_open): changes descriptors
-endhostent, endnetent, endprotoent, endservent(): changes descriptors
+    returns null or static object; lends services; invalidates services
+getservbyport(port, protocol): reads string protocol?; returns null or static object;
+    lends services; invalidates services
+getservent(): returns null or static object; changes descriptors; lends services;
+    invalidates services
+getprotoent(): returns null or static object; changes descriptors; lends protocols;
+    invalidates protocols
+getnetent(): returns null or static object; changes descriptors; lends networks;
+    invalidates networks
+gethostent(): returns null or static object; changes descriptors; lends hosts; invalidates hosts
+setservent(stay_open): changes descriptors; invalidates services
+setprotoent(stay_open): changes descriptors; invalidates protocols
+setnetent(stay_open): changes descriptors; invalidates networks
+sethostent(stay_open): changes descriptors; invalidates hosts
+endservent(): changes descriptors; invalidates services
+endprotoent(): changes descriptors; invalidates protocols
+endnetent(): changes descriptors; invalidates networks
+endhostent(): changes descriptors; invalidates hosts
 
 # Interfaces. IF_NAMESIZE is 16.
 if_nametoindex(name): reads string name

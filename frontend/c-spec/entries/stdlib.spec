@@ -68,7 +68,7 @@ strtol_l, strtoll_l, strtoul_l, strtoull_l(text, end, base, locale): reads strin
 strfromd, strfromf, strfroml(text, size, format, value): reads string format;
     writes string text[size]? if result >= 0 && size > 0
 ecvt, fcvt, qecvt, qfcvt(value, digits, point, sign): writes *point; writes *sign;
-    returns null or static string
+    returns null or static string; lends digits; invalidates digits
 gcvt, qgcvt(value, digits, text): returns text;
     when digits > 0 { may write text[digits + 32] }; otherwise { may write text[32] }
 a64l(text): may read string text[6]

@@ -88,13 +88,15 @@ strsep(rest, delimiters): reads *rest; reads string delimiters; keeps errno;
         stores null or into (*rest) in *rest; returns into (*rest) };
     otherwise { returns null }
 
-# Messages. With _GNU_SOURCE, `strerror_r` need not use the buffer.
-strerror(error): returns static string; glibc
-strerror_l(error, locale): uses handle locale_t locale; returns null or static string
+# Messages. With _GNU_SOURCE, `strerror_r` returns a pointer and need not use the buffer. Where it
+# is declared to return a number, the entry of `__xpg_strerror_r` applies.
+strerror(error): returns static string; lends strerror; lends locale; invalidates strerror; glibc
+strerror_l(error, locale): uses handle locale_t locale; returns null or static string;
+    lends strerror; lends locale; invalidates strerror
 strerror_r(error, text, size): may write text[size]; returns text or static string; glibc
 __xpg_strerror_r(error, text, size): writes string text[size] if result == 0
 strerrorname_np, strerrordesc_np, sigabbrev_np, sigdescr_np(number): returns null or static string
-strsignal(signal): returns static string
+strsignal(signal): returns static string; lends strsignal; lends locale; invalidates strsignal
 
 # Paths. <libgen.h> renames `basename` to the variant of POSIX, which may shorten its argument.
 basename(path): reads string path; returns into path; keeps errno; glibc

@@ -14,7 +14,7 @@ cfmakeraw(settings): updates *settings; keeps errno
 
 # The manual gives no bound for the name; glibc's buffer for it has PATH_MAX bytes.
 openpty(master, slave, name, settings, size): writes *master; writes *slave; may write name?[4096];
-    reads *settings?; reads *size?; returns -1..0; changes descriptors
+    reads *settings?; reads *size?; returns -1..0; changes descriptors; may block
 forkpty(master, name, settings, size): writes *master; may write name?[4096]; reads *settings?;
     reads *size?; returns -1..; changes descriptors; changes signals; changes process
 login_tty(file): returns -1..0; changes descriptors

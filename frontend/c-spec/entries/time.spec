@@ -30,7 +30,7 @@ clock_nanosleep(clock, flags, duration, remaining): reads *duration; writes *rem
     returns 0..
 
 # Calendars. In glibc, even the conversions to UTC initialise the time zone.
-tzset(): sets tzname; sets timezone; sets daylight
+tzset(): sets tzname; sets timezone; sets daylight; invalidates tm
 gmtime, localtime(time): reads *time; returns null or static object; sets tzname; sets timezone;
     sets daylight
 gmtime_r, localtime_r(time, parts): reads *time; writes *parts; returns null or parts; sets tzname;
@@ -39,7 +39,8 @@ mktime, timegm, timelocal(parts): updates *parts; sets tzname; sets timezone; se
 dysize(year): returns 365..366; keeps errno
 asctime(parts): reads *parts; returns null or static string
 asctime_r(parts, text): reads *parts; writes string text[26]; returns null or text
-ctime(time): reads *time; returns null or static string; sets tzname; sets timezone; sets daylight
+ctime(time): reads *time; returns null or static string; sets tzname; sets timezone; sets daylight;
+    invalidates tm
 ctime_r(time, text): reads *time; writes string text[26]; returns null or text; sets tzname;
     sets timezone; sets daylight
 # `%Z` prints the name of the zone.

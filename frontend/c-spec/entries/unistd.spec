@@ -34,8 +34,10 @@ closefrom(first): changes descriptors
 dup(file): returns -1..; changes descriptors
 dup2(file, copy): returns -1 or copy; changes descriptors
 dup3(file, copy, flags): returns -1 or copy; changes descriptors
-pipe(ends): writes ends[2]; returns -1..0; changes descriptors
-pipe2(ends, flags): writes ends[2]; returns -1..0; changes descriptors
+# A transfer on the program's own descriptors may wait for the program itself. It cannot tell them
+# from others, so `may block` is in the entries that create them.
+pipe(ends): writes ends[2]; returns -1..0; changes descriptors; may block
+pipe2(ends, flags): writes ends[2]; returns -1..0; changes descriptors; may block
 fsync, fdatasync, syncfs, fchdir(file): returns -1..0
 sync():
 ftruncate(file, length): returns -1..0
@@ -108,10 +110,12 @@ getgroups(count, groups): writes groups[count]?; when count > 0 { returns -1..co
 group_member(group):
 getlogin(): returns null or static string
 getlogin_r(name, size): writes string name[size] if result == 0
-getusershell(): returns null or static string
-setusershell, endusershell(): changes descriptors
-getpass(prompt): reads string prompt; returns null or static string; changes streams
-crypt(phrase, setting): reads string phrase; reads string setting; returns null or static string
+getusershell(): returns null or static string; lends shells; invalidates shells
+setusershell, endusershell(): changes descriptors; invalidates shells
+getpass(prompt): reads string prompt; returns null or static string; changes streams; lends getpass;
+    invalidates getpass
+crypt(phrase, setting): reads string phrase; reads string setting; returns null or static string;
+    lends crypt; invalidates crypt
 encrypt(block, decrypt): updates block[64]
 
 # Terminals

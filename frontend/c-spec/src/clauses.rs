@@ -5,7 +5,7 @@ use crate::lexer::Parser;
 use crate::{Case, Clause, Error, Expr, Keeping, Operand, Resource, State, Timing, Value};
 
 const CLAUSES: &str = "a clause (reads, writes, updates, may read, may write, returns, stores, \
-    uses, frees, keeps, calls, prints, scans, requires, sets, changes, \
+    uses, frees, keeps, lends, invalidates, calls, prints, scans, requires, sets, changes, \
     may block, never returns, exits, when, unchecked, unsupported)";
 
 const STATES: [(&str, State); 7] = [
@@ -85,6 +85,8 @@ impl Parser<'_> {
             },
             "frees" => Clause::Frees(self.resource()?, self.pointer()?, self.condition()?),
             "keeps" => self.keeping()?,
+            "lends" => Clause::Lends(self.word("the name of a storage")?.to_owned()),
+            "invalidates" => Clause::Invalidates(self.word("the name of a storage")?.to_owned()),
             "calls" => self.callback()?,
             "prints" => Clause::Prints(self.pointer()?),
             "scans" => Clause::Scans(self.pointer()?),

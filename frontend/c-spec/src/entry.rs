@@ -296,6 +296,10 @@ pub enum Clause {
     Frees(Resource, Pointer, Option<Expr>),
     /// `keeps readable PLACE`, `keeps writable PLACE`, `keeps p`
     Keeps(Keeping),
+    /// `lends NAME`: the static results of the call belong to the storage `NAME`.
+    Lends(String),
+    /// `invalidates NAME`: may free what earlier calls have lent from that storage.
+    Invalidates(String),
     /// `calls f(VALUE, ..)`
     Calls {
         /// When it is called.

@@ -34,6 +34,13 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
             self.out.end_process(if clauses.contains(&&Clause::Exits) { "exit" } else { "_Exit" });
             return Some(self.any_result());
         }
+        self.lends.clear();
+        self.invalidate(clauses)?;
+        for clause in clauses {
+            if let Clause::Lends(storage) = clause {
+                self.lends.push(storage);
+            }
+        }
         let result = self.choose_result(clauses)?;
         // Nothing is written until all that depends on the memory before the call is known.
         let (mut conditions, mut stores, mut frees) = (Vec::new(), Vec::new(), Vec::new());
@@ -73,11 +80,13 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
         for (resource, address, holds) in frees {
             let ends = self.out.exprs().and(address.is_present, holds);
             self.when(ends, |this| {
-                if *resource != Resource::Stream {
-                    this.out.emit(Op::Free { addr: address.start });
-                } else if this.checks_memory {
-                    this.out.emit(ObjectOp::Close(address.start).into());
-                }
+                let op = match resource {
+                    Resource::Block => Op::Free { addr: address.start },
+                    Resource::Handle(_) => Op::Free { addr: this.block_of(address.start) },
+                    Resource::Stream if this.checks_memory => ObjectOp::Close(address.start).into(),
+                    Resource::Stream => return Some(()),
+                };
+                this.out.emit(op);
                 Some(())
             })?;
         }
@@ -178,6 +187,8 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
         let what = format!("calls that '{}' makes", self.name);
         let subject =
             Subject { what: &what, storage: "argument", clauses, depth: 0, is_followed: true };
+        // Static arguments last only until the callback returns.
+        self.lends = vec![self.name];
         self.repeat(None, |this, _| {
             for (address, arguments) in callbacks {
                 let Type::Function(callee) = &address.pointee else {
@@ -199,7 +210,7 @@ impl<'e, C: Caller> Expansion<'e, '_, C> {
                     }
                     clobber_errno(this.out);
                     call_through(this.out, address.start, &passed);
-                    Some(())
+                    this.may_free(this.name)
                 })?;
             }
             Some(this.unmodelled(&what, &Type::Bool))

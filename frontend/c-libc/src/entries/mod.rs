@@ -11,11 +11,14 @@
 //! | `requirements` | the checks |
 //! | `effects` | the order of the effects, callbacks, and the state of the library |
 //! | `values` | results and stored values |
+//! | `statics`, `handles` | results in static storage; handles |
 //! | `writes` | the contents of written memory |
 
 mod effects;
+mod handles;
 mod operands;
 mod requirements;
+mod statics;
 mod values;
 mod writes;
 
@@ -34,7 +37,7 @@ use crate::caller::{fail, only_if};
 use crate::model_calls::close_descriptor;
 use crate::{Call, Caller, called_name, names};
 
-pub(crate) use self::values::keeps_static_results;
+pub(crate) use self::statics::keeps_static_results;
 
 /// The user's entries over those of the library.
 ///
@@ -94,7 +97,15 @@ pub(crate) fn is_namesake(call: &Call<'_>) -> bool {
 /// Expands a call by its entry, given its arguments; `None`, and no code, if it has none. A
 /// [`Val::Void`] stands for a string literal.
 pub fn expand_entry(out: &mut impl Caller, call: &Call<'_>, values: &[Val]) -> Option<Val> {
-    let entry = entry_for(&call.specifications, call.name, out.options().undefined_functions)?;
+    let returns_number = call.declared.as_ref().is_some_and(|ty| ty.ret.integer().is_some());
+    let name = match call.name {
+        // Headers select the variant of POSIX by an assembler label.
+        "strerror_r" if returns_number && !call.specifications.describes(call.name) => {
+            "__xpg_strerror_r"
+        }
+        name => name,
+    };
+    let entry = entry_for(&call.specifications, name, out.options().undefined_functions)?;
     // An alias gets here only with too few arguments.
     if is_namesake(call) || alias_for(&call.specifications, call.name).is_some() {
         return None;
@@ -125,6 +136,13 @@ pub(crate) fn check_entry(out: &mut impl Caller, call: &Call<'_>, entry: &Entry,
     }
 }
 
+/// For a call of a model, invalidates the static results of the functions that have none.
+pub(crate) fn invalidate_results(out: &mut impl Caller, call: &Call<'_>, values: &[Val]) {
+    if let Some(entry) = c_spec::library::entry(target_of(call.name)) {
+        Expansion::new(out, call, entry, values, Extent::Checks).invalidate(&entry.all_clauses());
+    }
+}
+
 /// Whether a clause for glibc may be kept for another library, or only narrows the result.
 fn is_portable(clause: &Clause) -> bool {
     matches!(
@@ -134,6 +152,8 @@ fn is_portable(clause: &Clause) -> bool {
             | Clause::Returns(_)
             | Clause::Changes(State::Streams)
             | Clause::KeepsErrno
+            | Clause::Lends(_)
+            | Clause::Invalidates(_)
     )
 }
 
@@ -164,6 +184,8 @@ struct Expansion<'e, 'c, C> {
     is_guarded: bool,
     /// The result, once it is chosen and if it is a scalar.
     result: Option<Scalar>,
+    /// The storages to which the static values that are being chosen belong.
+    lends: Vec<&'e str>,
 }
 
 impl<'e, 'c, C: Caller> Expansion<'e, 'c, C> {
@@ -186,6 +208,7 @@ impl<'e, 'c, C: Caller> Expansion<'e, 'c, C> {
             known: Vec::new(),
             is_guarded: false,
             result: None,
+            lends: Vec::new(),
         }
     }
 

@@ -57,7 +57,9 @@ pub(super) fn place_of(clause: &Clause) -> Option<&Place> {
 fn member_of(records: &[Record], ty: &Type, name: &str) -> Option<(u64, Type)> {
     let &Type::Record(index) = ty else { return None };
     records[index].layout?;
-    if let Some((bit, member)) = find_member(records, index, name) {
+    // Headers hide the members that a strict standard lacks behind two underscores.
+    let hidden = || find_member(records, index, &format!("__{name}"));
+    if let Some((bit, member)) = find_member(records, index, name).or_else(hidden) {
         return member.width.is_none().then(|| (bit / 8, member.ty.clone()));
     }
     records[index].members.iter().flatten().find_map(|outer| {

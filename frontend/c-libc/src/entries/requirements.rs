@@ -145,7 +145,7 @@ impl<C: Caller> Expansion<'_, '_, C> {
     }
 
     /// Makes the call unchecked unless some bytes may be accessed, and returns whether they may.
-    fn test_access(&mut self, start: ExprId, bytes: ExprId, write: bool) -> ExprId {
+    pub(super) fn test_access(&mut self, start: ExprId, bytes: ExprId, write: bool) -> ExprId {
         let is_valid = self.out.query(Query::Accessible { bytes, write }, start);
         let is_invalid = self.out.exprs().not(is_valid);
         self.out.guard(Fault::UncheckedCall, is_invalid, Operands::None);
@@ -236,7 +236,9 @@ impl<C: Caller> Expansion<'_, '_, C> {
         self.when(address.is_present, |this| {
             let (pointer, bytes) = (address.start, this.out.size(1));
             this.out.check(Check::Access { pointer, bytes, write: false });
-            if *resource == Resource::Stream {
+            if let Resource::Handle(kind) = resource {
+                this.test_kind(kind, pointer)?;
+            } else {
                 this.out.check(Check::Stream(pointer));
                 // The model of `fclose` leaves that to its caller.
                 if ends && this.extent == super::Extent::Checks {

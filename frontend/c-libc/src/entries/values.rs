@@ -1,15 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The values that a function returns, stores and passes to callbacks.
-//!
-//! A result in static storage may be an object that later calls overwrite, as with `localtime`, or
-//! one that differs from all later results, as with `nl_langinfo`. So it is either a new object, or
-//! one shared object of its type, which each such call overwrites.
 
-use c_expand::{Assumption, Val};
+use c_expand::Val;
 use c_sema::layout::size_align;
 use c_sema::types::{Type, int};
-use c_spec::{Clause, Expr, Extent, Operand, Pointer, Specifications, Storage, Value};
-use c_syntax::ast::{self, Ast};
+use c_spec::{Clause, Expr, Extent, Operand, Pointer, Storage, Value};
 use cfa::{
     AllocKind, BinOp, Choice, CmpOp, ExprId, ExprKind, HavocOrigin, IntTy, Op, RegionId, Role,
 };
@@ -17,23 +12,17 @@ use cfa::{
 use super::Expansion;
 use super::operands::place_of;
 use crate::intrinsics::choose;
-use crate::{Caller, Usage, names};
-
-/// The most characters of a shared string whose entry gives no bound.
-const SHARED_LENGTH: u64 = 255;
+use crate::{Caller, names};
 
 /// The depth of pointers from which on those in the library's structures are unknown.
 const MAX_DEPTH: usize = 2;
-
-const SHARING: &str = "static results of the library stay valid; of those in use at one time, only one \
-    object of each type is returned twice or overwritten, and only by calls that may return it";
 
 /// What a value is for.
 #[derive(Clone, Copy)]
 pub(super) struct Subject<'s> {
     /// Its description: "result of 'getlogin'".
     pub(super) what: &'s str,
-    /// Tells the shared strings apart: the name of a member, or of another role.
+    /// Tells the static objects of one function apart: the name of a member, or of another role.
     pub(super) storage: &'s str,
     /// The clauses that apply.
     pub(super) clauses: &'s [&'s Clause],
@@ -41,25 +30,6 @@ pub(super) struct Subject<'s> {
     pub(super) depth: usize,
     /// Whether the program may access memory through it.
     pub(super) is_followed: bool,
-}
-
-/// Whether a program may use a pointer to static storage that an entry describes. If not, a call need
-/// not overwrite such storage.
-pub(crate) fn keeps_static_results(asts: &[Ast<'_>], specifications: &Specifications) -> bool {
-    let is_static = |values: &[Value]| values.iter().any(|value| matches!(value, Value::Static(_)));
-    asts.iter().any(|ast| {
-        ast.exprs.iter().zip(crate::usages(ast)).any(|((expr, _), usage)| {
-            let ast::Expr::Ident(name) = *expr else { return false };
-            let name = specifications.alias(name).map_or(name, |alias| &alias.target);
-            let Some(entry) = specifications.entry(name) else { return false };
-            let mut clauses = entry.all_clauses().into_iter();
-            clauses.any(|clause| match clause {
-                Clause::Returns(values) => usage == Usage::Value && is_static(values),
-                Clause::Stores { values, .. } => is_static(values),
-                _ => false,
-            })
-        })
-    })
 }
 
 /// Whether a value is a pointer to a new object that the program must release.
@@ -258,12 +228,7 @@ impl<C: Caller> Expansion<'_, '_, C> {
                 self.static_string(most.as_ref(), pointee, subject)
             }
             (Value::Static(Storage::Object), Some(layout)) => {
-                let name = self.structure_of(pointee).map_or("object", |structure| &structure.name);
-                let shared = self.shared_object(name, layout);
-                let own = self.new_object(layout.0, AllocKind::Static);
-                self.initialise(&[own, shared], pointee, subject)?;
-                let is_shared = self.unmodelled(subject.what, &int(8, false));
-                Some(self.out.exprs().ite(is_shared, shared, own))
+                self.static_object(layout, pointee, subject)
             }
             (Value::New(Storage::String(most)), _) => {
                 self.new_string(most.as_ref(), pointee, AllocKind::Heap)
@@ -275,25 +240,27 @@ impl<C: Caller> Expansion<'_, '_, C> {
                 self.overwrite(start, size, pointee, subject.what)?;
                 Some(start)
             }
-            (Value::New(Storage::Object) | Value::NewHandle(_), Some((size @ 1.., _))) => {
+            (Value::New(Storage::Object), Some((size @ 1.., _))) => {
                 let start = self.new_object(size, AllocKind::Heap);
                 self.initialise(&[start], pointee, subject)?;
                 Some(start)
             }
-            (Value::NewHandle(_), _) => Some(self.new_object(1, AllocKind::Heap)),
+            (Value::NewHandle(kind), _) => self.new_handle(kind, layout, pointee, subject),
             // No analysis can describe such a vector, or an object without a size.
             (Value::Static(_) | Value::New(_), _) => Some(self.unmodelled(subject.what, &ty)),
         }
     }
 
-    fn new_object(&mut self, size: u64, kind: AllocKind) -> ExprId {
+    pub(super) fn new_object(&mut self, size: u64, kind: AllocKind) -> ExprId {
         let size = self.out.size(size.into());
         self.allocate(size, kind)
     }
 
     fn allocate(&mut self, size: ExprId, kind: AllocKind) -> ExprId {
         let start = self.out.allocate(size, kind, None);
-        if let (AllocKind::Static, Some(var)) = (kind, self.out.exprs().converted_var(start)) {
+        if kind.is_supplied()
+            && let Some(var) = self.out.exprs().converted_var(start)
+        {
             self.out.variable(var).role = Role::UnmodelledObject;
         }
         start
@@ -323,7 +290,7 @@ impl<C: Caller> Expansion<'_, '_, C> {
 
     /// A new object that ends with a terminator. A string may end before its object does. No fault is
     /// lost, since the exact size is possible too.
-    fn new_string(
+    pub(super) fn new_string(
         &mut self,
         most: Option<&Expr>,
         pointee: &Type,
@@ -350,39 +317,10 @@ impl<C: Caller> Expansion<'_, '_, C> {
         Some(start)
     }
 
-    fn terminate(&mut self, start: ExprId, length: ExprId, character: IntTy) {
+    pub(super) fn terminate(&mut self, start: ExprId, length: ExprId, character: IntTy) {
         let addr = self.out.exprs().offset(start, length, (character.bits / 8).into());
         let value = self.out.exprs().constant(character, 0);
         self.out.emit(Op::Store { addr, value, region: RegionId::SHARED });
-    }
-
-    fn static_string(
-        &mut self,
-        most: Option<&Expr>,
-        pointee: &Type,
-        subject: Subject<'_>,
-    ) -> Option<ExprId> {
-        let own = self.new_string(most, pointee, AllocKind::Static)?;
-        let character = self.character(pointee);
-        let length = match most {
-            Some(&Expr::Integer(most @ 0..=0xffff)) => most as u64,
-            _ => SHARED_LENGTH,
-        };
-        let width = u64::from(character.bits / 8);
-        let shared = self.shared_object(subject.storage, ((length + 1) * width, width));
-        let [length, bytes] = [length, length * width].map(|size| self.out.size(size.into()));
-        self.fill(shared, bytes, &Type::Int(character), subject.what, false)?;
-        self.terminate(shared, length, character);
-        let is_shared = self.unmodelled(subject.what, &int(8, false));
-        Some(self.out.exprs().ite(is_shared, shared, own))
-    }
-
-    fn shared_object(&mut self, name: &str, layout: (u64, u64)) -> ExprId {
-        if self.out.options().has_frames {
-            self.refuse("static storage of the library in a program with frame conditions", false);
-        }
-        self.out.rely_on(Assumption::Library(SHARING));
-        self.out.static_object(&format!("(static {name})"), layout)
     }
 
     /// A pointer into the place of an operand, or to its end.

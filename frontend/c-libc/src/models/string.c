@@ -275,21 +275,36 @@ int strcoll(const char *left, const char *right) {
   return __locale_effect(1);
 }
 
-// glibc's longest message has 49 characters. Those of unknown numbers are not kept. A translation may
-// be longer, and may replace an earlier message.
+// The latest message for an unknown number, or null.
+char **__unknown_message(void) {
+  static char *message;
+  return &message;
+}
+
+// glibc frees that message when it makes the next.
+void __invalidate_strerror(void) {
+  if (!*__unknown_message() || !__is_unusual()) return;
+  __over_approximate("whether the message for an unknown error outlasts the next");
+  __end_storage(*__unknown_message());
+}
+
+// glibc's longest message has 49 characters. A translation may be longer, and may replace an earlier
+// message.
 char *strerror(int number) {
   static char *messages[134];
-  _Bool is_known = number >= 0 && number < 134;
+  _Bool is_known = number >= 0 && number < 134 && number != 41 && number != 58;
   if (is_known && messages[number] && !__locale_effect(1)) return messages[number];
+  if (!is_known) __invalidate_strerror();
   size_t length = __VERIFIER_nondet_uchar();
   if (__locale_effect(length == 255)) length = (uint16_t)__locale_effect(1);
   else if (length == 0 || length > 49) length = 49;
-  char *message = __new_object(length + 1, 1);
+  char *message = is_known ? __new_object(length + 1, 1) : __new_storage(length + 1, 1);
   for (size_t i = 0; i < length; i++) {
     char c = __VERIFIER_nondet_char();
     message[i] = c ? c : 'x';
   }
   message[length] = 0;
-  if (is_known) messages[number] = message;
+  if (!is_known) *__unknown_message() = message;
+  else if (!messages[number] || __locale_effect(1)) messages[number] = message;
   return message;
 }

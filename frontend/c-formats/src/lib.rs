@@ -8,8 +8,10 @@
 //!
 //! Here the format of `vfprintf` may be one of two literals. The analysis is flow-insensitive and
 //! field-based (compare Heintze and Tardieu, *Ultra-fast Aliasing Analysis using CLA*, 2001), and does
-//! not tell a pointer from what it points to. It may miss a literal: `format_cases` tests at run time
+//! not tell a pointer from what it points to. It may miss a literal: `c-libc` tests at run time
 //! which one a format is, and has a case for all others.
+
+mod functions;
 
 use std::cell::OnceCell;
 
@@ -21,8 +23,7 @@ use c_syntax::ast::{Ast, Binary, Expr, ExprRef, Item, Stmt, Storage, Unary};
 use cfa::{IntTy, plain_name};
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use crate::format::format_of;
-use crate::translations::message_arguments;
+pub use functions::{TRANSLATING, format_of, message_arguments};
 
 /// The most literals that are collected for one format.
 const MAX_LITERALS: usize = 1024;
@@ -43,16 +44,17 @@ pub struct Literal {
 /// What a format argument may be.
 #[derive(Default)]
 pub struct PossibleFormats {
-    pub(crate) literals: Vec<Literal>,
+    /// The literals that may flow to it.
+    pub literals: Vec<Literal>,
     /// Whether it is certainly one of the literals, or a translation of one.
-    pub(crate) is_complete: bool,
+    pub is_complete: bool,
     /// The arguments of `gettext` and its relatives through which literals get to it.
-    pub(crate) messages: Vec<Site>,
+    pub messages: Vec<Site>,
 }
 
 /// An expression of a translation unit.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
-pub(crate) struct Site {
+pub struct Site {
     file: usize,
     expr: ExprRef,
 }
