@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The escape analysis that decides which lifetimes are tracked, and the tables that record their ends.
 
-use cfa::{AllocKind, ExprId, FuncId, Module, ObjectId, ObjectOp, Op, Scope, VarId};
+use cfa::{AllocKind, Construct, ExprId, FuncId, Module, ObjectId, ObjectOp, Op, Scope, VarId};
 use cfa_analysis::CallGraph;
 use cfa_analysis::memory::{Partition, Provenance, Tag};
 use itertools::Itertools;
@@ -96,6 +96,12 @@ pub(super) fn callers(module: &Module, edges: &[usize]) -> CallGraph {
     CallGraph::from_calls(module.funcs.len(), calls)
 }
 
+/// Whether an operation is the call of a function whose effects are not modelled.
+fn is_unsupported_call(op: &Op) -> bool {
+    let Op::Unsupported { construct } = op else { return false };
+    matches!(construct.innermost(), Construct::UndefinedCall(_) | Construct::UnmodelledCall(_))
+}
+
 impl Instrumenter<'_> {
     /// The pointer whose object an edge frees or closes.
     fn released(&self, at: usize) -> Option<ExprId> {
@@ -116,6 +122,14 @@ impl Instrumenter<'_> {
                 let tag = self.provenance.objects[object].tag;
                 matches!(tag, Tag::Heap | Tag::Stream | Tag::Library | Tag::ReadOnly)
             }));
+        }
+        // The points-to sets do not say what an unsupported call releases.
+        if self.edges.iter().any(|&at| is_unsupported_call(&self.module.graph.edges[at].op)) {
+            for (object, description) in self.provenance.objects.iter().enumerate() {
+                if matches!(description.tag, Tag::Heap | Tag::Stream | Tag::Library) {
+                    self.may_die.extend([object]);
+                }
+            }
         }
     }
 
