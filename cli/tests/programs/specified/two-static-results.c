@@ -1,5 +1,6 @@
 // expect: UNKNOWN
-// output: two-static-results.c:15
+// run: --preset bmc --checks assertions
+// output: it depends on what is not modelled
 // Each of the two functions has a buffer of its own, and overwrites it.
 #include <assert.h>
 #include <netdb.h>
