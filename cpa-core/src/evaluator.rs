@@ -22,6 +22,11 @@ pub trait Evaluator: Sized {
     /// The value of a variable of type `ty`.
     fn variable(&mut self, var: VarId, ty: IntTy) -> Self::Value;
 
+    /// The value of a constant. Its `id` tells a domain with objects whether it is an address.
+    fn constant(&mut self, _id: ExprId, value: i128) -> Self::Value {
+        self.embed(ValueInterval::constant(value))
+    }
+
     /// An abstract value that contains an interval.
     fn embed(&self, interval: ValueInterval) -> Self::Value;
 
@@ -118,7 +123,7 @@ impl<D: Evaluator> Traversal<'_, D> {
             return known.clone();
         }
         let value = match expr.kind {
-            ExprKind::Const(value) => return self.domain.embed(ValueInterval::constant(value)),
+            ExprKind::Const(value) => return self.domain.constant(id, value),
             ExprKind::Var(var) => return self.domain.variable(var, expr.ty),
             ExprKind::Not(arg) => {
                 let truth = self.truth(arg).map(|truth| !truth);

@@ -242,7 +242,7 @@ impl ShapeCpa {
         types: &[IntTy],
     ) -> Option<Value> {
         match value {
-            Value::Pointer(_) => None,
+            Value::Pointer(_) | Value::Address(_) => None,
             Value::Int(value) => {
                 let range = self.widened(head, site, &Range::point(value), types)?;
                 Some(graph.unknown(range))

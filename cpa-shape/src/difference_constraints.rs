@@ -41,6 +41,7 @@ impl Graph {
         match value {
             Value::Int(value) => Some((value, value)),
             Value::Unknown(symbol) => Some((self.range(symbol).low(), self.range(symbol).high())),
+            Value::Address(address) => Some((address.number, address.number)),
             Value::Pointer(_) => None,
         }
     }
@@ -110,7 +111,7 @@ impl Graph {
                         self.symbols.insert(other, Rc::new(range));
                     }
                 }
-                Value::Pointer(_) => {}
+                Value::Pointer(_) | Value::Address(_) => {}
             }
         }
     }
@@ -147,7 +148,7 @@ impl Graph {
                         self.symbols.insert(other, Rc::new(range));
                     }
                 }
-                Value::Pointer(_) => {}
+                Value::Pointer(_) | Value::Address(_) => {}
             }
         }
     }
@@ -344,7 +345,7 @@ fn sorted(one: Symbol, other: Symbol) -> (Symbol, Symbol) {
 fn symbol(value: Value) -> Option<Symbol> {
     match value {
         Value::Unknown(symbol) => Some(symbol),
-        Value::Int(_) | Value::Pointer(_) => None,
+        Value::Int(_) | Value::Pointer(_) | Value::Address(_) => None,
     }
 }
 

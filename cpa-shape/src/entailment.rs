@@ -65,7 +65,8 @@ impl<'a> Mapping<'a> {
                     .numbers(lesser)
                     .is_some_and(|numbers| self.greater.range(symbol).includes(&numbers))
             }
-            (Value::Int(_) | Value::Pointer(_), _) => false,
+            (Value::Address(greater), Value::Address(lesser)) => greater == lesser,
+            (Value::Int(_) | Value::Pointer(_) | Value::Address(_), _) => false,
         }
     }
 
@@ -185,6 +186,7 @@ impl<'a> Mapping<'a> {
         let numbers =
             |range: &Range| greater.numbers.as_ref().is_some_and(|numbers| numbers.includes(range));
         lesser.numbers.as_ref().is_none_or(numbers)
+            && lesser.addresses.is_subset(&greater.addresses)
             && lesser.pointers.iter().all(|&pointer| {
                 // Matching is greedy: prefer the same ID, then the summary of the same allocation
                 // site.

@@ -7,7 +7,7 @@ use numeric::machine::cmp_value;
 use numeric::{Interval, ValueInterval};
 
 use crate::cpa::ShapeOptions;
-use crate::memory_graph::{End, Graph, ObjectId, ObjectKind, Pointer, Symbol, Value};
+use crate::memory_graph::{Address, End, Graph, ObjectId, ObjectKind, Pointer, Symbol, Value};
 use crate::range::Range;
 
 /// The abstract value of an expression.
@@ -56,6 +56,13 @@ impl Evaluator for Eval<'_> {
         Computed::Value(self.var(var))
     }
 
+    fn constant(&mut self, id: ExprId, number: i128) -> Computed {
+        Computed::Value(match self.program.as_address(id) {
+            Some((object, offset)) => Value::Address(Address { object, offset, number }),
+            None => Value::Int(number),
+        })
+    }
+
     fn embed(&self, interval: ValueInterval) -> Computed {
         match interval.as_constant() {
             Some(value) => Computed::Value(Value::Int(value)),
@@ -69,9 +76,11 @@ impl Evaluator for Eval<'_> {
 
     fn apply(&mut self, expr: &Expr, operands: &[Computed]) -> Option<Computed> {
         let top = self.embed(ValueInterval::top(expr.ty));
+        let is_number =
+            |value: &Computed| matches!(value, Computed::Value(Value::Int(_) | Value::Address(_)));
         match (&expr.kind, operands) {
-            _ if operands.iter().all(|value| matches!(value, Computed::Value(Value::Int(_)))) => {
-                None
+            _ if operands.iter().all(is_number) => {
+                self.moved(expr, operands).map(|address| Computed::Value(Value::Address(address)))
             }
             (&ExprKind::Cmp(op, ..), [left, right]) => {
                 Some(self.embed(ValueInterval::from_truth(self.compare(op, left, right))))
@@ -143,7 +152,9 @@ impl Eval<'_> {
         match result {
             Computed::Among(range) => range.clone(),
             Computed::Near(Near { symbol, low, high }) => self.near_range(*symbol, *low, *high),
-            Computed::Value(Value::Int(value)) => Range::point(*value),
+            Computed::Value(Value::Int(number) | Value::Address(Address { number, .. })) => {
+                Range::point(*number)
+            }
             Computed::Value(Value::Unknown(symbol)) => self.graph.range(*symbol).clone(),
             Computed::Value(Value::Pointer(_)) => Range::of(self.program.machine.size_type()),
         }
@@ -151,6 +162,27 @@ impl Eval<'_> {
 
     fn has_pointer_width(&self, ty: IntTy) -> bool {
         ty.bits == self.program.machine.size_type().bits
+    }
+
+    /// The result of an operator that only converts an address or adds a constant to it.
+    fn moved(&self, expr: &Expr, operands: &[Computed]) -> Option<Address> {
+        use Computed::Value as Known;
+        let (address, by) = match (&expr.kind, operands) {
+            (ExprKind::Cast(_), &[Known(Value::Address(address))]) => (address, 0),
+            (
+                ExprKind::Binary(BinOp::Add, ..),
+                &[Known(Value::Address(address)), Known(Value::Int(by))]
+                | &[Known(Value::Int(by)), Known(Value::Address(address))],
+            ) => (address, by),
+            (
+                ExprKind::Binary(BinOp::Sub, ..),
+                &[Known(Value::Address(address)), Known(Value::Int(by))],
+            ) => (address, -by),
+            _ => return None,
+        };
+        let offset = IntTy { signed: true, ..expr.ty }.wrap(i128::from(address.offset) + by) as i64;
+        let number = expr.ty.wrap(address.number + by);
+        self.has_pointer_width(expr.ty).then_some(Address { offset, number, ..address })
     }
 
     /// A binary operator; `None` if it may overflow or is undefined.
@@ -257,9 +289,15 @@ impl Eval<'_> {
             }
             (Value::Pointer(pointer), Value::Int(value))
             | (Value::Int(value), Value::Pointer(pointer)) => {
-                let elsewhere = value == 0 || fixed_at(self.program, value, 1).is_some();
-                (self.is_inside(pointer) && elsewhere).then_some(false)
+                (self.is_inside(pointer) && value == 0).then_some(false)
             }
+            (Value::Pointer(pointer), Value::Address(address))
+            | (Value::Address(address), Value::Pointer(pointer)) => {
+                let is_elsewhere = declared_place(self.program, address, 1).is_some();
+                (self.is_inside(pointer) && is_elsewhere).then_some(false)
+            }
+            // Their numbers decide.
+            (Value::Address(_), _) | (_, Value::Address(_)) => None,
             (Value::Unknown(left), Value::Unknown(right)) if left == right => Some(true),
             (Value::Unknown(_), Value::Pointer(_)) | (Value::Pointer(_), Value::Unknown(_)) => None,
             (Value::Unknown(_), _) | (_, Value::Unknown(_)) => {
@@ -288,10 +326,10 @@ pub(crate) fn is_pointer(result: &Computed) -> bool {
 }
 
 /// The place of an access that lies within a declared object.
-fn fixed_at(program: &Program, addr: i128, bytes: u64) -> Option<Place> {
-    let (object, offset) = program.object_at(addr)?;
-    let fits = bytes <= program.object(object).size - offset;
-    fits.then_some(Place { object: ObjectId::Fixed(object), offset })
+fn declared_place(program: &Program, address: Address, bytes: u64) -> Option<Place> {
+    let offset = u64::try_from(address.offset).ok()?;
+    let fits = offset.checked_add(bytes)? <= program.object(address.object).size;
+    fits.then_some(Place { object: ObjectId::Fixed(address.object), offset })
 }
 
 /// Resolves an access; `None` if it hits no live object and so affects no other access.
@@ -302,12 +340,11 @@ pub(crate) fn place(
     bytes: u64,
 ) -> Result<Option<Place>, &'static str> {
     match addr {
-        Value::Int(addr) => match fixed_at(program, addr, bytes) {
-            Some(place) => Ok(Some(place)),
-            None if (0..=MARGIN - i128::from(bytes)).contains(&addr) => Ok(None),
-            None => Err("an access is outside of all objects"),
-        },
-        Value::Unknown(_) => Err("the address of an access is not known"),
+        Value::Address(address) => declared_place(program, address, bytes)
+            .map(Some)
+            .ok_or("an access is outside of its object"),
+        Value::Int(addr) if (0..=MARGIN - i128::from(bytes)).contains(&addr) => Ok(None),
+        Value::Int(_) | Value::Unknown(_) => Err("the address of an access is not known"),
         Value::Pointer(Pointer { object, end, offset }) => {
             let there = graph.object(object);
             match there.kind {

@@ -129,7 +129,7 @@ impl<'a> Folding<'a> {
         for (&id, object) in &graph.objects {
             let of_cells = object.cells.iter().filter_map(|(&offset, cell)| match cell.value {
                 Value::Pointer(pointer) => Some((offset, pointer)),
-                Value::Int(_) | Value::Unknown(_) => None,
+                Value::Int(_) | Value::Unknown(_) | Value::Address(_) => None,
             });
             let of_value_sets = object.value_sets.iter().flat_map(|(&offset, value_set)| {
                 value_set.pointers.iter().map(move |&to| (offset, to))
@@ -190,7 +190,7 @@ impl<'a> Folding<'a> {
                     let found = (offset, pointer.offset);
                     prev.is_none_or(|prev| prev == found).then_some(found)
                 }
-                Value::Pointer(_) | Value::Int(_) | Value::Unknown(_) => None,
+                Value::Pointer(_) | Value::Int(_) | Value::Unknown(_) | Value::Address(_) => None,
             })
         };
         let given = [first, second].into_iter().find_map(|id| match self.object(id).kind {
@@ -323,10 +323,12 @@ impl<'a> Folding<'a> {
                 (Some(one), Some(other)) => {
                     let pointers = [one, other].map(|cell| match cell.value {
                         Value::Pointer(pointer) => Some(pointer),
-                        Value::Int(_) | Value::Unknown(_) => None,
+                        Value::Int(_) | Value::Unknown(_) | Value::Address(_) => None,
                     });
+                    let has_address =
+                        [one, other].iter().any(|cell| matches!(cell.value, Value::Address(_)));
                     let joined = match pointers {
-                        [None, None] => {
+                        [None, None] if !has_address => {
                             let [one, other] = [one.value, other.value];
                             differ |= self.graph.numbers(one) != self.graph.numbers(other);
                             searched |= self.searched(Some(one), Some(other));

@@ -96,7 +96,7 @@ impl Graph {
             Value::Pointer(pointer) if pointer.object == segment && pointer.end == End::Own => {
                 Value::Pointer(Pointer { object: node, end: End::First, ..pointer })
             }
-            Value::Pointer(_) | Value::Int(_) | Value::Unknown(_) => value,
+            Value::Pointer(_) | Value::Int(_) | Value::Unknown(_) | Value::Address(_) => value,
         });
     }
 
@@ -131,7 +131,7 @@ impl Graph {
             Value::Pointer(pointer) if pointer.object == from && pointer.end == end => {
                 Value::Pointer(Pointer { object: to, end: new, ..pointer })
             }
-            Value::Pointer(_) | Value::Int(_) | Value::Unknown(_) => value,
+            Value::Pointer(_) | Value::Int(_) | Value::Unknown(_) | Value::Address(_) => value,
         });
     }
 }

@@ -42,12 +42,23 @@ pub(crate) struct Pointer {
     pub(crate) offset: i64,
 }
 
+/// An address relative to a declared object. Unlike a [`Pointer`], it also has a number.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub(crate) struct Address {
+    pub(crate) object: cfa::ObjectId,
+    /// In bytes; may be out of bounds.
+    pub(crate) offset: i64,
+    /// Its value in the program.
+    pub(crate) number: i128,
+}
+
 /// The value of a variable or cell.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub(crate) enum Value {
     Int(i128),
     Unknown(Symbol),
     Pointer(Pointer),
+    Address(Address),
 }
 
 /// The link fields of a singly or doubly linked segment.
@@ -271,7 +282,9 @@ impl Graph {
     /// The interval of a value; `None` for pointers.
     pub(crate) fn numbers(&self, value: Value) -> Option<Range> {
         match value {
-            Value::Int(value) => Some(Range::point(value)),
+            Value::Int(number) | Value::Address(Address { number, .. }) => {
+                Some(Range::point(number))
+            }
             Value::Unknown(symbol) => Some(self.range(symbol).clone()),
             Value::Pointer(_) => None,
         }
@@ -362,7 +375,7 @@ impl Graph {
             Value::Unknown(symbol) if uses[&symbol] == 1 && !compared.contains(&symbol) => {
                 types.iter().any(|&ty| symbols[&symbol].includes(&Range::of(ty)))
             }
-            Value::Unknown(_) | Value::Int(_) | Value::Pointer(_) => false,
+            _ => false,
         };
         self.vars.retain(|&var, value| !is_top(*value, &[program.var(var).ty]));
         for object in self.objects.values_mut() {
@@ -382,7 +395,7 @@ impl Graph {
 pub(crate) fn target(value: &Value) -> Option<ObjectId> {
     match value {
         Value::Pointer(pointer) => Some(pointer.object),
-        Value::Int(_) | Value::Unknown(_) => None,
+        Value::Int(_) | Value::Unknown(_) | Value::Address(_) => None,
     }
 }
 
@@ -391,6 +404,9 @@ impl fmt::Display for Value {
         match self {
             Value::Int(value) => write!(f, "{value}"),
             Value::Unknown(Symbol(number)) => write!(f, "?{number}"),
+            Value::Address(Address { object, offset, .. }) => {
+                write!(f, "&fixed {object}{offset:+}")
+            }
             Value::Pointer(Pointer { object, end, offset }) => {
                 let end = match end {
                     End::First => "",

@@ -53,7 +53,7 @@ impl Graph {
                     let object = copies.get(&pointer.object).copied().unwrap_or(pointer.object);
                     Value::Pointer(Pointer { object, ..pointer })
                 }
-                Value::Int(_) | Value::Unknown(_) => value,
+                Value::Int(_) | Value::Unknown(_) | Value::Address(_) => value,
             };
             object.cells.values_mut().for_each(|cell| cell.value = change(cell.value));
             object.value_sets.values_mut().for_each(|value_set| value_set.change(change));
@@ -164,11 +164,14 @@ impl<'a> NestedJoin<'a> {
         others: bool,
     ) -> Option<ValueSet> {
         let [one, other] = value_sets;
-        let is_same = one.numbers == other.numbers && one.pointers.len() == other.pointers.len();
+        let is_same = one.numbers == other.numbers
+            && one.addresses == other.addresses
+            && one.pointers.len() == other.pointers.len();
         if one.bytes != other.bytes || (self.numbers == DataTolerance::Alike && !is_same) {
             return None;
         }
         let numbers = hull(one.numbers, other.numbers);
+        let addresses = &one.addresses | &other.addresses;
         let mut left: Vec<Pointer> = one.pointers.into_iter().collect();
         let mut pointers = BTreeSet::new();
         for pointer in other.pointers {
@@ -190,7 +193,7 @@ impl<'a> NestedJoin<'a> {
         for pointer in left {
             pointers.insert(self.alone(owners, 0, pointer, others)?);
         }
-        Some(ValueSet { bytes: one.bytes, numbers, pointers })
+        Some(ValueSet { bytes: one.bytes, numbers, pointers, addresses })
     }
 
     /// Adopts a pointer that only one side has, nesting its target if that is private.

@@ -11,22 +11,36 @@ use std::rc::Rc;
 
 use cfa::EdgeId;
 
-use crate::memory_graph::{Cell, End, Graph, Object, ObjectId, ObjectKind, Pointer, Value, target};
+use crate::memory_graph::{
+    Address, Cell, End, Graph, Object, ObjectId, ObjectKind, Pointer, Value, target,
+};
 use crate::range::Range;
 
-/// The possible values of a field: an interval and a set of pointers.
+/// The possible values of a field: an interval, and sets of pointers and addresses.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct ValueSet {
     pub(crate) bytes: u64,
     pub(crate) numbers: Option<Range>,
     pub(crate) pointers: BTreeSet<Pointer>,
+    pub(crate) addresses: BTreeSet<Address>,
 }
 
 impl ValueSet {
+    fn empty(bytes: u64) -> Self {
+        Self { bytes, numbers: None, pointers: BTreeSet::new(), addresses: BTreeSet::new() }
+    }
+
+    /// Its members that are no plain numbers.
+    fn references(&self) -> impl Iterator<Item = Value> {
+        let pointers = self.pointers.iter().copied().map(Value::Pointer);
+        pointers.chain(self.addresses.iter().copied().map(Value::Address))
+    }
+
     /// The join.
     pub(crate) fn or(mut self, other: ValueSet) -> ValueSet {
         self.numbers = hull(self.numbers, other.numbers);
         self.pointers.extend(other.pointers);
+        self.addresses.extend(other.addresses);
         self
     }
 
@@ -54,7 +68,7 @@ pub(crate) fn hull(one: Option<Range>, other: Option<Range>) -> Option<Range> {
 
 impl fmt::Display for ValueSet {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let pointers = self.pointers.iter().map(|&pointer| Value::Pointer(pointer).to_string());
+        let pointers = self.references().map(|value| value.to_string());
         let numbers = self.numbers.iter().map(Range::to_string);
         f.write_str(&pointers.chain(numbers).collect::<Vec<_>>().join(" or "))
     }
@@ -86,11 +100,12 @@ impl Graph {
         if let Some(value_set) = object.value_sets.get(&offset) {
             return (value_set.bytes == bytes).then(|| value_set.clone());
         }
-        let mut value_set = ValueSet { bytes, numbers: None, pointers: BTreeSet::new() };
+        let mut value_set = ValueSet::empty(bytes);
         match object.load(offset, bytes)?.value {
             Value::Int(value) => value_set.numbers = Some(Range::point(value)),
             Value::Unknown(symbol) => value_set.numbers = Some(self.range(symbol).clone()),
             Value::Pointer(pointer) => _ = value_set.pointers.insert(pointer),
+            Value::Address(address) => _ = value_set.addresses.insert(address),
         }
         Some(value_set)
     }
@@ -154,7 +169,7 @@ impl Graph {
             Value::Pointer(pointer) if members.contains(&pointer.object) => {
                 Value::Pointer(Pointer { object: summary, end: End::First, ..pointer })
             }
-            Value::Pointer(_) | Value::Int(_) | Value::Unknown(_) => value,
+            Value::Pointer(_) | Value::Int(_) | Value::Unknown(_) | Value::Address(_) => value,
         });
         self.objects.retain(|id, _| !members.contains(id));
     }
@@ -189,18 +204,19 @@ impl Graph {
             object.cells.retain(|&offset, cell| match cell.value {
                 Value::Pointer(pointer) if pointer.object == summary => {
                     let pointers = BTreeSet::from([pointer, to_node(&pointer)]);
-                    value_sets
-                        .insert(offset, ValueSet { bytes: cell.bytes, numbers: None, pointers });
+                    value_sets.insert(offset, ValueSet { pointers, ..ValueSet::empty(cell.bytes) });
                     false
                 }
-                Value::Pointer(_) | Value::Int(_) | Value::Unknown(_) => true,
+                Value::Pointer(_) | Value::Int(_) | Value::Unknown(_) | Value::Address(_) => true,
             });
         }
         // Value sets without pointers become symbols.
         let value_sets = std::mem::take(&mut self.object_mut(node).value_sets);
         for (offset, value_set) in value_sets {
             match value_set {
-                ValueSet { bytes, numbers: Some(range), pointers } if pointers.is_empty() => {
+                ValueSet { bytes, numbers: Some(range), pointers, addresses }
+                    if pointers.is_empty() && addresses.is_empty() =>
+                {
                     let value = self.unknown(range);
                     self.object_mut(node).cells.insert(offset, Cell { bytes, value, each: false });
                 }
@@ -216,9 +232,8 @@ impl Graph {
         let Some(value_set) = there.filter(|value_set| value_set.bytes == bytes).cloned() else {
             return vec![self];
         };
-        let pointers = value_set.pointers.iter().map(|&pointer| Ok(Value::Pointer(pointer)));
         let values: Vec<Result<Value, Range>> =
-            pointers.chain(value_set.numbers.map(Err)).collect();
+            value_set.references().map(Ok).chain(value_set.numbers.clone().map(Err)).collect();
         let decide = |value: Result<Value, Range>| {
             let mut graph = self.clone();
             let value = value.unwrap_or_else(|range| graph.unknown(range));

@@ -11,7 +11,9 @@ use cpa_core::{Step, Stop};
 use crate::checks::{freed, is_leak_free, shadow_place};
 use crate::cpa::ShapeOptions;
 use crate::eval::{Computed, Eval, Place, place};
-use crate::memory_graph::{Cell, End, Graph, Object, ObjectId, ObjectKind, Pointer, Symbol, Value};
+use crate::memory_graph::{
+    Address, Cell, End, Graph, Object, ObjectId, ObjectKind, Pointer, Symbol, Value,
+};
 use crate::range::Range;
 
 /// A symbolic index with at most this many values is enumerated.
@@ -179,7 +181,9 @@ impl Transfer {
 
     /// A symbol in the address that can be enumerated, with its values.
     fn index(&self, graph: &mut Graph, addr: ExprId) -> Option<(Symbol, Vec<i128>)> {
-        if let Computed::Value(Value::Int(_) | Value::Pointer(_)) = self.eval(graph).eval(addr) {
+        if let Computed::Value(Value::Int(_) | Value::Pointer(_) | Value::Address(_)) =
+            self.eval(graph).eval(addr)
+        {
             return None;
         }
         self.program.exprs.vars(addr).into_iter().find_map(|var| {
@@ -324,6 +328,9 @@ impl Transfer {
             Some(Value::Pointer(pointer)) if ty.bits == self.program.machine.size_type().bits => {
                 Value::Pointer(pointer)
             }
+            Some(Value::Address(address)) => {
+                Value::Address(Address { number: ty.wrap(address.number), ..address })
+            }
             Some(Value::Unknown(symbol)) if graph.range(symbol).fits(ty) => Value::Unknown(symbol),
             Some(_) => graph.unknown(Range::of(ty)),
             None => {
@@ -353,7 +360,7 @@ impl Transfer {
                 }
                 Ok(())
             }
-            Value::Int(_) | Value::Pointer(_) => {
+            Value::Int(_) | Value::Pointer(_) | Value::Address(_) => {
                 Err(self.gave_up(edge, "the argument of free may not be an object"))
             }
             Value::Unknown(_) => Err(self.gave_up(edge, "the argument of free is not known")),

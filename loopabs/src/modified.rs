@@ -93,8 +93,8 @@ impl Site<'_> {
         else {
             unreachable!("`Effects::stores` holds only stores");
         };
-        if let Some(addr) = program.exprs.as_const(addr)
-            && let Some((object, _)) = program.object_at(addr)
+        if let Some((object, offset)) = program.as_address(addr)
+            && u64::try_from(offset).is_ok_and(|offset| offset < program.object(object).size)
         {
             return Ok(vec![object.index()]);
         }

@@ -226,7 +226,7 @@ pub(crate) fn linear(program: &Program, env: &Env, expr: ExprId) -> Option<Linea
         // The addresses of the CFA are not those of the compiled program. A constant that the module
         // lacks may be computed from one, as in `(uintptr_t)&a - 8`.
         ExprKind::Const(_) if !module.exprs.contains(program.exprs.get(expr)) => None,
-        ExprKind::Const(value) if program.object_at(value).is_some() => None,
+        ExprKind::Const(_) if program.as_address(expr).is_some() => None,
         ExprKind::Const(value) => Some(LinearForm::constant(value, bits)),
         ExprKind::Var(var) => value(program, env, var),
         ExprKind::Unary(UnOp::Neg, a) => Some(linear(program, env, a)?.scaled(-1)),

@@ -182,7 +182,7 @@ fn zeroed_nodes() {
 fn unresolved_accesses_give_up() {
     gives_up(
         "int main(void) { int *p = (int *)99999; if (*p) reach_error(); return 0; }",
-        "outside of all objects",
+        "not known",
     );
     gives_up("int main(void) { struct node *p; if (p->h) reach_error(); return 0; }", "not known");
     gives_up(
