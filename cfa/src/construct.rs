@@ -4,7 +4,7 @@
 use std::fmt;
 use std::sync::Arc;
 
-use crate::libc::{is_dynamic_linking, is_long_jump, returns_twice};
+use crate::libc::{is_dynamic_linking, is_long_jump, plain_name, returns_twice};
 
 /// The construct of an [`Unsupported`](crate::Op::Unsupported) edge. It displays as a noun phrase.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -76,6 +76,16 @@ impl Construct {
             // Apart from its callback, that function is assumed to keep to its arguments.
             Self::Callback { .. } => false,
             Self::Interfering(_) | Self::Explained(..) | Self::Other(_) => false,
+        }
+    }
+
+    /// Whether it is a call that may close a standard stream.
+    pub fn may_close_streams(&self) -> bool {
+        match self.innermost() {
+            Self::UnmodelledCall(name) if plain_name(name) == "fcloseall" => true,
+            // Like any function without a body, the code behind such a pointer frees nothing.
+            Self::InvalidCallee => false,
+            _ => self.is_foreign(),
         }
     }
 

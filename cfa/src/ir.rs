@@ -92,6 +92,10 @@ pub struct Expr {
     pub ty: IntTy,
 }
 
+/// The value of an input that selects a path which only proofs must cover. It is one of many, so a search
+/// for counterexamples is unlikely to try it.
+pub const UNUSUAL_INPUT: i128 = 12345;
+
 /// Where the value of a [`Op::Havoc`] comes from.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub enum HavocOrigin {

@@ -66,7 +66,8 @@ pub use function_key::FunctionKey;
 pub use ids::{BlockId, EdgeId, ExprId, FuncId, LoopId, NodeId, ObjectId, RegionId, VarId};
 pub use ir::{
     AllocKind, BinOp, Body, CmpOp, Edge, Expr, ExprKind, FloatFn, FloatOp, FloatTy, Function,
-    HavocOrigin, IntTy, Linkage, Node, Object, Op, Region, Roots, Scope, Span, UnOp, Var,
+    HavocOrigin, IntTy, Linkage, Node, Object, Op, Region, Roots, Scope, Span, UNUSUAL_INPUT, UnOp,
+    Var,
 };
 pub use libc::{Choice, VERSIONS, is_dynamic_linking, is_long_jump, plain_name, returns_twice};
 pub use location::Location;

@@ -138,8 +138,10 @@ impl Tables {
                 .funcs
                 .iter()
                 .any(|func| func.role == cfa::FunctionRole::Dispatcher),
-            closes_streams: operations()
-                .any(|(_, op)| matches!(op.as_object(), Some(ObjectOp::Close(_)))),
+            closes_streams: operations().any(|(_, op)| match op {
+                Op::Unsupported { construct } => construct.may_close_streams(),
+                _ => matches!(op.as_object(), Some(ObjectOp::Close(_))),
+            }),
         }
     }
 

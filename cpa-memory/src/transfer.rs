@@ -198,7 +198,7 @@ impl Transfer<'_, '_> {
             }
             Op::Unsupported { ref construct } => {
                 state.pass_construct(self.context, construct);
-                if construct.may_interfere() {
+                if construct.may_interfere() || construct.may_close_streams() {
                     self.env
                         .globals
                         .extend(ClosesStandardStream, &self.context.tables.closes_streams);

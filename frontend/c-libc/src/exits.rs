@@ -2,28 +2,36 @@
 //! The handlers that run when the process ends (C17 7.22.4).
 
 use c_sema::types::Type;
-use cfa::plain_name;
+use cfa::{HavocOrigin, IntTy, plain_name};
 
 use crate::Caller;
+use crate::caller::only_if;
 use crate::names::{HANDLE_ABORT, NORETURN, RUN_KEY_DESTRUCTORS};
 
 /// The models that run the handlers of `atexit` and of `at_quick_exit`.
 const RUNNERS: [&str; 2] = ["__run_exit_handlers", "__run_quick_exit_handlers"];
 
-/// Adds a path on which an unsupported call ends the process, as `argp_parse` does for `--help`, so
-/// that the handlers are analysed in the state of that moment.
-pub fn may_end_process(out: &mut impl Caller) {
+/// Adds a path on which the call of a `function` without a body ends the process, as `argp_parse` does
+/// for `--help`, so that the handlers are analysed in the state of that moment. No counterexample takes it.
+pub fn may_end_process(out: &mut impl Caller, function: &str) {
     let mut runners = vec![RUN_KEY_DESTRUCTORS, RUNNERS[0], RUNNERS[1]];
     runners.retain(|runner| out.is_linked(runner));
     if runners.is_empty() && !out.has_destructors() {
         return;
     }
-    let ends = out.unmodelled("whether the call ends the process", &Type::Bool);
-    let ends = out.condition(ends);
+    let origin = HavocOrigin::Output { function: function.into() };
+    let choice = out.havoc(origin, &Type::Int(IntTy::INT));
+    let choice = out.integer(choice).0;
+    let ends = out.exprs().equals(choice, cfa::UNUSUAL_INPUT);
     let returns = out.enter_if(ends);
-    // The state of the models is unknown after the call, so each may find no handler.
+    let ends = out.unmodelled(&format!("whether '{function}' ends the process"), &Type::Bool);
+    let ends = out.condition(ends);
+    only_if(out, ends);
+    // Which of them runs depends on how the process ends.
     for runner in runners {
-        out.call_model(runner, Vec::new());
+        let runs = out.unmodelled(&format!("how '{function}' ends the process"), &Type::Bool);
+        let runs = out.condition(runs);
+        out.when(runs, |out| out.call_model(runner, Vec::new()));
     }
     out.run_destructors();
     out.resume(returns);

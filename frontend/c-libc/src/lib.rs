@@ -109,7 +109,9 @@ pub use selection::{called_name, forget_inline_copies, imports, is_redirected, s
 pub use startup::{EntryFunction, Step};
 pub use streams::expect_open_stream;
 pub use stubs::reading_functions;
-pub use undefined::{Treatment, describe_undefined_functions, is_linker_symbol, may_write};
+pub use undefined::{
+    Treatment, describe_undefined_functions, is_linker_symbol, may_name_program, may_write,
+};
 pub use usage::{Usage, usages};
 
 /// Expands a call of a function without a body; `None`, and no code, if it has no such model.

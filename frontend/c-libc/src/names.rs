@@ -234,14 +234,6 @@ pub fn assumption(name: &str) -> Option<&'static str> {
             "a string in the entry of a user or a group has less than 131072 bytes, and so have the \
              names of a group's members together"
         }
-        "getpwent" | "getgrent" | "getspent" => {
-            "the files of users and groups have no lines for NIS, which start with '+' or '-' and \
-             yield null pointers in place of strings"
-        }
-        "gmtime" | "gmtime_r" | "timegm" => {
-            "the process does not start in a time zone that counts leap seconds, as those below \
-             'right/' do"
-        }
         "mmap" | "mmap64" => {
             "a file that is mapped reaches into the last page of the mapping, and is not changed \
              through another descriptor or by another process"

@@ -72,10 +72,8 @@ impl Treatment {
                 let name = call.name.into();
                 let construct = if is_in_library(call) {
                     Construct::UnmodelledCall(name)
-                } else if out.options().undefined_functions == UndefinedFunctions::Error
-                    && !names::belongs_to_implementation(call.name)
-                {
-                    // Nothing is assumed, so it may start a thread with any function that it can name.
+                } else if may_name_program(call.name, out.options()) {
+                    // It may even start a thread with one of those functions.
                     Construct::UndefinedCall(name).interfering()
                 } else {
                     Construct::UndefinedCall(name)
@@ -126,6 +124,23 @@ impl Treatment {
         };
         out.any_value(origin, &ty)
     }
+}
+
+/// Whether a function without a body may refer to the program's functions and objects by their names,
+/// because nothing is known or assumed about it.
+pub fn may_name_program(name: &str, options: &Options) -> bool {
+    let is_refused = match options.undefined_functions {
+        UndefinedFunctions::Error => true,
+        UndefinedFunctions::Havoc => name.starts_with("__"),
+        UndefinedFunctions::Skip | UndefinedFunctions::Competition => false,
+    };
+    let is_known = names::is_function(name)
+        || names::belongs_to_implementation(name)
+        || name.starts_with("__cpa_")
+        || names::NORETURN.contains(name)
+        || name == names::ERRNO_LOCATION
+        || cfa::assertions::AssertionFunction::named(name).is_some();
+    cfa::is_dynamic_linking(name) || is_refused && !is_known
 }
 
 fn is_in_library(call: &Call<'_>) -> bool {

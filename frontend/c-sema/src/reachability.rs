@@ -55,17 +55,25 @@ impl UnreachableCode {
 }
 
 /// Reduces unreachable functions to declarations and removes unreachable initialised objects. The
-/// external symbols `roots` count as reachable. Returns the removed function bodies of each unit.
+/// external symbols `roots` count as reachable, and all others do if an undefined function is reachable
+/// that `may_name_program`. Returns the removed function bodies of each unit.
 pub fn prune<'a>(
     asts: &mut [Ast<'a>],
     symbols: &Symbols<'a>,
     roots: &[&'a str],
+    may_name_program: impl Fn(&str) -> bool,
 ) -> Vec<Vec<Range>> {
     let mut all: Vec<_> =
         asts.iter().enumerate().map(|(file, ast)| sections(file, ast, symbols)).collect();
     let mut live = live_symbols(asts, &all, symbols, roots);
-    // Code that is loaded at run time may refer to any external symbol.
-    if live.iter().any(|symbol| symbol.unit.is_none() && cfa::is_dynamic_linking(symbol.name)) {
+    let is_undefined_function = |key: SymbolKey<'a>| match symbols.get(key) {
+        Some(symbol) => symbol.is_function && symbol.definition.is_none(),
+        None => asts.iter().any(|ast| is_called(ast, key.name)),
+    };
+    let is_foreign = |&key: &SymbolKey<'a>| {
+        key.unit.is_none() && may_name_program(key.name) && is_undefined_function(key)
+    };
+    if live.iter().any(is_foreign) {
         let external = all.iter().flatten().filter(|one| one.symbol.unit.is_none());
         let names = external.map(|one| one.symbol.name).chain(roots.iter().copied());
         live = live_symbols(asts, &all, symbols, &Vec::from_iter(names));
@@ -103,6 +111,12 @@ pub fn prune<'a>(
         dead.iter().filter(|one| one.is_function).map(|one| one.range).collect()
     };
     all.iter().map(bodies).collect()
+}
+
+/// Whether a unit calls a name, which it need not declare.
+fn is_called(ast: &Ast<'_>, name: &str) -> bool {
+    let is_name = |callee| matches!(*ast.expr(callee), Expr::Ident(other) if other == name);
+    ast.exprs.iter().any(|(expr, _)| matches!(*expr, Expr::Call(callee, ..) if is_name(callee)))
 }
 
 /// The sections of a unit in source order.

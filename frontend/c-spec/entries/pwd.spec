@@ -5,9 +5,10 @@
 # The strings that a function with the suffix `_r` finds lie in the caller's buffer, so the facts
 # about static strings do not hold for them.
 
-struct passwd: pw_name static string; pw_passwd static string; pw_gecos static string;
-    pw_dir static string; pw_shell static string
-struct group: gr_name static string; gr_passwd static string; gr_mem static strings
+# glibc hands out a line for NIS, such as `+`, with null pointers for the strings that it lacks.
+struct passwd: pw_name static string; pw_passwd null or static string;
+    pw_gecos null or static string; pw_dir null or static string; pw_shell null or static string
+struct group: gr_name static string; gr_passwd null or static string; gr_mem static strings
 struct spwd: sp_namp static string; sp_pwdp null or static string
 struct mntent: mnt_fsname static string; mnt_dir static string; mnt_type static string;
     mnt_opts static string

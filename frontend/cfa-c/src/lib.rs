@@ -156,7 +156,9 @@ pub fn link<'a>(
     let symbols = symbols::Symbols::resolve(sources, &asts, options);
     let removed = match (&symbols, kept) {
         (Ok(symbols), Kept::Reachable) => {
-            reachability::prune(&mut asts, symbols, &Vec::from_iter(c_libc::imports()))
+            let roots = Vec::from_iter(c_libc::imports());
+            let may_name_program = |name: &str| c_libc::may_name_program(name, options);
+            reachability::prune(&mut asts, symbols, &roots, may_name_program)
         }
         _ => vec![Vec::new(); asts.len()],
     };

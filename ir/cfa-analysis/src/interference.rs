@@ -309,7 +309,7 @@ fn taken_functions(module: &Module) -> Vec<FuncId> {
 }
 
 /// The objects whose addresses get into a variable or into memory.
-fn copied_addresses(module: &Module) -> FxHashSet<ObjectId> {
+pub fn copied_addresses(module: &Module) -> FxHashSet<ObjectId> {
     let (mut found, mut seen) = (FxHashSet::default(), FxHashSet::default());
     for edge in &module.graph.edges {
         let op = match edge.op.as_object() {

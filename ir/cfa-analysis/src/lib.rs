@@ -26,5 +26,5 @@ mod mod_ref;
 
 pub use blocks::{Block, BlockKind, Blocks, Partitioning};
 pub use call_graph::CallGraph;
-pub use interference::{Damage, Interference, entry_points, starts_foreign_code};
+pub use interference::{Damage, Interference, copied_addresses, entry_points, starts_foreign_code};
 pub use mod_ref::{Effects, ModRef};

@@ -67,7 +67,7 @@ pub enum Effects {
 }
 
 impl OpaqueCall {
-    fn assumed(&self) -> Option<&AssumedCall> {
+    pub(crate) fn assumed(&self) -> Option<&AssumedCall> {
         match &self.effects {
             Effects::Assumed(call) => Some(call),
             Effects::Skipped | Effects::Refused(_) => None,

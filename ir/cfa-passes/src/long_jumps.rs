@@ -6,7 +6,8 @@
 //! once, until the activation with that number continues after that call. If the entry function is
 //! passed, the buffer was not set or its function has returned.
 //!
-//! An unsupported call of foreign code may jump to any active call of `setjmp`.
+//! An unsupported call of foreign code may jump to any active call of `setjmp`. So may any function
+//! without a body, if the address of a buffer is stored or passed on.
 //!
 //! A signal handler may jump too. Once the pass `firmware` has decided where handlers run,
 //! [`Expansion::leave_handlers`] lets the interrupted code unwind from there.
@@ -18,7 +19,7 @@ use cfa::{
     BinOp, CmpOp, Construct, ExprId, Fault, FuncId, HavocOrigin, IntTy, Module, NodeId, Op,
     Operands, Options, RegionId, Scope, Span, VarId,
 };
-use cfa_analysis::CallGraph;
+use cfa_analysis::{CallGraph, copied_addresses};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::Annotations;
@@ -176,8 +177,8 @@ pub(crate) fn expand(
     };
     let mut calls = unwinding_calls(module, jumps.iter().map(|jump| module.func_of(jump.edge)));
     let assumptions = assumptions(annotations, &calls);
-    let refused = refused_calls(module, Construct::may_jump);
-    calls.extend(unwinding_calls(module, refused.iter().map(|&at| module.func_of(at))));
+    let unknown = unknown_jumps(module, annotations);
+    calls.extend(unwinding_calls(module, unknown.iter().map(|&(at, _)| module.func_of(at))));
 
     let mut activations = BTreeMap::new();
     let mut landings: BTreeMap<FuncId, Vec<Landing>> = BTreeMap::new();
@@ -219,9 +220,10 @@ pub(crate) fn expand(
             exits.unwind(code);
         });
     }
-    for at in refused {
+    for (at, origin) in unknown {
         Builder::after(module, at, |code| {
-            let is_left = code.havoc(unknown_jump(), FLAG);
+            let choice = code.havoc(origin, IntTy::INT);
+            let is_left = code.module.exprs.equals(choice, cfa::UNUSUAL_INPUT);
             code.when(is_left, |code| {
                 exits.unwinding.start_anywhere(code, jumps.len() as i128 + 1);
                 exits.unwind(code);
@@ -232,6 +234,28 @@ pub(crate) fn expand(
         exits.unwind_after(module, call);
     }
     Some(Expansion { exits, calls, numbering, local_writes, assumptions })
+}
+
+/// The edges after which code without a body may have jumped, each with the origin of that choice.
+fn unknown_jumps(module: &Module, annotations: &Annotations) -> Vec<(usize, HavocOrigin)> {
+    let refused = refused_calls(module, Construct::may_jump);
+    let mut found = Vec::from_iter(refused.into_iter().map(|at| (at, unknown_jump())));
+    let (exprs, mut copied) = (&module.exprs, copied_addresses(module));
+    let given = annotations.callbacks.calls.iter().flat_map(|call| &call.arguments);
+    let parts = cfa::reachable(given.map(|argument| argument.pointer), |id| exprs.operands(id));
+    copied.extend(parts.into_iter().filter_map(|id| Some(exprs.as_address(id)?.0)));
+    let is_shared = |target: &JumpCall<VarId>| {
+        module.exprs.as_address(target.buffer).is_none_or(|(object, _)| copied.contains(&object))
+    };
+    if annotations.long_jumps.targets.iter().any(is_shared) {
+        for call in &annotations.callbacks.calls {
+            if let Some(assumed) = call.assumed() {
+                // It is an input, so that a counterexample may pass the call without a jump.
+                found.push((call.edge, HavocOrigin::Output { function: assumed.function.clone() }));
+            }
+        }
+    }
+    found
 }
 
 /// The edges of the calls that a jump out of one of the `origins` may leave.
@@ -485,6 +509,11 @@ impl Exits {
             }
             code.current = code.fresh();
         } else {
+            // Code without a body is taken to jump only through a valid buffer.
+            let origin = code.module.read(self.unwinding.origin);
+            let is_unknown = code.module.exprs.equals(origin, self.origins.len() as i128 + 1);
+            let (is_known, dead_end) = (code.module.exprs.not(is_unknown), code.fresh());
+            code.branch(is_known, dead_end);
             let construct = "'longjmp' with a buffer that no active function has set".into();
             code.emit(Op::Unsupported { construct });
         }

@@ -1,8 +1,8 @@
 // expect: UNKNOWN
 // run: --apply-loop-contracts -v
 // output: proved [assertion] `__VERIFIER_assert(before == 0)`
-// output: unknown [assertion] `__VERIFIER_assert(within == 0)`
-// output: unknown [assertion] `__VERIFIER_assert(after == 0)`
+// output: blocked [assertion] `__VERIFIER_assert(within == 0)`
+// output: blocked [assertion] `__VERIFIER_assert(after == 0)`
 void __VERIFIER_assert(int);
 void __unknown(void);
 int before, within, after;

@@ -1,6 +1,6 @@
 // expect: UNKNOWN
 // run: --target arm-none-eabi --interrupt tick
-// output: unknown [out-of-bounds-read] `table[position]`
+// output: blocked [out-of-bounds-read] `table[position]`
 unsigned position;
 int table[4];
 void __unknown(void);

@@ -3,8 +3,8 @@
 // output: proved [out-of-bounds-read] `table[local]`
 // output: proved [out-of-bounds-read] `table[own]`
 // output: proved [out-of-bounds-read] `table[indices[1]]`
-// output: unknown [out-of-bounds-read] `table[given[0]]`
-// output: unknown [out-of-bounds-read] `table[changed]`
+// output: blocked [out-of-bounds-read] `table[given[0]]`
+// output: blocked [out-of-bounds-read] `table[changed]`
 void __reserved(unsigned *);
 static unsigned table[4], own = 1, changed = 1;
 static void change(void) { changed = 4; }

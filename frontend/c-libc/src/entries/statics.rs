@@ -112,10 +112,9 @@ impl<C: Caller> Expansion<'_, '_, C> {
     pub(super) fn may_free(&mut self, storage: &str) -> Option<()> {
         let (_, lent) = self.ghost_pointer(&format!("(lent from {storage})"));
         self.when(lent, |this| {
-            // One input out of many, so that a search is unlikely to try it.
             let limit = this.out.size(0xffff);
             let choice = this.any_length(limit);
-            let is_freed = this.out.exprs().equals(choice, 54321);
+            let is_freed = this.out.exprs().equals(choice, cfa::UNUSUAL_INPUT);
             this.when(is_freed, |this| {
                 this.over_approximate(&format!("whether '{}' frees static storage", this.name));
                 this.out.emit(ObjectOp::Close(lent).into());

@@ -102,9 +102,10 @@ void __read_time_zone(void) {
   __clobber_global("tzname");
 }
 
-// The leap seconds that the time zone has counted, as those below `right/` do. A counterexample has none.
-int __leap_seconds(void) {
-  if (!__is_unusual()) return 0;
+// The leap seconds that the time zone has counted up to a time, as those below `right/` do. There were none
+// before 1972, and a counterexample has none.
+int __leap_seconds(int64_t seconds) {
+  if (seconds < 63072000 || !__is_unusual()) return 0;
   __over_approximate("whether the time zone counts leap seconds");
   return __VERIFIER_nondet_uchar();
 }
@@ -112,7 +113,7 @@ int __leap_seconds(void) {
 // Stores the date in a time zone that may count them.
 struct tm *__break_down_with_leaps(int64_t seconds, struct tm *date) {
   if (seconds < -(1ll << 62) || seconds > 1ll << 62) return __abandon_date(date);
-  int leap_seconds = __leap_seconds();
+  int leap_seconds = __leap_seconds(seconds);
   seconds -= leap_seconds;
   if (!__has_year(seconds)) return __abandon_date(date);
   __break_down(seconds, date);
@@ -120,25 +121,21 @@ struct tm *__break_down_with_leaps(int64_t seconds, struct tm *date) {
   return date;
 }
 
-// glibc applies the leap seconds of the time zone even to UTC. That the process starts without any is
-// an assumption.
+// glibc applies the leap seconds of the time zone even to UTC.
 struct tm *gmtime_r(const time_t *when, struct tm *date) {
   int64_t seconds = *when;
   __read_time_zone();
   date->tm_isdst = 0;
   date->tm_gmtoff = 0;
   date->tm_zone = "GMT";
-  IF_USED(setenv putenv environ) return __break_down_with_leaps(seconds, date);
-  if (!__has_year(seconds)) return __abandon_date(date);
-  __break_down(seconds, date);
-  return date;
+  return __break_down_with_leaps(seconds, date);
 }
 
 struct tm *gmtime(const time_t *when) { return gmtime_r(when, __shared_date()); }
 
 time_t timegm(struct tm *date) {
   int64_t seconds = __seconds_of(date);
-  IF_USED(setenv putenv environ) seconds += __leap_seconds();
+  seconds += __leap_seconds(seconds);
   time_t when = seconds;
   if (when != seconds) __set_errno(75); // EOVERFLOW
   if (when != seconds || !__has_year(seconds)) return -1;

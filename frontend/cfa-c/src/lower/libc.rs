@@ -290,12 +290,12 @@ impl<'a> Lower<'a> {
     }
 
     /// See [`c_libc::may_end_process`].
-    pub(super) fn may_end_process(&mut self, range: Range) {
+    pub(super) fn may_end_process(&mut self, function: &str, range: Range) {
         let usage = Usage::Discarded;
         let call = Call { name: "exit", func: None, args: &[], evaluated: None, usage, range };
         // The models that run the handlers have unsupported calls of their own.
         if self.file < self.library {
-            c_libc::may_end_process(&mut self.library_call(&call).0);
+            c_libc::may_end_process(&mut self.library_call(&call).0, function);
         }
     }
 

@@ -71,8 +71,9 @@ impl<'a> Lower<'a> {
         }
         let escapes = Vec::from_iter(arguments.iter().map(|argument| argument.escape));
         let stub = self.call_stub(OpaqueCode::Function(name.into()), arguments, range);
-        // Even without arguments, it may call what an earlier call has been given.
-        if stub.is_some() || !self.taken_functions().is_empty() {
+        // Even without arguments, it may use a function or a `jmp_buf` that an earlier call was given.
+        let has_setjmp = c_libc::names::SETJMP.iter().any(|name| self.externals.contains_key(name));
+        if stub.is_some() || has_setjmp || !self.taken_functions().is_empty() {
             let edge = self.marker(range);
             let call = AssumedCall { function: name.into(), edge: stub.unwrap_or(edge) };
             let effects = Effects::Assumed(call);

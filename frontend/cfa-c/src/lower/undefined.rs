@@ -36,6 +36,7 @@ impl<'a> Lower<'a> {
                 }
                 self.assume_effects(call, values);
                 c_libc::call_back(&mut self.library_call(call).0, values);
+                self.may_end_process(name, range);
             }
             Treatment::Refused
             | Treatment::Harmless
@@ -65,7 +66,7 @@ impl<'a> Lower<'a> {
         self.unsupported(call, range);
         let refusal = self.graph.edges.len() - 1;
         self.note_opaque_call(values, Effects::Refused(refusal), range);
-        self.may_end_process(range);
+        self.may_end_process("the call", range);
     }
 
     /// Emits the case of a call through a pointer in which that points to no function of the program.
@@ -74,7 +75,7 @@ impl<'a> Lower<'a> {
         let usage = c_libc::Usage::Discarded;
         let call = Call { name: "", func: None, args: &[], evaluated: None, usage, range };
         c_libc::call_back(&mut self.library_call(&call).0, values);
-        self.may_end_process(range);
+        self.may_end_process("the call", range);
     }
 
     /// Records the addresses that a function without a body is given, so that a pass finds the
