@@ -184,7 +184,7 @@ pub const INTERPOSABLE: [&str; 15] = [
 /// Whether a name that starts with `__` is known to belong to a compiler, a verifier or the library.
 pub fn belongs_to_implementation(name: &str) -> bool {
     const PREFIXES: &str = "builtin_ atomic_ sync_ c11_ VERIFIER_ CPROVER_ ESBMC_ isoc libc_ cxa_ \
-        ctype_ xpg_ pthread_ sysv_";
+        ctype_ xpg_ pthread_ sysv_ cpa_";
     let Some(rest) = name.strip_prefix("__") else { return false };
     PREFIXES.split(' ').any(|prefix| rest.starts_with(prefix))
         || is_function(name)

@@ -136,7 +136,6 @@ pub fn may_name_program(name: &str, options: &Options) -> bool {
     };
     let is_known = names::is_function(name)
         || names::belongs_to_implementation(name)
-        || name.starts_with("__cpa_")
         || names::NORETURN.contains(name)
         || name == names::ERRNO_LOCATION
         || cfa::assertions::AssertionFunction::named(name).is_some();

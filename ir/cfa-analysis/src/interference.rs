@@ -182,7 +182,7 @@ impl Interference {
                 Damage::All
             }
         };
-        let copied = copied_addresses(module);
+        let copied = copied_addresses(module, []);
         let of_object = |(index, object): (usize, &cfa::Object)| {
             let id = ObjectId::new(index);
             if object.is_exposed || copied.contains(&id) {
@@ -308,24 +308,28 @@ fn taken_functions(module: &Module) -> Vec<FuncId> {
     functions.filter(|func| names.contains(&module.funcs[func.index()].name)).collect()
 }
 
-/// The objects whose addresses get into a variable or into memory.
-pub fn copied_addresses(module: &Module) -> FxHashSet<ObjectId> {
-    let (mut found, mut seen) = (FxHashSet::default(), FxHashSet::default());
+/// The objects whose addresses get into a variable or into memory, or occur in one of `passed_on`.
+pub fn copied_addresses(
+    module: &Module,
+    passed_on: impl IntoIterator<Item = ExprId>,
+) -> FxHashSet<ObjectId> {
+    let mut copied = Vec::from_iter(passed_on);
     for edge in &module.graph.edges {
         let op = match edge.op.as_object() {
             Some(ObjectOp::When(_, inner) | ObjectOp::UnlessSameObject(_, inner)) => inner,
             _ => &edge.op,
         };
-        let values = match op {
-            Op::Assign { value, .. } | Op::Store { value, .. } => std::slice::from_ref(value),
-            Op::Call { args, .. } => args,
-            _ => continue,
-        };
-        for &value in values {
-            for_each_object(module, value, &mut seen, &mut |object| {
-                found.insert(object);
-            });
+        match op {
+            Op::Assign { value, .. } | Op::Store { value, .. } => copied.push(*value),
+            Op::Call { args, .. } => copied.extend(args.iter().copied()),
+            _ => {}
         }
+    }
+    let (mut found, mut seen) = (FxHashSet::default(), FxHashSet::default());
+    for value in copied {
+        for_each_object(module, value, &mut seen, &mut |object| {
+            found.insert(object);
+        });
     }
     found
 }

@@ -240,10 +240,8 @@ pub(crate) fn expand(
 fn unknown_jumps(module: &Module, annotations: &Annotations) -> Vec<(usize, HavocOrigin)> {
     let refused = refused_calls(module, Construct::may_jump);
     let mut found = Vec::from_iter(refused.into_iter().map(|at| (at, unknown_jump())));
-    let (exprs, mut copied) = (&module.exprs, copied_addresses(module));
     let given = annotations.callbacks.calls.iter().flat_map(|call| &call.arguments);
-    let parts = cfa::reachable(given.map(|argument| argument.pointer), |id| exprs.operands(id));
-    copied.extend(parts.into_iter().filter_map(|id| Some(exprs.as_address(id)?.0)));
+    let copied = copied_addresses(module, given.map(|argument| argument.pointer));
     let is_shared = |target: &JumpCall<VarId>| {
         module.exprs.as_address(target.buffer).is_none_or(|(object, _)| copied.contains(&object))
     };

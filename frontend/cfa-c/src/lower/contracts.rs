@@ -102,7 +102,6 @@ fn is_foreign(name: &str) -> bool {
     !(c_libc::names::is_function(name)
         || c_libc::names::belongs_to_implementation(name)
         || cfa::assertions::AssertionFunction::named(name).is_some()
-        || name.starts_with(PREFIX)
         || name.starts_with("nondet_"))
 }
 
