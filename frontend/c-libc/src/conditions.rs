@@ -10,15 +10,18 @@
 //! It is left out unless the program names one of the listed functions or variables, so that other
 //! programs pay neither for it nor for the helpers that it calls. `ANY_WITHOUT_MODEL` in the list stands
 //! for the functions without a model that may read or move a stream, and `ANY_FORK` for those whose
-//! entries say `changes process`.
+//! entries say `changes process`. `ASSIGNED_STREAM` holds if the program may assign `stdin`, `stdout` or
+//! `stderr`, `ENCODED_STREAM` if a mode of `fopen` may contain `ccs=`, and `W_OPTION` if an option
+//! string of `getopt_long` may contain `W;`.
 
 use c_sema::symbols::Symbols;
-use c_syntax::ast::{Ast, Expr, ExprRef};
+use c_syntax::ast::{Ast, Expr, ExprRef, Unary};
 use cfa::assertions::AssertionFunction;
 use cfa::plain_name;
 use rustc_hash::FxHashSet;
 
 use crate::aliases::target_of;
+use crate::format::literal_format;
 use crate::locale::is_null;
 use crate::{modelled_functions, names};
 
@@ -42,8 +45,34 @@ pub fn model_covers(ast: &Ast<'_>, name: &str, args: &[ExprRef]) -> bool {
     }
 }
 
+/// The functions whose second argument is a mode that may select an encoding.
+const OPENING: [&str; 4] = ["fopen", "fopen64", "freopen", "freopen64"];
+
+/// Whether a file may pass a string that contains `part` to one of some functions, as argument `at`.
+fn may_pass(ast: &Ast<'_>, functions: &[&str], at: usize, part: &[u8]) -> bool {
+    let is_listed = |name: &str| functions.contains(&target_of(name));
+    let mentions =
+        ast.exprs.iter().filter(|(expr, _)| matches!(expr, Expr::Ident(name) if is_listed(name)));
+    let harmless = ast.calls_by_name().filter(|(name, args)| {
+        let text = args.get(at).filter(|_| is_listed(name)).and_then(|&it| literal_format(ast, it));
+        text.is_some_and(|text| !text.windows(part.len()).any(|window| window == part))
+    });
+    mentions.count() > harmless.count()
+}
+
+/// Whether a file assigns the variable of a standard stream, or takes its address.
+fn assigns_stream(ast: &Ast<'_>) -> bool {
+    ast.exprs.iter().any(|(expr, _)| match expr {
+        Expr::Assign(_, target, _) | Expr::Unary(Unary::AddrOf, target) => {
+            matches!(ast.expr(*target), Expr::Ident("stdin" | "stdout" | "stderr"))
+        }
+        _ => false,
+    })
+}
+
 /// The external names that a program uses.
 pub(crate) struct Uses<'a> {
+    /// These include the conditions that hold for its text, such as `W_OPTION`.
     names: FxHashSet<&'a str>,
     /// Those that are functions.
     functions: Vec<&'a str>,
@@ -64,6 +93,11 @@ impl<'a> Uses<'a> {
         names.retain(|name| !symbols.defines(name));
         let is_function = |name: &&str| called.contains(name) || names::is_function(name);
         let functions = names.iter().copied().filter(is_function).collect();
+        for ast in asts {
+            names.extend(assigns_stream(ast).then_some("ASSIGNED_STREAM"));
+            names.extend(may_pass(ast, &OPENING, 1, b"ccs=").then_some("ENCODED_STREAM"));
+            names.extend(may_pass(ast, &["getopt_long"], 2, b"W;").then_some("W_OPTION"));
+        }
         Self { names, functions, forks: called.contains(&names::MAY_BECOME_CHILD) }
     }
 

@@ -24,6 +24,10 @@ use crate::{Call, Caller, Literal, Usage, check_preconditions, expect_open_strea
 /// interpretation of a helper takes a time that is quadratic in its cases.
 const MAX_CASES: usize = 16;
 
+/// A format with a greater width or precision is not interpreted: the call fails if its count exceeds
+/// `INT_MAX`.
+const MAX_FIELD: u64 = 1 << 20;
+
 /// The functions whose formats are interpreted.
 pub(crate) const PRINTING: [&str; 6] =
     ["sprintf", "snprintf", "swprintf", "printf", "fprintf", "dprintf"];
@@ -93,6 +97,7 @@ fn pieces(format: &[u8], is_wide: bool) -> Option<Vec<Directive>> {
             Specification::take(&mut rest)?;
         let fixed = |count| match count {
             Count::Absent => Some(None),
+            Count::Fixed(number) if u64::from(number) > MAX_FIELD => None,
             Count::Fixed(number) => Some(Some(u64::from(number))),
             Count::Argument => None,
         };
@@ -394,7 +399,9 @@ fn print_argument(
         Some(Printable::Character(character)) => {
             let one = out.constant(1, size_type.clone());
             let end = print(out, "__print_blanks", target, start.clone(), vec![width, one]);
-            print(out, "__print_character", target, end, vec![character])
+            let is_converted = target.is_wide && kind == Conversion::Character;
+            let name = if is_converted { "__print_byte" } else { "__print_character" };
+            print(out, name, target, end, vec![character])
         }
         Some(Printable::Text { text, most, name }) => {
             let most = out.constant(most, size_type.clone());

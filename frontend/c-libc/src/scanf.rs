@@ -69,7 +69,7 @@ struct Format {
     /// Whether a conversion may consume a literal character of the format, as in `%d5`, so that it
     /// is unknown which conversions can succeed.
     unclear: bool,
-    /// Whether it only skips white space, which cannot fail.
+    /// Whether it only skips white space, which fails only if the stream cannot be read.
     only_white_space: bool,
     /// Whether the libraries for small systems may lack one of its conversions, even a suppressed one.
     is_optional: bool,
@@ -310,7 +310,9 @@ pub(crate) fn scanning(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
             }
         }
         match format.conversions.len() {
-            0 if format.only_white_space => counted(out, count, 0),
+            // The standard input is taken to be open for reading.
+            0 if format.only_white_space && scan.first == 1 => counted(out, count, 0),
+            0 if format.only_white_space => only_skipped(out, count),
             0 => nothing_read(out, count, Some((name, is_followed))),
             all => counted(out, count, all as i128),
         }
@@ -344,6 +346,15 @@ fn success(out: &mut impl Caller, name: &str, is_input: bool) -> (NodeId, NodeId
 /// Sets the number of successful conversions.
 fn counted(out: &mut impl Caller, count: VarId, number: i128) {
     let value = out.exprs().constant(IntTy::INT, number);
+    out.emit(Op::Assign { var: count, value });
+}
+
+/// Sets the result for a format of white space: 0, or `EOF` if the stream cannot be read.
+fn only_skipped(out: &mut impl Caller, count: VarId) {
+    let fails = out.unmodelled("whether a stream is open for reading", &Type::Bool);
+    let fails = out.condition(fails);
+    let [failure, zero] = [-1, 0].map(|number| out.exprs().constant(IntTy::INT, number));
+    let value = out.exprs().ite(fails, failure, zero);
     out.emit(Op::Assign { var: count, value });
 }
 

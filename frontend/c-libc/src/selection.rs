@@ -160,7 +160,8 @@ const PRINTING: [&str; 10] = [
 ];
 
 /// The same for `swprintf`.
-const WIDE_PRINTING: [&str; 10] = [
+const WIDE_PRINTING: [&str; 11] = [
+    "__print_byte_wchar_t",
     "__print_character_wchar_t",
     "__print_blanks_wchar_t",
     "__print_text_wchar_t",
@@ -382,7 +383,7 @@ pub fn any_order_variant(model: &str) -> String {
 pub fn called_name(name: &str) -> &str {
     match name {
         "__print_any_char" => "sprintf",
-        "__print_any_wchar_t" | "__print_end_wchar_t" => "swprintf",
+        "__print_any_wchar_t" | "__print_byte_wchar_t" | "__print_end_wchar_t" => "swprintf",
         "__parse_real" | "__any_real" | "__decimal" => "strtod",
         "__decode_any" => "mbstowcs",
         "__encode_any" => "wcstombs",

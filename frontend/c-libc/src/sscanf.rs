@@ -6,7 +6,7 @@ use c_sema::types::{Type, int};
 use c_syntax::ast::ExprRef;
 use cfa::{BinOp, ExprId, Fault, MachineModel, NodeId, Op, VarId, plain_name};
 
-use crate::caller::fail;
+use crate::caller::{clobber_errno, fail};
 use crate::format::{Size, literal_format};
 use crate::members::check_room;
 use crate::{Call, Caller, check_preconditions};
@@ -269,7 +269,13 @@ impl Parser {
     fn next_character(&self, out: &mut impl Caller) -> ExprId {
         let character = out.read(self.at, &int(8, false));
         let character = out.words(character)[0];
-        self.require(out, character, if self.stored == 0 { -1 } else { self.stored });
+        let (continues, ends) = (out.fresh(), out.fresh());
+        out.branch(character, continues, ends);
+        out.resume(ends);
+        // glibc may reset `errno` there.
+        clobber_errno(out);
+        self.finish(out, if self.stored == 0 { -1 } else { self.stored });
+        out.resume(continues);
         character
     }
 

@@ -260,10 +260,12 @@ off_t lseek(int file, off_t offset, int whence) {
   if (__status_of(file)) return -1;
   // Only the size of the file, for SEEK_END, is an input.
   if (whence != 0 && (whence != 2 || offset > 0)) __over_approximate("result of 'lseek' from the current position");
+  // Positions in some files, such as /proc/self/mem, may be negative.
+  if (whence == 1 && __is_unusual()) return -1 - __position();
   if (whence != 0) return __position();
   if (__VERIFIER_nondet_bool()) {
     __over_approximate("result of 'lseek' on a device");
-    return __position();
+    return offset < 0 && __is_unusual() ? offset : __position();
   }
   return offset < 0 ? __failure() : offset; // SEEK_SET
 }
@@ -323,6 +325,11 @@ int lstat(const char *path, struct stat *status) { return __status() ? -1 : __an
 int __ready(unsigned long *set, int count) {
   int bits = 8 * sizeof *set, ready = 0;
   for (int word = 0; set && word < count / bits + (count % bits > 0); word++) {
+    // Linux ignores the words beyond its table of descriptors.
+    if (word > 0 && __is_unusual()) {
+      __over_approximate("whether the descriptors given to 'select' are open");
+      break;
+    }
     unsigned long asked = set[word];
     if (word == count / bits) asked &= (1ul << count % bits) - 1;
     unsigned long known = word < 64 / bits ? *__open_descriptors() >> word * bits : 0;
@@ -365,6 +372,10 @@ void __expect_events(int file, int events) {
 // POLLERR, POLLHUP and POLLNVAL need not be asked for.
 int poll(struct pollfd *files, unsigned long count, int timeout) {
   int ready = 0;
+  if (__is_unusual()) {
+    __over_approximate("whether a failing 'poll' stores events");
+    return __failure();
+  }
   for (unsigned long i = 0; i < count; i++) files[i].revents = 0;
   if (__status()) return -1;
   for (unsigned long i = 0; i < count; i++) {

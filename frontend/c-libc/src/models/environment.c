@@ -11,26 +11,36 @@ char *__initial_value(void) {
   return value;
 }
 
-char *__copy_of_name(const char *name, size_t length) {
+char *__copy_of_text(const char *text, size_t length) {
   char *copy = __new_object(length + 1, 1);
-  for (size_t i = 0; i < length; i++) copy[i] = name[i];
+  for (size_t i = 0; i < length; i++) copy[i] = text[i];
   copy[length] = 0;
   return copy;
 }
 
-// Where the value of a variable is kept, and after it its name. The name ends after `length` characters.
+// A program that changes the name in a string of `putenv` may define a variable twice.
+void __expect_name(const char *definition, const char *name) {
+  if (!definition) return;
+  size_t length = strlen(name);
+  if (strncmp(definition, name, length) || definition[length] != '=') __unsupported("change of the name in a string of 'putenv'");
+}
+
+// Where the value of a variable is kept, and after it its name and its string of `putenv`, if any.
+// The name ends after `length` characters.
 // If the variable has not been used before, it gets its initial value only if that `is_read`.
 char **__variable(const char *name, size_t length, _Bool is_read) {
-  static struct variable { char *texts[2]; struct variable *next; } *used;
+  static struct variable { char *texts[3]; struct variable *next; } *used;
+  IF_USED(putenv) for (struct variable *each = used; each; each = each->next) __expect_name(each->texts[2], each->texts[1]);
   for (struct variable *known = used; known; known = known->next) {
     const char *own = known->texts[1];
-    if (strncmp(own, name, length) || (own[length] && own[length] != '=')) continue;
-    if (!is_read && own[length]) known->texts[1] = __copy_of_name(name, length);
+    if (strncmp(own, name, length) || own[length]) continue;
+    if (!is_read) known->texts[2] = 0;
     return known->texts;
   }
   struct variable *added = __new_object(sizeof *added, sizeof(void *));
   added->next = used;
-  added->texts[1] = __copy_of_name(name, length);
+  added->texts[1] = __copy_of_text(name, length);
+  added->texts[2] = 0;
   added->texts[0] = is_read ? __initial_value() : 0;
   used = added;
   return added->texts;
@@ -61,16 +71,26 @@ void __note_posixly_correct(_Bool is_set) {
   if (was_set && was_unset) __over_approximate("whether POSIXLY_CORRECT is set");
 }
 
+// The copy of a value for the variable that is `kept` there. glibc reuses that of an equal earlier value.
+char *__copy_of_value(char **kept, const char *value) {
+  static struct copy { char **kept; char *text; struct copy *next; } *copies;
+  for (struct copy *known = copies; known; known = known->next)
+    if (known->kept == kept && !strcmp(known->text, value)) return known->text;
+  char *text = __copy_of_text(value, strlen(value));
+  struct copy *added = __new_object(sizeof *added, sizeof(void *));
+  added->kept = kept;
+  added->text = text;
+  added->next = copies;
+  copies = added;
+  return text;
+}
+
 int setenv(const char *name, const char *value, int replaces) {
   if (!__is_variable_name(name)) return -1;
   if (!strcmp(name, "POSIXLY_CORRECT")) __note_posixly_correct(1);
   char **kept = __variable(name, strlen(name), !replaces);
   if (*kept && !replaces) return 0;
-  size_t length = strlen(value);
-  char *copy = __new_object(length + 1, 1);
-  for (size_t i = 0; i < length; i++) copy[i] = value[i];
-  copy[length] = 0;
-  *kept = copy;
+  *kept = __copy_of_value(kept, value);
   return 0;
 }
 
@@ -87,6 +107,6 @@ int putenv(char *definition) {
   if (!strncmp(definition, "POSIXLY_CORRECT=", 16)) __note_posixly_correct(1);
   char **kept = __variable(definition, sign - definition, 0);
   kept[0] = sign + 1;
-  kept[1] = definition;
+  kept[2] = definition;
   return 0;
 }

@@ -27,26 +27,31 @@ _Bool __is_posixly_correct(void) {
 }
 
 // Advances `optind` to the next argument with options and returns 0, or else returns the result of
-// `getopt`. The first character of the option string is the `mode`.
+// `getopt`. The first character of the option string is the `mode`, which counts only if it `restarts`.
 int __seek_option(int count, char **vector, char mode, _Bool restarts) {
   extern char *optarg;
   extern int optind;
   // The operands that have been passed.
   static int start, end;
+  static _Bool stops_at_operand, returns_operands;
+  if (restarts) {
+    stops_at_operand = mode == '+';
+    returns_operands = mode == '-';
+  }
   int next = optind;
   if (next > count) return -1;
   if (restarts || end > next) end = next;
   if (restarts || start > end) start = end;
   if (start > 0 && start < end) __move_arguments(vector, start, end, next);
   start = next - (end - start);
-  if (mode != '+' && mode != '-' && next < count && __is_operand(vector[next]) && !__is_posixly_correct())
+  if (!stops_at_operand && !returns_operands && next < count && __is_operand(vector[next]) && !__is_posixly_correct())
     while (next < count && __is_operand(vector[next])) next++;
   end = next;
   if (next < count) {
     char *argument = vector[next];
     optind = next;
     if (argument[0] != '-' || !argument[1]) {
-      if (mode != '-') return -1;
+      if (!returns_operands) return -1;
       optarg = argument;
       optind++;
       return 1;
@@ -59,6 +64,20 @@ int __seek_option(int count, char **vector, char mode, _Bool restarts) {
   return -1;
 }
 
+// glibc's own `optopt`, which each call copies to that of the program.
+int *__rejected_option(void) {
+  static int letter;
+  return &letter;
+}
+
+// Records an error. Printing its message may fail.
+void __reject_option(int letter) {
+  extern int optopt;
+  __clobber_errno();
+  optopt = letter;
+  IF_USED(optopt) *__rejected_option() = letter;
+}
+
 // The result of `getopt`, or -2 if the program `has_names` for options and one is at `optind`.
 int __next_option(int count, char **vector, const char *letters, _Bool has_names) {
   extern char *optarg;
@@ -66,6 +85,7 @@ int __next_option(int count, char **vector, const char *letters, _Bool has_names
   // The options that are left in the current argument, if any.
   static char *rest;
   static _Bool has_started;
+  IF_USED(optopt) optopt = *__rejected_option();
   if (count < 1) return -1;
   _Bool restarts = !has_started || optind == 0;
   if (!has_started) optopt = 0;
@@ -86,13 +106,14 @@ int __next_option(int count, char **vector, const char *letters, _Bool has_names
     if (has_names && *at == '-') return -2;
   }
   char letter = *at;
-  if (!letter || optind >= count) return -1;
+  if (!letter) return -1;
+  if (optind >= count) __over_approximate("whether 'optind' exceeds the number of arguments");
   at++;
-  if (!*at) optind++;
-  else rest = at;
+  if (*at) rest = at;
+  else if (optind < count) optind++;
   for (const char *known = letters; *known; known++) {
     if (*known != letter || letter == ':' || letter == ';') continue;
-    if (has_names && letter == 'W' && known[1] == ';') __unsupported("'getopt_long' with \"W;\"");
+    IF_USED(W_OPTION) if (has_names && letter == 'W' && known[1] == ';') __unsupported("'getopt_long' with \"W;\"");
     if (known[1] != ':') return *known;
     if (rest) {
       optarg = rest;
@@ -100,14 +121,14 @@ int __next_option(int count, char **vector, const char *letters, _Bool has_names
       if (optind < count) optind++;
     } else if (known[2] != ':') {
       if (optind >= count) {
-        optopt = letter;
+        __reject_option(letter);
         return *letters == ':' ? ':' : '?';
       }
       optarg = vector[optind++];
     }
     return *known;
   }
-  optopt = letter;
+  __reject_option(letter);
   return '?';
 }
 
@@ -136,7 +157,7 @@ int __named_option(const struct option *options, const char *name, size_t length
 
 int getopt_long(int count, char *const *vector, const char *letters, const struct option *options, int *index) {
   extern char *optarg;
-  extern int optind, optopt;
+  extern int optind;
   int result = __next_option(count, (char **)vector, letters, options != 0);
   if (result != -2) return result;
   if (optind >= count) return -1;
@@ -147,12 +168,12 @@ int getopt_long(int count, char *const *vector, const char *letters, const struc
   while (*end && *end != '=') end++;
   int found = __named_option(options, name, end - name);
   if (found < 0) {
-    optopt = 0;
+    __reject_option(0);
     return '?';
   }
   const struct option *option = options + found;
   if (*end ? option->has_arg == 0 : option->has_arg == 1 && optind >= count) {
-    optopt = option->val;
+    __reject_option(option->val);
     return !*end && letters[*letters == '+' || *letters == '-'] == ':' ? ':' : '?';
   }
   if (*end) optarg = end + 1;

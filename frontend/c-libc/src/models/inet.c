@@ -10,13 +10,20 @@ uint16_t htons(uint16_t x) { return __is_big_endian() ? x : __builtin_bswap16(x)
 uint16_t ntohs(uint16_t x) { return __is_big_endian() ? x : __builtin_bswap16(x); }
 
 // Parses up to four numbers in C's notation, separated by dots, of which the last fills the remaining
-// bytes. Returns the address in the host's byte order, or -1.
+// bytes. Returns the address in the host's byte order, or -1. glibc leaves `errno` as it is.
 int64_t __internet_address(const char *text) {
   uint32_t address = 0;
   for (int part = 0; part < 4; part++) {
     if (!isdigit((unsigned char)*text)) return -1;
-    char *end;
-    unsigned long long number = strtoull(text, &end, 0);
+    unsigned base = *text == '0' ? 8 : 10;
+    if (base == 8 && (text[1] | 32) == 'x' && __digit(text[2]) < 16) base = 16;
+    if (base == 8 && (text[1] | 32) == 'b' && __digit(text[2]) < 2 && __accepts_binary_prefix()) base = 2;
+    const char *end = base == 16 || base == 2 ? text + 2 : text;
+    unsigned long long number = 0;
+    for (; *end && __digit(*end) < base; end++) {
+      if (number <= 0xffffffff) number = number * base + __digit(*end);
+    }
+    if (!__is_glibc() && number > 0xffffffff) __clobber_errno();
     if (*end != '.') {
       _Bool is_valid = (!*end || *end == ' ' || (*end >= '\t' && *end <= '\r')) && number <= 0xffffffff >> 8 * part;
       return is_valid ? (int64_t)(address | number) : -1;

@@ -89,9 +89,19 @@ int getpeername(int file, void *address, uint32_t *size) {
   return 0;
 }
 
+// Whether an option may yield the length that it needs, even if that exceeds the room. At SOL_SOCKET
+// these are SO_GET_FILTER, SO_PEERSEC and SO_PEERGROUPS.
+_Bool __may_need_room(int level, int name) { return level != 1 || name == 26 || name == 31 || name == 59; }
+
 // Only the pending error, SO_ERROR (4) at SOL_SOCKET (1), is an input. Other options follow from the
 // system's defaults and from what the program has set.
 int getsockopt(int file, int level, int name, void *value, uint32_t *size) {
+  if (__may_need_room(level, name) && __is_unusual()) {
+    __over_approximate("result of 'getsockopt' in its length");
+    for (uint32_t i = 0, room = *size; i < room; i++) ((char *)value)[i] = __VERIFIER_nondet_char();
+    *size = __VERIFIER_nondet_u32();
+    return __status();
+  }
   if (__status_of_socket(file)) return -1;
   uint32_t room = *size, length = __VERIFIER_nondet_u32();
   if (length == 0 || length > room) length = room;

@@ -38,6 +38,7 @@ void __number_stream(void *stream, int file) {
 void __close_descriptor_of(void *stream) {
   extern void *stdin, *stdout, *stderr;
   __descriptors_any();
+  IF_USED(ASSIGNED_STREAM) __over_approximate("which descriptor a stream holds");
   if (stream == stdin) {
     __set_descriptor_entry(0, 0);
   } else if (stream == stdout) {
@@ -72,12 +73,21 @@ void *tmpfile(void) {
   return stream;
 }
 
+// Over-approximates `fileno`, which fails for a stream without a descriptor.
+int __any_fileno(void) {
+  __clobber_errno();
+  int file = __unspecified("result of 'fileno'");
+  return file < 0 ? -1 : file;
+}
+
 int fileno(void *stream) {
   extern void *stdin, *stdout, *stderr;
+  IF_USED(ASSIGNED_STREAM) return __any_fileno();
   if (stream == stdin) return 0;
   if (stream == stdout) return 1;
   if (stream == stderr) return 2;
   if (stream == *__numbered_stream()) return *__stream_number();
+  IF_USED(fmemopen open_memstream open_wmemstream fopencookie) return __any_fileno();
   int file = (__VERIFIER_nondet_uint() + 3) & ~0u >> 1;
   unsigned index = __stream_index(stream), denied = __denied_accesses()[index];
   unsigned long long held = index < 4 ? __held_bits()[index] : 0, bit = __descriptor_bit(file);
@@ -274,6 +284,16 @@ size_t __print_character_CHAR(CHAR *text, size_t size, size_t at, CHAR c) {
   if (__locale_effect(sizeof c > 1 && c & ~127)) c = __locale_effect(1);
   if (at + 1 < size) text[at] = c;
   return at + 1;
+}
+
+// `%c` in a wide format. For a byte without a wide character, glibc may store WEOF, and may fail.
+size_t __print_byte_wchar_t(wchar_t *text, size_t size, size_t at, wchar_t byte) {
+  if (!(byte & ~127)) return __print_character_wchar_t(text, size, at, byte);
+  __clobber_errno();
+  if (__unmodelled_bool()) at = __print_character_wchar_t(text, size, at, -1);
+  if (__unmodelled_bool()) return at;
+  __print_end_wchar_t(text, size, at);
+  return size;
 }
 
 size_t __print_characters_char(char *text, size_t size, size_t at, const char *from, size_t count) {

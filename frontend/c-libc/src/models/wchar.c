@@ -216,10 +216,13 @@ size_t mbstowcs(wchar_t *dst, const char *src, size_t count) {
   return i;
 }
 
+// Whether a character is a tag of Unicode, which glibc skips if it has no encoding.
+_Bool __is_tag(wchar_t c) { return c >= 0xe0000 && c <= 0xe007f; }
+
 size_t wcstombs(char *dst, const wchar_t *src, size_t count) {
   size_t i = 0;
   for (; !dst || i < count; i++) {
-    if (__locale_effect(src[i] & ~127)) return __encode_any(dst, src, count, i);
+    if (__is_tag(src[i]) || __locale_effect(src[i] & ~127)) return __encode_any(dst, src, count, i);
     if (src[i] & ~127) return __illegal_sequence();
     if (dst) dst[i] = src[i];
     if (!src[i]) break;
@@ -249,6 +252,7 @@ int wctomb(char *dst, wchar_t c) {
     for (; length < 16 && __unmodelled_bool(); length++) dst[length] = __unmodelled_char();
     return length;
   }
+  if (__is_glibc() && __is_tag(c)) return 0;
   if (c & ~127) return __illegal_sequence();
   *dst = c;
   return 1;
@@ -264,11 +268,13 @@ int wctob(uint32_t c) {
   return c < 128 ? (int)c : -1;
 }
 
-// In another locale than "C", the last character of ASCII stands for any character.
+// In another locale than "C", and with `ungetwc` or a stream that has its own encoding, the last
+// character of ASCII stands for any character.
 uint32_t getwchar(void) {
   __clobber_errno();
   uint32_t c = __VERIFIER_nondet_uchar() & 127;
   if (__locale_effect(c == 127)) c = __locale_effect(1);
+  IF_USED(ungetwc ENCODED_STREAM) if (c == 127) c = __unspecified("whether a stream yields a character outside ASCII");
   return __VERIFIER_nondet_bool() ? c : -1;
 }
 
@@ -289,6 +295,7 @@ wchar_t *fgetws(wchar_t *line, int size, void *stream) {
     }
     wchar_t c = __VERIFIER_nondet_char() & 127;
     if (__locale_effect(c == 127)) c = __locale_effect(1);
+    IF_USED(ungetwc ENCODED_STREAM) if (c == 127) c = __unspecified("whether a stream yields a character outside ASCII");
     line[i++] = c;
     if (c == '\n') break;
   }
