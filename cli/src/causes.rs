@@ -128,6 +128,10 @@ pub(crate) fn of_alarm(alarm: AlarmCause) -> Option<&'static Cause> {
 
 fn of_construct(construct: &Construct) -> &'static Cause {
     match construct {
+        // The function has an entry, which says why it cannot be modelled.
+        Construct::Explained(call, _) if matches!(**call, Construct::UnmodelledCall(_)) => {
+            &UNSUPPORTED
+        }
         Construct::UndefinedCall(_) | Construct::Callback { .. } | Construct::UnmodelledCall(_) => {
             &UNDEFINED_FUNCTION
         }

@@ -63,7 +63,7 @@ impl<'a> Run<'a> {
             |node: &&NodeId| results.iter().all(|pass| pass.feasible.reaches(program, **node));
         let interpreted =
             BTreeSet::<CheckId>::from_iter(self.passes.proved.iter().map(|check| check.id));
-        let mut doubtful = Vec::new();
+        let (mut doubtful, mut places) = (Vec::new(), BTreeMap::new());
         self.unreachable.clear();
         for check in proved {
             let earlier = check.tests.iter().filter_map(|&test| after_blocker.of(test));
@@ -98,7 +98,10 @@ impl<'a> Run<'a> {
                 None
             };
             if let Some(span) = blocked_at {
-                let outcome = Outcome::unknown(Reason::Blocked(program.location(span).to_string()));
+                let place = places
+                    .entry((span.file, span.start))
+                    .or_insert_with(|| program.location(self.users_span(span)).to_string());
+                let outcome = Outcome::unknown(Reason::Blocked(place.clone()));
                 let current = &self.decisions.outcomes[&check.id];
                 if *current != outcome {
                     self.decisions.blocked.entry(check.id).or_insert_with(|| current.clone());
@@ -157,6 +160,30 @@ impl<'a> Run<'a> {
     /// Whether abstract interpretation has not excluded a location.
     fn may_reach(&self, node: NodeId) -> bool {
         self.feasible().is_none_or(|feasible| feasible.reaches(self.decisions.program, node))
+    }
+
+    /// For a span in a library model, that of a call by the user which may lead there.
+    fn users_span(&self, span: Span) -> Span {
+        let program = self.decisions.program;
+        if program.is_users(span) {
+            return span;
+        }
+        let own = program.edges.iter().filter(|edge| edge.span == span);
+        let mut models = BTreeSet::from_iter(own.map(|edge| program.node(edge.src).func));
+        loop {
+            let known = models.len();
+            for edge in program.edges.iter().filter(|edge| self.may_reach(edge.src)) {
+                if matches!(edge.op, Op::Call { callee, .. } if models.contains(&callee)) {
+                    if program.is_users(edge.span) {
+                        return edge.span;
+                    }
+                    models.insert(program.node(edge.src).func);
+                }
+            }
+            if models.len() == known {
+                return span;
+            }
+        }
     }
 
     /// The blockers among the `open` checks and the calls, in the order of their causes.

@@ -115,6 +115,7 @@ const NEUTRAL: &str = "-- -c -S -o* -g* -M* -W* -w -L* -l* -O* -pedantic* -pipe 
     -fgraphite* -fweb -fforce-addr -fstrength-reduce -fcaller-saves -fpartial-inlining \
     -fthread-jumps -fshrink-wrap* -fexcess-precision=standard -fexcess-precision=fast \
     -finput-charset=UTF-8 -finput-charset=utf-8 -fexec-charset=UTF-8 -fexec-charset=utf-8 \
+    -funit-at-a-time \
     -fno-openmp -fno-rounding-math -fno-signaling-nans -fno-gnu89-inline -fno-ms-extensions";
 
 /// What is assumed because `-O` is not passed on. With it, glibc's headers replace modelled functions
@@ -206,4 +207,17 @@ pub(super) fn interpret(
         }
     }
     Ok(())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::is_harmless;
+
+    #[test]
+    fn the_order_of_compilation_is_harmless() {
+        for flag in ["-funit-at-a-time", "-fno-unit-at-a-time", "-ftoplevel-reorder"] {
+            assert!(is_harmless(flag), "{flag}");
+        }
+        assert!(!is_harmless("-fgnu89-inline"));
+    }
 }

@@ -289,7 +289,7 @@ pub(crate) fn refused_calls(module: &Module, is_of_kind: fn(&Construct) -> bool)
 }
 
 /// A function without parameters and edges.
-fn new_function(module: &mut Module, name: &str, span: Span) -> (FuncId, Body) {
+pub(crate) fn new_function(module: &mut Module, name: &str, span: Span) -> (FuncId, Body) {
     let func = FuncId::new(module.funcs.len());
     let body = Body { entry: module.graph.node(func, true), exit: module.graph.node(func, true) };
     module.funcs.push(Function {

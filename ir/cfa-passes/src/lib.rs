@@ -14,6 +14,7 @@
 //!
 //! | Pass, in order | Effect |
 //! |---|---|
+//! | `undefined_variables` | lets undefined functions write the variables that no file defines; the front end runs it |
 //! | `iteration`, `frames` | replace each loop with a contract by one arbitrary iteration; compare writes with frame conditions |
 //! | `arguments` | creates the strings of `argv` |
 //! | `assertions` | keeps the code after an assertion of a false constant |
@@ -60,6 +61,7 @@ mod regions;
 mod stubs;
 mod survey;
 mod tail_recursion;
+mod undefined_variables;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -86,6 +88,7 @@ pub use lowered::Lowered;
 pub use orders::{Operand, Sequencing, UNSPECIFIED_ORDER, Unsequenced, is_shared};
 pub use regions::ArgumentVector;
 pub use stubs::{Stub, StubArgument};
+pub use undefined_variables::{UndefinedVariables, write_undefined_variables};
 
 /// What the passes must know about the source of a module.
 #[derive(Clone, Default)]
@@ -124,6 +127,8 @@ pub struct Annotations {
     pub literals: BTreeMap<ObjectId, Literal>,
     /// The objects that no file defines.
     pub undefined: BTreeSet<ObjectId>,
+    /// What functions without a body may change by name.
+    pub undefined_variables: UndefinedVariables,
     /// The calls of `setjmp` and `longjmp`.
     pub long_jumps: LongJumps,
     /// The scalar objects whose addresses the environment can certainly obtain.

@@ -21,9 +21,9 @@ impl Lower<'_> {
         self.assume_environment();
         self.expose_symbols();
         self.sites.seal(self.graph.len());
-        let annotations = self.complete_annotations(main);
+        let mut annotations = self.complete_annotations(main);
         self.sites.result.arrays.clone_from(&annotations.loop_contracts.hints.arrays);
-        let module = Module {
+        let mut module = Module {
             machine: self.machine,
             exprs: self.exprs,
             vars: self.vars,
@@ -40,6 +40,7 @@ impl Lower<'_> {
             stream_allocator: self.memory.stream_allocator,
             device_memory: options.firmware.device_memory.clone(),
         };
+        cfa_passes::write_undefined_variables(&mut module, &mut annotations);
         let sites = Sites { calls: self.calls, labels: self.labels, marks: self.marks };
         let lowered = Lowered {
             module,

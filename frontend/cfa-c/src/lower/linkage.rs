@@ -189,6 +189,9 @@ impl<'a> Lower<'a> {
         if is_undefined {
             if self.preanalysis.is_symbol_named(key) || self.preanalysis.is_symbol_taken(key) {
                 self.rely_on(Assumption::UndefinedObjects, range);
+                if !declaration.qualification.top().constant && name != "errno" {
+                    self.note_undefined_variable(&binding);
+                }
             }
             if let Binding::Place(Place::Memory(address), _) = binding
                 && let Some((object, _)) = self.exprs.as_address(address)

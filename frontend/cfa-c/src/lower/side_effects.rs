@@ -6,17 +6,18 @@ use std::sync::Arc;
 
 use c_sema::pointees::{Access, PointeeBuilder};
 use cfa::ir::{Body, Function, Linkage};
-use cfa::{Construct, ExprId, FuncId, HavocOrigin, IntTy, Op, Scope};
+use cfa::{Construct, ExprId, FuncId, HavocOrigin, IntTy, Op, Scope, VarId};
 use cfa_passes::{AssumedCall, Effects, Escape, OpaqueCall, Stub, StubArgument as Argument};
 
 use crate::ast::Range;
 use crate::layout::leaves;
+use crate::symbols::SymbolKey;
 use crate::types::Type;
 
 use super::assumptions::Assumption;
 use super::call::Call;
 use super::lvalue::{PARTS, Place};
-use super::{Lower, Signature, Val};
+use super::{Binding, Lower, Signature, Val};
 
 /// Code that is not analysed.
 enum OpaqueCode {
@@ -71,6 +72,7 @@ impl<'a> Lower<'a> {
         }
         let escapes = Vec::from_iter(arguments.iter().map(|argument| argument.escape));
         let stub = self.call_stub(OpaqueCode::Function(name.into()), arguments, range);
+        self.write_undefined_variables(name, range);
         // Even without arguments, it may use a function or a `jmp_buf` that an earlier call was given.
         let has_setjmp = c_libc::names::SETJMP.iter().any(|name| self.externals.contains_key(name));
         if stub.is_some() || has_setjmp || !self.taken_functions().is_empty() {
@@ -78,6 +80,39 @@ impl<'a> Lower<'a> {
             let call = AssumedCall { function: name.into(), edge: stub.unwrap_or(edge) };
             let effects = Effects::Assumed(call);
             self.annotations.callbacks.calls.push(OpaqueCall { edge, arguments: escapes, effects });
+        }
+    }
+
+    /// Records a variable that no file defines, and that functions without a body may change.
+    pub(super) fn note_undefined_variable(&mut self, binding: &Binding) {
+        let (Binding::Var(_, ty) | Binding::Place(_, ty)) = binding else { return };
+        let booleans = self.boolean_offsets(ty);
+        let undefined = &mut self.annotations.undefined_variables;
+        match binding {
+            Binding::Var(var, _) => _ = undefined.variables.insert(*var, !booleans.is_empty()),
+            Binding::Place(Place::Vars(slots, _), _) => {
+                let parts = slots.iter().map(|slot| (slot.var, booleans.contains(&slot.offset)));
+                undefined.variables.extend(parts);
+            }
+            Binding::Place(Place::Memory(at), _) => _ = undefined.objects.insert(*at, booleans),
+            _ => {}
+        }
+    }
+
+    /// Lets a call change those variables, of which some may be declared only in later blocks.
+    fn write_undefined_variables(&mut self, callee: &str, range: Range) {
+        let has_any = self.symbols.externals().any(|(name, symbol)| {
+            let key = SymbolKey { name, unit: None };
+            !symbol.is_function
+                && (self.preanalysis.is_symbol_named(key) || self.preanalysis.is_symbol_taken(key))
+                && self.is_undefined_object(key)
+        });
+        if has_any {
+            let name = self.names.fresh(&format!("(variables of {callee})"));
+            let func = self.generated_function(name, Vec::new(), range);
+            self.emit(Op::Call { callee: func, args: Vec::new(), result: None }, range);
+            let writer = OpaqueCode::Function(callee.into()).stub(func, Vec::new());
+            self.annotations.undefined_variables.writers.push(writer);
         }
     }
 
@@ -152,6 +187,15 @@ impl<'a> Lower<'a> {
                 args.push(outer);
             }
         }
+        self.generated_function(name, params, range);
+        self.emit(Op::Call { callee: func, args, result: None }, range);
+        self.annotations.stubs.push(opaque.stub(func, arguments));
+        self.graph.edges.iter().rposition(|edge| matches!(edge.op, Op::Call { .. }))
+    }
+
+    /// Adds a function whose edges a pass generates.
+    fn generated_function(&mut self, name: Arc<str>, params: Vec<VarId>, range: Range) -> FuncId {
+        let func = FuncId::new(self.funcs.len());
         let body = Body { entry: self.graph.node(func, true), exit: self.graph.node(func, true) };
         let (linkage, span) = (Linkage::Internal, self.span(range));
         self.funcs.push(Function {
@@ -173,9 +217,7 @@ impl<'a> Lower<'a> {
             arguments: None,
             unspecified: true,
         });
-        self.emit(Op::Call { callee: func, args, result: None }, range);
-        self.annotations.stubs.push(opaque.stub(func, arguments));
-        self.graph.edges.iter().rposition(|edge| matches!(edge.op, Op::Call { .. }))
+        func
     }
 
     /// The parts of a value that may be addresses, without types; `None` if they are not modelled.
