@@ -74,6 +74,9 @@ const MODULAR: Precision = Precision {
 };
 const COARSE: Precision =
     Precision { is_modular: false, detail: Detail::Coarse, inlined: 200, partitions: 3, ..MODULAR };
+/// The precision for a domain with [units](cpa_core::domain::Units).
+pub const UNITS: Precision =
+    Precision { is_modular: false, inlined: 60, delay: 0, max_steps: 20_000_000, ..MODULAR };
 /// A cheap pass over the whole program with all kinds of facts, and a base for other precisions.
 pub const WHOLE: Precision =
     Precision { is_modular: false, inlined: 400, contexts: 4, partitions: 4, ..MODULAR };
@@ -130,6 +133,13 @@ pub(crate) struct Exports<S> {
     visits: Option<Vec<Visit<S>>>,
 }
 
+impl<S> Exports<S> {
+    /// Those of a pass that says nothing about states.
+    pub(crate) fn nothing() -> Self {
+        Self { invariants: Invariants::new(), described: vec![Vec::new()], visits: None }
+    }
+}
+
 /// What is wanted of a pass besides its proofs.
 #[derive(Clone, Default)]
 pub(crate) struct Request {
@@ -146,6 +156,28 @@ const MAX_CASES: usize = 4;
 
 /// A method of [`SelfCheck`] that tests a pass.
 type Test<D> = fn(&SelfCheck, &Cx, &Claims<'_, D>) -> Result<(), Stop>;
+
+/// The part of the remaining time after which a companion gives way to the other passes.
+const COMPANION_SHARE: f64 = 0.6;
+
+/// An analysis in another domain, which adds to the findings of an [`Analyser`].
+pub(crate) trait Companion {
+    /// Runs its pass. Returns whether that was valid.
+    fn add_to(&mut self, cx: &Cx, findings: &mut Findings) -> Result<bool, Stop>;
+}
+
+impl<D: Interpretable> Companion for Analyser<D> {
+    fn add_to(&mut self, cx: &Cx, findings: &mut Findings) -> Result<bool, Stop> {
+        std::mem::swap(&mut self.findings, findings);
+        let time = cx.remaining().map(|time| time.mul_f64(COMPANION_SHARE));
+        let result = self.refine(time.map(|time| cx.share(time)).as_ref().unwrap_or(cx), UNITS);
+        std::mem::swap(&mut self.findings, findings);
+        match result {
+            Err(Stop::GaveUp(_) | Stop::Timeout) => cx.check().map(|()| false),
+            _ => result.map(|()| self.domain.is_valid()),
+        }
+    }
+}
 
 /// The abstract interpretation of one program in the domain `D`. At first nothing is proved.
 pub struct Analyser<D: Interpretable> {
@@ -206,6 +238,12 @@ impl<D: Interpretable> Analyser<D> {
     /// What executions can do, by all passes so far.
     pub fn feasible(&self) -> Feasible {
         self.findings.feasible(&self.program, &self.functions)
+    }
+
+    /// The guards that are not proved, by their targets.
+    pub fn alarms(&self) -> std::collections::BTreeMap<NodeId, crate::Alarm> {
+        let alarms = self.findings.alarms(&self.functions.cfg).into_iter();
+        alarms.map(|(node, alarm)| (node, alarm.clone())).collect()
     }
 
     /// The domain, as the last pass has left it.
@@ -361,18 +399,19 @@ impl<D: Interpretable> Analyser<D> {
             precision,
             watched,
         );
-        let result =
-            if is_modular { pass.each_function(&self.start) } else { pass.program(&self.start) };
+        let result = if pass.domain.units().is_some() {
+            pass.each_unit(&self.start)
+        } else if is_modular {
+            pass.each_function(&self.start)
+        } else {
+            pass.program(&self.start)
+        };
         self.steps += pass.steps();
         let log = std::mem::take(&mut pass.log);
         drop(pass);
         let is_stable = globals.end_round();
         let is_valid = (result.is_ok() || is_modular) && is_stable && self.domain.is_valid();
-        let exports = if is_valid {
-            self.conclude(cx, log, request)?
-        } else {
-            Exports { invariants: Invariants::new(), described: vec![Vec::new()], visits: None }
-        };
+        let exports = if is_valid { self.conclude(cx, log, request)? } else { Exports::nothing() };
         result?;
         if is_stable { Ok(exports) } else { self.pass(cx, precision, request) }
     }

@@ -102,6 +102,18 @@ impl<D: Interpretable> Pass<'_, D> {
         if let Some(&known) = self.summaries.costs.get(&func) {
             return known;
         }
+        let cost = self
+            .cost_of_body(func, |pass, callee| pass.is_inlined(callee).then(|| pass.cost(callee)));
+        self.summaries.costs.insert(func, cost);
+        cost
+    }
+
+    /// The estimated number of steps of a function, given those of each callee that is inlined.
+    pub(crate) fn cost_of_body(
+        &mut self,
+        func: FuncId,
+        cost_if_inlined: fn(&mut Self, FuncId) -> Option<u64>,
+    ) -> u64 {
         let (cfg, mut cost) = (self.cfg, 0u64);
         let body = self.functions.body(func);
         for block in &body.blocks {
@@ -110,12 +122,11 @@ impl<D: Interpretable> Pass<'_, D> {
             let mut own =
                 1 + block.edges.iter().filter(|&&at| cfg.edge(at).op != Op::Skip).count() as u64;
             if let Some(&Op::Call { callee, .. }) = block.edges.last().map(|&at| &cfg.edge(at).op) {
-                own += if self.is_inlined(callee) { self.cost(callee) } else { SUMMARY_COST };
+                own += cost_if_inlined(self, callee).unwrap_or(SUMMARY_COST);
             }
             cost =
                 cost.saturating_add(own.saturating_mul(LOOP_FACTOR.saturating_pow(depth as u32)));
         }
-        self.summaries.costs.insert(func, cost.min(1 << 50));
         cost.min(1 << 50)
     }
 
@@ -150,6 +161,9 @@ impl<D: Interpretable> Pass<'_, D> {
         func: FuncId,
         mut entry: D::State,
     ) -> Result<Vec<D::State>, Stop> {
+        if self.domain.units().is_some() {
+            return self.exits_of_unit(call, func, entry);
+        }
         self.at(call, |domain, env| domain.begin_call(env, func, &entry));
         let (is_model, is_inlined) = (self.cfg.is_model(func), self.is_inlined(func));
         // The alarms in a model belong to one call of it.

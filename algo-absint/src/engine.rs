@@ -11,12 +11,18 @@ use cpa_core::{
     Assurance, Cx, Engine, Facts, Invariants, Outcome, Progress, Reason, Statistics, Stop, Verdict,
 };
 
-use crate::analyser::Request;
+use crate::analyser::{Companion, Exports, Request};
 use crate::{Alarm, Analyser, Feasible, PRECISIONS, Precision};
 
 /// The number of the pass that exports loop invariants: the first with all kinds of facts about the
 /// whole program.
 pub const INVARIANT_PASS: usize = 3;
+
+/// The number of the pass for which a [companion](AbstractInterpreter::with_companion) stands in.
+const COMPANION_PASS: usize = 2;
+
+/// Makes a companion when its pass is due, unless its domain does not take the program.
+type Maker = Box<dyn FnOnce() -> Option<Box<dyn Companion>>>;
 
 /// What is known after a pass. [`AbstractInterpreter`] publishes one for each in its [`Facts`].
 #[derive(Debug)]
@@ -54,6 +60,7 @@ pub struct Wanted {
 /// It does not repeat a pass whose result is in its facts.
 pub struct AbstractInterpreter<D: Interpretable> {
     analyser: Analyser<D>,
+    companion: Option<Maker>,
     facts: Facts,
     /// The targets and the unsupported constructs that no precision has excluded.
     alarms: BTreeSet<NodeId>,
@@ -75,7 +82,27 @@ impl<D: Interpretable> AbstractInterpreter<D> {
         let unsupported = edges.filter(|edge| matches!(edge.op, Op::Unsupported { .. }));
         let unsupported = unsupported.map(|edge| edge.src).collect();
         let facts = Facts::new(targets.iter().copied());
-        Self { analyser, facts, alarms: targets, unsupported, next: first, wanted }
+        Self { analyser, companion: None, facts, alarms: targets, unsupported, next: first, wanted }
+    }
+
+    /// Lets an analyser of the same module, whose domain has [units](cpa_core::domain::Units), take the
+    /// place of the coarse pass. That runs after all if there is no such analyser, or if it gives up.
+    #[must_use]
+    pub fn with_companion<C: Interpretable + 'static>(
+        self,
+        make: impl FnOnce() -> Option<Analyser<C>> + 'static,
+    ) -> Self {
+        let boxed = || make().map(|analyser| Box::new(analyser) as Box<dyn Companion>);
+        Self { companion: Some(Box::new(boxed)), ..self }
+    }
+
+    /// Runs the companion if it is due. Returns whether it has stood in for the pass.
+    fn run_companion(&mut self, cx: &Cx) -> Result<bool, Stop> {
+        let due = self.companion.take_if(|_| self.next + 1 == COMPANION_PASS);
+        let Some(mut companion) = due.and_then(|make| make()) else { return Ok(false) };
+        let is_valid = companion.add_to(cx, &mut self.analyser.findings)?;
+        // Its states cannot be described in place of those of the pass.
+        Ok(is_valid && self.wanted.line.is_none())
     }
 
     fn prove(&mut self, cx: &mut Cx) -> Result<Verdict, Stop> {
@@ -97,6 +124,7 @@ impl<D: Interpretable> AbstractInterpreter<D> {
     }
 
     fn run_pass(&mut self, cx: &mut Cx, precision: Precision) -> Result<(), Stop> {
+        let is_replaced = self.run_companion(cx)?;
         let (analyser, passes) = (&mut self.analyser, self.next + 1);
         let line = self.wanted.line.as_ref();
         let request = Request {
@@ -106,16 +134,19 @@ impl<D: Interpretable> AbstractInterpreter<D> {
         };
         // No later pass would find code on the line either.
         self.wanted.all_passes &= line.is_none() || request.described.is_some();
-        let (invariants, states, ended) = match analyser.pass(cx, precision, &request) {
+        let exports = if is_replaced {
+            Ok(Exports::nothing())
+        } else {
+            analyser.pass(cx, precision, &request)
+        };
+        let (invariants, states, ended) = match exports {
             Ok(exports) => {
                 (exports.invariants, request.described.and(Some(exports.described)), Ok(()))
             }
             Err(stop) if precision.is_modular => (Invariants::new(), None, Err(stop)),
             Err(stop) => return Err(stop),
         };
-        let alarms = analyser.findings.alarms(&analyser.functions.cfg).into_iter();
-        let alarms = alarms.map(|(node, alarm)| (node, alarm.clone())).collect();
-        let feasible = analyser.feasible();
+        let (alarms, feasible) = (analyser.alarms(), analyser.feasible());
         let doubtful_accesses = analyser.findings.doubtful_accesses(&analyser.functions.cfg);
         let result = Arc::new(PassResult {
             domain: D::NAME,

@@ -7,7 +7,7 @@ use std::sync::Arc;
 use cfa::Derivation;
 use cfa::{EdgeId, Fault, FuncId, Module, NodeId, Op, Operands, Program, Span};
 use cfa_analysis::Interference;
-use cpa_core::domain::{Alarms, Cause, Cfg, Interpretable, Known};
+use cpa_core::domain::{Alarms, Cause, Cfg, Interpretable, Known, Loss};
 use fixedbitset::FixedBitSet;
 use numeric::Interval;
 use rustc_hash::{FxHashMap, FxHashSet};
@@ -41,6 +41,16 @@ fn describe(known: Known, program: &Program, module: &Module) -> String {
     };
     match known {
         Known::Nothing => String::new(),
+        Known::Lost(loss, edge) => {
+            let what = match loss {
+                Loss::Null => "may be null",
+                Loss::Uninitialised => "may be uninitialised",
+                Loss::Released => "may dangle",
+                Loss::Unknown => "is not known",
+            };
+            let place = program.location(module.graph.edges[edge.index()].span);
+            format!("the pointer {what} since {place}")
+        }
         Known::Value(value) => format!("operand {}", is(value)),
         Known::Operands(op, [left, right]) => {
             format!("left operand of `{op}` {}, right operand {}", is(left), is(right))
@@ -301,6 +311,9 @@ impl Findings {
             match log.alarms.get(&obligation) {
                 _ if !self.reached.contains(source.index()) => *slot = None,
                 _ if !is_known || slot.is_none() => {}
+                // An earlier pass that has said more about the pointer is of more use.
+                Some((Cause::UnknownObject, _))
+                    if slot.as_ref().is_some_and(|earlier| !earlier.known.is_empty()) => {}
                 Some(&(cause, known)) => {
                     *slot = Some(Alarm { cause, known: describe(known, program, module) })
                 }

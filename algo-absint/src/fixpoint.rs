@@ -85,7 +85,10 @@ impl<D: Interpretable> Pass<'_, D> {
             partitions: IndexMap::default(),
         };
         fixpoint.ascend()?;
-        fixpoint.descend()?;
+        // What an iteration has added to the unknowns of units cannot be taken back.
+        if fixpoint.pass.domain.units().is_none() {
+            fixpoint.descend()?;
+        }
         if fixpoint.pass.watched.induction {
             fixpoint.test_induction();
         }

@@ -14,6 +14,7 @@ use rustc_hash::{FxBuildHasher, FxHashSet};
 use crate::blocks::{Body, Functions, Position};
 use crate::calls::{Summaries, user_call};
 use crate::findings::{Findings, Log, Recorder, Visit};
+use crate::units::Rounds;
 use crate::{Nesting, Precision};
 
 /// Where the states are collected that return from a function.
@@ -49,6 +50,7 @@ pub(crate) struct Pass<'p, D: Interpretable> {
     /// The edges of the active calls.
     pub(crate) calls: Vec<EdgeId>,
     pub(crate) summaries: Summaries<D>,
+    pub(crate) rounds: Rounds<D>,
     /// The number of iterations from candidates, and of trial iterations, that are under way.
     pub(crate) iterations: usize,
     transfers: u64,
@@ -80,6 +82,7 @@ impl<'p, D: Interpretable> Pass<'p, D> {
             log: Log::default(),
             calls: Vec::new(),
             summaries: Summaries::default(),
+            rounds: Rounds::default(),
             iterations: 0,
             transfers: 0,
             next_poll: 0,

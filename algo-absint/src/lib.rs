@@ -43,8 +43,9 @@ mod memoization;
 mod modular;
 mod self_check;
 mod skeleton;
+mod units;
 
-pub use analyser::{Analyser, Nesting, PRECISIONS, Precision, WHOLE};
+pub use analyser::{Analyser, Nesting, PRECISIONS, Precision, UNITS, WHOLE};
 pub use configurable::{ModuleCpa, ModuleState};
 pub use cpa_core::domain::Cause;
 pub use engine::{AbstractInterpreter, INVARIANT_PASS, PassResult, Wanted};

@@ -11,6 +11,7 @@
 //! | [`Query`], [`Product`] | questions between domains; two domains that ask each other |
 //! | [`Unknown`], [`Globals`] | flow-insensitive facts that any domain reads and extends |
 //! | [`Passes`], [`Candidates`], [`Summaries`], [`Modular`] | the abilities for the iterator |
+//! | [`Units`] | for a domain that keeps the states at the entries and exits of functions itself |
 //! | [`DomainCpa`], [`DomainReducer`] | a domain under CPA++ and BAM |
 //! | [`Resumable`] | what those algorithms need from a domain for modules |
 
@@ -22,6 +23,7 @@ mod globals;
 mod product;
 mod query;
 mod simple;
+mod units;
 
 use std::fmt::Debug;
 
@@ -32,12 +34,13 @@ pub use self::abilities::{
     Summaries,
 };
 pub use self::adapter::{DomainCpa, DomainReducer, Reached};
-pub use self::alarms::{Alarms, Cause, Known, Origin};
+pub use self::alarms::{Alarms, Cause, Known, Loss, Origin};
 pub use self::cfg::{Cfg, operands};
 pub use self::globals::{Globals, Lattice, Unknown};
 pub use self::product::Product;
 pub use self::query::{Bounds, Query, Question};
 pub use self::simple::Simple;
+pub use self::units::{Unit, Units};
 use crate::PartitionKey;
 
 /// An abstract domain for one program. The value holds all that its states share, so that a state is

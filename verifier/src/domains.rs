@@ -5,6 +5,7 @@
 //! [`Assembly`]. The CPA algorithm, CEGAR and BAM all run on what was assembled. A domain may also
 //! run on the iterator of `algo-absint`.
 
+mod memory;
 pub(crate) mod octagon;
 pub(crate) mod predicate;
 mod shape;
@@ -25,7 +26,6 @@ use cpa_core::{
     Remerge, State, Statistics,
 };
 use cpa_interval::IntervalDomain;
-use cpa_memory::MemoryDomain;
 use cpa_octagon::OctagonCpa;
 use cpa_predicate::{Manager, PredicateCpa};
 
@@ -40,14 +40,7 @@ pub const DOMAINS: &[Domain] = &[
     Domain { name: "octagon", install: octagon::install, interpret: Some(octagon::interpret) },
     Domain::of_cpa("shape", shape::install),
     Domain::of::<sign::SignDomain>(),
-    Domain {
-        name: "memory",
-        install: |_, _| Err(RUNS_ALONE),
-        interpret: Some(|task| {
-            let analyser = Analyser::with_domain(&task.program, MemoryDomain::of(&task.program));
-            Some(task.interpreter(analyser.compared_with_runs()))
-        }),
-    },
+    Domain { name: "memory", install: |_, _| Err(RUNS_ALONE), interpret: Some(memory::interpret) },
 ];
 
 /// An abstract domain. Other crates can put their own directly into [`Config::domains`].

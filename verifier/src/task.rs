@@ -49,9 +49,17 @@ impl Task {
         &self,
         analyser: Analyser<D>,
     ) -> Box<dyn Engine> {
+        Box::new(self.abstract_interpreter(analyser))
+    }
+
+    /// The same engine, with its own type.
+    pub(crate) fn abstract_interpreter<D: Interpretable>(
+        &self,
+        analyser: Analyser<D>,
+    ) -> AbstractInterpreter<D> {
         let analyser = analyser.checked_by(self.self_check.as_ref());
         let (targets, first) = (self.targets.clone(), self.config.absint_precision as usize);
-        Box::new(AbstractInterpreter::new(analyser, targets, first, self.wanted.clone()))
+        AbstractInterpreter::new(analyser, targets, first, self.wanted.clone())
     }
 
     /// The same problem for the nested analysis that `option` names.

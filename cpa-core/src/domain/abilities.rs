@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use cfa::{ExprId, Exprs, Fault, FuncId, Program, Span};
 
-use super::{Cfg, Domain, Env};
+use super::{Cfg, Domain, Env, Units};
 use crate::PartitionKey;
 
 /// A domain that `algo-absint` can run.
@@ -71,6 +71,11 @@ pub trait Passes: Domain + Sized {
     /// does silence prove a check.
     fn decides(&self, _fault: Fault) -> bool {
         false
+    }
+
+    /// The domain itself, if each pass is to be one fixpoint over its units.
+    fn units(&mut self) -> Option<&mut dyn Units<Self::State>> {
+        None
     }
 
     /// Conditions on the variables of a function that hold in a state.

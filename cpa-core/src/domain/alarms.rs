@@ -66,11 +66,26 @@ impl Origin {
     }
 }
 
+/// What an edge has done to a pointer that a later check needs.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum Loss {
+    /// It may have made it null.
+    Null,
+    /// It may have left it uninitialised.
+    Uninitialised,
+    /// It may have ended the lifetime of its object.
+    Released,
+    /// It may have replaced it by a number, or by a pointer from outside of the program.
+    Unknown,
+}
+
 /// The values at a check that may fail.
 #[derive(Clone, Copy, Debug)]
 pub enum Known {
     /// There is nothing to tell.
     Nothing,
+    /// What is wrong with a pointer, and an edge that has caused it.
+    Lost(Loss, EdgeId),
     /// The only operand.
     Value(Interval),
     /// An operator, as it is written, and its operands.
@@ -100,6 +115,9 @@ impl Known {
     #[must_use]
     pub fn join(self, other: Self) -> Self {
         match (self, other) {
+            (Self::Lost(a, _), Self::Lost(b, _)) if a < b => other,
+            (Self::Lost(..), _) => self,
+            (_, Self::Lost(..)) => other,
             (Self::Value(a), Self::Value(b)) => Self::Value(a.join(b)),
             (Self::Operands(op, a), Self::Operands(_, b)) => {
                 Self::Operands(op, [a[0].join(b[0]), a[1].join(b[1])])

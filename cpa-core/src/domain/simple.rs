@@ -29,6 +29,18 @@ pub trait Simple: Domain {
     ) -> Self::State {
         exit.clone()
     }
+
+    /// Ends the lifetimes of the local objects of a function in a state at its exit.
+    fn leave_body(&mut self, _func: FuncId, _state: &mut Self::State) {}
+
+    /// For the self-check: `false` only if `general` lacks a state of `specific`. A domain whose
+    /// [`leq`](Domain::leq) may fail on the operands of a join needs another test.
+    fn may_subsume(&mut self, general: &Self::State, specific: &Self::State) -> bool {
+        self.leq(specific, general)
+    }
+
+    /// Drops what a state can no longer use. Unless that `is_forced`, it must be cheap on average.
+    fn collect_garbage(&mut self, _state: &mut Self::State, _is_forced: bool) {}
 }
 
 /// Whether a variable belongs to a function or to all. The locals of its callees are set anew.
@@ -84,6 +96,18 @@ impl<D: Simple> Candidates for D {
         }
         is_tighter
     }
+
+    fn may_include(&mut self, general: &D::State, specific: &D::State, _: Self::Epoch) -> bool {
+        self.may_subsume(general, specific)
+    }
+
+    fn collect(&mut self, state: &mut D::State) {
+        self.collect_garbage(state, true);
+    }
+
+    fn collect_if_grown(&mut self, state: &mut D::State) {
+        self.collect_garbage(state, false);
+    }
 }
 
 impl<D: Simple> Summaries for D {
@@ -92,6 +116,10 @@ impl<D: Simple> Summaries for D {
     fn skip(&mut self, env: &mut Env<'_>, _: FuncId, state: &mut D::State) {
         env.globals.forget();
         *state = self.top();
+    }
+
+    fn end_body(&mut self, func: FuncId, exits: &mut Vec<D::State>) {
+        exits.iter_mut().for_each(|exit| self.leave_body(func, exit));
     }
 
     fn without_callers(&self, func: FuncId, entry: &D::State) -> D::State {

@@ -11,8 +11,8 @@
 //! programs pay neither for it nor for the helpers that it calls. `ANY_WITHOUT_MODEL` in the list stands
 //! for the functions without a model that may read or move a stream, and `ANY_FORK` for those whose
 //! entries say `changes process`. `ASSIGNED_STREAM` holds if the program may assign `stdin`, `stdout` or
-//! `stderr`, `ENCODED_STREAM` if a mode of `fopen` may contain `ccs=`, and `W_OPTION` if an option
-//! string of `getopt_long` may contain `W;`.
+//! `stderr`, `ASSIGNED_OPTIND` likewise, `ENCODED_STREAM` if a mode of `fopen` may contain `ccs=`, and
+//! `W_OPTION` if an option string of `getopt_long` may contain `W;`.
 
 use c_sema::symbols::Symbols;
 use c_syntax::ast::{Ast, Expr, ExprRef, Unary};
@@ -60,11 +60,13 @@ fn may_pass(ast: &Ast<'_>, functions: &[&str], at: usize, part: &[u8]) -> bool {
     mentions.count() > harmless.count()
 }
 
-/// Whether a file assigns the variable of a standard stream, or takes its address.
-fn assigns_stream(ast: &Ast<'_>) -> bool {
+/// Whether a file assigns one of some variables, or takes its address.
+fn assigns(ast: &Ast<'_>, variables: &[&str]) -> bool {
     ast.exprs.iter().any(|(expr, _)| match expr {
-        Expr::Assign(_, target, _) | Expr::Unary(Unary::AddrOf, target) => {
-            matches!(ast.expr(*target), Expr::Ident("stdin" | "stdout" | "stderr"))
+        Expr::Assign(_, target, _)
+        | Expr::Update { target, .. }
+        | Expr::Unary(Unary::AddrOf, target) => {
+            matches!(ast.expr(*target), Expr::Ident(name) if variables.contains(name))
         }
         _ => false,
     })
@@ -94,7 +96,8 @@ impl<'a> Uses<'a> {
         let is_function = |name: &&str| called.contains(name) || names::is_function(name);
         let functions = names.iter().copied().filter(is_function).collect();
         for ast in asts {
-            names.extend(assigns_stream(ast).then_some("ASSIGNED_STREAM"));
+            names.extend(assigns(ast, &["stdin", "stdout", "stderr"]).then_some("ASSIGNED_STREAM"));
+            names.extend(assigns(ast, &["optind"]).then_some("ASSIGNED_OPTIND"));
             names.extend(may_pass(ast, &OPENING, 1, b"ccs=").then_some("ENCODED_STREAM"));
             names.extend(may_pass(ast, &["getopt_long"], 2, b"W;").then_some("W_OPTION"));
         }

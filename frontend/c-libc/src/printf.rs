@@ -11,7 +11,7 @@ use c_formats::format_of;
 use c_sema::types::{Type, int};
 use cfa::{BinOp, CmpOp, ExprId, Fault, IntTy, MachineModel, Op};
 
-use crate::caller::only_if;
+use crate::caller::{clobber_errno, only_if};
 use crate::format::{Count, Size, Specification, literal_format, wide_format};
 use crate::format_cases::{Format, Translations, by_cases};
 use crate::format_checks;
@@ -306,6 +306,8 @@ fn print_pieces(
     let target = Buffer { to, size, is_wide };
     let mut end = out.constant(0, size_type.clone());
     let mut arguments = arguments.iter().cloned();
+    // The call fails if its count exceeds `INT_MAX`.
+    let mut has_long_strings = false;
     for piece in pieces {
         end = match piece {
             Directive::Character(_) if to_stream => {
@@ -319,6 +321,7 @@ fn print_pieces(
             Directive::Characters(text) => print_characters(out, &target, end, &text),
             Directive::Argument(argument) => {
                 let value = arguments.next().expect("they were counted");
+                has_long_strings |= matches!(argument.kind, Conversion::Text { .. });
                 print_argument(out, &target, end, argument, value)
             }
         };
@@ -346,6 +349,12 @@ fn print_pieces(
         // Truncation is a failure.
         let (length, size) = (out.promoted(end), out.promoted(target.size));
         let (fits, failure) = (out.exprs().cmp(CmpOp::Lt, length, size), out.size(-1));
+        end = Val::Int(out.exprs().ite(fits, length, failure), size_type);
+    } else if has_long_strings {
+        let (length, most) = (out.promoted(end), out.size(out.machine().int().max()));
+        let (fits, failure) = (out.exprs().cmp(CmpOp::Le, length, most), out.size(-1));
+        let fails = out.exprs().not(fits);
+        out.when(fails, clobber_errno);
         end = Val::Int(out.exprs().ite(fits, length, failure), size_type);
     }
     Some(out.convert(end, &Type::int(out.machine())))

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --timelimit 3s --verbose
+// run: --verbose
 // output: it may be cut off by the operation at blocked-in-library.c:9:
 #include <getopt.h>
 static struct option options[] = {{"version", 0, 0, 'V'}, {0}};

@@ -1,6 +1,6 @@
 // expect: UNKNOWN
 // run: --preset bmc-incremental
-// output: a locale other than "C"
+// output: not modelled (result of 'swprintf')
 #include <assert.h>
 #include <locale.h>
 #include <wchar.h>

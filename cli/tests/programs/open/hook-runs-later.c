@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --verbose
+// run: --preset absint --verbose
 // output: unknown [assertion] `assert(calls == 0)`
 // output: unknown [out-of-bounds-write] `table[done]`
 #include <assert.h>

@@ -1,5 +1,4 @@
 // expect: UNKNOWN
-// run: --timelimit 3s
 // output: an operation cannot be checked
 // no-output: add the file that defines it
 #include <stdio.h>

@@ -107,7 +107,8 @@ int __next_option(int count, char **vector, const char *letters, _Bool has_names
   }
   char letter = *at;
   if (!letter) return -1;
-  if (optind >= count) __over_approximate("whether 'optind' exceeds the number of arguments");
+  // The program has skipped the last argument within a group of options.
+  IF_USED(ASSIGNED_OPTIND) if (optind >= count && optind < ~0u >> 1 && __unspecified("whether 'optind' exceeds the number of arguments")) optind++;
   at++;
   if (*at) rest = at;
   else if (optind < count) optind++;

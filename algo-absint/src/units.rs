@@ -1,0 +1,191 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The pass for a domain with [`Units`]: each function is analysed for all its calls, and again only
+//! when something has grown that it has read.
+//!
+//! A stale callee is analysed when its call is reached, but at most once in each round. So the results
+//! of a round are at hand where they are needed, and growth from several sources is taken in at once.
+
+use cfa::{EdgeId, FuncId, Op};
+use cpa_core::Stop;
+use cpa_core::domain::{Interpretable, Unit, Units};
+use itertools::Itertools;
+use rustc_hash::{FxHashMap, FxHashSet};
+
+use crate::blocks::Body;
+use crate::findings::Log;
+use crate::iterator::Pass;
+
+/// A callee is not analysed within the analyses of more units.
+const MAX_NESTING: usize = 40;
+/// No function of the user is inlined within more calls.
+const MAX_INLINING: usize = 8;
+/// The factor by which an allocator may be larger than other functions that are inlined.
+const ALLOCATOR_FACTOR: u64 = 8;
+/// A library model with more estimated steps has a unit for each call.
+const MAX_INLINED_MODEL: u64 = 60;
+/// A pass gives up after so many rounds.
+const MAX_ROUNDS: u32 = 2000;
+/// The most rounds in a row from which the costly units are left out.
+const MAX_PARTIAL_ROUNDS: u32 = 4;
+/// The part of the cost of all stale units that such a round may have.
+const PARTIAL_SHARE: u64 = 5;
+
+/// The last analysis of a unit.
+struct Analysis<D: Interpretable> {
+    log: Log<D>,
+    /// Its steps, without those of the units that were analysed within it.
+    steps: u64,
+}
+
+/// The progress of such a pass.
+pub(crate) struct Rounds<D: Interpretable> {
+    last: FxHashMap<Unit, Analysis<D>>,
+    /// For the unit of a library model, the user's call of it, to which its alarms belong.
+    sites: FxHashMap<Unit, EdgeId>,
+    /// The units whose analysis has begun in this round, or that are left out of it.
+    visited: FxHashSet<Unit>,
+    /// The functions of the units that are being analysed.
+    active: Vec<FuncId>,
+    /// The steps of all analyses that have ended.
+    completed: u64,
+    /// The estimated number of steps of each function, without those of the functions that it calls.
+    costs: FxHashMap<FuncId, u64>,
+}
+
+impl<D: Interpretable> Default for Rounds<D> {
+    fn default() -> Self {
+        let (last, sites, visited, active, completed, costs) = Default::default();
+        Self { last, sites, visited, active, completed, costs }
+    }
+}
+
+impl<D: Interpretable> Rounds<D> {
+    /// The costliest of some units: all but those that make up a small part of their cost.
+    fn costly(&self, units: &[Unit]) -> Vec<Unit> {
+        let cost = |unit: &Unit| self.last.get(unit).map_or(0, |last| last.steps);
+        let mut left = units.iter().map(cost).sum::<u64>() / PARTIAL_SHARE;
+        let is_cheap = |unit: &Unit| left.checked_sub(cost(unit)).map(|rest| left = rest).is_some();
+        units.iter().copied().sorted_by_key(cost).skip_while(is_cheap).collect()
+    }
+}
+
+impl<D: Interpretable> Pass<'_, D> {
+    fn units(&mut self) -> &mut dyn Units<D::State> {
+        self.domain.units().expect("the pass is for such a domain")
+    }
+
+    /// Analyses units until none is stale.
+    pub(crate) fn each_unit(&mut self, start: &Body) -> Result<(), Stop> {
+        let mut partial_rounds = 0;
+        for _ in 0..MAX_ROUNDS {
+            let stale = self.units().stale();
+            if stale.is_empty() {
+                let last = std::mem::take(&mut self.rounds.last);
+                last.values().for_each(|analysis| self.log.add(&analysis.log));
+                return Ok(());
+            }
+            let costly = self.rounds.costly(&stale);
+            self.rounds.visited.clear();
+            if partial_rounds < MAX_PARTIAL_ROUNDS && costly.len() < stale.len() {
+                partial_rounds += 1;
+                self.rounds.visited.extend(costly);
+            } else {
+                partial_rounds = 0;
+            }
+            for unit in stale {
+                if !self.rounds.visited.contains(&unit) {
+                    self.analyse_unit(unit, Some(start))?;
+                }
+            }
+        }
+        Err(Stop::GaveUp("the invariants of the heap do not converge".into()))
+    }
+
+    /// `start` is needed only for [`Unit::START`].
+    fn analyse_unit(&mut self, unit: Unit, start: Option<&Body>) -> Result<(), Stop> {
+        self.rounds.visited.insert(unit);
+        let (func, state) = self.units().begin(unit);
+        let body = func
+            .map(|func| self.functions.body(func))
+            .or(start)
+            .expect("no call starts the program");
+        let calls = Vec::from_iter(self.rounds.sites.get(&unit).copied());
+        let outer = (std::mem::take(&mut self.log), std::mem::replace(&mut self.calls, calls));
+        let before = self.steps() - self.rounds.completed;
+        self.rounds.active.push(body.func);
+        let exits = self.run(body, 0, vec![state])?;
+        let steps = self.steps() - self.rounds.completed - before;
+        self.rounds.completed += steps;
+        self.rounds.active.pop();
+        self.units().end(unit, exits);
+        let log = std::mem::replace(&mut self.log, outer.0);
+        self.rounds.last.insert(unit, Analysis { log, steps });
+        self.calls = outer.1;
+        Ok(())
+    }
+
+    /// The estimated number of steps of a function with those that are inlined in it.
+    fn inlined_cost(&mut self, func: FuncId) -> u64 {
+        if let Some(&known) = self.rounds.costs.get(&func) {
+            return known;
+        }
+        // A recursive call costs as much as any other that is not inlined.
+        self.rounds.costs.insert(func, u64::MAX);
+        let cost = self.cost_of_body(func, |pass, callee| {
+            let is_inlined = pass.cfg.is_model(callee) || pass.is_small(callee);
+            Some(pass.inlined_cost(callee)).filter(|&cost| is_inlined && cost < u64::MAX)
+        });
+        self.rounds.costs.insert(func, cost);
+        cost
+    }
+
+    fn is_small(&mut self, func: FuncId) -> bool {
+        let factor = if self.units().is_allocator(func) { ALLOCATOR_FACTOR } else { 1 };
+        self.inlined_cost(func) <= self.precision.inlined * factor
+    }
+
+    /// Whether a library model is so costly that a call should keep its result from one analysis of the
+    /// caller to the next.
+    fn is_costly_model(&mut self, func: FuncId) -> bool {
+        !self.units().is_allocator(func) && self.inlined_cost(func) > MAX_INLINED_MODEL
+    }
+
+    /// The states at the exit of a function, from one at its entry. The last of the calls is its own.
+    pub(crate) fn exits_of_unit(
+        &mut self,
+        call: EdgeId,
+        func: FuncId,
+        mut entry: D::State,
+    ) -> Result<Vec<D::State>, Stop> {
+        let is_model = self.cfg.is_model(func);
+        if is_model && self.units().apply_model(func, &mut entry) {
+            self.log.skipped.insert(func);
+            return Ok(vec![entry]);
+        }
+        let calls_it = |&edge: &EdgeId| matches!(self.cfg.edge(edge).op, Op::Call { callee, .. } if callee == func);
+        let is_active = self.calls.iter().filter(|edge| calls_it(edge)).count() > 1
+            || self.rounds.active.last() == Some(&func);
+        let is_users_call = !self.cfg.is_model(self.cfg.func_of(self.cfg.edge(call).src));
+        let has_own_unit = is_model && is_users_call && self.is_costly_model(func);
+        let is_inlined = is_model || self.calls.len() <= MAX_INLINING && self.is_small(func);
+        if is_inlined && !is_active && !has_own_unit {
+            let mut exits = self.run(self.functions.body(func), 0, vec![entry])?;
+            exits = self.merge(exits);
+            return Ok(exits);
+        }
+        let unit = self.units().call(call, func, &mut entry, has_own_unit);
+        if has_own_unit {
+            self.rounds.sites.insert(unit, call);
+        } else if is_model {
+            // The alarms in a model belong to one call of it.
+            self.log.skipped.insert(func);
+        }
+        if self.units().is_stale(unit)
+            && !self.rounds.visited.contains(&unit)
+            && self.rounds.active.len() < MAX_NESTING
+        {
+            self.analyse_unit(unit, None)?;
+        }
+        Ok(self.units().returns(unit, entry))
+    }
+}

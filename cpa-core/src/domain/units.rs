@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Functions as the unknowns of a side-effecting constraint system (Apinis, Seidl and Vojdani, 2012).
+//!
+//! Each function is a *unit* with one entry state, which its callers extend, and exit states, which they
+//! read. The domain keeps those, and any other unknowns that it needs. A unit is *stale* if something has
+//! grown that its last analysis has read. Once none is, those analyses cover all executions.
+
+use cfa::{EdgeId, FuncId};
+
+/// The number of a unit.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Debug)]
+pub struct Unit(u32);
+
+impl Unit {
+    /// The initialisers and the entry function. It is stale at the start of a pass.
+    pub const START: Self = Self(0);
+
+    /// The unit with an index.
+    pub fn new(index: usize) -> Self {
+        Self(index as u32)
+    }
+
+    /// Its index. Those in use have no gaps.
+    pub fn index(self) -> usize {
+        self.0 as usize
+    }
+}
+
+/// The unknowns of a domain with the states `S`. The analyses of units may be nested.
+pub trait Units<S> {
+    /// Whether a function should be inlined even if it is large, so that the objects that it allocates
+    /// for different callers are told apart.
+    fn is_allocator(&self, func: FuncId) -> bool;
+
+    /// May turn an entry state of a library model into one that includes all its exit states. Returns
+    /// whether it has.
+    fn apply_model(&mut self, func: FuncId, entry: &mut S) -> bool;
+
+    /// Makes the unit for the call on an edge cover an entry state. If it `is_exclusive`, no other edge
+    /// has that unit.
+    fn call(&mut self, edge: EdgeId, func: FuncId, entry: &mut S, is_exclusive: bool) -> Unit;
+
+    /// The exit states for such an entry state, as far as they are known.
+    fn returns(&mut self, unit: Unit, entry: S) -> Vec<S>;
+
+    /// Whether a unit must be analysed again.
+    fn is_stale(&self, unit: Unit) -> bool;
+
+    /// All those units, callers before callees where that is possible.
+    fn stale(&self) -> Vec<Unit>;
+
+    /// Starts an analysis of a unit. Returns its function, unless it is [`Unit::START`], and its state.
+    fn begin(&mut self, unit: Unit) -> (Option<FuncId>, S);
+
+    /// Ends the innermost analysis with the states in which its function returns.
+    fn end(&mut self, unit: Unit, exits: Vec<S>);
+}

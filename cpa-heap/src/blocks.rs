@@ -1,0 +1,313 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Copies and fills of ranges of bytes, field by field.
+
+use num_integer::gcd;
+use numeric::Interval;
+
+use crate::cells::{Places, Write};
+use crate::flags::Flags;
+use crate::form::Form;
+use crate::heap::Heap;
+use crate::hull::Values;
+use crate::state::{ObjectIndex, Pending, State};
+use crate::targets::{Class, END, Offsets, Place, Target};
+
+/// A valid range of bytes.
+#[derive(Clone, Copy)]
+pub(crate) struct Block {
+    pub(crate) object: ObjectIndex,
+    /// The distance of its start from the anchor.
+    pub(crate) offset: Form,
+    pub(crate) length: Form,
+}
+
+/// What is known about the length of a block.
+#[derive(Clone, Copy)]
+struct Length {
+    bounds: Interval,
+    /// It is a multiple of this.
+    unit: i128,
+    /// Whether the block ends with its object.
+    reaches_end: bool,
+}
+
+/// How a block covers the elements of a field.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Coverage {
+    /// It may have only a part of an element.
+    Fragments,
+    /// It has each element entirely or not at all.
+    Elements,
+    /// It has all elements.
+    All,
+}
+
+impl Length {
+    /// The bytes that a block may have, if it starts at some offsets.
+    fn extent(self, Target { class, offsets }: Target) -> Option<Place> {
+        if let Some(bytes) = self.bounds.as_constant().filter(|&bytes| bytes < END.into()) {
+            return Place::at(class, offsets, bytes as i64);
+        }
+        let starts = Place::at(class, offsets, 1)?;
+        let end = (i128::from(starts.last) + self.bounds.high).min(END.into()) as i64;
+        Some(Place::scalar(class, starts.first, end - starts.first))
+    }
+
+    fn coverage(self, starts: Offsets, field: Place) -> Coverage {
+        let (first, end) = (i128::from(field.first), i128::from(field.end()));
+        let starts_before = starts.range.high <= first;
+        let ends_after = self.reaches_end || starts.range.low.max(0) + self.bounds.low >= end;
+        // Whether no boundary that is congruent to `phase` modulo `period` lies within an element.
+        let spares = |period: i128, phase: i128| {
+            let period = gcd(period, field.stride.into());
+            let distance =
+                if period == 0 { phase - first } else { (phase - first).rem_euclid(period) };
+            let bytes = i128::from(field.bytes);
+            (period == 0 || period >= bytes) && !(1..bytes).contains(&distance)
+        };
+        let (period, phase) = match self.bounds.as_constant() {
+            Some(bytes) => (starts.stride, starts.phase + bytes),
+            None => (gcd(starts.stride, self.unit), starts.phase),
+        };
+        if starts_before && ends_after {
+            Coverage::All
+        } else if (starts_before || spares(starts.stride, starts.phase))
+            && (ends_after || spares(period, phase))
+        {
+            Coverage::Elements
+        } else {
+            Coverage::Fragments
+        }
+    }
+}
+
+impl State {
+    fn length_of(&self, block: &Block, unit: i128) -> Length {
+        let end = block.offset.plus(1, &block.length);
+        Length {
+            bounds: self.numbers.bounds(&block.length).meet(Interval::NATURAL),
+            unit: gcd(block.length.content(), block.length.constant).max(unit),
+            reaches_end: end
+                .is_some_and(|end| self.numbers.is_at_most(&self.object(block.object).room, &end)),
+        }
+    }
+
+    /// Where a block may start, and the bytes that it may have.
+    fn extents(&self, heap: &mut Heap, block: &Block, length: Length) -> (Vec<Target>, Places) {
+        let targets = self.targets_at(heap, block.object, &block.offset);
+        let (mut starts, mut extents) = (Vec::new(), Places::new());
+        for target in heap.sets.get(targets).to_vec() {
+            let inside = Interval::new(0, heap.size(target.class).high - length.bounds.low);
+            let start = target.offsets.within(inside).map(|offsets| Target { offsets, ..target });
+            if let Some((start, extent)) =
+                start.and_then(|start| Some((start, length.extent(start)?)))
+            {
+                starts.push(start);
+                extents.push(extent);
+            }
+        }
+        (starts, extents)
+    }
+
+    /// Prepares a write of a block: removes its cells, and the terminators unless it `is_zero`.
+    fn clear(&mut self, heap: &mut Heap, block: &Block, extents: &Places, is_zero: bool) {
+        let Block { object, offset, length } = *block;
+        let numbers = &self.numbers;
+        self.cells.retain(|cell| {
+            let Some(start) = cell.offset.minus(&offset).filter(|_| cell.object == object) else {
+                return true;
+            };
+            !(numbers.entails(&start.negated())
+                && numbers.is_at_most(&start.shifted(cell.value.bytes().into()), &length))
+        });
+        self.evict_cells(heap, |state, heap, cell| {
+            state.overlaps(heap, cell, object, (&offset, &length), extents)
+        });
+        if !is_zero {
+            self.overwrite_terminators(heap, object, (&offset, &length), extents);
+        }
+        heap.has_given_up |= heap.tables.startup.contains(heap.edge.index())
+            && extents.iter().any(|extent| heap.class(extent.class).is_fixed);
+    }
+
+    /// Whether a block is all of its object.
+    fn is_whole(&self, block: &Block, length: Length) -> bool {
+        length.reaches_end
+            && self.object(block.object).before.plus(1, &block.offset) == Some(Form::ZERO)
+    }
+
+    /// Writes the same values to each byte of a block.
+    pub(crate) fn fill(&mut self, heap: &mut Heap, block: Block, byte: Values) {
+        let length = self.length_of(&block, 1);
+        if length.bounds.is_empty() || length.bounds.high == 0 {
+            return;
+        }
+        let (is_zero, object) = (byte.flags == Flags::ZERO, *self.object(block.object));
+        let (starts, extents) = self.extents(heap, &block, length);
+        self.clear(heap, &block, &extents, is_zero);
+        if is_zero && length.bounds.low > 0 {
+            let last = block.offset.plus(1, &block.length).map(|end| end.shifted(-1));
+            last.into_iter().for_each(|last| self.found_terminator(heap, block.object, last));
+        }
+        if let Some(mut pending) = object.pending {
+            let is_whole = self.is_whole(&block, length);
+            if is_zero && is_whole {
+                self.object_mut(block.object).pending =
+                    Some(Pending { flags: Flags::ZERO, has_spilled: false });
+                return;
+            }
+            pending.has_spilled = true;
+            pending.flags = if is_whole { Flags::empty() } else { pending.flags };
+            self.object_mut(block.object).pending = Some(pending);
+        }
+        let is_certain = starts.len() == 1 && self.is_certain(heap, block.object);
+        let garbage = byte.fragmented(&mut heap.sets);
+        for (start, extent) in starts.into_iter().zip(extents) {
+            for field in heap.fields_of(start.class) {
+                let place = heap.field(field).place;
+                if !place.overlaps(extent) {
+                    continue;
+                }
+                let coverage = length.coverage(start.offsets, place);
+                let is_exact = place.bytes == 1
+                    || is_zero
+                        && (coverage != Coverage::Fragments
+                            || self.flags_of(heap, field) == Flags::ZERO);
+                let how =
+                    Write { is_strong: is_certain && coverage == Coverage::All, ..Write::WEAK };
+                self.update(heap, field, if is_exact { &byte } else { &garbage }, how);
+            }
+        }
+        if object.flags.intersects(Flags::WILD) {
+            if byte.flags.contains(Flags::FOREIGN) {
+                heap.expose_all();
+            }
+            self.clobber_exposed(heap, object.flags & Flags::WILD);
+        }
+    }
+
+    /// Copies a block, whose length is a multiple of `unit`. The two may overlap. If it is the `prefix` of a
+    /// new object, an element that it has only in part is indeterminate.
+    pub(crate) fn copy(
+        &mut self,
+        heap: &mut Heap,
+        [to, from]: [Block; 2],
+        unit: i128,
+        is_prefix: bool,
+    ) {
+        let length = self.length_of(&to, unit);
+        if length.bounds.is_empty() || length.bounds.high == 0 {
+            return;
+        }
+        let (target, source) = (*self.object(to.object), *self.object(from.object));
+        let (sources, read) = self.extents(heap, &from, length);
+        let wild = source.flags & Flags::WILD;
+        heap.note_wild_read(wild);
+        self.settle(heap, from.object);
+        self.commit_cells(heap, |state, heap, cell| {
+            !wild.is_empty()
+                || state.overlaps(heap, cell, from.object, (&from.offset, &from.length), &read)
+        });
+        let terminator = self.copied_terminator(heap, &from);
+        let (starts, extents) = self.extents(heap, &to, length);
+        let is_certain = starts.len() == 1 && self.is_certain(heap, to.object);
+        let mut writes = Vec::new();
+        for (start, extent) in starts.iter().zip(&extents) {
+            for field in heap.fields_of(start.class) {
+                let place = heap.field(field).place;
+                if !place.overlaps(*extent) {
+                    continue;
+                }
+                let (coverage, mut values) =
+                    (length.coverage(start.offsets, place), Values::only(wild));
+                let is_elementwise = coverage != Coverage::Fragments || is_prefix;
+                for (origin, read) in sources.iter().zip(&read) {
+                    let elements = Some(place).filter(|_| is_elementwise);
+                    let own = self.copied_values(heap, elements, start.offsets, *origin, *read);
+                    values = values.join(&own, &mut heap.sets);
+                }
+                writes.push((field, values, is_certain && coverage == Coverage::All));
+            }
+        }
+        self.clear(heap, &to, &extents, false);
+        if let Some(mut pending) = self.object(to.object).pending {
+            pending.has_spilled = true;
+            pending.flags = if self.is_whole(&to, length) { Flags::empty() } else { pending.flags };
+            self.object_mut(to.object).pending = Some(pending);
+        }
+        for (field, mut values, is_strong) in writes {
+            // The copy may overwrite the end of a string to which a copied pointer points.
+            for &extent in &extents {
+                if heap.sets.has_class(values.hull.targets, extent.class)
+                    && heap.may_hit_terminator(extent)
+                {
+                    values.flags |= Flags::UNTERMINATED;
+                }
+            }
+            self.update(heap, field, &values, Write { is_strong, ..Write::WEAK });
+        }
+        if target.flags.intersects(Flags::WILD) {
+            for read in read {
+                let bytes = self.bytes_within(heap, read);
+                heap.expose(bytes.hull.fragments);
+            }
+            self.clobber_exposed(heap, (target.flags | source.flags) & Flags::WILD);
+        } else if let Some(end) = terminator.and_then(|end| end.plus(1, &to.offset)) {
+            self.set_terminator(heap, to.object, end);
+        }
+    }
+
+    /// The distance of a zero byte from the start of a block, if it lies within that.
+    fn copied_terminator(&mut self, heap: &mut Heap, from: &Block) -> Option<Form> {
+        let end = self.terminator(heap, from.object)?.minus(&from.offset)?;
+        let is_inside = self.numbers.entails(&end.negated())
+            && self.numbers.is_at_most(&end.shifted(1), &from.length);
+        (is_inside && !self.object(from.object).flags.intersects(Flags::WILD)).then_some(end)
+    }
+
+    /// What the elements of a field get from a block that is copied from `origin` to `starts`, and lies
+    /// within the extent `read`. Without `elements`, they get fragments.
+    fn copied_values(
+        &mut self,
+        heap: &mut Heap,
+        elements: Option<Place>,
+        starts: Offsets,
+        origin: Target,
+        read: Place,
+    ) -> Values {
+        let Some(place) = elements else { return self.bytes_within(heap, read) };
+        let offsets = place.offsets().plus(origin.offsets).plus(starts.negated());
+        let last =
+            i128::from(read.end()).min(heap.size(origin.class).high) - i128::from(place.bytes);
+        let offsets = offsets.within(Interval::new(read.first.into(), last));
+        match offsets.and_then(|offsets| Place::at(origin.class, offsets, place.bytes)) {
+            None => Values::NONE,
+            // Copies within one class would otherwise make each new field the source of another.
+            Some(source) if source.first != place.first && heap.is_crowded(source) => {
+                let all =
+                    Offsets::new(Interval::new(0, last), source.bytes.into(), source.first.into());
+                match all.and_then(|all| Place::at(origin.class, all, place.bytes)) {
+                    Some(array) if source.stride % source.bytes == 0 => {
+                        self.values_at(heap, array).0
+                    }
+                    _ => self.bytes_within(heap, read),
+                }
+            }
+            Some(source) if source.is_scalar() || source.stride >= source.bytes => {
+                self.values_at(heap, source).0
+            }
+            Some(_) => self.bytes_within(heap, read),
+        }
+    }
+
+    /// What a field may hold that gets some of the bytes of an extent.
+    fn bytes_within(&mut self, heap: &mut Heap, extent: Place) -> Values {
+        let class: Class = extent.class;
+        let last = i128::from(extent.end()).min(heap.size(class).high) - 1;
+        let offsets = Offsets::new(Interval::new(extent.first.into(), last), 1, 0);
+        match offsets.and_then(|offsets| Place::at(class, offsets, 1)) {
+            Some(bytes) => self.values_at(heap, bytes).0.fragmented(&mut heap.sets),
+            None => Values::NONE,
+        }
+    }
+}

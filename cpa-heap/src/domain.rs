@@ -1,0 +1,270 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The domain value, its lattice operations and its passes.
+
+use std::sync::Arc;
+
+use cfa::{Derivation, EdgeId, Fault, FuncId, Op, Program, Step, VarId};
+use cpa_core::PartitionKey;
+use cpa_core::domain::{Cfg, Domain, Env, Level, Passes, Setting, Simple, Unit, Units};
+use rustc_hash::FxHashMap;
+
+use crate::flags::Flags;
+use crate::heap::Heap;
+use crate::join::Purpose;
+use crate::numbers::Infeasible;
+use crate::state::{Frame, State, Value};
+use crate::tables::Tables;
+use crate::targets::{Class, Place};
+use crate::transfer::Transfer;
+use crate::units::{Context, UnitData};
+
+/// The domain relies on an execution ending at each of these.
+const REQUIRED_CHECKS: [Fault; 9] = [
+    Fault::NullDereference,
+    Fault::InvalidPointer,
+    Fault::OutOfBoundsRead,
+    Fault::OutOfBoundsWrite,
+    Fault::UseAfterFree,
+    Fault::UseAfterScope,
+    Fault::WriteToConstant,
+    Fault::InvalidFree,
+    Fault::DoubleFree,
+];
+/// A state with more symbols or objects is cleared of its garbage.
+const MAX_GARBAGE: usize = 250;
+/// Few loops need so many widenings.
+const LATE_WIDENING: u32 = 6;
+
+/// The domain for one module. Its states are meaningful only with it, and within one pass.
+pub struct HeapDomain {
+    pub(crate) cfg: Cfg,
+    pub(crate) heap: Heap,
+    pub(crate) units: Vec<UnitData>,
+    pub(crate) by_function: FxHashMap<FuncId, FxHashMap<Context, Unit>>,
+    /// The units that belong to one call within one other unit.
+    pub(crate) by_call: FxHashMap<(EdgeId, Unit), Unit>,
+    /// The units whose analysis is suspended, each with the edge of its call.
+    pub(crate) active: Vec<(Unit, EdgeId)>,
+}
+
+impl HeapDomain {
+    /// The domain for the module of a program; `None` unless its memory accesses are checked.
+    pub fn of(program: &Program) -> Option<Self> {
+        if !REQUIRED_CHECKS.iter().all(|fault| program.options.faults.contains(fault)) {
+            return None;
+        }
+        Some(Self::empty(Arc::clone(&program.derivation), Arc::new(Tables::new(program))))
+    }
+
+    /// The domain before a pass, with the start of the program as its only unit.
+    fn empty(ir: Arc<Derivation>, tables: Arc<Tables>) -> Self {
+        let mut domain = Self {
+            cfg: Cfg::Module(Arc::clone(&ir)),
+            heap: Heap::new(ir, tables),
+            units: Vec::new(),
+            by_function: FxHashMap::default(),
+            by_call: FxHashMap::default(),
+            active: Vec::new(),
+        };
+        domain.add_unit(None);
+        domain.heap.schedule.stale.grow_and_insert(Unit::START.index());
+        domain
+    }
+
+    /// How a function ends in a state: by a jump or not, and with what kind of result.
+    pub(crate) fn outcome(&self, state: &State) -> u64 {
+        let (heap, mut key) = (&self.heap, 0);
+        for &var in heap.tables.statuses.iter().take(8) {
+            let bytes = (heap.module().vars[var.index()].ty.bits / 8).into();
+            let field = heap.known_field(Place::scalar(
+                Class::GLOBALS,
+                Heap::offset_of_variable(var),
+                bytes,
+            ));
+            let is_set =
+                field.is_some_and(|field| state.changes.set.get(field).contains(Flags::VALUE));
+            key = key << 1 | u64::from(is_set);
+        }
+        let is_result = |entry: &&(VarId, Value)| match heap.module().vars[entry.0.index()].scope {
+            cfa::Scope::Local(func) => heap.module().funcs[func.index()].ret == Some(entry.0),
+            cfa::Scope::Global => false,
+        };
+        let result = state.frame().iter().find(is_result).map(|entry| state.resolved(entry.1));
+        let kind = match result.and_then(|result| result.as_constant()) {
+            _ if key != 0 => 0,
+            Some(0) => 1,
+            Some(..0) => 2,
+            _ => 0,
+        };
+        key << 2 | kind
+    }
+
+    fn enter(
+        &mut self,
+        mut state: State,
+        func: FuncId,
+        args: &[cfa::ExprId],
+    ) -> Result<State, Infeasible> {
+        let mut frame = Frame::with_capacity(args.len());
+        for (&param, &arg) in self.cfg.func(func).params.iter().zip(args) {
+            frame.push((
+                param,
+                Value { ty: self.cfg.var(param).ty, ..state.evaluate(&mut self.heap, arg)? },
+            ));
+        }
+        frame.sort_unstable_by_key(|entry| entry.0);
+        state.frames.push(frame);
+        Ok(state)
+    }
+
+    fn leave(&mut self, mut state: State, func: FuncId, result: Option<VarId>) -> State {
+        let value = self.cfg.func(func).ret.and_then(|ret| state.local(ret));
+        state.frames.pop();
+        if let Some(result) = result {
+            let value = value.unwrap_or_else(|| state.uninitialised(&self.heap, result));
+            state.assign(&mut self.heap, result, value);
+        }
+        state
+    }
+}
+
+impl Domain for HeapDomain {
+    const NAME: &str = "heap";
+    type State = State;
+
+    fn cfg(&self) -> &Cfg {
+        &self.cfg
+    }
+
+    /// No state says nothing about the heap, so a pass that asks for one proves nothing.
+    fn top(&mut self) -> State {
+        self.heap.has_given_up = true;
+        State::empty(2)
+    }
+
+    fn post(&mut self, env: &mut Env<'_>, mut state: State, step: Step, next: &mut Vec<State>) {
+        let (ir, edge) = (Arc::clone(&self.heap.ir), step.edge());
+        self.heap.edge = edge;
+        if state.objects.len() > 2 * MAX_GARBAGE && edge.index() % MAX_GARBAGE == 0 {
+            // One block may initialise a large table of addresses.
+            self.collect_garbage(&mut state, true);
+        }
+        match (step, &ir.module.graph.edges[edge.index()].op) {
+            (Step::Edge(_), _) if self.heap.tables.redundant.contains(edge.index()) => {
+                next.push(state)
+            }
+            (Step::Edge(_), op) => {
+                _ = Transfer { heap: &mut self.heap, env, next }.transfer(op, state)
+            }
+            (Step::Enter(_), Op::Call { callee, args, .. }) => {
+                next.extend(self.enter(state, *callee, args))
+            }
+            (Step::Leave(_), &Op::Call { callee, result, .. }) => {
+                next.push(self.leave(state, callee, result))
+            }
+            _ => unreachable!("only calls are entered and left"),
+        }
+    }
+
+    fn branch(
+        &mut self,
+        _: &mut Env<'_>,
+        mut state: State,
+        [edge, _]: [EdgeId; 2],
+        next: &mut [Vec<State>; 2],
+    ) {
+        let Op::Assume { cond, .. } = self.cfg.edge(edge).op else {
+            unreachable!("only assumptions branch")
+        };
+        let heap = &mut self.heap;
+        heap.edge = edge;
+        let sides = match state.truth(heap, cond) {
+            Err(Infeasible) => return,
+            Ok(Some(truth)) => [Some((truth, state)), None],
+            Ok(None) => [Some((false, state.clone())), Some((true, state))],
+        };
+        for (truth, mut state) in sides.into_iter().flatten() {
+            if state.assume(heap, cond, truth).is_ok() {
+                next[usize::from(truth)].push(state);
+            }
+        }
+    }
+
+    fn leq(&mut self, lesser: &State, greater: &State) -> bool {
+        greater.includes(&mut self.heap, &mut lesser.clone(), false)
+    }
+
+    fn join(&mut self, mut one: State, mut other: State) -> State {
+        State::join(&mut self.heap, [&mut one, &mut other], Purpose::Merge)
+    }
+
+    fn widen(&mut self, mut old: State, mut new: State, earlier: u32) -> State {
+        let widened = State::join(&mut self.heap, [&mut old, &mut new], Purpose::Widen(earlier));
+        if earlier < LATE_WIDENING {
+            return widened;
+        }
+        // Inclusion is the equality with a join, so the state must be in the form that this produces.
+        widened.collected(&mut self.heap, Purpose::Inclusion(false))
+    }
+
+    fn key(&self, state: &State, level: Level) -> PartitionKey {
+        let (heap, mut features) = (&self.heap, smallvec::SmallVec::<[(VarId, bool); 8]>::new());
+        for &(var, value) in state.frame().iter().filter(|_| level < Level::Modes) {
+            let is_relevant = heap.module().vars[var.index()].temporary
+                || level == Level::Flags && heap.tables.is_pointer[var.index()];
+            let value = state.resolved(value);
+            match (value.object, value.as_constant()) {
+                _ if !is_relevant => {}
+                (Some(object), _) if !state.object(object).flags.contains(Flags::ZERO) => {
+                    features.push((var, true))
+                }
+                (None, Some(constant)) => features.push((var, constant != 0)),
+                _ => {}
+            }
+        }
+        PartitionKey::of((self.outcome(state), features))
+    }
+
+    fn forget_dead(&self, state: &mut State, _: FuncId, live: &[VarId]) {
+        state.frame_mut().retain(|entry| live.binary_search(&entry.0).is_ok());
+    }
+}
+
+impl Simple for HeapDomain {
+    fn leave_body(&mut self, func: FuncId, state: &mut State) {
+        state.end_locals(&mut self.heap, func);
+    }
+
+    fn may_subsume(&mut self, general: &State, specific: &State) -> bool {
+        general.may_include(&self.heap, specific)
+    }
+
+    fn collect_garbage(&mut self, state: &mut State, is_forced: bool) {
+        if is_forced || state.numbers.ranges.len().max(state.objects.len()) > MAX_GARBAGE {
+            *state =
+                std::mem::replace(state, State::empty(0)).collected(&mut self.heap, Purpose::Merge);
+        }
+    }
+}
+
+impl Passes for HeapDomain {
+    fn new(program: &Arc<Program>, cfg: &Cfg) -> Option<Self> {
+        Self::of(program).filter(|_| matches!(cfg, Cfg::Module(_)))
+    }
+
+    fn begin_pass(&mut self, _: Setting) {
+        *self = Self::empty(Arc::clone(&self.heap.ir), Arc::clone(&self.heap.tables));
+    }
+
+    fn is_valid(&self) -> bool {
+        !self.heap.has_given_up
+    }
+
+    fn decides(&self, fault: Fault) -> bool {
+        !matches!(fault, Fault::MemoryLeak | Fault::UnfreedMemory | Fault::UninitializedRead)
+    }
+
+    fn units(&mut self) -> Option<&mut dyn Units<State>> {
+        Some(self)
+    }
+}

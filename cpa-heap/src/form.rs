@@ -1,0 +1,198 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Short linear forms over the symbols of one state.
+
+use std::fmt;
+
+use num_integer::{div_ceil, gcd};
+
+/// A name for an integer. It is an index into the table of one state, and means nothing in another.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub(crate) struct Symbol(pub(crate) u32);
+
+impl Symbol {
+    pub(crate) fn index(self) -> usize {
+        self.0 as usize
+    }
+}
+
+const CAPACITY: usize = 4;
+/// With symbols of at most 2^91, these limits keep every evaluation within `i128`.
+pub(crate) const MAX_COEFFICIENT: i128 = 1 << 24;
+const MAX_CONSTANT: i128 = 1 << 118;
+
+/// A sum of up to four multiples of symbols, and a constant.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(crate) struct Form {
+    /// In ascending order of the symbols, padded with zero coefficients.
+    terms: [(Symbol, i32); CAPACITY],
+    pub(crate) constant: i128,
+}
+
+impl Form {
+    pub(crate) const ZERO: Self = Self::constant(0);
+
+    pub(crate) const fn constant(constant: i128) -> Self {
+        Self { terms: [(Symbol(0), 0); CAPACITY], constant }
+    }
+
+    pub(crate) fn symbol(symbol: Symbol) -> Self {
+        Self::term(symbol, 1)
+    }
+
+    pub(crate) fn term(symbol: Symbol, coefficient: i32) -> Self {
+        let mut form = Self::ZERO;
+        form.terms[0] = (symbol, coefficient);
+        form
+    }
+
+    #[inline]
+    pub(crate) fn terms(&self) -> &[(Symbol, i32)] {
+        let mut length = 0;
+        while length < CAPACITY && self.terms[length].1 != 0 {
+            length += 1;
+        }
+        &self.terms[..length]
+    }
+
+    #[inline]
+    pub(crate) fn as_constant(&self) -> Option<i128> {
+        (self.terms[0].1 == 0).then_some(self.constant)
+    }
+
+    /// The symbol and its coefficient, if there is exactly one.
+    #[inline]
+    pub(crate) fn as_term(&self) -> Option<(Symbol, i32)> {
+        (self.terms[0].1 != 0 && self.terms[1].1 == 0).then_some(self.terms[0])
+    }
+
+    /// The symbol, if the form is nothing else.
+    pub(crate) fn as_symbol(&self) -> Option<Symbol> {
+        match self.as_term() {
+            Some((symbol, 1)) if self.constant == 0 => Some(symbol),
+            _ => None,
+        }
+    }
+
+    pub(crate) fn has_same_terms(&self, other: &Self) -> bool {
+        self.terms == other.terms
+    }
+
+    /// `self + factor * other`; `None` if that has too many terms or too large numbers.
+    pub(crate) fn plus(&self, factor: i128, other: &Self) -> Option<Self> {
+        let product = match factor {
+            1 => other.constant,
+            -1 => -other.constant,
+            _ => other.constant.checked_mul(factor)?,
+        };
+        let constant = self.constant.checked_add(product)?;
+        if !(-MAX_CONSTANT..=MAX_CONSTANT).contains(&constant) {
+            return None;
+        }
+        if other.terms[0].1 == 0 {
+            return Some(Self { constant, ..*self });
+        }
+        let factor = i64::from(i32::try_from(factor).ok()?);
+        let (mut ours, mut theirs) = (self.terms(), other.terms());
+        let (mut sum, mut length) = (Self::constant(constant), 0);
+        loop {
+            let symbol = match (ours.first(), theirs.first()) {
+                (None, None) => return Some(sum),
+                (Some(a), Some(b)) => a.0.min(b.0),
+                (Some(only), None) | (None, Some(only)) => only.0,
+            };
+            let mut coefficient = 0;
+            if let [(first, value), rest @ ..] = ours
+                && *first == symbol
+            {
+                coefficient += i64::from(*value);
+                ours = rest;
+            }
+            if let [(first, value), rest @ ..] = theirs
+                && *first == symbol
+            {
+                coefficient += i64::from(*value) * factor;
+                theirs = rest;
+            }
+            if coefficient != 0 {
+                if length == CAPACITY || i128::from(coefficient.abs()) > MAX_COEFFICIENT {
+                    return None;
+                }
+                sum.terms[length] = (symbol, coefficient as i32);
+                length += 1;
+            }
+        }
+    }
+
+    pub(crate) fn minus(&self, other: &Self) -> Option<Self> {
+        self.plus(-1, other)
+    }
+
+    pub(crate) fn times(&self, factor: i128) -> Option<Self> {
+        if factor == 1 { Some(*self) } else { Self::ZERO.plus(factor, self) }
+    }
+
+    pub(crate) fn negated(&self) -> Self {
+        let [a, b, c, d] = self.terms;
+        let terms = [(a.0, -a.1), (b.0, -b.1), (c.0, -c.1), (d.0, -d.1)];
+        Self { terms, constant: -self.constant }
+    }
+
+    pub(crate) fn shifted(&self, by: i128) -> Self {
+        Self { constant: self.constant + by, ..*self }
+    }
+
+    /// The form without its constant.
+    pub(crate) fn linear(&self) -> Self {
+        Self { constant: 0, ..*self }
+    }
+
+    /// The greatest common divisor of the coefficients; 0 for a constant.
+    pub(crate) fn content(&self) -> i128 {
+        match self.terms[0].1 {
+            0 => 0,
+            1 | -1 => 1,
+            _ => self.terms().iter().fold(0, |all, term| gcd(all, term.1)).into(),
+        }
+    }
+
+    /// The quotient, if all numbers are multiples of the non-zero `divisor`.
+    pub(crate) fn divided(&self, divisor: i128) -> Option<Self> {
+        if divisor == 1 {
+            return Some(*self);
+        }
+        if self.content() % divisor != 0 || self.constant % divisor != 0 {
+            return None;
+        }
+        let terms = self.terms.map(|term| (term.0, (i128::from(term.1) / divisor) as i32));
+        Some(Self { terms, constant: self.constant / divisor })
+    }
+
+    /// The form with coprime coefficients that is at most 0 exactly if this one is.
+    pub(crate) fn normalised(&self) -> Self {
+        match self.content() {
+            0 | 1 => *self,
+            content => {
+                let linear = self.linear().divided(content).expect("the content divides");
+                linear.shifted(div_ceil(self.constant, content))
+            }
+        }
+    }
+
+    /// Replaces each symbol by a form; `None` if one has none, or if the result is too large.
+    pub(crate) fn substituted(&self, mut of: impl FnMut(Symbol) -> Option<Self>) -> Option<Self> {
+        let mut sum = Self::constant(self.constant);
+        for &(symbol, coefficient) in self.terms() {
+            sum = sum.plus(coefficient.into(), &of(symbol)?)?;
+        }
+        Some(sum)
+    }
+}
+
+impl fmt::Debug for Form {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        for (symbol, coefficient) in self.terms() {
+            write!(f, "{coefficient:+}*s{} ", symbol.0)?;
+        }
+        write!(f, "{:+}", self.constant)
+    }
+}

@@ -1,0 +1,342 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The symbols of a join, their ranges, and the inequalities between them.
+//!
+//! Each symbol has an *instance* on both sides. Forms that differ by multiples of the same instances
+//! share a symbol, which keeps their equalities: `i = 0, p = 0` and `i = 1, p = 4` give `i = s, p = 4s`.
+//! An inequality is kept if it holds for both instances, so the way in which one is guessed does not
+//! affect soundness.
+
+use num_integer::{div_ceil, div_floor, gcd};
+use numeric::Interval;
+use rustc_hash::FxHashMap;
+use smallvec::SmallVec;
+
+use crate::form::{Form, MAX_COEFFICIENT, Symbol};
+use crate::join::{Purpose, Witness};
+use crate::numbers::{HUGE, MAX_RELATIONS, Numbers, Range};
+use crate::state::FAR;
+
+/// The widenings after which landmarks are ignored, and after which inequalities are given up.
+const LAST_LANDMARKS: u32 = 4;
+const LAST_RELATIONS: u32 = 12;
+/// The most symbols of which all pairs are compared, at a loop head and at an interface.
+const MAX_CHANGED: usize = 8;
+const MAX_COMPARED: usize = 16;
+/// The most ways in which an inequality of one side is expressed.
+const MAX_IMAGES: usize = 4;
+/// A guessed inequality is kept only if its constant is at most this.
+const MAX_SLACK: i128 = 1 << 12;
+
+struct Generalised {
+    instances: [Form; 2],
+    /// Its coefficient in the first form that has it.
+    scale: i128,
+    /// Bounds that both instances have, which a widening does not pass.
+    limits: Interval,
+    /// The side on which it means nothing.
+    witnessed: Option<usize>,
+}
+
+pub(crate) struct Generalisation<'a> {
+    sides: [&'a Numbers; 2],
+    purpose: Purpose,
+    symbols: Vec<Generalised>,
+    known: FxHashMap<[Form; 2], Symbol>,
+}
+
+/// The instances of the symbol that counts the first iteration of a loop.
+const COUNTER: [Form; 2] = [Form::ZERO, Form::constant(1)];
+
+impl<'a> Generalisation<'a> {
+    pub(crate) fn new(sides: [&'a Numbers; 2], purpose: Purpose) -> Self {
+        Self { sides, purpose, symbols: Vec::with_capacity(32), known: FxHashMap::default() }
+    }
+
+    /// A form for a distance in bytes, which at least one side has.
+    pub(crate) fn offset(&mut self, forms: [Option<Form>; 2]) -> Form {
+        let form = self.form(forms, Interval::new(-HUGE, HUGE), Witness::Least);
+        if let Some((symbol, _)) = form.as_term() {
+            let limits = &mut self.symbols[symbol.index()].limits;
+            *limits = limits.meet(Interval::new(-FAR, FAR));
+        }
+        form
+    }
+
+    /// A form that is not related to any other.
+    pub(crate) fn any(&mut self, limits: Interval) -> Form {
+        let instances = [limits.low, limits.high].map(Form::constant);
+        self.symbols.push(Generalised { instances, scale: 0, limits, witnessed: None });
+        Form::symbol(Symbol(self.symbols.len() as u32 - 1))
+    }
+
+    /// A form whose instances are the given ones, at least one of which is present. They lie within `limits`.
+    pub(crate) fn form(
+        &mut self,
+        forms: [Option<Form>; 2],
+        limits: Interval,
+        witness: Witness,
+    ) -> Form {
+        let (instances, scale, constant, witnessed) = match forms {
+            [Some(a), Some(b)] if a == b && a.as_constant().is_some() => return a,
+            [Some(a), Some(b)] => {
+                let first =
+                    if a.as_constant().is_some() && b.as_constant().is_none() { b } else { a };
+                let difference = b.constant - a.constant;
+                let mut scale = gcd(gcd(a.content(), b.content()), difference);
+                if first.terms().first().map_or(difference < 0, |term| term.1 < 0) {
+                    scale = -scale;
+                }
+                // Unrelated constants would share a symbol, and then lose their bounds together.
+                let is_step = scale.abs() <= 1 << 8 || first.as_constant().is_none();
+                let (scale, constant) = if is_step && scale.abs() <= MAX_COEFFICIENT {
+                    (scale, first.constant)
+                } else {
+                    (1, 0)
+                };
+                let instance =
+                    |form: Form| form.shifted(-constant).divided(scale).expect("it divides");
+                ([instance(a), instance(b)], scale, constant, None)
+            }
+            [a, b] => {
+                let (side, own) = (usize::from(a.is_none()), a.or(b).expect("one side has it"));
+                let (scale, constant) = match (own.as_constant(), witness) {
+                    (Some(_), Witness::Least) => return own,
+                    (Some(_), Witness::Huge(_)) => (1, 0),
+                    (None, Witness::Least) => (own.content(), own.constant),
+                    (None, Witness::Huge(_)) => {
+                        (own.content(), 0.max(own.constant) % own.content())
+                    }
+                };
+                let (scale, constant) =
+                    if (own.constant - constant) % scale == 0 { (scale, constant) } else { (1, 0) };
+                let mut instances = [own.shifted(-constant).divided(scale).expect("it divides"); 2];
+                instances[1 - side] = Form::constant(match witness {
+                    Witness::Least => self.sides[side].interval(&instances[side]).low,
+                    Witness::Huge(less) => (HUGE - less - constant) / scale,
+                });
+                (instances, scale, constant, Some(1 - side))
+            }
+        };
+        let limits = if scale == 1 {
+            Interval::new(limits.low - constant, limits.high - constant)
+        } else {
+            let [low, high] =
+                if scale > 0 { [limits.low, limits.high] } else { [limits.high, limits.low] };
+            Interval::new(div_ceil(low - constant, scale), div_floor(high - constant, scale))
+        };
+        let next = Symbol(self.symbols.len() as u32);
+        // The constraints that an absent object gets must not bear on anything else.
+        let symbol =
+            if witnessed.is_some() { next } else { *self.known.entry(instances).or_insert(next) };
+        match self.symbols.get_mut(symbol.index()) {
+            Some(known) => known.limits = known.limits.meet(limits),
+            None => self.symbols.push(Generalised { instances, scale, limits, witnessed }),
+        }
+        Form::term(symbol, scale as i32).shifted(constant)
+    }
+
+    /// A form of the first side in terms of the new symbols so far, and its instance on the second side.
+    pub(crate) fn translated(&self, form: &Form) -> Option<(Form, Form)> {
+        let image = |symbol| (0..self.symbols.len()).find_map(|at| self.image(0, at, symbol));
+        let general = form.substituted(image)?;
+        Some((general, self.instance(1, &general)?))
+    }
+
+    /// A symbol of one side in terms of the new symbol at a position, if its instance is only shifted.
+    fn image(&self, side: usize, at: usize, wanted: Symbol) -> Option<Form> {
+        let instance = &self.symbols[at].instances[side];
+        match instance.as_term()? {
+            (symbol, sign @ (1 | -1)) if symbol == wanted => Some(
+                Form::term(Symbol(at as u32), sign).shifted(-instance.constant * i128::from(sign)),
+            ),
+            _ => None,
+        }
+    }
+
+    fn instance(&self, side: usize, form: &Form) -> Option<Form> {
+        form.substituted(|symbol| Some(self.symbols[symbol.index()].instances[side]))
+    }
+
+    /// The constraints of the result.
+    pub(crate) fn finish(self) -> Numbers {
+        let mut numbers =
+            Numbers { ranges: Vec::with_capacity(self.symbols.len() + 16), relations: Vec::new() };
+        let mut changed = Vec::new();
+        for (at, symbol) in self.symbols.iter().enumerate() {
+            let [a, b] = [0, 1].map(|side| self.range(side, &symbol.instances[side]));
+            let limits = symbol.limits.meet(Interval::new(-HUGE, HUGE));
+            let mut range = match self.purpose.widenings() {
+                // A symbol that has had no meaning so far has not grown.
+                Some(earlier) if symbol.witnessed != Some(0) => {
+                    a.widen(&b, limits, earlier < LAST_LANDMARKS)
+                }
+                _ => a.join(&b),
+            };
+            if let Some(side) = symbol.witnessed {
+                range.mask |= [a, b][1 - side].mask;
+            }
+            if !matches!(self.purpose, Purpose::Merge | Purpose::Interface(_)) {
+                range.landmarks = Interval::TOP;
+            }
+            range.interval = range.interval.meet(limits).non_empty().unwrap_or(range.interval);
+            numbers.ranges.push(range);
+            let [first, second] = &symbol.instances;
+            let is_renamed = first.as_symbol().is_some() && second.as_symbol().is_some();
+            if symbol.scale != 0
+                && (!is_renamed || a.interval != b.interval || self.purpose.is_interface())
+            {
+                changed.push(at);
+            }
+        }
+        if self.purpose.widenings().is_none_or(|earlier| earlier < LAST_RELATIONS) {
+            self.relate(&mut numbers, &changed);
+        }
+        numbers
+    }
+
+    fn range(&self, side: usize, form: &Form) -> Range {
+        let numbers = self.sides[side];
+        match form.as_symbol() {
+            Some(symbol) => {
+                let own = numbers.ranges[symbol.index()];
+                Range {
+                    excludes_zero: own.excludes_zero || !own.interval.contains(0),
+                    mask: own.mask & Range::new(own.interval).mask,
+                    ..own
+                }
+            }
+            None if form.terms().len() > 1 => numbers.range(form),
+            None => numbers.range_with(form, numbers.interval(form)),
+        }
+    }
+
+    /// Adds the inequalities that hold on both sides.
+    fn relate(&self, numbers: &mut Numbers, changed: &[usize]) {
+        let only_keeps = match self.purpose {
+            Purpose::Inclusion(_) => true,
+            _ => self.purpose.widenings().is_some_and(|earlier| earlier >= LAST_LANDMARKS),
+        };
+        let mut candidates = Vec::new();
+        for side in 0..if only_keeps { 1 } else { 2 } {
+            self.inherit(side, only_keeps, &mut candidates);
+        }
+        let may_weaken = self.purpose.widenings().is_none() && !only_keeps;
+        let mut tried: Vec<Form> = Vec::new();
+        for (side, candidate) in candidates {
+            if !tried.contains(&candidate) {
+                tried.push(candidate);
+                self.try_relation(numbers, candidate, Some(side), may_weaken);
+            }
+        }
+        if !only_keeps && self.purpose != Purpose::Merge {
+            let is_real =
+                |at: &&usize| self.purpose.is_interface() || self.symbols[**at].witnessed.is_none();
+            let most = if self.purpose.is_interface() { MAX_COMPARED } else { MAX_CHANGED };
+            let compared = Vec::from_iter(changed.iter().filter(is_real).take(most).copied());
+            for (position, &one) in compared.iter().enumerate() {
+                for &other in &compared[..position] {
+                    self.compare(numbers, one, other);
+                }
+            }
+        }
+        numbers.relations.truncate(MAX_RELATIONS);
+        numbers.relations.sort_unstable();
+    }
+
+    /// Guesses the inequalities between two symbols, as the program's values have them.
+    fn compare(&self, numbers: &mut Numbers, one: usize, other: usize) {
+        let term = |at: usize| Form::term(Symbol(at as u32), self.symbols[at].scale as i32);
+        if let Some(difference) = term(one).minus(&term(other)).map(|form| form.normalised()) {
+            self.try_relation(numbers, difference, None, true);
+            self.try_relation(numbers, difference.negated(), None, true);
+        }
+    }
+
+    /// Appends the inequalities of one side in terms of the new symbols. Unless it `only_keeps`, those
+    /// include the equations between the new symbols on that side.
+    fn inherit(&self, side: usize, only_keeps: bool, candidates: &mut Vec<(usize, Form)>) {
+        let mut images = vec![SmallVec::<[Form; 1]>::new(); self.sides[side].ranges.len()];
+        let counter =
+            self.known.get(&COUNTER).filter(|_| side == 0 && self.purpose == Purpose::Widen(0));
+        for (at, generalised) in self.symbols.iter().enumerate() {
+            let Some((symbol, _)) = generalised.instances[side].as_term() else { continue };
+            let Some(image) = self.image(side, at, symbol) else { continue };
+            let own = &mut images[symbol.index()];
+            if let Some(difference) = own.first().and_then(|first| first.minus(&image)) {
+                candidates.extend([(side, difference), (side, difference.negated())]);
+            }
+            own.push(image);
+            // What has changed in the first iteration may do so in step with the others.
+            let step = generalised.instances[1].constant - generalised.instances[0].constant;
+            if let Some(&counter) = counter.filter(|_| step != 0 && generalised.witnessed.is_none())
+            {
+                own.extend(image.plus(-step, &Form::symbol(counter)));
+            }
+        }
+        let mut add = |form: &Form, extra: Form| {
+            let mut all = SmallVec::<[Form; 2]>::from_iter([extra.shifted(form.constant)]);
+            for &(symbol, coefficient) in form.terms() {
+                let sums = all.iter().flat_map(|sum| {
+                    images[symbol.index()]
+                        .iter()
+                        .filter_map(|image| sum.plus(coefficient.into(), image))
+                });
+                all = sums.take(MAX_IMAGES).collect();
+            }
+            candidates.extend(all.into_iter().map(|form| (side, form.normalised())));
+        };
+        for relation in &self.sides[side].relations {
+            add(relation, Form::ZERO);
+        }
+        for (at, generalised) in self.symbols.iter().enumerate().filter(|_| !only_keeps) {
+            let instance = &generalised.instances[side];
+            if instance.terms().len() > 1 || instance.content() > 1 {
+                add(instance, Form::term(Symbol(at as u32), -1));
+                add(&instance.negated(), Form::symbol(Symbol(at as u32)));
+            }
+        }
+    }
+
+    /// Adds `form <= 0` if it holds on both sides, as it is known to do on `origin`. Otherwise it
+    /// `may_weaken` its constant. Without an origin, the constant is computed.
+    fn try_relation(
+        &self,
+        numbers: &mut Numbers,
+        mut form: Form,
+        origin: Option<usize>,
+        may_weaken: bool,
+    ) {
+        if form.terms().len() < 2 {
+            return;
+        }
+        let plain = numbers.interval(&form).high;
+        // What the ranges imply is kept where a widening may yet enlarge them.
+        if plain <= 0
+            && origin.is_some()
+            && self.purpose != Purpose::Merge
+            && !matches!(self.purpose, Purpose::Widen(0) | Purpose::Inclusion(_))
+        {
+            return;
+        }
+        let (mut excess, enough) = if origin.is_some() { (0, 0) } else { (-HUGE, i128::MIN) };
+        for side in (0..2).filter(|&side| Some(side) != origin) {
+            let Some(instance) = self.instance(side, &form) else { return };
+            let mut bound = self.sides[side].upper(&instance, 1, enough);
+            if bound > enough.max(0) {
+                bound = self.sides[side].upper(&instance, 2, enough);
+            }
+            excess = excess.max(bound);
+            if excess > 0 && !may_weaken || (excess > 0 || origin.is_none()) && excess >= plain {
+                return;
+            }
+        }
+        form = form.shifted(-excess);
+        if (excess != 0 || origin.is_none()) && form.constant.abs() > MAX_SLACK {
+            return;
+        }
+        match numbers.relations.iter_mut().find(|known| known.has_same_terms(&form)) {
+            Some(known) => known.constant = known.constant.max(form.constant),
+            None => numbers.relations.push(form),
+        }
+    }
+}

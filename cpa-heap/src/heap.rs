@@ -1,0 +1,639 @@
+// SPDX-License-Identifier: Apache-2.0
+//! What all states share: the classes of objects, their fields, and the invariant of each field.
+//!
+//! These are the flow-insensitive unknowns of a side-effecting constraint system (Apinis, Seidl and
+//! Vojdani, 2012). Each knows the units that have read it, and makes them stale when it grows.
+
+use std::sync::Arc;
+
+use cfa::{AllocKind, Derivation, EdgeId, IntTy, Module, ObjectId, Op, Scope, VarId};
+use cpa_core::domain::{Origin, Unit};
+use fixedbitset::FixedBitSet;
+use numeric::Interval;
+use rustc_hash::FxHashMap;
+
+use crate::entries::UnitFlags;
+use crate::flags::{FieldId, FlagVector, Flags};
+use crate::hull::{Hull, Initialisers, Values};
+use crate::tables::Tables;
+use crate::targets::{Class, END, Offsets, Place, TargetSet, TargetSets};
+
+/// The distance between the fields of [`Class::GLOBALS`].
+const VARIABLE_STRIDE: i64 = 16;
+/// Copies add no further fields to a class that has so many.
+const MANY_FIELDS: usize = 48;
+/// After so many extensions of a bound, it goes to infinity and no longer to a landmark.
+const LAST_LANDMARKS: u32 = 8;
+/// The weight of the growths by one edge from which an invariant is widened; see [`Source::weight`].
+const WIDENING_WEIGHT: u32 = 16;
+/// The weight from which that widening ignores landmarks.
+const FINAL_WEIGHT: u32 = 48;
+
+/// Where the values come from that are written to a field.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Source {
+    Constant,
+    /// They are read from a field, and not changed.
+    Copy,
+    Computed,
+}
+
+impl Source {
+    /// How strongly a growth by such values suggests that more will follow.
+    fn weight(self) -> u32 {
+        match self {
+            Self::Constant => 1,
+            Self::Copy => 4,
+            Self::Computed => 8,
+        }
+    }
+}
+
+/// How the objects of a class are created.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Kind {
+    Declared,
+    Stack,
+    Heap,
+    Stream,
+    /// Storage of the environment or the C library, which that may take back.
+    Library,
+}
+
+/// The units that have read an unknown since it has last grown.
+#[derive(Clone, Default)]
+pub(crate) struct Readers(FixedBitSet);
+
+/// Which units must be analysed again.
+#[derive(Default)]
+pub(crate) struct Schedule {
+    pub(crate) stale: FixedBitSet,
+    /// The unit that is being analysed.
+    pub(crate) current: Unit,
+}
+
+impl Schedule {
+    pub(crate) fn read(&self, readers: &mut Readers) {
+        readers.0.grow_and_insert(self.current.index());
+    }
+
+    pub(crate) fn wake(&mut self, readers: &mut Readers) {
+        self.stale.union_with(&readers.0);
+        readers.0.clear();
+    }
+}
+
+pub(crate) struct ClassData {
+    pub(crate) kind: Kind,
+    /// `None` for the global variables.
+    pub(crate) origin: Option<Origin>,
+    /// The edge that allocates its objects.
+    pub(crate) allocation: Option<EdgeId>,
+    pub(crate) is_read_only: bool,
+    /// Whether its contents are those of its initialiser for good. It then has no fields.
+    pub(crate) is_fixed: bool,
+    /// The sizes of its objects in bytes; empty until one is allocated.
+    size: Interval,
+    size_updates: u32,
+    /// Whether several of its objects may be live at once.
+    is_many: bool,
+    /// The least offset of a zero byte that is relied on to end a string.
+    first_terminator: i64,
+    readers: Readers,
+    pub(crate) fields: Vec<FieldId>,
+    field_readers: Readers,
+    /// The fields that may point to it.
+    holders: Vec<FieldId>,
+    holder_readers: Readers,
+    status: Option<FieldId>,
+    pub(crate) is_exposed: bool,
+}
+
+pub(crate) struct Field {
+    /// Its `bytes` are 0 for the status of a class.
+    pub(crate) place: Place,
+    pub(crate) hull: Hull,
+    /// The weight of its growths by each edge.
+    growths: FxHashMap<EdgeId, u32>,
+    extensions: u32,
+    readers: Readers,
+    /// The fields that share bytes with it, itself included.
+    overlapping: Vec<FieldId>,
+    overlap_readers: Readers,
+    /// For each flag, the first edge that has set it.
+    causes: [Option<EdgeId>; 8],
+}
+
+/// The objects whose addresses a number may be (the model PNVI-ae of ISO/IEC TS 6010).
+#[derive(Default)]
+pub(crate) struct Exposure {
+    pub(crate) is_total: bool,
+    /// Whether a load through a number has happened, which exposes what exposed objects point to.
+    is_transitive: bool,
+    pub(crate) classes: Vec<Class>,
+    pub(crate) readers: Readers,
+}
+
+/// What tells the classes of allocated objects apart.
+#[derive(Clone, PartialEq, Eq, Hash)]
+pub(crate) struct Site {
+    /// The edge that allocates.
+    pub(crate) edge: EdgeId,
+    /// The unit that has got there, and its active calls from the innermost on.
+    pub(crate) unit: Unit,
+    pub(crate) calls: Vec<EdgeId>,
+}
+
+impl Site {
+    /// The site for all objects of an edge.
+    pub(crate) fn of(edge: EdgeId) -> Self {
+        Self { edge, unit: Unit::START, calls: Vec::new() }
+    }
+}
+
+pub(crate) struct Heap {
+    pub(crate) ir: Arc<Derivation>,
+    pub(crate) tables: Arc<Tables>,
+    /// The type of pointers and sizes.
+    pub(crate) word: IntTy,
+    pub(crate) sets: TargetSets,
+    pub(crate) classes: Vec<ClassData>,
+    sites: FxHashMap<Site, Class>,
+    pub(crate) fields: Vec<Field>,
+    /// The field that has each place.
+    known: FxHashMap<Place, FieldId>,
+    fixed_values: FxHashMap<Place, Values>,
+    /// The units that depend on all classes and all their fields.
+    pub(crate) census_readers: Readers,
+    pub(crate) exposure: Exposure,
+    pub(crate) schedule: Schedule,
+    /// By the indices of the units.
+    pub(crate) flags: Vec<UnitFlags>,
+    /// The edge that is being analysed.
+    pub(crate) edge: EdgeId,
+    /// Whether a construct has been reached whose effects the domain does not cover.
+    pub(crate) has_given_up: bool,
+}
+
+impl ClassData {
+    fn new(kind: Kind, origin: Option<Origin>, size: Interval) -> Self {
+        Self {
+            kind,
+            origin,
+            allocation: None,
+            is_read_only: false,
+            is_fixed: false,
+            size,
+            size_updates: 0,
+            is_many: false,
+            first_terminator: END,
+            readers: Readers::default(),
+            fields: Vec::new(),
+            field_readers: Readers::default(),
+            holders: Vec::new(),
+            holder_readers: Readers::default(),
+            status: None,
+            is_exposed: false,
+        }
+    }
+
+    /// The sizes of its objects so far, for a message.
+    pub(crate) fn known_size(&self) -> Interval {
+        self.size
+    }
+
+    pub(crate) fn declared(&self) -> Option<ObjectId> {
+        match self.origin {
+            Some(Origin::Declared(object)) => Some(object),
+            _ => None,
+        }
+    }
+}
+
+const NO_SIZE: Interval = Interval::new(1, 0);
+
+impl Heap {
+    pub(crate) fn new(ir: Arc<Derivation>, tables: Arc<Tables>) -> Self {
+        let initialisers = Initialisers { module: &ir.module, contents: &tables.initial };
+        let mut classes =
+            vec![ClassData::new(Kind::Declared, None, Interval::constant(END.into()))];
+        for (index, object) in ir.module.objects.iter().enumerate() {
+            let id = ObjectId::new(index);
+            let is_stream = ir.module.standard_streams.contains(&id);
+            let kind = if is_stream { Kind::Stream } else { Kind::Declared };
+            classes.push(ClassData {
+                is_read_only: object.constant,
+                is_fixed: initialisers.is_fixed(id),
+                ..ClassData::new(
+                    kind,
+                    Some(Origin::Declared(id)),
+                    Interval::constant(object.size.into()),
+                )
+            });
+        }
+        Self {
+            word: ir.module.machine.size_type(),
+            ir,
+            tables,
+            sets: TargetSets::default(),
+            classes,
+            sites: FxHashMap::default(),
+            fields: Vec::new(),
+            known: FxHashMap::default(),
+            fixed_values: FxHashMap::default(),
+            census_readers: Readers::default(),
+            exposure: Exposure::default(),
+            schedule: Schedule::default(),
+            flags: Vec::new(),
+            edge: EdgeId::new(0),
+            has_given_up: false,
+        }
+    }
+
+    pub(crate) fn module(&self) -> &Module {
+        &self.ir.module
+    }
+
+    pub(crate) fn signed_word(&self) -> IntTy {
+        IntTy { signed: true, ..self.word }
+    }
+
+    pub(crate) fn class(&self, class: Class) -> &ClassData {
+        &self.classes[class.index()]
+    }
+
+    pub(crate) fn field(&self, field: FieldId) -> &Field {
+        &self.fields[field.index()]
+    }
+
+    pub(crate) fn offset_of_variable(var: VarId) -> i64 {
+        var.index() as i64 * VARIABLE_STRIDE
+    }
+
+    pub(crate) fn variable_at(offset: i64) -> VarId {
+        VarId::new((offset / VARIABLE_STRIDE) as usize)
+    }
+
+    pub(crate) fn is_fixed_string(&self, class: Class) -> bool {
+        let initialisers = Initialisers { module: self.module(), contents: &self.tables.initial };
+        self.class(class).declared().is_some_and(|object| initialisers.is_fixed_string(object))
+    }
+
+    /// The class of the objects of a site.
+    pub(crate) fn class_of_site(&mut self, site: Site, how: AllocKind) -> Class {
+        if let Some(&class) = self.sites.get(&site) {
+            return class;
+        }
+        let module = self.module();
+        let kind = match how {
+            _ if Some(module.func_of(site.edge.index())) == module.stream_allocator => Kind::Stream,
+            AllocKind::Heap => Kind::Heap,
+            AllocKind::Stack | AllocKind::VariableLength => Kind::Stack,
+            _ => Kind::Library,
+        };
+        let returns_pointer = |call: &&EdgeId| match module.graph.edges[call.index()].op {
+            Op::Call { callee, .. } => module.funcs[callee.index()]
+                .ret
+                .is_some_and(|ret| self.tables.is_pointer[ret.index()]),
+            _ => false,
+        };
+        // The user knows the object by the call of the outermost wrapper.
+        let wrapper = site.calls.iter().take_while(returns_pointer).last();
+        let origin = Origin::Allocated(wrapper.copied().unwrap_or(site.edge));
+        let is_read_only = how == AllocKind::ReadOnly;
+        let class = Class(self.classes.len() as u32);
+        self.classes.push(ClassData {
+            allocation: Some(site.edge),
+            is_read_only,
+            ..ClassData::new(kind, Some(origin), NO_SIZE)
+        });
+        self.sites.insert(site, class);
+        self.schedule.wake(&mut self.census_readers);
+        class
+    }
+
+    /// The sizes of the objects of a class.
+    pub(crate) fn size(&mut self, class: Class) -> Interval {
+        let data = &mut self.classes[class.index()];
+        if matches!(data.origin, Some(Origin::Allocated(_))) {
+            self.schedule.read(&mut data.readers);
+        }
+        data.size
+    }
+
+    pub(crate) fn add_size(&mut self, class: Class, new: Interval) {
+        let (most, data) = (self.word.max(), &mut self.classes[class.index()]);
+        if data.size.is_empty() {
+            data.size = new;
+        } else if new.leq(data.size) {
+            return;
+        } else if data.size_updates < LAST_LANDMARKS {
+            data.size = data.size.join(new);
+        } else {
+            let low = if new.low < data.size.low { new.low.min(1) } else { data.size.low };
+            let high = if new.high > data.size.high { most } else { data.size.high };
+            data.size = Interval::new(low, high);
+        }
+        data.size_updates += 1;
+        self.schedule.wake(&mut data.readers);
+    }
+
+    /// Whether at most one object of a class is live at any time.
+    pub(crate) fn is_single(&mut self, class: Class) -> bool {
+        let data = &mut self.classes[class.index()];
+        if !data.is_many && matches!(data.origin, Some(Origin::Allocated(_))) {
+            self.schedule.read(&mut data.readers);
+        }
+        !data.is_many
+    }
+
+    pub(crate) fn note_many(&mut self, class: Class) {
+        let data = &mut self.classes[class.index()];
+        if !std::mem::replace(&mut data.is_many, true) {
+            self.schedule.wake(&mut data.readers);
+        }
+    }
+
+    /// Whether a write may hit a zero byte that ends a string.
+    pub(crate) fn may_hit_terminator(&mut self, place: Place) -> bool {
+        let data = &mut self.classes[place.class.index()];
+        self.schedule.read(&mut data.readers);
+        data.first_terminator < place.end()
+    }
+
+    /// Notes that a zero byte at this offset, or a later one, is relied on.
+    pub(crate) fn note_terminator(&mut self, class: Class, offset: i128) {
+        let data = &mut self.classes[class.index()];
+        let offset = offset.clamp(0, (END - 1).into()) as i64;
+        if offset < data.first_terminator && !data.is_fixed {
+            let is_stepping = data.first_terminator - offset < 4;
+            data.first_terminator = if is_stepping { 0 } else { offset };
+            self.schedule.wake(&mut data.readers);
+        }
+    }
+
+    /// All fields of a class.
+    pub(crate) fn fields_of(&mut self, class: Class) -> Vec<FieldId> {
+        let data = &mut self.classes[class.index()];
+        self.schedule.read(&mut data.field_readers);
+        data.fields.clone()
+    }
+
+    /// The fields that may point to an object of a class.
+    pub(crate) fn holders(&mut self, class: Class) -> Vec<FieldId> {
+        let data = &mut self.classes[class.index()];
+        self.schedule.read(&mut data.holder_readers);
+        data.holders.clone()
+    }
+
+    fn new_field(&mut self, place: Place) -> FieldId {
+        self.fields.push(Field {
+            place,
+            hull: Hull::EMPTY,
+            growths: FxHashMap::default(),
+            extensions: 0,
+            readers: Readers::default(),
+            overlapping: Vec::new(),
+            overlap_readers: Readers::default(),
+            causes: [None; 8],
+        });
+        FieldId(self.fields.len() as u32 - 1)
+    }
+
+    /// The pseudo-field that describes a class as a whole.
+    pub(crate) fn status(&mut self, class: Class) -> FieldId {
+        if let Some(field) = self.class(class).status {
+            return field;
+        }
+        let field = self.new_field(Place::scalar(class, 0, 0));
+        self.classes[class.index()].status = Some(field);
+        field
+    }
+
+    /// The same, if the class has one.
+    pub(crate) fn known_status(&self, class: Class) -> Option<FieldId> {
+        self.class(class).status
+    }
+
+    /// The field for a place, if there is one already.
+    pub(crate) fn known_field(&self, place: Place) -> Option<FieldId> {
+        self.known.get(&place).copied()
+    }
+
+    /// Whether a place would be one more field in a class that has many.
+    pub(crate) fn is_crowded(&self, place: Place) -> bool {
+        self.class(place.class).fields.len() >= MANY_FIELDS && self.known_field(place).is_none()
+    }
+
+    /// A field that has all elements of a place. An array grows if the place overlaps it.
+    pub(crate) fn field_at(&mut self, place: Place) -> FieldId {
+        if let Some(field) = self.known_field(place) {
+            return field;
+        }
+        let is_same_array = |field: &FieldId| {
+            let other = self.field(*field).place;
+            (other.stride, other.bytes) == (place.stride, place.bytes)
+                && !place.is_scalar()
+                && (other.first - place.first) % place.stride == 0
+                && other.overlaps(place)
+        };
+        let field = match self.class(place.class).fields.iter().copied().find(is_same_array) {
+            Some(field) => {
+                let array = &mut self.fields[field.index()];
+                let (old, mut new) = (array.place, place);
+                if old.first <= new.first && new.last <= old.last {
+                    self.known.insert(place, field);
+                    return field;
+                }
+                array.extensions += 1;
+                if array.extensions > LAST_LANDMARKS && new.last > old.last {
+                    new.last += (END - 1 - new.last) / new.stride * new.stride;
+                }
+                if array.extensions > LAST_LANDMARKS && new.first < old.first {
+                    new.first %= new.stride;
+                }
+                (array.place.first, array.place.last) =
+                    (old.first.min(new.first), old.last.max(new.last));
+                field
+            }
+            None => {
+                let field = self.new_field(place);
+                self.classes[place.class.index()].fields.push(field);
+                field
+            }
+        };
+        self.known.insert(place, field);
+        self.announce(field);
+        field
+    }
+
+    /// Makes the units stale that have written to the bytes of a new or extended field.
+    fn announce(&mut self, field: FieldId) {
+        let place = self.field(field).place;
+        for other in self.class(place.class).fields.clone() {
+            if !self.field(other).place.overlaps(place) {
+                continue;
+            }
+            for (one, added) in [(field, other), (other, field)] {
+                let data = &mut self.fields[one.index()];
+                if !data.overlapping.contains(&added) {
+                    data.overlapping.push(added);
+                }
+                self.schedule.wake(&mut data.overlap_readers);
+            }
+        }
+        self.schedule.wake(&mut self.classes[place.class.index()].field_readers);
+        self.schedule.wake(&mut self.census_readers);
+        self.initialise(field);
+    }
+
+    /// Adds the values that a field has at the start of the program.
+    fn initialise(&mut self, field: FieldId) {
+        let place = self.field(field).place;
+        let values = match self.class(place.class).origin {
+            _ if place.bytes == 0 => return,
+            Some(Origin::Allocated(_)) => return,
+            Some(Origin::Declared(object))
+                if self.module().objects[object.index()].scope == Scope::Global =>
+            {
+                self.initial_values(object, place)
+            }
+            _ => Values::only(Flags::UNDEFINED),
+        };
+        self.extend(field, &values.hull, Source::Constant, self.edge);
+        let mut flags = FlagVector::default();
+        flags.set(field, values.flags);
+        self.extend_entry(Unit::START, flags);
+    }
+
+    fn initial_values(&mut self, object: ObjectId, place: Place) -> Values {
+        let initialisers = Initialisers { module: &self.ir.module, contents: &self.tables.initial };
+        initialisers.values(object, place, &mut self.sets)
+    }
+
+    /// The values at a place in a class whose contents are fixed.
+    pub(crate) fn fixed_values(&mut self, place: Place) -> Values {
+        if let Some(&values) = self.fixed_values.get(&place) {
+            return values;
+        }
+        let object = self.class(place.class).declared().expect("only declared objects are fixed");
+        let values = self.initial_values(object, place);
+        self.fixed_values.insert(place, values);
+        values
+    }
+
+    /// The hull of those offsets of a place at which a class with fixed contents may have a byte.
+    pub(crate) fn offsets_of_byte(&self, place: Place, byte: u8) -> Option<Interval> {
+        let object = self.class(place.class).declared().expect("only declared objects are fixed");
+        let initialisers = Initialisers { module: self.module(), contents: &self.tables.initial };
+        let offsets = (place.first..=place.last).step_by(place.stride.max(1) as usize);
+        let may_have =
+            |&at: &i64| initialisers.number(object, at, 1).is_none_or(|it| it == byte.into());
+        offsets.filter(may_have).map(|at| Interval::constant(at.into())).reduce(Interval::join)
+    }
+
+    /// The fields that a write to a place may change.
+    pub(crate) fn fields_over(&mut self, place: Place) -> smallvec::SmallVec<[FieldId; 4]> {
+        let own = self.field_at(place);
+        self.schedule.read(&mut self.fields[own.index()].overlap_readers);
+        let overlapping = self.field(own).overlapping.iter().copied();
+        overlapping.filter(|&field| self.field(field).place.overlaps(place)).collect()
+    }
+
+    /// Notes that the current unit accesses a field.
+    pub(crate) fn note_use(&mut self, field: FieldId) {
+        self.flags[self.schedule.current.index()].used.set(field, Flags::all());
+    }
+
+    /// The invariant of a field.
+    pub(crate) fn hull(&mut self, field: FieldId) -> Hull {
+        let data = &mut self.fields[field.index()];
+        self.schedule.read(&mut data.readers);
+        data.hull
+    }
+
+    /// Makes the invariant of a field include the values that an edge writes.
+    pub(crate) fn extend(&mut self, field: FieldId, new: &Hull, source: Source, edge: EdgeId) {
+        let data = &mut self.fields[field.index()];
+        let (old, mut grown) = (data.hull, data.hull.join(new, &mut self.sets));
+        if grown == old {
+            return;
+        }
+        let weight = data.growths.entry(edge).or_default();
+        *weight += source.weight();
+        if *weight >= WIDENING_WEIGHT {
+            grown = old.widen(new, data.place.bytes, *weight < FINAL_WEIGHT, &mut self.sets);
+        }
+        if let Some(range) = &mut grown.numbers {
+            range.landmarks = Interval::TOP;
+        }
+        data.hull = grown;
+        self.schedule.wake(&mut data.readers);
+        let class = data.place.class;
+        if grown.targets != old.targets {
+            for target in Arc::clone(self.sets.get(grown.targets)).iter() {
+                let held = &mut self.classes[target.class.index()];
+                if !held.holders.contains(&field) {
+                    held.holders.push(field);
+                }
+                self.schedule.wake(&mut held.holder_readers);
+            }
+        }
+        if self.exposure.is_transitive && self.class(class).is_exposed {
+            self.expose(grown.targets);
+            self.expose(grown.fragments);
+        }
+    }
+
+    /// Records the current edge as the cause of some flags of a field, unless they have one.
+    pub(crate) fn note_cause(&mut self, field: FieldId, flags: Flags, cause: Option<EdgeId>) {
+        let (causes, mut bits) = (&mut self.fields[field.index()].causes, flags.bits());
+        while bits != 0 {
+            causes[bits.trailing_zeros() as usize].get_or_insert(cause.unwrap_or(self.edge));
+            bits &= bits - 1;
+        }
+    }
+
+    /// The first edge that has set one flag of a field.
+    pub(crate) fn cause(&self, field: FieldId, flag: Flags) -> Option<EdgeId> {
+        *self.field(field).causes.get(flag.bits().trailing_zeros() as usize)?
+    }
+
+    /// Lets numbers be the addresses of the objects of some classes.
+    pub(crate) fn expose(&mut self, targets: TargetSet) {
+        for target in Arc::clone(self.sets.get(targets)).iter() {
+            if !std::mem::replace(&mut self.classes[target.class.index()].is_exposed, true) {
+                self.exposure.classes.push(target.class);
+                self.schedule.wake(&mut self.exposure.readers);
+                if self.exposure.is_transitive {
+                    self.expose_contents(target.class);
+                }
+            }
+        }
+    }
+
+    pub(crate) fn expose_all(&mut self) {
+        if !std::mem::replace(&mut self.exposure.is_total, true) {
+            self.schedule.wake(&mut self.exposure.readers);
+        }
+    }
+
+    /// Notes a load through a number, whose result may be any pointer that an exposed object holds.
+    pub(crate) fn expose_transitively(&mut self) {
+        if !self.exposure.is_total && !std::mem::replace(&mut self.exposure.is_transitive, true) {
+            self.exposure.classes.clone().into_iter().for_each(|class| self.expose_contents(class));
+        }
+    }
+
+    fn expose_contents(&mut self, class: Class) {
+        let all = Offsets::new(Interval::NATURAL, 1, 0).and_then(|all| Place::at(class, all, 1));
+        let place = all.expect("there are such offsets");
+        let hull = if self.class(class).is_fixed {
+            self.fixed_values(place).hull
+        } else {
+            let field = self.field_at(place);
+            self.field(field).hull
+        };
+        self.expose(hull.fragments);
+    }
+}

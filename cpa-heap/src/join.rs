@@ -1,0 +1,453 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The join of two states by anti-unification (Plotkin, 1970).
+//!
+//! Both are walked in parallel, from the variables through the cells. Each pair of objects becomes an
+//! object, and each pair of forms a form over new symbols, which `generalisation` then bounds. The
+//! result has no garbage, and its numbering depends only on its structure. So a state includes
+//! another one if their join is equal to it.
+
+use numeric::Interval;
+
+use crate::flags::Flags;
+use crate::form::Form;
+use crate::generalisation::Generalisation;
+use crate::heap::Heap;
+use crate::numbers::HUGE;
+use crate::state::{Cell, FAR, Frame, Object, ObjectIndex, Pending, Sharing, State, Value};
+
+/// What a join is for.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Purpose {
+    /// Two paths meet.
+    Merge,
+    /// The first state is a candidate for a loop head, and the result of so many earlier widenings.
+    Widen(u32),
+    /// The first state is that of earlier calls of a function, or earlier returns. It is widened after
+    /// so many earlier widenings, or else joined.
+    Interface(Option<u32>),
+    /// The result is to be compared with the first state. That is of an interface if this is set.
+    Inclusion(bool),
+}
+
+impl Purpose {
+    pub(crate) fn widenings(self) -> Option<u32> {
+        match self {
+            Self::Widen(earlier) => earlier.checked_sub(1),
+            Self::Interface(earlier) => earlier,
+            Self::Merge | Self::Inclusion(_) => None,
+        }
+    }
+
+    pub(crate) fn is_interface(self) -> bool {
+        matches!(self, Self::Interface(_) | Self::Inclusion(true))
+    }
+}
+
+/// What an object of the result is on one side.
+#[derive(Clone, Copy, PartialEq, Debug)]
+enum Side {
+    /// An object, whose anchor is moved by some bytes.
+    Object(ObjectIndex, Form),
+    /// A number or an uninitialised variable, with its flags as a pointer.
+    Number(Flags),
+    /// Nothing, since it is found only in a cell of an object that does not exist there.
+    Absent,
+}
+
+impl Side {
+    fn index(self) -> Option<ObjectIndex> {
+        match self {
+            Self::Object(index, _) => Some(index),
+            Self::Number(_) | Self::Absent => None,
+        }
+    }
+}
+
+/// A cell of the result, and its position on each side where its object exists.
+struct Match {
+    cell: Cell,
+    positions: [Option<usize>; 2],
+}
+
+struct Join<'a> {
+    heap: &'a mut Heap,
+    sides: [&'a State; 2],
+    purpose: Purpose,
+    forms: Generalisation<'a>,
+    pairs: Vec<[Side; 2]>,
+    objects: Vec<Object>,
+    matches: Vec<Match>,
+}
+
+impl State {
+    /// An upper bound of two states. The dirty cells that it lacks are committed in them.
+    pub(crate) fn join(heap: &mut Heap, mut sides: [&mut Self; 2], purpose: Purpose) -> Self {
+        sides.iter_mut().for_each(|side| side.normalise());
+        let [a, b] = [&*sides[0], &*sides[1]];
+        let mut join = Join {
+            heap,
+            sides: [a, b],
+            purpose,
+            forms: Generalisation::new([&a.numbers, &b.numbers], purpose),
+            pairs: Vec::new(),
+            objects: Vec::new(),
+            matches: Vec::new(),
+        };
+        let frames = (0..a.frames.len()).map(|depth| join.frame(depth)).collect();
+        join.cells();
+        let Join { forms, pairs, objects, mut matches, .. } = join;
+        let mut result =
+            Self { unit: a.unit, frames, objects, numbers: forms.finish(), ..Self::empty(0) };
+        reconcile(heap, &mut sides, &pairs, &matches);
+        for (object, pair) in result.objects.iter_mut().zip(&pairs) {
+            let own = (0..2).filter_map(|side| Some(sides[side].object(pair[side].index()?)));
+            let own = own.filter(|object| !object.targets.is_empty());
+            object.sharing = own.clone().map(|it| it.sharing).min().unwrap_or(Sharing::Shared);
+            object.pending = own.filter_map(|it| it.pending).reduce(|a, b| Pending {
+                flags: a.flags | b.flags,
+                has_spilled: a.has_spilled || b.has_spilled,
+            });
+        }
+        matches.sort_by_key(|found| found.positions[0].ok_or(found.positions[1]));
+        for Match { mut cell, positions } in matches {
+            cell.is_dirty =
+                (0..2).any(|side| positions[side].is_some_and(|at| sides[side].cells[at].is_dirty));
+            result.cells.push(cell);
+        }
+        result.changes = sides[0].changes.join(&sides[1].changes);
+        result
+    }
+
+    /// The state without garbage.
+    pub(crate) fn collected(mut self, heap: &mut Heap, purpose: Purpose) -> Self {
+        let mut copy = self.clone();
+        Self::join(heap, [&mut self, &mut copy], purpose)
+    }
+
+    /// Whether this state, which is the result of a join, includes another one.
+    pub(crate) fn includes(&self, heap: &mut Heap, other: &mut Self, is_interface: bool) -> bool {
+        Self::join(heap, [&mut self.clone(), other], Purpose::Inclusion(is_interface)) == *self
+    }
+
+    /// Makes all numbers exact, and replaces what has only one value by a constant.
+    fn normalise(&mut self) {
+        for depth in 0..self.frames.len() {
+            for at in 0..self.frames[depth].len() {
+                self.frames[depth][at].1 = self.normalised(self.frames[depth][at].1);
+            }
+        }
+        for at in 0..self.cells.len() {
+            self.cells[at].value = self.normalised(self.cells[at].value);
+            self.cells[at].offset = self.numbers.folded(&self.cells[at].offset);
+        }
+    }
+
+    fn normalised(&mut self, value: Value) -> Value {
+        let mut value = self.resolved(value);
+        value.form = self.numbers.folded(&value.form);
+        match value.object {
+            Some(object) => {
+                value.is_displaced &= self.object(object).flags.intersects(Flags::NO_OBJECT)
+            }
+            None => value.form = self.reduced(value.form, value.ty),
+        }
+        value
+    }
+}
+
+/// Commits on each side what the result cannot represent.
+fn reconcile(heap: &mut Heap, sides: &mut [&mut State; 2], pairs: &[[Side; 2]], matches: &[Match]) {
+    let kept = [0, 1].map(|side| {
+        let mut kept = vec![false; sides[side].cells.len()];
+        matches.iter().filter_map(|found| found.positions[side]).for_each(|at| kept[at] = true);
+        kept
+    });
+    let occurrences =
+        |side: usize, index| pairs.iter().filter(|it| it[side].index() == Some(index)).count();
+    let mut is_first = true;
+    loop {
+        let mut has_changed = false;
+        for pair in pairs {
+            for (side, other) in [(0, 1), (1, 0)] {
+                let Some(index) = pair[side].index() else { continue };
+                let own = *sides[side].object(index);
+                if !own.is_private() {
+                    continue;
+                }
+                let partner = pair[other].index().map(|index| *sides[other].object(index));
+                let partner = partner.filter(|partner| !partner.targets.is_empty());
+                let is_wild = matches!(pair[other], Side::Number(flags) if flags.intersects(Flags::WILD))
+                    || pair[other]
+                        .index()
+                        .is_some_and(|it| sides[other].object(it).flags.intersects(Flags::WILD));
+                if is_wild
+                    || partner.is_some_and(|it| !it.is_private())
+                    || occurrences(side, index) > 1
+                {
+                    sides[side].publish(heap, index);
+                    has_changed = true;
+                } else if own.pending.is_some() && partner.is_some_and(|it| it.pending.is_none()) {
+                    sides[side].settle(heap, index);
+                }
+            }
+        }
+        for side in 0..2 {
+            for at in (0..kept[side].len()).filter(|&at| !kept[side][at]) {
+                let cell = sides[side].cells[at];
+                let is_garbage = sides[side].object(cell.object).is_private()
+                    && occurrences(side, cell.object) == 0;
+                if cell.is_dirty && !is_garbage {
+                    sides[side].commit(heap, at);
+                    has_changed = true;
+                } else if is_first && !cell.is_dirty {
+                    sides[side].write_back(heap, at);
+                }
+            }
+        }
+        is_first = false;
+        if !has_changed {
+            return;
+        }
+    }
+}
+
+impl Join<'_> {
+    fn frame(&mut self, depth: usize) -> Frame {
+        let [a, b] = self.sides.map(|side| &side.frames[depth]);
+        let mut frame = Frame::with_capacity(a.len());
+        for pair in itertools::merge_join_by(a, b, |ours, theirs| ours.0.cmp(&theirs.0)) {
+            let (ours, theirs) = pair.left_and_right();
+            let &(var, given) = ours.or(theirs).expect("one side has it");
+            let values = [ours, theirs].map(|entry| entry.map(|entry| entry.1));
+            if let [Some(_), Some(_)] = values {
+                frame.push((var, self.value(values, Side::Absent)));
+            } else if self.heap.tables.is_pointer[var.index()] {
+                frame.push((var, self.value(values, Side::Number(Flags::UNDEFINED))));
+            } else if given.object.is_some() {
+                frame.push((var, self.value(values, Side::Number(Flags::NUMBER | Flags::ZERO))));
+            }
+        }
+        frame
+    }
+
+    /// A value of which the given ones are instances. Where one is missing, it is `otherwise`.
+    fn value(&mut self, values: [Option<Value>; 2], otherwise: Side) -> Value {
+        let ty = values[0].or(values[1]).expect("one side has a value").ty;
+        let is_number = values.iter().flatten().all(|value| value.object.is_none());
+        if is_number && (otherwise == Side::Absent || !values.contains(&None)) {
+            // A cell may have been written with the other signedness.
+            let types = values.map(|value| value.map_or(ty, |value| value.ty));
+            let limits = Interval::of_type(types[0]).join(Interval::of_type(types[1]));
+            let forms = values.map(|value| value.map(|value| value.form));
+            return Value::number(self.forms.form(forms, limits, Witness::Least), ty);
+        }
+        let index = self.pair(values, otherwise);
+        let pair = self.pairs[index.index()];
+        let deltas = [0, 1].map(|side| match (pair[side], values[side]) {
+            (Side::Object(object, shift), Some(value)) if self.exists(side, object) => {
+                Some(value.form.minus(&shift))
+            }
+            _ => None,
+        });
+        let far = Interval::new(-FAR, FAR);
+        let form = match deltas {
+            [None, None] => Form::ZERO,
+            [Some(None), _] | [_, Some(None)] => self.forms.any(far),
+            [a, b] => self.forms.offset([a.flatten(), b.flatten()]),
+        };
+        let is_displaced = values.iter().flatten().any(|value| value.is_displaced);
+        Value { is_displaced, ..Value::pointer(index, form, ty) }
+    }
+
+    /// Whether the anchor of an object may have an object on one side.
+    fn exists(&self, side: usize, object: ObjectIndex) -> bool {
+        !self.sides[side].object(object).targets.is_empty()
+    }
+
+    /// The object of the result for two values.
+    fn pair(&mut self, values: [Option<Value>; 2], otherwise: Side) -> ObjectIndex {
+        let mut pair = [0, 1].map(|side| match values[side] {
+            None => otherwise,
+            Some(Value { object: Some(object), .. }) => Side::Object(object, Form::ZERO),
+            Some(number) => Side::Number(self.sides[side].pointer_flags(&number)),
+        });
+        let objects = [0, 1].map(|side| pair[side].index().map(|it| self.sides[side].object(it)));
+        let deltas = values.map(|value| value.map_or(Form::ZERO, |value| value.form));
+        // The anchors stay where they are, unless the members that they lead to differ.
+        let is_moved = match objects {
+            [Some(a), Some(b)] if a.declared.is_some() && a.declared == b.declared => {
+                self.purpose.is_interface() && deltas[0] != deltas[1]
+            }
+            [Some(a), Some(b)] => self.purpose.is_interface() || a.targets != b.targets,
+            [Some(only), None] | [None, Some(only)] => {
+                only.declared.is_none() || otherwise != Side::Absent || !values.contains(&None)
+            }
+            [None, None] => false,
+        };
+        let is_declared = |known: &Object| known.declared.is_some();
+        let is_same = |known: &[Side; 2]| {
+            (0..2).all(|side| match (known[side], pair[side]) {
+                (Side::Object(one, _), Side::Object(other, _)) => one == other,
+                // Two numbers need not be equal.
+                (Side::Number(one), Side::Number(other)) => {
+                    one == other
+                        && (one == Flags::ZERO || one == Flags::UNDEFINED && values[side].is_none())
+                }
+                (one, other) => one == other,
+            })
+        };
+        let stays_declared = !is_moved && objects.iter().flatten().all(|it| is_declared(it));
+        let found = self.pairs.iter().zip(&self.objects).position(|(known, object)| {
+            is_same(known)
+                && is_declared(object)
+                    == (stays_declared && pair.iter().all(|it| it.index().is_some()))
+        });
+        if let Some(index) = found {
+            return ObjectIndex(index as u32);
+        }
+        for side in (0..2).filter(|_| is_moved) {
+            if let Side::Object(object, shift) = &mut pair[side] {
+                let data = self.sides[side].object(*object);
+                let forms = [Some(data.before), Some(data.room), data.terminator];
+                if forms.iter().flatten().all(|form| {
+                    form.plus(1, &deltas[side]).and(form.minus(&deltas[side])).is_some()
+                }) {
+                    *shift = deltas[side];
+                }
+            }
+        }
+        self.add_pair(pair, !is_moved)
+    }
+
+    fn add_pair(&mut self, pair: [Side; 2], may_be_declared: bool) -> ObjectIndex {
+        let mut result = Object::without_targets(Flags::empty(), None);
+        let (mut targets, mut forms) = ([result.targets; 2], [None::<[Option<Form>; 3]>; 2]);
+        let mut classes = [None; 2];
+        for side in 0..2 {
+            match pair[side] {
+                Side::Absent => result.is_conditional = true,
+                Side::Number(flags) => result.taint(flags, Some(self.heap.edge)),
+                Side::Object(index, shift) => {
+                    let (state, object) = (self.sides[side], self.sides[side].object(index));
+                    result.taint(object.flags, object.provenance.cause);
+                    result.provenance.field = result.provenance.field.or(object.provenance.field);
+                    result.provenance.cause = result.provenance.cause.or(object.provenance.cause);
+                    result.is_conditional |= object.is_conditional;
+                    classes[side] = object.declared;
+                    if !object.targets.is_empty() {
+                        targets[side] = if shift == Form::ZERO {
+                            object.targets
+                        } else {
+                            state.targets_at(self.heap, index, &shift)
+                        };
+                        let terminator = object.terminator.and_then(|end| end.minus(&shift));
+                        let own =
+                            [object.before.plus(1, &shift), object.room.minus(&shift), terminator];
+                        forms[side] =
+                            Some(own.map(|form| form.map(|form| state.numbers.folded(&form))));
+                    }
+                }
+            }
+        }
+        result.targets = match self.purpose.widenings() {
+            Some(_) => self.heap.sets.widen(targets[0], targets[1]),
+            None => self.heap.sets.union(targets[0], targets[1]),
+        };
+        if forms != [None, None] {
+            let [before, room, terminator] =
+                [0, 1, 2].map(|part| forms.map(|own| own.and_then(|own| own[part])));
+            let sizes = Interval::new(-HUGE, HUGE);
+            result.before = self.forms.offset(before);
+            result.room = self.forms.form(room, sizes, Witness::Huge(0));
+            if (0..2).all(|side| forms[side].is_none() || terminator[side].is_some()) {
+                result.terminator = Some(self.forms.form(terminator, sizes, Witness::Huge(1)));
+            }
+        }
+        result.declared = classes[0].filter(|_| may_be_declared && classes[0] == classes[1]);
+        self.pairs.push(pair);
+        self.objects.push(result);
+        ObjectIndex(self.objects.len() as u32 - 1)
+    }
+
+    /// Matches the cells of all pairs of objects, which may lead to more pairs.
+    fn cells(&mut self) {
+        let [a, b] = self.sides;
+        for index in a.indices() {
+            let object = a.object(index);
+            let Some(other) = object.declared.and_then(|class| b.find_declared(class)) else {
+                continue;
+            };
+            let is_string = object.terminator.is_some()
+                && b.object(other).terminator.is_some()
+                && !object.declared.is_some_and(|class| self.heap.class(class).is_fixed);
+            let is_shared = |cell: &Cell| {
+                cell.object == index
+                    && (b.find_cell(other, &cell.offset, cell.value.bytes()).is_some()
+                        || self.purpose == Purpose::Merge && cell.offset.as_constant().is_none())
+            };
+            if (is_string || a.cells.iter().any(is_shared))
+                && !self.objects.iter().any(|known| known.declared == object.declared)
+            {
+                self.add_pair(
+                    [Side::Object(index, Form::ZERO), Side::Object(other, Form::ZERO)],
+                    true,
+                );
+            }
+        }
+        let mut done = 0;
+        while done < self.pairs.len() {
+            self.match_cells(ObjectIndex(done as u32));
+            done += 1;
+        }
+    }
+
+    fn match_cells(&mut self, object: ObjectIndex) {
+        let pair = self.pairs[object.index()];
+        let [ours, theirs] = [0, 1].map(|side| match pair[side] {
+            Side::Object(index, shift) if self.exists(side, index) => Some((index, shift)),
+            _ => None,
+        });
+        let (side, Some((index, shift))) = (usize::from(ours.is_none()), ours.or(theirs)) else {
+            return;
+        };
+        if self.objects[object.index()].flags.intersects(Flags::WILD) {
+            return;
+        }
+        // Otherwise the cells of a list that grows would be followed further in each iteration.
+        if ours.is_none() && self.purpose.widenings().is_some() {
+            return;
+        }
+        let state = self.sides[side];
+        for (at, cell) in state.cells.iter().enumerate().filter(|(_, cell)| cell.object == index) {
+            let Some(mut offset) = cell.offset.minus(&shift) else { continue };
+            let (mut positions, mut values) = ([None; 2], [None; 2]);
+            (positions[side], values[side]) = (Some(at), Some(cell.value));
+            let mut other_offset = Some(offset);
+            if offset.as_constant().is_none() {
+                let is_wanted = self.purpose == Purpose::Merge && side == 0 && theirs.is_some();
+                let Some(found) = self.forms.translated(&offset).filter(|_| is_wanted) else {
+                    continue;
+                };
+                (offset, other_offset) = (found.0, Some(found.1));
+            }
+            if let (Some(_), Some((other, shift))) = (ours, theirs) {
+                let wanted = other_offset.and_then(|offset| offset.plus(1, &shift));
+                let found =
+                    wanted.and_then(|it| self.sides[1].find_cell(other, &it, cell.value.bytes()));
+                let Some(found) = found else { continue };
+                (positions[1], values[1]) = (Some(found), Some(self.sides[1].cells[found].value));
+            }
+            let value = self.value(values, Side::Absent);
+            self.matches.push(Match { cell: Cell { object, offset, value, ..*cell }, positions });
+        }
+    }
+}
+
+/// The value that stands in for a form on a side where that means nothing.
+#[derive(Clone, Copy)]
+pub(crate) enum Witness {
+    /// Its least value on the other side.
+    Least,
+    /// So much less than the greatest number. Lower bounds then hold for it, and no upper ones are kept.
+    Huge(i128),
+}

@@ -1,0 +1,297 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Allocation, the ends of lifetimes, and what code that is not analysed may change.
+//!
+//! `free` marks each pointer and each field that may refer to the object. A later store to such a field
+//! in the only object of its class removes the mark, so `free(s->text); s->text = new;` loses nothing.
+
+use std::sync::Arc;
+
+use cfa::{AllocKind, FuncId, ObjectId, Op};
+use cfa_analysis::Damage;
+use cpa_core::domain::Origin;
+
+use crate::cells::Write;
+use crate::flags::{FieldId, Flags};
+use crate::form::Form;
+use crate::heap::{Heap, Kind, Site};
+use crate::hull::Values;
+use crate::state::{Object, ObjectIndex, Pending, Sharing, State, Value};
+use crate::targets::{Class, TargetSet};
+
+impl State {
+    /// A pointer to a new object of a class, whose bytes have some flags.
+    pub(crate) fn allocate(
+        &mut self,
+        heap: &mut Heap,
+        class: Class,
+        size: Form,
+        flags: Flags,
+    ) -> Value {
+        heap.add_size(
+            class,
+            self.numbers.bounds(&size).meet(numeric::Interval::of_type(heap.word)),
+        );
+        let status = heap.status(class);
+        if self.flags_of(heap, status).contains(Flags::EXISTS) {
+            heap.note_many(class);
+        }
+        self.changes.add(status, Flags::EXISTS);
+        let is_single = heap.is_single(class);
+        if is_single {
+            self.reset(heap, class, flags);
+        }
+        let object = self.add_object(Object {
+            targets: heap.sets.single(class, 0),
+            room: size,
+            sharing: Sharing::Private,
+            pending: (!is_single).then_some(Pending { flags, has_spilled: false }),
+            ..Object::without_targets(Flags::empty(), Some(heap.edge))
+        });
+        Value::pointer(object, Form::ZERO, heap.word)
+    }
+
+    /// Gives all fields of the only object of a class the same flags.
+    fn reset(&mut self, heap: &mut Heap, class: Class, flags: Flags) {
+        for field in heap.fields_of(class) {
+            self.update(
+                heap,
+                field,
+                &Values::only(flags),
+                Write { is_strong: true, ..Write::WEAK },
+            );
+        }
+    }
+
+    /// Makes the contents of a declared object indeterminate.
+    pub(crate) fn declare(&mut self, heap: &mut Heap, object: ObjectId) {
+        let class = Class::declared(object);
+        for index in self.indices() {
+            if self.object(index).declared == Some(class) {
+                self.cells.retain(|cell| cell.object != index);
+            } else if heap.sets.has_class(self.object(index).targets, class) {
+                self.evict_cells(heap, |_, _, cell| cell.object == index);
+            } else {
+                continue;
+            }
+            self.object_mut(index).terminator = None;
+        }
+        let status = heap.status(class);
+        self.changes.add(status, Flags::OVERWRITTEN);
+        for holder in heap.holders(class) {
+            self.taint_holder(heap, holder, Flags::UNTERMINATED, Sharing::Shared);
+        }
+        self.reset(heap, class, Flags::UNDEFINED);
+    }
+
+    /// Adds a flag to a field that may point to an object with this `sharing`.
+    pub(crate) fn taint_holder(
+        &mut self,
+        heap: &mut Heap,
+        field: FieldId,
+        flag: Flags,
+        sharing: Sharing,
+    ) {
+        let mut flags = self.flags_of(heap, field);
+        if sharing > Sharing::Shared {
+            // What it has held at the entry is older than the object.
+            flags = self.changes.set.get(field);
+        }
+        if flags.contains(Flags::VALUE) {
+            heap.note_cause(field, flag, None);
+            self.changes.add(field, flag);
+        }
+    }
+
+    /// Marks what may refer to an object of a class whose lifetime ends.
+    fn mark_dangling(&mut self, heap: &mut Heap, class: Class, sharing: Sharing) {
+        if sharing == Sharing::Shared {
+            let status = heap.status(class);
+            heap.note_use(status);
+            heap.note_cause(status, Flags::RELEASED, None);
+            self.changes.add(status, Flags::RELEASED);
+        }
+        for holder in heap.holders(class) {
+            self.taint_holder(heap, holder, Flags::DANGLING, sharing);
+        }
+        let arguments = Vec::from_iter(self.frames[0].iter().filter_map(|entry| entry.1.object));
+        for index in self.indices() {
+            let object = self.object_mut(index);
+            let is_older = sharing > Sharing::Shared && arguments.contains(&index);
+            if !object.is_private() && !is_older && heap.sets.has_class(object.targets, class) {
+                object.taint(Flags::DANGLING, Some(heap.edge));
+            }
+        }
+    }
+
+    /// Ends the lifetime of the object of an anchor, if it has one of a kind that `is_released`.
+    pub(crate) fn release(
+        &mut self,
+        heap: &mut Heap,
+        index: ObjectIndex,
+        is_released: fn(Kind) -> bool,
+    ) {
+        let object = *self.object(index);
+        let mut classes = Vec::from_iter(heap.sets.get(object.targets).iter().map(|it| it.class));
+        classes.dedup();
+        let is_certain = !object.flags.intersects(Flags::WILD | Flags::DANGLING)
+            && classes.iter().all(|&class| is_released(heap.class(class).kind));
+        if is_certain {
+            if self.is_certain(heap, index) {
+                let status = heap.status(classes[0]);
+                heap.note_use(status);
+                self.changes.remove(status, Flags::EXISTS);
+            }
+            self.cells.retain(|cell| cell.object != index);
+            let data = self.object_mut(index);
+            data.pending =
+                data.pending.map(|_| Pending { flags: Flags::UNDEFINED, has_spilled: true });
+        }
+        if object.flags.intersects(Flags::WILD) {
+            classes.extend(heap.reachable_by(object.flags));
+        }
+        classes.retain(|&class| is_released(heap.class(class).kind));
+        if !classes.is_empty() {
+            self.object_mut(index).taint(Flags::DANGLING, Some(heap.edge));
+        }
+        if !object.is_private() {
+            // A number may be the address of an older object.
+            let sharing =
+                if object.flags.intersects(Flags::WILD) { Sharing::Shared } else { object.sharing };
+            classes.into_iter().for_each(|class| self.mark_dangling(heap, class, sharing));
+        }
+    }
+
+    /// Ends the lifetimes of the objects of a function on the stack.
+    pub(crate) fn end_locals(&mut self, heap: &mut Heap, func: FuncId) {
+        let tables = Arc::clone(&heap.tables);
+        for &object in &tables.locals[func.index()] {
+            self.declare(heap, object);
+        }
+        for &edge in &tables.stack_sites[func.index()] {
+            let Op::Alloc { kind, .. } = heap.module().graph.edges[edge.index()].op else {
+                unreachable!("it allocates")
+            };
+            debug_assert!(matches!(kind, AllocKind::Stack | AllocKind::VariableLength));
+            let class = heap.class_of_site(Site::of(edge), kind);
+            let status = heap.status(class);
+            if !self.changes.set.get(status).contains(Flags::EXISTS) {
+                continue;
+            }
+            for index in self.indices() {
+                let object = self.object(index);
+                if object.sharing > Sharing::Shared && heap.sets.has_class(object.targets, class) {
+                    if heap.sets.only_class(object.targets).is_some() {
+                        self.cells.retain(|cell| cell.object != index);
+                    }
+                    self.object_mut(index).taint(Flags::DANGLING, Some(heap.edge));
+                }
+            }
+            self.mark_dangling(heap, class, Sharing::Young);
+            // Those of the callers, if the function is recursive, still exist.
+            self.changes.set.set(status, self.changes.set.get(status) - Flags::EXISTS);
+        }
+    }
+
+    /// The effect of a write through a pointer with some wild flags.
+    pub(crate) fn clobber_exposed(&mut self, heap: &mut Heap, wild: Flags) {
+        let classes = heap.reachable_by(wild);
+        let flags = if wild.contains(Flags::FOREIGN) { Flags::WILD } else { Flags::NUMBER };
+        if wild.contains(Flags::FOREIGN) {
+            heap.expose_all();
+        }
+        self.clobber(heap, &classes, flags, |_, _| true);
+    }
+
+    /// The effect of a call of code that is not analysed.
+    pub(crate) fn pass_call(&mut self, heap: &mut Heap, damage: Damage, closes_streams: bool) {
+        self.indices().for_each(|index| self.publish(heap, index));
+        heap.expose_all();
+        let mut classes = heap.changed_by(damage);
+        classes.push(Class::GLOBALS);
+        self.clobber(heap, &classes, Flags::WILD, |heap, field| {
+            let place = heap.field(field).place;
+            place.class != Class::GLOBALS
+                || heap.tables.interference.changes_variable(damage, Heap::variable_at(place.first))
+        });
+        for class in classes {
+            let data = heap.class(class);
+            let is_spared =
+                data.kind == Kind::Stream && data.declared().is_some() && !closes_streams;
+            if !matches!(data.kind, Kind::Declared | Kind::Stack) && !is_spared {
+                self.mark_dangling(heap, class, Sharing::Shared);
+            }
+        }
+    }
+
+    /// Lets the selected fields of some classes hold anything.
+    fn clobber(
+        &mut self,
+        heap: &mut Heap,
+        classes: &[Class],
+        flags: Flags,
+        is_selected: impl Fn(&Heap, FieldId) -> bool,
+    ) {
+        let mut is_hit = vec![false; heap.classes.len()];
+        for &class in classes {
+            is_hit[class.index()] = !heap.class(class).is_fixed;
+        }
+        let hits = |heap: &Heap, set: TargetSet| {
+            heap.sets.get(set).iter().any(|it| is_hit[it.class.index()])
+        };
+        self.evict_cells(heap, |state, heap, cell| hits(heap, state.object(cell.object).targets));
+        for object in self.objects.iter_mut().filter(|object| hits(heap, object.targets)) {
+            object.terminator = None;
+        }
+        for &class in classes.iter().filter(|class| is_hit[class.index()]) {
+            for field in heap.fields_of(class) {
+                if is_selected(heap, field) {
+                    self.update(heap, field, &Values::only(flags), Write::WEAK);
+                }
+            }
+            let status = heap.status(class);
+            self.changes.add(status, Flags::OVERWRITTEN);
+            for holder in heap.holders(class) {
+                self.taint_holder(heap, holder, Flags::UNTERMINATED, Sharing::Shared);
+            }
+        }
+    }
+}
+
+impl Heap {
+    /// Notes a read through a pointer with some wild flags, which uses all fields that it may reach.
+    pub(crate) fn note_wild_read(&mut self, wild: Flags) {
+        if wild.is_empty() {
+            return;
+        }
+        if wild.contains(Flags::NUMBER) {
+            self.expose_transitively();
+        }
+        for class in self.reachable_by(wild) {
+            self.fields_of(class).into_iter().for_each(|field| self.note_use(field));
+        }
+    }
+
+    /// The classes that a pointer with some wild flags may have besides its targets.
+    pub(crate) fn reachable_by(&mut self, flags: Flags) -> Vec<Class> {
+        self.schedule.read(&mut self.exposure.readers);
+        if flags.contains(Flags::FOREIGN) || self.exposure.is_total {
+            self.changed_by(Damage::Pointer)
+        } else {
+            self.exposure.classes.clone()
+        }
+    }
+
+    /// The classes of the objects that some damage may change.
+    fn changed_by(&mut self, damage: Damage) -> Vec<Class> {
+        self.schedule.read(&mut self.census_readers);
+        let is_changed = |class: &Class| match self.class(*class).origin {
+            _ if self.class(*class).is_fixed => false,
+            Some(Origin::Declared(object)) => {
+                self.tables.interference.changes_object(damage, object)
+            }
+            Some(Origin::Allocated(_)) => true,
+            None => false,
+        };
+        (0..self.classes.len() as u32).map(Class).filter(is_changed).collect()
+    }
+}

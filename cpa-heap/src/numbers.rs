@@ -1,0 +1,400 @@
+// SPDX-License-Identifier: Apache-2.0
+//! What a state knows about its symbols: a range for each, and a few linear inequalities.
+//!
+//! A form is bounded by up to two Fourier-Motzkin steps. There is no closure.
+
+use cfa::IntTy;
+use num_integer::{div_ceil, div_floor, gcd};
+use numeric::Interval;
+
+use crate::form::{Form, Symbol};
+
+/// The most inequalities of a state.
+pub(crate) const MAX_RELATIONS: usize = 32;
+/// No symbol is greater. It stands in for the size of the object of a null pointer.
+pub(crate) const HUGE: i128 = 1 << 90;
+
+/// No execution has the state.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Infeasible;
+
+/// A set of integers.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Range {
+    pub(crate) interval: Interval,
+    /// The nearest bounds that comparisons have suggested, to which a widening goes first (Simon and King,
+    /// *Widening Polyhedra with Landmarks*, 2006). They have no meaning.
+    pub(crate) landmarks: Interval,
+    /// Those of the lowest 64 bits that may be 1.
+    pub(crate) mask: u64,
+    pub(crate) excludes_zero: bool,
+}
+
+impl PartialEq for Range {
+    fn eq(&self, other: &Self) -> bool {
+        (self.interval, self.mask, self.excludes_zero)
+            == (other.interval, other.mask, other.excludes_zero)
+    }
+}
+
+/// The bits that the numbers of an interval may have.
+fn mask_of(interval: Interval) -> u64 {
+    match (interval.as_constant(), u64::try_from(interval.high)) {
+        (Some(value), _) => value as u64,
+        (None, Ok(high)) if interval.low >= 0 => {
+            u64::MAX.checked_shr(high.leading_zeros()).unwrap_or(0)
+        }
+        _ => u64::MAX,
+    }
+}
+
+impl Range {
+    pub(crate) fn new(interval: Interval) -> Self {
+        Self {
+            interval,
+            landmarks: Interval::TOP,
+            mask: mask_of(interval),
+            excludes_zero: !interval.contains(0),
+        }
+    }
+
+    pub(crate) fn join(&self, other: &Self) -> Self {
+        // The side that reaches farther says how far the join may grow.
+        let lowest = if other.interval.low <= self.interval.low { other } else { self };
+        let highest = if other.interval.high >= self.interval.high { other } else { self };
+        Self {
+            interval: self.interval.join(other.interval),
+            landmarks: Interval::new(lowest.landmarks.low, highest.landmarks.high),
+            mask: self.mask | other.mask,
+            excludes_zero: self.excludes_zero && other.excludes_zero,
+        }
+    }
+
+    /// An upper bound of both that moves an unstable bound to its landmark, or else to the end of `limits`.
+    pub(crate) fn widen(&self, new: &Self, limits: Interval, uses_landmarks: bool) -> Self {
+        let mut result = self.join(new);
+        let marks = if uses_landmarks { new.landmarks } else { Interval::TOP };
+        if new.interval.high > self.interval.high {
+            let is_ahead = marks.high >= new.interval.high;
+            let high = match new.interval.high {
+                _ if is_ahead && marks.high < limits.high => marks.high,
+                high @ ..=0 if uses_landmarks => high.max(-1),
+                _ => limits.high,
+            };
+            result.interval.high = high.max(new.interval.high);
+        }
+        if new.interval.low < self.interval.low {
+            let is_ahead = marks.low <= new.interval.low;
+            let low = match new.interval.low {
+                _ if is_ahead && marks.low > limits.low.max(-2) => marks.low,
+                low @ -1.. if uses_landmarks => low.min(0),
+                _ if is_ahead => marks.low.max(limits.low),
+                _ => limits.low,
+            };
+            result.interval.low = low.min(new.interval.low);
+        }
+        // The bits of a counter would grow one by one.
+        let is_counting =
+            result.mask != self.mask && result.mask & result.mask.wrapping_add(1) == 0;
+        if is_counting || !uses_landmarks && result.mask != self.mask {
+            result.mask = mask_of(result.interval);
+        }
+        result
+    }
+
+    /// The values that these have in a type.
+    pub(crate) fn wrapped(&self, ty: IntTy) -> Self {
+        if self.interval.fits(ty) {
+            return *self;
+        }
+        let mut result = Self::new(self.interval.wrap(ty));
+        let low_bits = u64::MAX >> 64u32.saturating_sub(ty.bits);
+        let is_natural = !ty.signed || self.mask & !(low_bits >> 1) & low_bits == 0;
+        if ty.bits <= 64 && is_natural {
+            let mask = self.mask & low_bits;
+            let within = result.interval.meet(Interval::new(0, mask.into()));
+            result = Self::new(within.non_empty().unwrap_or(result.interval));
+            result.mask &= mask;
+        }
+        let most = (1 << ty.bits) - 1;
+        result.excludes_zero |= self.excludes_zero && self.interval.leq(Interval::new(-most, most));
+        result
+    }
+}
+
+/// The constraints on the symbols of a state.
+#[derive(Clone, PartialEq, Default, Debug)]
+pub(crate) struct Numbers {
+    pub(crate) ranges: Vec<Range>,
+    /// Each is at most 0. The latest one comes last.
+    pub(crate) relations: Vec<Form>,
+}
+
+impl Numbers {
+    /// Any number of a range.
+    pub(crate) fn any(&mut self, mut range: Range) -> Form {
+        if let Some(value) = range.interval.as_constant() {
+            return Form::constant(value);
+        }
+        let clamp = |bound: i128| bound.clamp(-HUGE, HUGE);
+        range.interval = Interval::new(clamp(range.interval.low), clamp(range.interval.high));
+        self.ranges.push(range);
+        Form::symbol(Symbol(self.ranges.len() as u32 - 1))
+    }
+
+    pub(crate) fn any_in(&mut self, interval: Interval) -> Form {
+        self.any(Range::new(interval))
+    }
+
+    #[inline]
+    fn plain_upper(&self, form: &Form) -> i128 {
+        let mut sum = form.constant;
+        for &(symbol, coefficient) in form.terms() {
+            let Interval { low, high } = self.ranges[symbol.index()].interval;
+            sum += i128::from(coefficient) * if coefficient > 0 { high } else { low };
+        }
+        sum
+    }
+
+    /// The bounds of a form by the ranges alone.
+    #[inline]
+    pub(crate) fn interval(&self, form: &Form) -> Interval {
+        let (mut least, mut most) = (form.constant, form.constant);
+        for &(symbol, coefficient) in form.terms() {
+            let Interval { low, high } = self.ranges[symbol.index()].interval;
+            let (a, b) = (i128::from(coefficient) * low, i128::from(coefficient) * high);
+            least += a.min(b);
+            most += a.max(b);
+        }
+        Interval::new(least, most)
+    }
+
+    /// An upper bound by up to `steps` inequalities. The search ends once it is at most `enough`.
+    pub(crate) fn upper(&self, form: &Form, steps: u32, enough: i128) -> i128 {
+        let mut best = self.plain_upper(form);
+        let terms = form.terms();
+        if steps == 0 || terms.is_empty() {
+            return best;
+        }
+        for relation in self.relations.iter().rev() {
+            if best <= enough {
+                break;
+            }
+            let Some((ours, theirs)) = shared_term(terms, relation.terms()) else { continue };
+            let divisor = gcd(ours, theirs);
+            let (scale, factor) = (i128::from(theirs / divisor), i128::from(ours / divisor));
+            let Some(rest) = form.times(scale).and_then(|form| form.plus(-factor, relation)) else {
+                continue;
+            };
+            let bound = self.upper(&rest, steps - 1, enough.saturating_mul(scale));
+            best = best.min(if scale == 1 { bound } else { div_floor(bound, scale) });
+        }
+        best
+    }
+
+    /// Whether a form is certainly at most 0.
+    pub(crate) fn entails(&self, form: &Form) -> bool {
+        self.upper(form, 1, 0) <= 0 || self.upper(form, 2, 0) <= 0
+    }
+
+    /// Whether `less <= greater` is certain.
+    pub(crate) fn is_at_most(&self, less: &Form, greater: &Form) -> bool {
+        less.minus(greater).is_some_and(|difference| self.entails(&difference))
+    }
+
+    /// The bounds of a form by the ranges and the inequalities.
+    pub(crate) fn bounds(&self, form: &Form) -> Interval {
+        if let Some(value) = form.as_constant() {
+            return Interval::constant(value);
+        }
+        let steps = if form.as_term().is_some() { 1 } else { 2 };
+        let high = self.upper(form, steps, i128::MIN);
+        let low = -self.upper(&form.negated(), steps, i128::MIN);
+        // If they cross, the state is infeasible and any answer is right.
+        Interval::new(low.min(high), high)
+    }
+
+    /// The same, but with the least effort that shows whether the form stays within `limits`.
+    pub(crate) fn bounds_within(&self, form: &Form, limits: Interval) -> Interval {
+        let plain = self.interval(form);
+        if plain.leq(limits) {
+            return plain;
+        }
+        let high = self.upper(form, 2, limits.high);
+        let low = -self.upper(&form.negated(), 2, -limits.low);
+        Interval::new(low.min(high), high)
+    }
+
+    /// All that is known about the value of a form, given its bounds.
+    pub(crate) fn range_with(&self, form: &Form, bounds: Interval) -> Range {
+        let mut range = Range::new(bounds);
+        let zeros = form.content().trailing_zeros();
+        if (1..64).contains(&zeros) {
+            range.mask &= u64::MAX << zeros | form.constant as u64;
+        }
+        if let Some((symbol, coefficient)) = form.as_term()
+            && form.constant == 0
+        {
+            let own = &self.ranges[symbol.index()];
+            range.excludes_zero |= own.excludes_zero;
+            if coefficient > 0 && coefficient.count_ones() == 1 {
+                range.mask &= own.mask << zeros;
+            }
+        }
+        range.landmarks = Interval::new(-self.reach(&form.negated()), self.reach(form));
+        range
+    }
+
+    pub(crate) fn range(&self, form: &Form) -> Range {
+        self.range_with(form, self.bounds(form))
+    }
+
+    /// The greatest value of a form if its symbols grew to their landmarks; unbounded if none has one.
+    fn reach(&self, form: &Form) -> i128 {
+        let (mut sum, mut has_landmark) = (form.constant, false);
+        for &(symbol, coefficient) in form.terms() {
+            let Range { interval, landmarks, .. } = self.ranges[symbol.index()];
+            let (bound, landmark) = if coefficient > 0 {
+                (interval.high, landmarks.high)
+            } else {
+                (-interval.low, -landmarks.low)
+            };
+            let is_valid = (bound..=HUGE).contains(&landmark);
+            has_landmark |= is_valid;
+            sum += i128::from(coefficient.abs()) * if is_valid { landmark } else { bound };
+        }
+        if has_landmark { sum } else { Interval::TOP.high }
+    }
+
+    /// Whether a form is certainly not 0.
+    pub(crate) fn excludes_zero(&self, form: &Form) -> bool {
+        match form.as_term() {
+            Some((symbol, _))
+                if form.constant == 0 && self.ranges[symbol.index()].excludes_zero =>
+            {
+                true
+            }
+            _ => !self.interval(form).contains(0),
+        }
+    }
+
+    /// The form without the symbols that have only one value.
+    pub(crate) fn folded(&self, form: &Form) -> Form {
+        let value = |symbol: Symbol| self.ranges[symbol.index()].interval.as_constant();
+        if form.terms().iter().all(|term| value(term.0).is_none()) {
+            return *form;
+        }
+        let replacement = |symbol| Some(value(symbol).map_or(Form::symbol(symbol), Form::constant));
+        form.substituted(replacement).unwrap_or(*form)
+    }
+
+    /// Restricts the state to `form <= 0`.
+    pub(crate) fn assume(&mut self, form: &Form) -> Result<(), Infeasible> {
+        let form = self.folded(form).normalised();
+        let least = -self.plain_upper(&form.negated());
+        if least > 0 {
+            return Err(Infeasible);
+        }
+        let is_implied = self.plain_upper(&form) <= 0;
+        if !is_implied && self.upper(&form.negated(), 2, -1) < 0 {
+            return Err(Infeasible);
+        }
+        for &(symbol, coefficient) in form.terms() {
+            let Range { interval, landmarks, excludes_zero, .. } = &mut self.ranges[symbol.index()];
+            let coefficient = i128::from(coefficient);
+            if coefficient > 0 {
+                let bound = interval.low + div_floor(-least, coefficient);
+                interval.high = interval.high.min(bound);
+                if bound < landmarks.high || landmarks.high < interval.high {
+                    landmarks.high = bound;
+                }
+            } else {
+                let bound = interval.high + div_ceil(-least, coefficient);
+                interval.low = interval.low.max(bound);
+                if bound > landmarks.low || landmarks.low > interval.low {
+                    landmarks.low = bound;
+                }
+            }
+            if *excludes_zero {
+                interval.low += i128::from(interval.low == 0);
+                interval.high -= i128::from(interval.high == 0);
+            }
+            if interval.is_empty() {
+                return Err(Infeasible);
+            }
+        }
+        if form.terms().len() > 1 {
+            // It is kept even if the ranges imply it, because a widening may enlarge them.
+            self.insert(form);
+        }
+        Ok(())
+    }
+
+    fn insert(&mut self, mut form: Form) {
+        if let Some(at) = self.relations.iter().position(|known| known.has_same_terms(&form)) {
+            form.constant = form.constant.max(self.relations.remove(at).constant);
+        } else if self.relations.len() == MAX_RELATIONS {
+            self.relations.remove(0);
+        }
+        self.relations.push(form);
+    }
+
+    /// Restricts the state to `less <= greater`, if that can be expressed.
+    pub(crate) fn assume_at_most(&mut self, less: &Form, greater: &Form) -> Result<(), Infeasible> {
+        less.minus(greater).map_or(Ok(()), |difference| self.assume(&difference))
+    }
+
+    pub(crate) fn assume_within(&mut self, form: &Form, range: Interval) -> Result<(), Infeasible> {
+        if let Some(high) = range.upper() {
+            self.assume(&form.shifted(-high))?;
+        }
+        range.lower().map_or(Ok(()), |low| self.assume(&form.negated().shifted(low)))
+    }
+
+    pub(crate) fn assume_nonzero(&mut self, form: &Form) -> Result<(), Infeasible> {
+        if self.entails(form) {
+            return self.assume(&form.shifted(1));
+        }
+        if self.entails(&form.negated()) {
+            return self.assume(&form.negated().shifted(1));
+        }
+        if let Some((symbol, _)) = form.as_term()
+            && form.constant == 0
+        {
+            self.ranges[symbol.index()].excludes_zero = true;
+        }
+        Ok(())
+    }
+
+    /// Adds a fact that always holds. Ignoring a contradiction only loses precision.
+    pub(crate) fn learn(&mut self, form: Option<Form>, range: Interval) {
+        let Some(form) = form else { return };
+        let known = self.interval(&form);
+        // Otherwise the fact would count as a landmark.
+        let low = if known.low < range.low { range.low } else { Interval::TOP.low };
+        let high = if known.high > range.high { range.high } else { Interval::TOP.high };
+        let wanted = if form.terms().len() > 1 { range } else { Interval::new(low, high) };
+        if !known.meet(range).is_empty() {
+            let ranges = form.terms().iter().map(|term| self.ranges[term.0.index()]);
+            let before = smallvec::SmallVec::<[Range; 4]>::from_iter(ranges);
+            if self.assume_within(&form, wanted).is_err() {
+                for (term, range) in form.terms().iter().zip(before) {
+                    self.ranges[term.0.index()] = range;
+                }
+            }
+        }
+    }
+}
+
+/// The absolute coefficients of the first symbol that has the same sign in both lists.
+#[inline]
+fn shared_term(ours: &[(Symbol, i32)], theirs: &[(Symbol, i32)]) -> Option<(i32, i32)> {
+    for a in ours {
+        for b in theirs {
+            if a.0 == b.0 && (a.1 > 0) == (b.1 > 0) {
+                return Some((a.1.abs(), b.1.abs()));
+            }
+        }
+    }
+    None
+}

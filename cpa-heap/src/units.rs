@@ -1,0 +1,535 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Functions as units of the fixpoint: their entry states, their exit states, and calls.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use cfa::{EdgeId, FuncId};
+use cpa_core::domain::{Unit, Units};
+use numeric::Interval;
+use rustc_hash::FxHashMap;
+
+use crate::HeapDomain;
+use crate::blocks::Block;
+use crate::entries::UnitFlags;
+use crate::flags::{Changes, FlagVector, Flags};
+use crate::form::{Form, Symbol};
+use crate::heap::{Heap, Readers};
+use crate::join::Purpose;
+use crate::numbers::Infeasible;
+use crate::state::{Cell, Frame, Object, ObjectIndex, Sharing, State, Value};
+use crate::targets::Class;
+
+/// How often one call makes an entry state grow before that is widened. The same for an exit state.
+const WIDENING_DELAY: u32 = 2;
+/// The most cells that are passed to a function, and back.
+const MAX_PASSED_CELLS: usize = 16;
+
+/// A function gets no further unit once its units have so many edges together.
+const MAX_CLONED_EDGES: usize = 1500;
+
+/// The declared objects among the arguments of a call.
+pub(crate) type Context = smallvec::SmallVec<[Class; 4]>;
+
+/// What the fixpoint has found about a function.
+#[derive(Default)]
+pub(crate) struct UnitData {
+    /// `None` for the start of the program.
+    func: Option<FuncId>,
+    /// It has one frame, for the parameters, and no changes.
+    entry: Option<State>,
+    /// How often each call has made it grow.
+    growths: FxHashMap<EdgeId, u32>,
+    /// By the way in which they end. Their frames hold the arguments and the result.
+    exits: BTreeMap<u64, State>,
+    exit_growths: u32,
+    /// The fields that it has used, as its callers know them. `None` before its first analysis.
+    uses: Option<FlagVector>,
+    callers: Readers,
+}
+
+impl State {
+    /// Whether a cell lies in one of some fields.
+    fn is_among(&self, heap: &mut Heap, cell: &Cell, fields: &FlagVector, flags: Flags) -> bool {
+        self.places_of(heap, cell).into_iter().any(|place| {
+            !heap.class(place.class).is_fixed
+                && heap
+                    .fields_over(place)
+                    .into_iter()
+                    .any(|field| fields.get(field).intersects(flags))
+        })
+    }
+
+    /// Removes the oldest cells, which must be clean, and all at variable offsets.
+    fn keep_latest_cells(&mut self) {
+        self.cells.retain(|cell| cell.is_dirty || cell.offset.as_constant().is_some());
+        let mut surplus = self
+            .cells
+            .iter()
+            .filter(|cell| !cell.is_dirty)
+            .count()
+            .saturating_sub(MAX_PASSED_CELLS);
+        self.cells.retain(|cell| {
+            let is_removed = surplus > 0 && !cell.is_dirty;
+            surplus -= usize::from(is_removed);
+            !is_removed
+        });
+    }
+
+    /// Makes all that a function may see of this entry state visible to it, and returns that part.
+    fn exported(&mut self, heap: &mut Heap, uses: Option<&FlagVector>) -> Self {
+        for object in Vec::from_iter(self.frame().iter().filter_map(|entry| entry.1.object)) {
+            self.publish(heap, object);
+            self.terminator(heap, object);
+        }
+        let mut is_used = vec![None; self.cells.len()];
+        // A commit may publish another object.
+        while let Some(at) = (0..self.cells.len())
+            .find(|&at| is_used[at].is_none() && !self.object(self.cells[at].object).is_private())
+        {
+            let used =
+                uses.is_none_or(|uses| self.is_among(heap, &self.cells[at], uses, Flags::all()));
+            is_used[at] = Some(used);
+            if used {
+                self.write_back(heap, at);
+            }
+        }
+        let cells = self.cells.iter().zip(is_used).filter(|(_, used)| *used == Some(true));
+        let mut entry = Self {
+            unit: Unit::START,
+            frames: vec![self.frame().clone()],
+            objects: self.objects.clone(),
+            cells: cells.map(|(cell, _)| *cell).collect(),
+            numbers: self.numbers.clone(),
+            operations: Vec::new(),
+            changes: Changes::default(),
+        };
+        entry.keep_latest_cells();
+        for object in &mut entry.objects {
+            (object.sharing, object.pending) = (Sharing::Shared, None);
+        }
+        entry
+    }
+
+    /// Reduces a state at the end of a function to what its callers get.
+    fn prepare_exit(&mut self, heap: &mut Heap, func: FuncId) {
+        let ret = heap.module().funcs[func.index()].ret;
+        self.frame_mut().retain(|entry| Some(entry.0) == ret);
+        let mut is_done = vec![false; self.cells.len()];
+        while let Some(at) = (0..self.cells.len())
+            .find(|&at| !is_done[at] && !self.object(self.cells[at].object).is_private())
+        {
+            is_done[at] = true;
+            self.write_back(heap, at);
+        }
+        self.keep_latest_cells();
+    }
+
+    /// Applies the changes that a callee has made to the flags, and to the objects and cells here.
+    fn suffer(&mut self, heap: &mut Heap, changes: &Changes) {
+        self.changes = self.changes.then(changes);
+        if changes.set.is_empty() {
+            return;
+        }
+        let mut at = 0;
+        while let Some(cell) = self.cells.get(at) {
+            if !self.object(cell.object).is_private()
+                && self.is_among(heap, cell, &changes.set, Flags::WRITTEN)
+            {
+                self.cells.remove(at);
+            } else {
+                at += 1;
+            }
+        }
+        for object in self.objects.iter_mut().filter(|object| !object.is_private()) {
+            for target in heap.sets.get(object.targets).iter() {
+                let Some(status) = heap.known_status(target.class) else { continue };
+                let flags = changes.set.get(status);
+                if flags.contains(Flags::RELEASED) {
+                    object.taint(Flags::DANGLING, heap.cause(status, Flags::RELEASED));
+                }
+                if flags.contains(Flags::OVERWRITTEN) {
+                    object.terminator = None;
+                }
+            }
+        }
+    }
+}
+
+/// The instantiation of an exit state in the state of a caller.
+struct Import<'a> {
+    heap: &'a mut Heap,
+    caller: &'a mut State,
+    exit: &'a State,
+    symbols: Vec<Option<Form>>,
+    /// For each object, that of the caller, and the distance from the anchor of that to its own.
+    objects: Vec<Option<(ObjectIndex, Form)>>,
+}
+
+impl Import<'_> {
+    fn form(&mut self, form: &Form) -> Form {
+        for &(symbol, _) in form.terms() {
+            if self.symbols[symbol.index()].is_none() {
+                let range = self.exit.numbers.ranges[symbol.index()];
+                self.symbols[symbol.index()] = Some(self.caller.numbers.any(range));
+            }
+        }
+        let known = form.substituted(|symbol| self.symbols[symbol.index()]);
+        known.unwrap_or_else(|| self.caller.numbers.any_in(self.exit.numbers.interval(form)))
+    }
+
+    /// Notes that a form of the exit state equals one of the caller.
+    fn equate(&mut self, own: &Form, theirs: &Form) -> Result<(), Infeasible> {
+        if let Some((symbol, coefficient)) = own.as_term()
+            && self.symbols[symbol.index()].is_none()
+            && let Some(value) = theirs.shifted(-own.constant).divided(coefficient.into())
+        {
+            self.symbols[symbol.index()] = Some(value);
+            return self.restrict(symbol, &value);
+        }
+        let difference = self.form(own).minus(theirs);
+        difference
+            .map_or(Ok(()), |it| self.caller.numbers.assume_within(&it, Interval::constant(0)))
+    }
+
+    /// Restricts the value of a symbol to its range.
+    fn restrict(&mut self, symbol: Symbol, value: &Form) -> Result<(), Infeasible> {
+        let (range, numbers) = (self.exit.numbers.ranges[symbol.index()], &mut self.caller.numbers);
+        let known = numbers.interval(value);
+        if known.low < range.interval.low {
+            numbers.assume(&value.negated().shifted(range.interval.low))?;
+        }
+        if known.high > range.interval.high {
+            numbers.assume(&value.shifted(-range.interval.high))?;
+        }
+        if range.excludes_zero && !numbers.excludes_zero(value) {
+            numbers.assume_nonzero(value)?;
+        }
+        Ok(())
+    }
+
+    /// Notes that a value of the exit state is an argument of the caller.
+    fn bind(&mut self, own: Value, argument: Value) -> Result<(), Infeasible> {
+        let argument = self.caller.resolved(argument);
+        let (Some(index), Some(theirs)) = (own.object, argument.object) else {
+            return match (own.object, argument.object) {
+                (None, None) => {
+                    let value = self.caller.exact(argument.form, own.ty);
+                    self.equate(&own.form, &value)
+                }
+                (None, Some(_)) if own.as_constant() == Some(0) => {
+                    self.caller.assume_null(argument)
+                }
+                (Some(_), None) if argument.as_constant() == Some(0) => {
+                    let may_be_null = self.exit.pointer_flags(&own).intersects(Flags::NO_OBJECT);
+                    if may_be_null { Ok(()) } else { Err(Infeasible) }
+                }
+                _ => Ok(()),
+            };
+        };
+        let data = *self.exit.object(index);
+        let is_plain =
+            !own.is_displaced && !argument.is_displaced || !data.flags.intersects(Flags::NO_OBJECT);
+        if self.objects[index.index()].is_some() || !is_plain || data.flags.intersects(Flags::WILD)
+        {
+            return Ok(());
+        }
+        let object = self.caller.object_mut(theirs);
+        if object.flags.intersects(Flags::WILD) {
+            return Ok(());
+        }
+        if !data.flags.contains(Flags::UNDEFINED) {
+            object.flags &= data.flags;
+        }
+        let object = *object;
+        if object.targets.is_empty() || data.targets.is_empty() {
+            return if object.flags.is_empty() && object.targets.is_empty() {
+                Err(Infeasible)
+            } else {
+                Ok(())
+            };
+        }
+        let Some(shift) = argument.form.minus(&self.form(&own.form)) else { return Ok(()) };
+        self.objects[index.index()] = Some((theirs, shift));
+        if data.flags.intersects(Flags::NO_OBJECT) {
+            return Ok(());
+        }
+        if let (Some(before), Some(room)) =
+            (object.before.plus(1, &shift), object.room.minus(&shift))
+        {
+            self.equate(&data.before, &before)?;
+            self.equate(&data.room, &room)?;
+        }
+        Ok(())
+    }
+
+    /// Gives an object of the caller the terminator that it has in the exit state.
+    fn adopt_terminator(&mut self, index: ObjectIndex) {
+        let Some((theirs, shift)) = self.objects[index.index()] else { return };
+        let data = self.exit.object(index);
+        let is_lacking = self.caller.object(theirs).terminator.is_none();
+        if let Some(end) = data.terminator
+            && (is_lacking || !data.flags.intersects(Flags::NO_OBJECT) && data.declared.is_none())
+            && let Some(end) = self.form(&end).plus(1, &shift)
+        {
+            self.caller.object_mut(theirs).terminator = Some(end);
+        }
+    }
+
+    fn object(&mut self, index: ObjectIndex) -> (ObjectIndex, Form) {
+        if let Some(known) = self.objects[index.index()] {
+            return known;
+        }
+        let data = *self.exit.object(index);
+        let new = match data.declared {
+            Some(class) => self.caller.declared(self.heap, class),
+            None => {
+                let (before, room) = (self.form(&data.before), self.form(&data.room));
+                let terminator = data.terminator.map(|end| self.form(&end));
+                self.caller.add_object(Object { before, room, terminator, ..data })
+            }
+        };
+        self.objects[index.index()] = Some((new, Form::ZERO));
+        if data.declared.is_some() {
+            self.adopt_terminator(index);
+        }
+        (new, Form::ZERO)
+    }
+
+    fn value(&mut self, value: Value) -> Value {
+        let form = self.form(&value.form);
+        let Some(index) = value.object else { return Value { form, ..value } };
+        let (object, shift) = self.object(index);
+        let is_displaced = value.is_displaced;
+        Value {
+            is_displaced,
+            ..self.caller.displaced(Value::pointer(object, shift, value.ty), form)
+        }
+    }
+
+    /// Adds the facts of the exit state to the caller, whose last frame holds the arguments. That then
+    /// holds the result.
+    fn run(mut self) -> Result<(), Infeasible> {
+        let exit = self.exit;
+        for &(var, own) in &exit.frames[0] {
+            if let Some(argument) = self.caller.local(var) {
+                self.bind(own, argument)?;
+            }
+        }
+        exit.indices().for_each(|index| self.adopt_terminator(index));
+        for index in exit.indices() {
+            if exit.object(index).declared.is_some() && exit.object(index).terminator.is_some() {
+                self.object(index);
+            }
+        }
+        let result: Frame =
+            exit.frames[1].iter().map(|&(var, value)| (var, self.value(value))).collect();
+        *self.caller.frame_mut() = result;
+        for cell in &exit.cells {
+            let (object, shift) = self.object(cell.object);
+            let Some(offset) = self.form(&cell.offset).plus(1, &shift) else { continue };
+            let value = self.value(cell.value);
+            let data = self.caller.object(object);
+            let exists =
+                !data.flags.intersects(Flags::NO_OBJECT | Flags::DANGLING) && !data.is_conditional;
+            match self
+                .caller
+                .find_cell(object, &offset, value.bytes())
+                .map(|at| self.caller.cells[at].value)
+            {
+                None => self.caller.cells.push(Cell { object, offset, value, ..*cell }),
+                Some(known) if exists && known.object.is_none() && value.object.is_none() => {
+                    let (known, value) = (
+                        self.caller.exact(known.form, value.ty),
+                        self.caller.exact(value.form, value.ty),
+                    );
+                    let range = self.caller.numbers.interval(&value);
+                    self.caller.numbers.assume_within(&known, range)?;
+                }
+                Some(_) => {}
+            }
+        }
+        for relation in &exit.numbers.relations {
+            if let Some(relation) = relation.substituted(|symbol| self.symbols[symbol.index()]) {
+                self.caller.numbers.assume(&relation)?;
+            }
+        }
+        Ok(())
+    }
+}
+
+impl HeapDomain {
+    /// The unit for an entry state. The calls of a function get one for each combination of declared
+    /// objects that they pass, so `grow(&line, &line_size)` and `grow(&name, &name_size)` stay apart.
+    fn unit_of(&mut self, func: FuncId, entry: &State) -> Unit {
+        let objects =
+            entry.frame().iter().filter_map(|(_, value)| entry.object(value.object?).declared);
+        let mut context =
+            Context::from_iter(objects.filter(|&class| !self.heap.class(class).is_fixed));
+        let known = self.by_function.entry(func).or_default();
+        let size = self.heap.tables.sizes[func.index()];
+        if !known.contains_key(&context) && known.len() * size > MAX_CLONED_EDGES {
+            context.clear();
+        }
+        *known.entry(context).or_insert(Unit::new(self.units.len()))
+    }
+
+    pub(crate) fn add_unit(&mut self, func: Option<FuncId>) {
+        self.units.push(UnitData { func, ..UnitData::default() });
+        self.heap.flags.push(UnitFlags::default());
+    }
+
+    /// The effect of a call of `memmove`, whose loops would hide that it copies pointers.
+    pub(crate) fn memmove(&mut self, func: FuncId, state: &mut State) {
+        let (heap, function) = (&mut self.heap, &self.cfg.funcs()[func.index()]);
+        let [to, from, count] =
+            [0, 1, 2].map(|at| state.local(function.params[at]).expect("it is passed"));
+        let length = state.as_number(heap, count);
+        let length = state.exact(length, heap.word);
+        let blocks = [to, from].map(|pointer| {
+            let (object, pointer) = state.as_pointer(heap, pointer);
+            Block { object, offset: pointer.form, length }
+        });
+        state.copy(heap, blocks, 1, false);
+        *state.frame_mut() = Vec::from_iter(function.ret.map(|ret| (ret, to)));
+    }
+}
+
+impl Units<State> for HeapDomain {
+    fn is_allocator(&self, func: FuncId) -> bool {
+        self.heap.tables.allocators.contains(&func)
+    }
+
+    fn apply_model(&mut self, func: FuncId, entry: &mut State) -> bool {
+        let has_model = cfa::plain_name(&self.cfg.func(func).name) == "memmove";
+        if has_model {
+            self.memmove(func, entry);
+        }
+        has_model
+    }
+
+    fn call(&mut self, edge: EdgeId, func: FuncId, state: &mut State, is_exclusive: bool) -> Unit {
+        let next = Unit::new(self.units.len());
+        let unit = if is_exclusive {
+            *self.by_call.entry((edge, self.heap.schedule.current)).or_insert(next)
+        } else {
+            self.unit_of(func, state)
+        };
+        if unit == next {
+            self.add_unit(Some(func));
+        }
+        let (heap, data) = (&mut self.heap, &mut self.units[unit.index()]);
+        heap.edge = edge;
+        heap.schedule.read(&mut data.callers);
+        let mut new = state.exported(heap, data.uses.as_ref());
+        heap.note_call(unit, &state.changes);
+        let mut has_grown = false;
+        match &mut data.entry {
+            None => {
+                data.entry = Some(new.collected(heap, Purpose::Interface(None)));
+                has_grown = true;
+            }
+            Some(entry) if entry.includes(heap, &mut new, true) => {}
+            Some(entry) => {
+                let growths = data.growths.entry(edge).or_default();
+                let purpose = Purpose::Interface(growths.checked_sub(WIDENING_DELAY));
+                let joined = State::join(heap, [&mut entry.clone(), &mut new], purpose);
+                *growths += 1;
+                has_grown |= joined != *entry;
+                *entry = joined;
+            }
+        }
+        if has_grown {
+            heap.schedule.stale.grow_and_insert(unit.index());
+        }
+        unit
+    }
+
+    fn returns(&mut self, unit: Unit, entry: State) -> Vec<State> {
+        let (heap, data) = (&mut self.heap, &mut self.units[unit.index()]);
+        heap.schedule.read(&mut data.callers);
+        let own = heap.schedule.current.index();
+        heap.flags[own].used = heap.flags[own].used.union(&heap.flags[unit.index()].used);
+        let mut states = Vec::new();
+        for exit in data.exits.values() {
+            let mut caller = entry.clone();
+            caller.suffer(heap, &exit.changes);
+            let symbols = vec![None; exit.numbers.ranges.len()];
+            let objects = vec![None; exit.objects.len()];
+            if (Import { heap, caller: &mut caller, exit, symbols, objects }).run().is_ok() {
+                states.push(caller);
+            }
+        }
+        states
+    }
+
+    fn is_stale(&self, unit: Unit) -> bool {
+        self.heap.schedule.stale.contains(unit.index())
+    }
+
+    fn stale(&self) -> Vec<Unit> {
+        let is_called =
+            |unit: &Unit| *unit == Unit::START || self.units[unit.index()].entry.is_some();
+        let stale = self.heap.schedule.stale.ones().map(Unit::new).filter(is_called);
+        if self.heap.has_given_up { Vec::new() } else { stale.collect() }
+    }
+
+    fn begin(&mut self, unit: Unit) -> (Option<FuncId>, State) {
+        let heap = &mut self.heap;
+        heap.schedule.stale.grow(unit.index() + 1);
+        heap.schedule.stale.remove(unit.index());
+        self.active.push((std::mem::replace(&mut heap.schedule.current, unit), heap.edge));
+        let data = &self.units[unit.index()];
+        let Some(mut state) = data.entry.clone() else {
+            return (None, State::empty(2));
+        };
+        state.unit = unit;
+        state.frames.push(state.frames[0].clone());
+        (data.func, state)
+    }
+
+    fn end(&mut self, unit: Unit, exits: Vec<State>) {
+        let tables = Arc::clone(&self.heap.tables);
+        let mut joined = BTreeMap::<u64, State>::new();
+        let func = self.units[unit.index()].func;
+        for mut exit in exits {
+            let Some(func) = func else { break };
+            exit.prepare_exit(&mut self.heap, func);
+            let key = self.outcome(&exit);
+            let new = match joined.remove(&key) {
+                Some(mut known) => {
+                    State::join(&mut self.heap, [&mut known, &mut exit], Purpose::Merge)
+                }
+                None => exit,
+            };
+            joined.insert(key, new);
+        }
+        let (heap, data) = (&mut self.heap, &mut self.units[unit.index()]);
+        let mut exits = BTreeMap::from_iter(
+            joined.into_iter().map(|(key, exit)| (key, exit.collected(heap, Purpose::Merge))),
+        );
+        let is_recursive = func.is_some_and(|func| tables.calls.is_recursive(func));
+        if is_recursive {
+            // These states depend on themselves, so they must only grow.
+            let purpose = Purpose::Widen(data.exit_growths.saturating_sub(WIDENING_DELAY));
+            for (&key, old) in &data.exits {
+                let grown = match exits.get_mut(&key) {
+                    Some(new) => match old.includes(heap, new, false) {
+                        true => old.clone(),
+                        false => State::join(heap, [&mut old.clone(), new], purpose),
+                    },
+                    None => old.clone(),
+                };
+                data.exit_growths +=
+                    u32::from(grown.numbers != old.numbers && grown.changes == old.changes);
+                exits.insert(key, grown);
+            }
+        }
+        let uses = Some(heap.flags[unit.index()].used.clone());
+        if exits != data.exits || uses != data.uses {
+            (data.exits, data.uses) = (exits, uses);
+            heap.schedule.wake(&mut data.callers);
+        }
+        (heap.schedule.current, heap.edge) = self.active.pop().expect("the unit was begun");
+    }
+}

@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Tests of the heap domain alone. `cargo xtask fuzz-invariants` compares it with concrete runs.
+
+mod proofs;
+
+use std::collections::BTreeSet;
+use std::path::Path;
+use std::sync::Arc;
+
+use algo_absint::{Analyser, Precision, UNITS};
+use cfa::{Category, MachineModel, Options, Property, Source};
+use cpa_core::{Check, Cx};
+use cpa_heap::HeapDomain;
+
+/// It has one line.
+const PRELUDE: &str = "typedef unsigned long size_t, uintptr_t; int nondet_int(void); \
+    void *malloc(size_t), *calloc(size_t, size_t), *realloc(void *, size_t), free(void *), exit(int), \
+    *memset(void *, int, size_t), *memcpy(void *, const void *, size_t), \
+    *memmove(void *, const void *, size_t); size_t strlen(const char *);";
+
+/// Small functions are inlined with the first of these, and none with the second.
+const PRECISIONS: [Precision; 2] = [UNITS, Precision { inlined: 0, ..UNITS }];
+
+/// The lines of a text with a check that the domain does not prove.
+fn open_lines(text: &str, precision: Precision) -> BTreeSet<u32> {
+    let property = Property::of(&Category::DEFAULT);
+    let (machine, faults) = (MachineModel::LP64, property.faults.clone());
+    let source = Source { name: "t.c".into(), text: format!("{PRELUDE}{text}") };
+    let program = cfa_c::load(&[source], &Options { machine, faults, ..Options::default() });
+    let program = Arc::new(program.unwrap());
+    let mut analyser = Analyser::with_domain(&program, HeapDomain::of(&program).unwrap());
+    analyser.refine(&Cx::unlimited(), precision).unwrap();
+    let feasible = analyser.feasible();
+    let is_open = |check: &Check| check.targets.iter().any(|&it| feasible.reaches(&program, it));
+    let open = Check::all(&program, &property).into_iter().filter(is_open);
+    open.map(|check| program.location(check.span).line).collect()
+}
+
+/// In each program, an execution fails at the line that ends with `// FAULT`.
+#[test]
+fn faults_stay_open() {
+    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/it/faults");
+    for entry in std::fs::read_dir(folder).unwrap() {
+        let path = entry.unwrap().path();
+        let text = std::fs::read_to_string(&path).unwrap();
+        let line = text.lines().position(|line| line.ends_with("// FAULT")).unwrap() as u32 + 1;
+        for precision in PRECISIONS {
+            assert!(open_lines(&text, precision).contains(&line), "{}", path.display());
+        }
+    }
+}

@@ -1,0 +1,21 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The abstract interpretation that decides run-time checks: the memory domain, with the heap domain.
+
+use std::sync::Arc;
+
+use algo_absint::Analyser;
+use cpa_core::Engine;
+use cpa_heap::HeapDomain;
+use cpa_memory::MemoryDomain;
+
+use crate::Task;
+
+pub(super) fn interpret(task: &Task) -> Option<Box<dyn Engine>> {
+    let (program, self_check) = (Arc::clone(&task.program), task.self_check.clone());
+    let heap = move || {
+        let analyser = Analyser::with_domain(&program, HeapDomain::of(&program)?);
+        Some(analyser.compared_with_runs().checked_by(self_check.as_ref()))
+    };
+    let memory = Analyser::with_domain(&task.program, MemoryDomain::of(&task.program));
+    Some(Box::new(task.abstract_interpreter(memory.compared_with_runs()).with_companion(heap)))
+}
