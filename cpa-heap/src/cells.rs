@@ -300,6 +300,10 @@ impl State {
     pub(crate) fn settle(&mut self, heap: &mut Heap, object: ObjectIndex) {
         let Some(pending) = self.object_mut(object).pending.take() else { return };
         let data = *self.object(object);
+        // A dirty cell hides the pending contents, even if it has been committed before.
+        for cell in self.cells.iter_mut().filter(|cell| cell.object == object) {
+            cell.is_dirty |= cell.offset.as_constant().is_some();
+        }
         let own = self.cells.iter().filter(|cell| cell.object == object && cell.is_dirty);
         let offset = |cell: &Cell| {
             Some((data.before.plus(1, &cell.offset)?.as_constant()?, cell.value.bytes()))

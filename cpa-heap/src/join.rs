@@ -197,6 +197,11 @@ fn reconcile(heap: &mut Heap, sides: &mut [&mut State; 2], pairs: &[[Side; 2]], 
                 let is_garbage = sides[side].object(cell.object).is_private()
                     && occurrences(side, cell.object) == 0;
                 if cell.is_dirty && !is_garbage {
+                    // Without any of its cells, a new object would seem not to be initialised.
+                    let mut cells = sides[side].cells.iter().zip(&kept[side]);
+                    if !cells.any(|(other, &is_kept)| is_kept && other.object == cell.object) {
+                        sides[side].settle(heap, cell.object);
+                    }
                     sides[side].commit(heap, at);
                     has_changed = true;
                 } else if is_first && !cell.is_dirty {

@@ -6,7 +6,7 @@
 //! | Directive | Meaning |
 //! |---|---|
 //! | `// expect: V` | the verdict: `TRUE`, `FALSE`, `UNKNOWN`, or `ERROR` for rejected input |
-//! | `// run: ARGS` | one run with these arguments; repeatable; by default one run without any |
+//! | `// run: ARGS` | one run with these arguments; repeatable; by default one run without any. The time limit is 60 s unless they set one |
 //! | `// output: TEXT` | standard output or standard error contains `TEXT`; repeatable |
 //! | `// no-output: TEXT` | neither contains `TEXT`; repeatable |
 //! | `// compilers: NAMES` | in `c23`: `tests/it/compilers.rs` compiles and runs it with these |
@@ -76,7 +76,8 @@ fn verify(path: &Path, arguments: &str) -> Result<(String, String), Failed> {
     let files = [path.to_owned(), path.with_extension("part.c")];
     let run = Command::new(env!("CARGO_BIN_EXE_cpa-verify"))
         .current_dir(path.parent().expect("a program is in a folder"))
-        .args(["--cores", "1", "--timelimit", "60s"])
+        .args(["--cores", "1"])
+        .args(if arguments.contains("--timelimit") { None } else { Some("--timelimit=60s") })
         .args(arguments.split_whitespace())
         .args(files.iter().filter(|file| file.exists()).filter_map(|file| file.file_name()))
         .output()?;

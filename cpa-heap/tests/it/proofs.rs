@@ -7,8 +7,9 @@ use crate::open_lines;
 
 /// `@` in the text is replaced by `safe`, and then by `faulty`.
 fn check(text: &str, safe: &str, faulty: &str) {
-    let is_proved = |hole| open_lines(&text.replace('@', hole), UNITS).is_empty();
-    assert_eq!([safe, faulty].map(is_proved), [true, false]);
+    let open = |hole| Vec::from_iter(open_lines(&text.replace('@', hole), UNITS));
+    assert_eq!(open(safe), [], "these lines are open");
+    assert!(!open(faulty).is_empty(), "the faulty twin is proved");
 }
 
 #[test]

@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --apply-loop-contracts
+// run: --timelimit 8s --apply-loop-contracts
 // output: not supported
 #include <assert.h>
 #include <signal.h>

@@ -7,10 +7,10 @@ use cpa_core::{Cx, Engine, Verdict};
 /// Whether `body` avoids the error, for any `i` below any `n` up to `length`.
 fn is_safe(length: usize, body: &str) -> bool {
     let text = format!(
-        "void reach_error(void); unsigned any(void); void __VERIFIER_assume(int);
+        "void reach_error(void); unsigned nondet_uint(void); void __VERIFIER_assume(int);
         extern int a[{length} + 1], b[{length} + 1];
         int main(void) {{
-            unsigned n = any(), i = any();
+            unsigned n = nondet_uint(), i = nondet_uint();
             __VERIFIER_assume(n <= {length} && i < n);
             {body}
         }}"
