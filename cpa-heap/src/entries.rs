@@ -20,8 +20,8 @@ pub(crate) struct UnitFlags {
     pub(crate) read: FlagVector,
     /// All flags of the fields that it or one of its callees accesses.
     pub(crate) used: FlagVector,
-    /// The changes between its entry and its calls of each unit.
-    calls: IndexMap<Unit, Changes, FxBuildHasher>,
+    /// The changes between its entry and its calls of each unit, in its latest analysis.
+    pub(crate) calls: IndexMap<Unit, Changes, FxBuildHasher>,
 }
 
 impl Heap {
@@ -46,6 +46,10 @@ impl Heap {
                 self.schedule.stale.grow_and_insert(unit.index());
             }
             own.entry = own.entry.union(&flags);
+            // The next analysis of a stale unit passes them on, with what it then knows.
+            if self.schedule.stale.contains(unit.index()) {
+                continue;
+            }
             for (&callee, changes) in &own.calls {
                 waiting.push((callee, changes.applied_to(&own.entry)));
             }

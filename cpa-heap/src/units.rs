@@ -478,6 +478,7 @@ impl Units<State> for HeapDomain {
         let heap = &mut self.heap;
         heap.schedule.stale.grow(unit.index() + 1);
         heap.schedule.stale.remove(unit.index());
+        heap.flags[unit.index()].calls.clear();
         self.active.push((std::mem::replace(&mut heap.schedule.current, unit), heap.edge));
         let data = &self.units[unit.index()];
         let Some(mut state) = data.entry.clone() else {
