@@ -1,5 +1,5 @@
 // expect: UNKNOWN
-// run: --64
+// run: --64 --preset bmc-incremental
 // output: padding of a structure
 #include <assert.h>
 struct table { struct { char tag; short value; } rows[1100]; };
