@@ -25,7 +25,7 @@ const DEAD_CODE_TIME: Duration = Duration::from_secs(2);
 enum Cause {
     /// A violation may cut off just the values that lead to the code.
     Violation,
-    /// An unsupported call may keep a pointer, as `setbuf` does, and write through it at any time.
+    /// An unsupported call may keep a pointer, as `fmemopen` does, and write through it at any time.
     Unsupported,
     /// The effects of a function are left out.
     Skipped,

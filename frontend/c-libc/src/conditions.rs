@@ -12,7 +12,8 @@
 //! for the functions without a model that may read or move a stream, and `ANY_FORK` for those whose
 //! entries say `changes process`. `ASSIGNED_STREAM` holds if the program may assign `stdin`, `stdout` or
 //! `stderr`, `ASSIGNED_OPTIND` likewise, `ENCODED_STREAM` if a mode of `fopen` may contain `ccs=`, and
-//! `W_OPTION` if an option string of `getopt_long` may contain `W;`.
+//! `W_OPTION` if an option string of `getopt_long` may contain `W;`. `OWN_BUFFER` holds if the program may
+//! give a stream a buffer.
 
 use c_sema::symbols::Symbols;
 use c_syntax::ast::{Ast, Expr, ExprRef, Unary};
@@ -39,7 +40,6 @@ pub fn model_covers(ast: &Ast<'_>, name: &str, args: &[ExprRef]) -> bool {
     match (name, args) {
         ("ioctl", &[_, request, _]) => matches!(ast.expr(request), Expr::Number(GET_WINDOW_SIZE)),
         ("ioctl", _) => false,
-        ("setvbuf", &[_, buffer, ..]) => is_null(ast, buffer),
         ("wait3" | "wait4", &[.., usage]) => is_null(ast, usage),
         _ => true,
     }
@@ -50,14 +50,31 @@ const OPENING: [&str; 4] = ["fopen", "fopen64", "freopen", "freopen64"];
 
 /// Whether a file may pass a string that contains `part` to one of some functions, as argument `at`.
 fn may_pass(ast: &Ast<'_>, functions: &[&str], at: usize, part: &[u8]) -> bool {
+    !passes_only(ast, functions, at, |arg| {
+        let text = literal_format(ast, arg);
+        text.is_some_and(|text| !text.windows(part.len()).any(|window| window == part))
+    })
+}
+
+/// Whether a file may give a stream a buffer.
+fn lends_buffer(ast: &Ast<'_>) -> bool {
+    !passes_only(ast, &["setvbuf", "setbuf", "setbuffer"], 1, |buffer| is_null(ast, buffer))
+}
+
+/// Whether a file uses some functions only in calls whose argument `at` passes a test.
+fn passes_only(
+    ast: &Ast<'_>,
+    functions: &[&str],
+    at: usize,
+    test: impl Fn(ExprRef) -> bool,
+) -> bool {
     let is_listed = |name: &str| functions.contains(&target_of(name));
     let mentions =
         ast.exprs.iter().filter(|(expr, _)| matches!(expr, Expr::Ident(name) if is_listed(name)));
-    let harmless = ast.calls_by_name().filter(|(name, args)| {
-        let text = args.get(at).filter(|_| is_listed(name)).and_then(|&it| literal_format(ast, it));
-        text.is_some_and(|text| !text.windows(part.len()).any(|window| window == part))
-    });
-    mentions.count() > harmless.count()
+    let passing = ast
+        .calls_by_name()
+        .filter(|(name, args)| is_listed(name) && args.get(at).is_some_and(|&arg| test(arg)));
+    mentions.count() <= passing.count()
 }
 
 /// Whether a file assigns one of some variables, or takes its address.
@@ -100,6 +117,7 @@ impl<'a> Uses<'a> {
             names.extend(assigns(ast, &["optind"]).then_some("ASSIGNED_OPTIND"));
             names.extend(may_pass(ast, &OPENING, 1, b"ccs=").then_some("ENCODED_STREAM"));
             names.extend(may_pass(ast, &["getopt_long"], 2, b"W;").then_some("W_OPTION"));
+            names.extend(lends_buffer(ast).then_some("OWN_BUFFER"));
         }
         Self { names, functions, forks: called.contains(&names::MAY_BECOME_CHILD) }
     }

@@ -7,6 +7,7 @@ use cfa::{HavocOrigin, IntTy, plain_name};
 use crate::Caller;
 use crate::caller::only_if;
 use crate::names::{HANDLE_ABORT, NORETURN, RUN_KEY_DESTRUCTORS};
+use crate::streams::USE_BUFFERS;
 
 /// The models that run the handlers of `atexit` and of `at_quick_exit`.
 const RUNNERS: [&str; 2] = ["__run_exit_handlers", "__run_quick_exit_handlers"];
@@ -46,6 +47,8 @@ pub fn run_exit_handlers(out: &mut impl Caller, name: &str) {
             }
             out.call_model(RUNNERS[0], Vec::new());
             out.run_destructors();
+            let is_closing = out.constant(1, Type::Bool);
+            out.call_model(USE_BUFFERS, vec![is_closing]);
         }
         "quick_exit" => drop(out.call_model(RUNNERS[1], Vec::new())),
         "abort" => drop(out.call_model(HANDLE_ABORT, Vec::new())),

@@ -21,6 +21,8 @@
 //! | `__new_storage(size, align)`, `__new_read_only_storage(..)` | the same for an object that lives until `__end_storage(start)` |
 //! | `__clear(start, size)` | sets a new object to 0 |
 //! | `__is_whole_object(start, size)` | whether a range is exactly one object |
+//! | `__is_writable(start, size)` | whether a range lies within a live, writable object |
+//! | `__overwrite(start, size, "what")` | checks a range, and gives it unmodelled contents |
 //! | `__touch(buffer, size)` | nothing; a test harness contains the model, and reads the buffer so that a sanitizer checks it |
 //! | `__unsupported("what")` | an unsupported edge |
 //! | `__interfering("what")` | the same for a construct that may also change memory at any later time |
@@ -28,9 +30,10 @@
 use c_expand::Val;
 use c_sema::types::Type;
 use cfa::firmware::External;
-use cfa::objects::{CopyShape, Query};
+use cfa::objects::{Check, CopyShape, Query};
 use cfa::{
-    AllocKind, Choice, CmpOp, Construct, ExprId, HavocOrigin, IntTy, ObjectOp, Op, RegionId,
+    AllocKind, Choice, CmpOp, Construct, ExprId, Filling, HavocOrigin, IntTy, ObjectOp, Op,
+    RegionId,
 };
 
 use crate::caller::{clobber_errno, only_if};
@@ -91,7 +94,7 @@ pub fn intrinsic(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
                 ObjectOp::Copy { to, from: source, size, shape: CopyShape::Units(1) }
             } else {
                 let value = out.exprs().cast(source, IntTy { bits: 8, signed: false });
-                ObjectOp::Fill { to, value: cfa::Filling::Byte(value), size }
+                ObjectOp::Fill { to, value: Filling::Byte(value), size }
             };
             out.emit(op.into());
         }
@@ -113,6 +116,22 @@ pub fn intrinsic(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
             let has_size = out.exprs().cmp(CmpOp::Eq, size, whole);
             let is_whole = out.exprs().and(is_at_start, has_size);
             return Some(out.int_value(is_whole));
+        }
+        "__is_writable" => {
+            let [start, bytes] = words(out)?;
+            let is_writable = out.query(Query::Accessible { bytes, write: true }, start);
+            let is_writable = out.exprs().truth(is_writable);
+            return Some(out.int_value(is_writable));
+        }
+        "__overwrite" => {
+            let what = String::from_utf8(literal_format(call.ast, *call.args.get(2)?)?).ok()?;
+            let [start, size, _] = <[Val; 3]>::try_from(out.values_except(&[2])).ok()?;
+            let (to, size) = (out.integer(start).0, out.integer(size).0);
+            out.check(Check::Access { pointer: to, bytes: size, write: true });
+            let what = what.into();
+            let value =
+                Filling::Unmodelled { what, unit: 1, has_pointers: false, is_partial: false };
+            out.emit(ObjectOp::Fill { to, value, size }.into());
         }
         "__new_object" | "__new_storage" | "__new_read_only_storage" => {
             let [size, align] = words(out)?;

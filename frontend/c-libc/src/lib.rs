@@ -107,7 +107,7 @@ pub use scanf::{places_read, reads_characters, restricts_characters};
 pub use selection::{any_order_variant, fits_declaration, modelled_functions, reads_inputs};
 pub use selection::{called_name, forget_inline_copies, imports, is_redirected, source};
 pub use startup::{EntryFunction, Step};
-pub use streams::expect_open_stream;
+pub use streams::{USE_BUFFERS, expect_open_stream, use_buffers};
 pub use stubs::reading_functions;
 pub use undefined::{
     Treatment, describe_undefined_functions, is_linker_symbol, may_name_program, may_write,

@@ -510,6 +510,9 @@ pub fn source(
     let has_descriptors = chosen.contains_key("__open_descriptors")
         || (mentions(asts, &["close"]) && !symbols.defines("close"));
     chosen.extend(closure(&known, streams::helpers(asts, &todo, has_descriptors)));
+    if chosen.contains_key(streams::RETURN_BUFFER) {
+        chosen.extend(closure(&known, vec![streams::USE_BUFFERS]));
+    }
     if chosen.is_empty() {
         return None;
     }

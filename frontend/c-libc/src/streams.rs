@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The calls of the helpers in `models/streams.c`, which reject counterexamples that use a stream
-//! against its mode or its descriptor.
+//! against its mode or its descriptor, and of those in `models/buffers.c` for the program's own buffers.
 //!
 //! The models do not call these helpers, so that a program gets only those that it needs.
 
@@ -9,14 +9,18 @@ use c_sema::layout::Record;
 use c_sema::types::{Type, int};
 use c_syntax::ast::Ast;
 
-use crate::selection::mentions;
-use crate::{Call, Caller, Usage};
+use crate::aliases::target_of;
+use crate::selection::{computes_on_arguments, mentions};
+use crate::{Call, Caller, Usage, heap};
 
 const NOTE_STREAM: &str = "__note_stream";
 const HOLD_DESCRIPTOR: &str = "__hold_descriptor";
 const EXPECT_MODE: &str = "__expect_mode";
 const EXPECT_ACCESS: &str = "__expect_access";
 const EXPECT_ACCESS_THROUGH: &str = "__expect_access_through";
+pub(crate) const RETURN_BUFFER: &str = "__return_buffer";
+/// The model that overwrites the buffers which the program has given to streams.
+pub const USE_BUFFERS: &str = "__use_buffers";
 
 /// What a function does with a stream. The numbers are those of the models.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -102,6 +106,34 @@ pub fn expect_open_stream(out: &mut impl Caller, call: &Call<'_>, values: &[Val]
                 out.call_model(helper, vec![stream.clone(), number.clone()]);
             }
         }
+    }
+}
+
+/// Overwrites the buffers that the program has given to streams, unless the function cannot use a stream.
+/// That is needed both before a call, whose arguments may point into a buffer, and after it.
+pub fn use_buffers(out: &mut impl Caller, call: &Call<'_>) {
+    if call.model.is_some() || !out.is_linked(USE_BUFFERS) {
+        return;
+    }
+    let name = target_of(call.name);
+    let is_harmless = computes_on_arguments(name) && !name.starts_with("getopt")
+        || heap::FUNCTIONS.iter().any(|function| function.0 == name)
+        || name.starts_with("__VERIFIER_");
+    if !is_harmless || call.specifications.describes(call.name) {
+        let is_closing = out.constant(0, Type::Bool);
+        out.call_model(USE_BUFFERS, vec![is_closing]);
+    }
+}
+
+/// For a call that closes a stream, gives its buffer back to the program.
+pub(crate) fn return_buffer(out: &mut impl Caller, call: &Call<'_>, values: &[Val]) {
+    let at = match target_of(call.name) {
+        "fclose" | "pclose" | "endmntent" => 0,
+        "freopen" => 2,
+        _ => return,
+    };
+    if let Some(stream @ Val::Int(..)) = values.get(at) {
+        out.call_model(RETURN_BUFFER, vec![stream.clone()]);
     }
 }
 

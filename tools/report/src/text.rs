@@ -155,6 +155,10 @@ impl CheckResult {
         lines.extend(tail(title, &needs, style));
         lines.extend(tail("Inputs, in the order of execution:", &violation.inputs, style));
         let mut steps = crate::path::lines(&violation.steps, style.verbose);
+        if !style.verbose {
+            // One call of the library may enter several models.
+            steps.dedup();
+        }
         if violation.further > 0 {
             steps.insert(
                 steps.len().saturating_sub(1),

@@ -35,6 +35,7 @@ use self::operands::Scalar;
 use crate::aliases::target_of;
 use crate::caller::{fail, only_if};
 use crate::model_calls::close_descriptor;
+use crate::streams::{return_buffer, use_buffers};
 use crate::{Call, Caller, called_name, names};
 
 pub(crate) use self::statics::keeps_static_results;
@@ -111,6 +112,8 @@ pub fn expand_entry(out: &mut impl Caller, call: &Call<'_>, values: &[Val]) -> O
         return None;
     }
     close_descriptor(out, call, values);
+    return_buffer(out, call, values);
+    use_buffers(out, call);
     let mut expansion = Expansion::new(out, call, entry, values, Extent::Effects);
     if expansion.is_users() {
         expansion.out.rely_on(Assumption::Specified(call.name.into(), entry.position.to_string()));

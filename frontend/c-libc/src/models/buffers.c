@@ -43,11 +43,90 @@ int __take_pushback(void) {
   return *__pushback_character();
 }
 
-// Only for a null buffer. _IOFBF (0) allocates one, _IONBF (2) flushes, and _IOLBF (1) does neither.
-int setvbuf(void *stream, char *buffer, int mode, size_t size) {
-  if (mode == 1) return 0;
-  return mode == 0 || mode == 2 ? __output(0) : -1;
+// By slot, the streams that have a buffer of the program. A free slot has null.
+void **__buffered_streams(void) {
+  static void *streams[4];
+  return streams;
 }
+
+char **__lent_buffers(void) {
+  static char *buffers[4];
+  return buffers;
+}
+
+size_t *__lent_sizes(void) {
+  static size_t sizes[4];
+  return sizes;
+}
+
+// The contents of a buffer are indeterminate (C17 7.21.5.6). It must exist when its stream is closed.
+void __use_buffer(unsigned slot, _Bool is_closing) {
+  if (!__buffered_streams()[slot]) return;
+  char *buffer = __lent_buffers()[slot];
+  size_t size = __lent_sizes()[slot];
+  if (!is_closing && !__is_writable(buffer, size)) __over_approximate("whether a call uses a stream whose buffer is gone");
+  __overwrite(buffer, size, "contents of a stream's buffer");
+}
+
+// The lowering calls this around each call that may use a stream, and when `exit` closes all streams.
+void __use_buffers(_Bool is_closing) {
+  __use_buffer(0, is_closing);
+  __use_buffer(1, is_closing);
+  __use_buffer(2, is_closing);
+  __use_buffer(3, is_closing);
+}
+
+void __return_buffer_in(unsigned slot, void *stream) {
+  if (__buffered_streams()[slot] != stream) return;
+  __use_buffer(slot, 1);
+  __buffered_streams()[slot] = 0;
+  __lent_buffers()[slot] = 0;
+}
+
+// Gives the buffer of a stream back to the program. The lowering calls it where a stream is closed.
+void __return_buffer(void *stream) {
+  __return_buffer_in(0, stream);
+  __return_buffer_in(1, stream);
+  __return_buffer_in(2, stream);
+  __return_buffer_in(3, stream);
+}
+
+_Bool __lend_buffer_in(unsigned slot, void *stream, char *buffer, size_t size) {
+  if (__buffered_streams()[slot]) return 0;
+  __buffered_streams()[slot] = stream;
+  __lent_buffers()[slot] = buffer;
+  __lent_sizes()[slot] = size;
+  return 1;
+}
+
+// Without a buffer, or with an empty one, the stream becomes unbuffered.
+void __replace_buffer(void *stream, char *buffer, size_t size) {
+  __return_buffer(stream);
+  if (!buffer || !size) return;
+  if (__lend_buffer_in(0, stream, buffer, size) || __lend_buffer_in(1, stream, buffer, size)) return;
+  if (__lend_buffer_in(2, stream, buffer, size) || __lend_buffer_in(3, stream, buffer, size)) return;
+  __interfering("more than four streams with buffers of the program");
+}
+
+// Without a buffer, _IOFBF (0) allocates one, and _IOLBF (1) only sets a flag. _IONBF (2) ignores the
+// buffer. Whatever replaces a buffer flushes it first, and may fail.
+int setvbuf(void *stream, char *buffer, int mode, size_t size) {
+  if (mode < 0 || mode > 2) return -1;
+  if (mode == 1 && !buffer) return 0;
+  if (__output(0)) return -1;
+  IF_USED(OWN_BUFFER) if (buffer || mode == 2) __replace_buffer(stream, mode == 2 ? (char *)0 : buffer, size);
+  return 0;
+}
+
+// If the old buffer cannot be flushed, it stays, and the caller is not told.
+void setbuffer(void *stream, char *buffer, size_t size) {
+  __clobber_errno();
+  IF_USED(OWN_BUFFER) void **streams = __buffered_streams();
+  IF_USED(OWN_BUFFER) _Bool has_buffer = streams[0] == stream || streams[1] == stream || streams[2] == stream || streams[3] == stream;
+  IF_USED(OWN_BUFFER) if (!has_buffer || !__unspecified("whether the old buffer of a stream can be flushed")) __replace_buffer(stream, buffer, size);
+}
+
+void setbuf(void *stream, char *buffer) { setbuffer(stream, buffer, 8192); }
 
 int getchar_unlocked(void) { return getchar(); }
 

@@ -69,12 +69,18 @@ impl<'a> Lower<'a> {
             self.note_reference(direct, name, range);
             let call = |func| Call { name, func, args, evaluated: None, usage, range };
             match func {
-                Some((Some(func), _)) => return self.call_body(func, &call(Some(func))),
+                Some((Some(func), _)) => {
+                    let result = self.call_body(func, &call(Some(func)));
+                    return self.after_library_call(&call(Some(func)), result);
+                }
                 Some((None, _)) if self.symbols.definition(self.file, name).is_some() => {
                     let what = format!("call of '{name}', whose definition is not linked");
                     return self.unsupported_value(what, range);
                 }
-                Some((None, func)) => return self.call_external(&call(func)),
+                Some((None, func)) => {
+                    let result = self.call_external(&call(func));
+                    return self.after_library_call(&call(func), result);
+                }
                 None => {}
             }
         }
@@ -153,7 +159,7 @@ impl<'a> Lower<'a> {
                 range,
             };
             let value = self.call_candidate(func, &call);
-            match (value, &result) {
+            match (self.after_library_call(&call, value), &result) {
                 (Val::Aggregate(from, _), Some(place)) => self.copy(place, &from, &ty.ret, range),
                 (value @ Val::Int(..), Some(place)) => {
                     let value = self.convert_int(value, &ty.ret, range);
@@ -171,6 +177,8 @@ impl<'a> Lower<'a> {
         }
         if self.calls_foreign_pointers() {
             self.foreign_call(result.as_ref(), &ty.ret, range);
+            let call = Call { name: "", func: None, args, evaluated: None, usage, range };
+            self.after_library_call(&call, Val::Void);
         } else {
             self.refuse_callee(&values, range);
         }

@@ -279,7 +279,8 @@ impl<'a> Lower<'a> {
 
     /// Whether the program may register exit handlers.
     pub(super) fn has_exit_handlers(&self) -> bool {
-        self.library_function("__run_exit_handlers").is_some() || self.has_destructors()
+        let is_linked = |model| self.library_function(model).is_some();
+        is_linked("__run_exit_handlers") || is_linked(c_libc::USE_BUFFERS) || self.has_destructors()
     }
 
     /// See [`c_libc::run_exit_handlers`].
@@ -287,6 +288,17 @@ impl<'a> Lower<'a> {
         let usage = Usage::Discarded;
         let call = Call { name, func: None, args: &[], evaluated: None, usage, range };
         c_libc::run_exit_handlers(&mut self.library_call(&call).0, name);
+    }
+
+    /// Ends a call of a function that the program may not define; see [`c_libc::use_buffers`].
+    pub(super) fn after_library_call(&mut self, call: &Call<'_, 'a>, result: Val) -> Val {
+        if self.library_function(c_libc::USE_BUFFERS).is_some()
+            && self.symbols.definition(self.file, call.name).is_none()
+        {
+            let (mut out, description) = self.library_call(call);
+            c_libc::use_buffers(&mut out, &description);
+        }
+        result
     }
 
     /// See [`c_libc::may_end_process`].

@@ -111,7 +111,9 @@ impl<'a> Lower<'a> {
             let name = self.names.fresh(&format!("(variables of {callee})"));
             let func = self.generated_function(name, Vec::new(), range);
             self.emit(Op::Call { callee: func, args: Vec::new(), result: None }, range);
-            let writer = OpaqueCode::Function(callee.into()).stub(func, Vec::new());
+            let mut writer = OpaqueCode::Function(callee.into()).stub(func, Vec::new());
+            let what = format!("value that '{callee}' leaves in a variable that no file defines");
+            writer.input = HavocOrigin::Unmodelled { what: what.into() };
             self.annotations.undefined_variables.writers.push(writer);
         }
     }
