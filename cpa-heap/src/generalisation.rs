@@ -179,6 +179,8 @@ impl<'a> Generalisation<'a> {
                 range.landmarks = Interval::TOP;
             }
             range.interval = range.interval.meet(limits).non_empty().unwrap_or(range.interval);
+            // Otherwise a join with a state that it includes could add bits that its bounds exclude.
+            range.mask &= Range::new(range.interval).mask;
             numbers.ranges.push(range);
             let [first, second] = &symbol.instances;
             let is_renamed = first.as_symbol().is_some() && second.as_symbol().is_some();
@@ -338,5 +340,21 @@ impl<'a> Generalisation<'a> {
             Some(known) => known.constant = known.constant.max(form.constant),
             None => numbers.relations.push(form),
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// A loop whose counter has reached the end of its type must be found stable.
+    #[test]
+    fn bits_stay_within_the_limits_of_a_type() {
+        let limits = Interval::of_type(cfa::IntTy::INT);
+        let mut numbers = Numbers::default();
+        let counter = numbers.any_in(Interval::new(0, limits.high));
+        let mut join = Generalisation::new([&numbers, &numbers], Purpose::Inclusion(false));
+        join.form([Some(counter), Some(counter.shifted(1))], limits, Witness::Least);
+        assert_eq!(join.finish(), numbers);
     }
 }
