@@ -1,4 +1,5 @@
-// expect: FALSE
+// expect: UNKNOWN
+// output: value that 'start_screen' leaves in a variable that no file defines
 // The array is in memory, and is declared only after the call.
 #include <assert.h>
 void start_screen(void);

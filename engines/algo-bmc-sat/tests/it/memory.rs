@@ -6,7 +6,7 @@ use cpa_core::Verdict;
 use crate::search;
 
 const DECLARATIONS: &str = "
-    unsigned number(void);
+    unsigned nondet_uint(void);
     void *memcpy(void *, const void *, unsigned), *memmove(void *, const void *, unsigned);
     extern char a[4096], b[4096];
     void copy(char *to, char *from, unsigned n) { for (unsigned i = 0; i < n; i++) to[i] = from[i]; }";
@@ -18,7 +18,7 @@ fn a_copy_is_one_step_whoever_wrote_its_loop() {
     {
         let body = |copied: &str| {
             format!(
-                "unsigned n = number() % 4000, i = number() % 4000; char old = a[i]; {copy};
+                "unsigned n = nondet_uint() % 4000, i = nondet_uint() % 4000; char old = a[i]; {copy};
                 if ({copied} && {to}[i] != old) reach_error();"
             )
         };
