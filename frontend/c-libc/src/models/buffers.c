@@ -43,69 +43,48 @@ int __take_pushback(void) {
   return *__pushback_character();
 }
 
-// By slot, the streams that have a buffer of the program. A free slot has null.
-void **__buffered_streams(void) {
-  static void *streams[4];
-  return streams;
-}
-
-char **__lent_buffers(void) {
-  static char *buffers[4];
-  return buffers;
-}
-
-size_t *__lent_sizes(void) {
-  static size_t sizes[4];
-  return sizes;
+// The list of the buffers that the program has lent to streams, as the link to its first element.
+void **__loans(void) {
+  static void *first;
+  return &first;
 }
 
 // The contents of a buffer are indeterminate (C17 7.21.5.6). It must exist when its stream is closed.
-void __use_buffer(unsigned slot, _Bool is_closing) {
-  if (!__buffered_streams()[slot]) return;
-  char *buffer = __lent_buffers()[slot];
-  size_t size = __lent_sizes()[slot];
+void __use_buffer(char *buffer, size_t size, _Bool is_closing) {
   if (!is_closing && !__is_writable(buffer, size)) __over_approximate("whether a call uses a stream whose buffer is gone");
   __overwrite(buffer, size, "contents of a stream's buffer");
 }
 
 // The lowering calls this around each call that may use a stream, and when `exit` closes all streams.
 void __use_buffers(_Bool is_closing) {
-  __use_buffer(0, is_closing);
-  __use_buffer(1, is_closing);
-  __use_buffer(2, is_closing);
-  __use_buffer(3, is_closing);
+  struct loan { void *next, *stream; char *buffer; size_t size; };
+  for (struct loan *loan = *__loans(); loan; loan = loan->next) __use_buffer(loan->buffer, loan->size, is_closing);
 }
 
-void __return_buffer_in(unsigned slot, void *stream) {
-  if (__buffered_streams()[slot] != stream) return;
-  __use_buffer(slot, 1);
-  __buffered_streams()[slot] = 0;
-  __lent_buffers()[slot] = 0;
+// The link to the loan to a stream, or else the null link at the end of the list.
+void **__loan_to(void *stream) {
+  struct loan { void *next, *stream; char *buffer; size_t size; };
+  void **link = __loans();
+  for (struct loan *loan; (loan = *link) && loan->stream != stream;) link = &loan->next;
+  return link;
 }
 
 // Gives the buffer of a stream back to the program. The lowering calls it where a stream is closed.
 void __return_buffer(void *stream) {
-  __return_buffer_in(0, stream);
-  __return_buffer_in(1, stream);
-  __return_buffer_in(2, stream);
-  __return_buffer_in(3, stream);
-}
-
-_Bool __lend_buffer_in(unsigned slot, void *stream, char *buffer, size_t size) {
-  if (__buffered_streams()[slot]) return 0;
-  __buffered_streams()[slot] = stream;
-  __lent_buffers()[slot] = buffer;
-  __lent_sizes()[slot] = size;
-  return 1;
+  void **link = __loan_to(stream);
+  struct loan { void *next, *stream; char *buffer; size_t size; } *loan = *link;
+  if (!loan) return;
+  __use_buffer(loan->buffer, loan->size, 1);
+  *link = loan->next;
 }
 
 // Without a buffer, or with an empty one, the stream becomes unbuffered.
 void __replace_buffer(void *stream, char *buffer, size_t size) {
   __return_buffer(stream);
   if (!buffer || !size) return;
-  if (__lend_buffer_in(0, stream, buffer, size) || __lend_buffer_in(1, stream, buffer, size)) return;
-  if (__lend_buffer_in(2, stream, buffer, size) || __lend_buffer_in(3, stream, buffer, size)) return;
-  __interfering("more than four streams with buffers of the program");
+  struct loan { void *next, *stream; char *buffer; size_t size; } *loan = __new_object(sizeof *loan, sizeof(void *));
+  *loan = (struct loan){*__loans(), stream, buffer, size};
+  *__loans() = loan;
 }
 
 // Without a buffer, _IOFBF (0) allocates one, and _IOLBF (1) only sets a flag. _IONBF (2) ignores the
@@ -121,9 +100,7 @@ int setvbuf(void *stream, char *buffer, int mode, size_t size) {
 // If the old buffer cannot be flushed, it stays, and the caller is not told.
 void setbuffer(void *stream, char *buffer, size_t size) {
   __clobber_errno();
-  IF_USED(OWN_BUFFER) void **streams = __buffered_streams();
-  IF_USED(OWN_BUFFER) _Bool has_buffer = streams[0] == stream || streams[1] == stream || streams[2] == stream || streams[3] == stream;
-  IF_USED(OWN_BUFFER) if (!has_buffer || !__unspecified("whether the old buffer of a stream can be flushed")) __replace_buffer(stream, buffer, size);
+  IF_USED(OWN_BUFFER) if (!*__loan_to(stream) || !__unspecified("whether the old buffer of a stream can be flushed")) __replace_buffer(stream, buffer, size);
 }
 
 void setbuf(void *stream, char *buffer) { setbuffer(stream, buffer, 8192); }
