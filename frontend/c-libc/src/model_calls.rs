@@ -59,7 +59,6 @@ pub fn call_model(out: &mut impl Caller, call: &Call<'_>, func: FuncId) -> Val {
         let is_set = out.constant(1, Type::Bool);
         out.call_model(names::NOTE_POSIXLY_CORRECT, vec![is_set]);
     }
-    close_descriptor(out, call, &values);
     check_preconditions(out, call, &values);
     check_extent(out, call, &values);
     if call.model.is_some() {
@@ -72,12 +71,5 @@ pub fn call_model(out: &mut impl Caller, call: &Call<'_>, func: FuncId) -> Val {
     match returned {
         Val::Int(result, ty) => Val::Int(unspecified_result(out, call, result), ty),
         value => value,
-    }
-}
-
-/// For a call of `fclose`, closes the descriptor of the stream. The stream must still be alive.
-pub(crate) fn close_descriptor(out: &mut impl Caller, call: &Call<'_>, values: &[Val]) {
-    if let ("fclose", [stream @ Val::Int(..), ..]) = (call.name, values) {
-        out.call_model(names::CLOSE_DESCRIPTOR, vec![stream.clone()]);
     }
 }

@@ -19,7 +19,7 @@ use crate::format_checks::check_format;
 use crate::members::check_room;
 use crate::names::CHARACTERS;
 use crate::selection::computes_on_arguments;
-use crate::streams::{return_buffer, use_buffers};
+use crate::streams::prepare_streams;
 use crate::{Call, Caller, called_name};
 
 /// A requirement on the arguments at some positions.
@@ -106,8 +106,7 @@ pub fn reads_argument(name: &str, position: usize) -> bool {
 /// Emits the checks of a call of a model, given its arguments. A [`Val::Void`] stands for a string
 /// literal. What cannot be checked becomes a [`Fault::UncheckedCall`].
 pub fn check_preconditions(out: &mut impl Caller, call: &Call<'_>, values: &[Val]) {
-    return_buffer(out, call, values);
-    use_buffers(out, call);
+    prepare_streams(out, call, values);
     let name = plain_name(called_name(call.name));
     let Some(requirements) = requirements(name) else {
         if let Some(entry) = c_spec::library::entry(target_of(name)) {

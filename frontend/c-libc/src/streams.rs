@@ -2,16 +2,17 @@
 //! The calls of the helpers in `models/streams.c`, which reject counterexamples that use a stream
 //! against its mode or its descriptor, and of those in `models/buffers.c` for the program's own buffers.
 //!
-//! The models do not call these helpers, so that a program gets only those that it needs.
+//! The lowering calls them beside the models, so that a program gets only those that it needs.
 
 use c_expand::Val;
 use c_sema::layout::Record;
 use c_sema::types::{Type, int};
+use c_spec::{Clause, Resource};
 use c_syntax::ast::Ast;
 
 use crate::aliases::target_of;
 use crate::selection::{computes_on_arguments, mentions};
-use crate::{Call, Caller, Usage, heap};
+use crate::{Call, Caller, Usage, heap, names};
 
 const NOTE_STREAM: &str = "__note_stream";
 const HOLD_DESCRIPTOR: &str = "__hold_descriptor";
@@ -125,16 +126,28 @@ pub fn use_buffers(out: &mut impl Caller, call: &Call<'_>) {
     }
 }
 
-/// For a call that closes a stream, gives its buffer back to the program.
-pub(crate) fn return_buffer(out: &mut impl Caller, call: &Call<'_>, values: &[Val]) {
-    let at = match target_of(call.name) {
-        "fclose" | "pclose" | "endmntent" => 0,
-        "freopen" => 2,
-        _ => return,
-    };
-    if let Some(stream @ Val::Int(..)) = values.get(at) {
+/// Precedes each call of the library. If that closes a stream, which must still be alive here, its
+/// descriptor is closed and its buffer goes back to the program. Then comes [`use_buffers`].
+pub(crate) fn prepare_streams(out: &mut impl Caller, call: &Call<'_>, values: &[Val]) {
+    let name = target_of(call.name);
+    if let Some(stream @ Val::Int(..)) = closed_stream(name).and_then(|at| values.get(at)) {
+        if name == "fclose" {
+            out.call_model(names::CLOSE_DESCRIPTOR, vec![stream.clone()]);
+        }
         out.call_model(RETURN_BUFFER, vec![stream.clone()]);
     }
+    use_buffers(out, call);
+}
+
+/// The position of the stream that a function closes.
+fn closed_stream(name: &str) -> Option<usize> {
+    let mut clauses = c_spec::library::entry(name)?.clauses.iter();
+    clauses.find_map(|clause| match clause {
+        Clause::Frees(Resource::Stream, stream, _) => Some(stream.operand.parameter().0),
+        // It opens the same object again.
+        Clause::Uses(_, stream) if name == "freopen" => Some(stream.operand.parameter().0),
+        _ => None,
+    })
 }
 
 /// Records the stream that a call of `fopen` or `fdopen` has returned.

@@ -34,8 +34,7 @@ use cfa::{
 use self::operands::Scalar;
 use crate::aliases::target_of;
 use crate::caller::{fail, only_if};
-use crate::model_calls::close_descriptor;
-use crate::streams::{return_buffer, use_buffers};
+use crate::streams::prepare_streams;
 use crate::{Call, Caller, called_name, names};
 
 pub(crate) use self::statics::keeps_static_results;
@@ -111,9 +110,7 @@ pub fn expand_entry(out: &mut impl Caller, call: &Call<'_>, values: &[Val]) -> O
     if is_namesake(call) || alias_for(&call.specifications, call.name).is_some() {
         return None;
     }
-    close_descriptor(out, call, values);
-    return_buffer(out, call, values);
-    use_buffers(out, call);
+    prepare_streams(out, call, values);
     let mut expansion = Expansion::new(out, call, entry, values, Extent::Effects);
     if expansion.is_users() {
         expansion.out.rely_on(Assumption::Specified(call.name.into(), entry.position.to_string()));

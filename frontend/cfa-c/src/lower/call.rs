@@ -71,7 +71,8 @@ impl<'a> Lower<'a> {
             match func {
                 Some((Some(func), _)) => {
                     let result = self.call_body(func, &call(Some(func)));
-                    return self.after_library_call(&call(Some(func)), result);
+                    self.after_library_call(&call(Some(func)));
+                    return result;
                 }
                 Some((None, _)) if self.symbols.definition(self.file, name).is_some() => {
                     let what = format!("call of '{name}', whose definition is not linked");
@@ -79,7 +80,8 @@ impl<'a> Lower<'a> {
                 }
                 Some((None, func)) => {
                     let result = self.call_external(&call(func));
-                    return self.after_library_call(&call(func), result);
+                    self.after_library_call(&call(func));
+                    return result;
                 }
                 None => {}
             }
@@ -159,7 +161,8 @@ impl<'a> Lower<'a> {
                 range,
             };
             let value = self.call_candidate(func, &call);
-            match (self.after_library_call(&call, value), &result) {
+            self.after_library_call(&call);
+            match (value, &result) {
                 (Val::Aggregate(from, _), Some(place)) => self.copy(place, &from, &ty.ret, range),
                 (value @ Val::Int(..), Some(place)) => {
                     let value = self.convert_int(value, &ty.ret, range);
@@ -178,7 +181,7 @@ impl<'a> Lower<'a> {
         if self.calls_foreign_pointers() {
             self.foreign_call(result.as_ref(), &ty.ret, range);
             let call = Call { name: "", func: None, args, evaluated: None, usage, range };
-            self.after_library_call(&call, Val::Void);
+            self.after_library_call(&call);
         } else {
             self.refuse_callee(&values, range);
         }

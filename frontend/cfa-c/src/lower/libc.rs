@@ -291,14 +291,13 @@ impl<'a> Lower<'a> {
     }
 
     /// Ends a call of a function that the program may not define; see [`c_libc::use_buffers`].
-    pub(super) fn after_library_call(&mut self, call: &Call<'_, 'a>, result: Val) -> Val {
+    pub(super) fn after_library_call(&mut self, call: &Call<'_, 'a>) {
         if self.library_function(c_libc::USE_BUFFERS).is_some()
             && self.symbols.definition(self.file, call.name).is_none()
         {
             let (mut out, description) = self.library_call(call);
             c_libc::use_buffers(&mut out, &description);
         }
-        result
     }
 
     /// See [`c_libc::may_end_process`].
