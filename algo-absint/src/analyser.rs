@@ -22,6 +22,8 @@ use crate::self_check::{Claims, SelfCheck};
 pub enum Nesting {
     /// In one fixpoint.
     Flat,
+    /// The same, except that small innermost loops, such as the scans of strings, are analysed anew.
+    Shallow,
     /// An inner loop is analysed anew in each iteration of the outer one.
     Nested,
     /// The same, and an outermost loop gets an invariant for each case of its entry state.
@@ -75,8 +77,14 @@ const MODULAR: Precision = Precision {
 const COARSE: Precision =
     Precision { is_modular: false, detail: Detail::Coarse, inlined: 200, partitions: 3, ..MODULAR };
 /// The precision for a domain with [units](cpa_core::domain::Units).
-pub const UNITS: Precision =
-    Precision { is_modular: false, inlined: 60, delay: 0, max_steps: 20_000_000, ..MODULAR };
+pub const UNITS: Precision = Precision {
+    is_modular: false,
+    inlined: 60,
+    nesting: Nesting::Shallow,
+    delay: 0,
+    max_steps: 20_000_000,
+    ..MODULAR
+};
 /// A cheap pass over the whole program with all kinds of facts, and a base for other precisions.
 pub const WHOLE: Precision =
     Precision { is_modular: false, inlined: 400, contexts: 4, partitions: 4, ..MODULAR };
@@ -158,7 +166,7 @@ const MAX_CASES: usize = 4;
 type Test<D> = fn(&SelfCheck, &Cx, &Claims<'_, D>) -> Result<(), Stop>;
 
 /// The part of the remaining time after which a companion gives way to the other passes.
-const COMPANION_SHARE: f64 = 0.6;
+const COMPANION_SHARE: f64 = 0.85;
 
 /// An analysis in another domain, which adds to the findings of an [`Analyser`].
 pub(crate) trait Companion {

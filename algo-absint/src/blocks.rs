@@ -3,6 +3,7 @@
 //! Strategies with Widenings*, 1993), with their live variables.
 
 use std::cell::OnceCell;
+use std::ops::Range;
 
 use arrayvec::ArrayVec;
 use cfa::{EdgeId, FuncId, HavocOrigin, NodeId, ObjectOp, Op, Scope, Span, VarId};
@@ -11,6 +12,9 @@ use cpa_core::domain::{Cfg, operands};
 use itertools::Itertools;
 use petgraph::graph::DiGraph;
 use rustc_hash::{FxHashMap, FxHashSet};
+
+/// The most blocks of a small loop.
+const SMALL_LOOP: usize = 24;
 
 /// The position of a block in its function.
 pub(crate) type Position = usize;
@@ -40,6 +44,14 @@ pub(crate) struct Body {
     pub(crate) blocks: Vec<Block>,
     /// The block at whose end the function returns.
     pub(crate) exit: Option<Position>,
+}
+
+impl Body {
+    /// The blocks of the loop with this head, if they are few and have no further loop.
+    pub(crate) fn small_loop(&self, head: Position) -> Option<Range<Position>> {
+        let end = self.blocks[head].loop_end.filter(|end| end - head <= SMALL_LOOP)?;
+        self.blocks[head + 1..end].iter().all(|block| block.loop_end.is_none()).then_some(head..end)
+    }
 }
 
 /// The control flow of all functions.

@@ -8,16 +8,19 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
-use cpa_core::domain::{Interpretable, Level};
+use cpa_core::domain::{Domain, Interpretable, Level};
 use cpa_core::{PartitionKey, Stop};
 use indexmap::IndexMap;
-use rustc_hash::FxBuildHasher;
+use rustc_hash::{FxBuildHasher, FxHashMap};
 
 use crate::Nesting;
 use crate::blocks::{Body, Position};
 use crate::candidate::Candidate;
 use crate::findings::Log;
 use crate::iterator::{Frontier, MAX_MODES, Pass, add_all};
+
+/// The steps of a fixpoint from which its invariants are kept as [`Seeds`]. That may lose precision.
+const COSTLY_LOOP: u64 = 3000;
 
 /// A state at a loop head.
 struct Arrival<D: Interpretable> {
@@ -52,12 +55,16 @@ struct Partition<D: Interpretable> {
 /// The head and the key of a partition; there is no key for the states that exceed the limit.
 type Place = (Position, Option<PartitionKey>);
 
+/// The invariants that an earlier fixpoint for the same loop has found. The candidates start from them.
+pub(crate) type Seeds<D> = FxHashMap<Place, <D as Domain>::State>;
+
 struct Fixpoint<'f, 'p, D: Interpretable> {
     pass: &'f mut Pass<'p, D>,
     body: &'f Body,
     blocks: Range<Position>,
     epoch: D::Epoch,
     entries: Vec<Arrival<D>>,
+    seeds: Seeds<D>,
     partitions: IndexMap<Place, Partition<D>, FxBuildHasher>,
 }
 
@@ -71,6 +78,9 @@ impl<D: Interpretable> Pass<'_, D> {
         frontier: &mut Frontier<D>,
     ) -> Result<(), Stop> {
         entries.iter_mut().for_each(|state| self.domain.collect(state));
+        let site = self.loop_site(body.blocks[blocks.start].node, &entries[0]);
+        let seeds = site.as_ref().and_then(|site| self.rounds.seeds.remove(site));
+        let (is_seeded, start) = (seeds.is_some(), self.steps());
         let entries = entries
             .into_iter()
             .map(|state| Arrival { head: blocks.start, state, partition: None })
@@ -82,6 +92,7 @@ impl<D: Interpretable> Pass<'_, D> {
             blocks: blocks.clone(),
             epoch,
             entries,
+            seeds: seeds.unwrap_or_default(),
             partitions: IndexMap::default(),
         };
         fixpoint.ascend()?;
@@ -92,7 +103,14 @@ impl<D: Interpretable> Pass<'_, D> {
         if fixpoint.pass.watched.induction {
             fixpoint.test_induction();
         }
-        for Partition { candidate, last, .. } in fixpoint.partitions.into_values() {
+        let partitions = fixpoint.partitions;
+        if let Some(site) = site.filter(|_| is_seeded || self.steps() - start > COSTLY_LOOP) {
+            let invariant = |(&place, partition): (&Place, &Partition<D>)| {
+                (place, self.domain.state(&partition.candidate.inner))
+            };
+            self.rounds.seeds.insert(site, partitions.iter().map(invariant).collect());
+        }
+        for Partition { candidate, last, .. } in partitions.into_values() {
             self.domain.end_loop(candidate.inner);
             self.log.add(&last.log);
             add_all(frontier, last.exits);
@@ -126,12 +144,14 @@ impl<D: Interpretable> Fixpoint<'_, '_, D> {
                 Some(self.partitions.get_index_of(&place).unwrap_or(self.partitions.len()));
             let Some(partition) = self.partitions.get_mut(&place) else {
                 self.pass.domain.collect(&mut arrival.state);
-                let candidate = Candidate::new(
-                    self.pass.domain,
-                    arrival.state.clone(),
-                    self.epoch,
-                    self.pass.precision.delay,
-                );
+                let (domain, seed) = (&mut *self.pass.domain, self.seeds.remove(&place));
+                let is_seeded = seed.is_some();
+                let first = seed.unwrap_or_else(|| arrival.state.clone());
+                let mut candidate =
+                    Candidate::new(domain, first, self.epoch, self.pass.precision.delay);
+                if is_seeded && !domain.includes(&candidate.inner, &mut arrival.state) {
+                    candidate.join(domain, &mut arrival.state);
+                }
                 self.partitions.insert(
                     place,
                     Partition { candidate, is_stale: true, last: Iteration::default() },
@@ -271,16 +291,28 @@ impl<D: Interpretable> Fixpoint<'_, '_, D> {
     fn propagate(&mut self, head: Position, state: D::State) -> Result<Iteration<D>, Stop> {
         let (pass, body, mut exits) = (&mut *self.pass, self.body, BTreeMap::new());
         let mut cuts = BTreeMap::new();
-        if pass.precision.nesting != Nesting::Flat {
+        if !matches!(pass.precision.nesting, Nesting::Flat | Nesting::Shallow) {
             exits = pass.iteration(body, &self.blocks, vec![state])?;
             cuts.extend(exits.remove_entry(&head));
         } else {
             pass.execute(body, head, vec![state], &mut exits)?;
-            while let Some((&position, _)) = exits
-                .range(self.blocks.clone())
-                .find(|entry| body.blocks[*entry.0].loop_end.is_none())
+            // The small loop that has a block, unless it is this one.
+            let is_shallow = pass.precision.nesting == Nesting::Shallow;
+            let small_loop = |position: Position| {
+                let block = &body.blocks[position];
+                let head = block.loop_end.map_or(block.parent, |_| Some(position))?;
+                (is_shallow && head != self.blocks.start).then(|| body.small_loop(head))?
+            };
+            let is_cut = |position: Position| {
+                body.blocks[position].loop_end.is_some() && small_loop(position).is_none()
+            };
+            while let Some((&position, _)) =
+                exits.range(self.blocks.clone()).find(|entry| !is_cut(*entry.0))
             {
-                pass.advance(body, position, &mut exits)?;
+                match small_loop(position) {
+                    Some(blocks) => pass.sweep(body, blocks, &mut exits)?,
+                    None => pass.advance(body, position, &mut exits)?,
+                }
             }
             cuts.extend(exits.extract_if(self.blocks.clone(), |_, _| true));
         }

@@ -5,14 +5,15 @@
 //! A stale callee is analysed when its call is reached, but at most once in each round. So the results
 //! of a round are at hand where they are needed, and growth from several sources is taken in at once.
 
-use cfa::{EdgeId, FuncId, Op};
-use cpa_core::Stop;
-use cpa_core::domain::{Interpretable, Unit, Units};
+use cfa::{EdgeId, FuncId, NodeId, Op};
+use cpa_core::domain::{Interpretable, Level, Unit, Units};
+use cpa_core::{PartitionKey, Stop};
 use itertools::Itertools;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::blocks::Body;
 use crate::findings::Log;
+use crate::fixpoint::Seeds;
 use crate::iterator::Pass;
 
 /// A callee is not analysed within the analyses of more units.
@@ -37,6 +38,25 @@ struct Analysis<D: Interpretable> {
     steps: u64,
 }
 
+/// An analysis of a unit that is under way.
+struct Active {
+    unit: Unit,
+    func: FuncId,
+    refinements: usize,
+}
+
+/// A loop in a unit, or in a function that is inlined in it.
+#[derive(PartialEq, Eq, Hash)]
+pub(crate) struct LoopSite {
+    unit: Unit,
+    calls: Vec<EdgeId>,
+    head: NodeId,
+    /// That of the state at its entry.
+    key: PartitionKey,
+    /// The [`Units::refinements`] when the analysis of the unit began.
+    refinements: usize,
+}
+
 /// The progress of such a pass.
 pub(crate) struct Rounds<D: Interpretable> {
     last: FxHashMap<Unit, Analysis<D>>,
@@ -44,8 +64,9 @@ pub(crate) struct Rounds<D: Interpretable> {
     sites: FxHashMap<Unit, EdgeId>,
     /// The units whose analysis has begun in this round, or that are left out of it.
     visited: FxHashSet<Unit>,
-    /// The functions of the units that are being analysed.
-    active: Vec<FuncId>,
+    active: Vec<Active>,
+    /// A unit is analysed for ever larger states, so its loops need not start from nothing again.
+    pub(crate) seeds: FxHashMap<LoopSite, Seeds<D>>,
     /// The steps of all analyses that have ended.
     completed: u64,
     /// The estimated number of steps of each function, without those of the functions that it calls.
@@ -54,8 +75,8 @@ pub(crate) struct Rounds<D: Interpretable> {
 
 impl<D: Interpretable> Default for Rounds<D> {
     fn default() -> Self {
-        let (last, sites, visited, active, completed, costs) = Default::default();
-        Self { last, sites, visited, active, completed, costs }
+        let (last, sites, visited, active, seeds, completed, costs) = Default::default();
+        Self { last, sites, visited, active, seeds, completed, costs }
     }
 }
 
@@ -72,6 +93,13 @@ impl<D: Interpretable> Rounds<D> {
 impl<D: Interpretable> Pass<'_, D> {
     fn units(&mut self) -> &mut dyn Units<D::State> {
         self.domain.units().expect("the pass is for such a domain")
+    }
+
+    /// The loop that a state enters, if this is a pass with units.
+    pub(crate) fn loop_site(&self, head: NodeId, entry: &D::State) -> Option<LoopSite> {
+        let &Active { unit, refinements, .. } = self.rounds.active.last()?;
+        let key = self.domain.key(entry, Level::Flags);
+        Some(LoopSite { unit, calls: self.calls.clone(), head, key, refinements })
     }
 
     /// Analyses units until none is stale.
@@ -112,7 +140,8 @@ impl<D: Interpretable> Pass<'_, D> {
         let calls = Vec::from_iter(self.rounds.sites.get(&unit).copied());
         let outer = (std::mem::take(&mut self.log), std::mem::replace(&mut self.calls, calls));
         let before = self.steps() - self.rounds.completed;
-        self.rounds.active.push(body.func);
+        let refinements = self.units().refinements();
+        self.rounds.active.push(Active { unit, func: body.func, refinements });
         let exits = self.run(body, 0, vec![state])?;
         let steps = self.steps() - self.rounds.completed - before;
         self.rounds.completed += steps;
@@ -164,7 +193,7 @@ impl<D: Interpretable> Pass<'_, D> {
         }
         let calls_it = |&edge: &EdgeId| matches!(self.cfg.edge(edge).op, Op::Call { callee, .. } if callee == func);
         let is_active = self.calls.iter().filter(|edge| calls_it(edge)).count() > 1
-            || self.rounds.active.last() == Some(&func);
+            || self.rounds.active.last().is_some_and(|active| active.func == func);
         let is_users_call = !self.cfg.is_model(self.cfg.func_of(self.cfg.edge(call).src));
         let has_own_unit = is_model && is_users_call && self.is_costly_model(func);
         let is_inlined = is_model || self.calls.len() <= MAX_INLINING && self.is_small(func);

@@ -5,7 +5,7 @@ use num_integer::gcd;
 use numeric::Interval;
 
 use crate::cells::{Places, Write};
-use crate::flags::Flags;
+use crate::flags::{FieldId, Flags};
 use crate::form::Form;
 use crate::heap::Heap;
 use crate::hull::Values;
@@ -43,13 +43,13 @@ enum Coverage {
 }
 
 impl Length {
-    /// The bytes that a block may have, if it starts at some offsets.
-    fn extent(self, Target { class, offsets }: Target) -> Option<Place> {
+    /// The bytes that a block may have, if it starts at some offsets and ends at `end` or before.
+    fn extent(self, Target { class, offsets }: Target, end: i128) -> Option<Place> {
         if let Some(bytes) = self.bounds.as_constant().filter(|&bytes| bytes < END.into()) {
             return Place::at(class, offsets, bytes as i64);
         }
         let starts = Place::at(class, offsets, 1)?;
-        let end = (i128::from(starts.last) + self.bounds.high).min(END.into()) as i64;
+        let end = (i128::from(starts.last) + self.bounds.high).min(end).min(END.into()) as i64;
         Some(Place::scalar(class, starts.first, end - starts.first))
     }
 
@@ -96,11 +96,14 @@ impl State {
     fn extents(&self, heap: &mut Heap, block: &Block, length: Length) -> (Vec<Target>, Places) {
         let targets = self.targets_at(heap, block.object, &block.offset);
         let (mut starts, mut extents) = (Vec::new(), Places::new());
+        let end = block.offset.plus(1, &block.length);
+        let rest = end.map_or(0, |end| self.least_room(block.object, &end).max(0));
         for target in heap.sets.get(targets).to_vec() {
-            let inside = Interval::new(0, heap.size(target.class).high - length.bounds.low);
+            let end = heap.size(target.class).high - rest;
+            let inside = Interval::new(0, end - length.bounds.low);
             let start = target.offsets.within(inside).map(|offsets| Target { offsets, ..target });
             if let Some((start, extent)) =
-                start.and_then(|start| Some((start, length.extent(start)?)))
+                start.and_then(|start| Some((start, length.extent(start, end)?)))
             {
                 starts.push(start);
                 extents.push(extent);
@@ -123,6 +126,7 @@ impl State {
         self.evict_cells(heap, |state, heap, cell| {
             state.overlaps(heap, cell, object, (&offset, &length), extents)
         });
+        self.overwrite_sentinel(heap, object, (&offset, &length), extents);
         if !is_zero {
             self.overwrite_terminators(heap, object, (&offset, &length), extents);
         }
@@ -163,7 +167,12 @@ impl State {
         let is_certain = starts.len() == 1 && self.is_certain(heap, block.object);
         let garbage = byte.fragmented(&mut heap.sets);
         for (start, extent) in starts.into_iter().zip(extents) {
-            for field in heap.fields_of(start.class) {
+            let fields = heap.fields_of(start.class);
+            let is_covered = |&field: &FieldId| {
+                length.coverage(start.offsets, heap.field(field).place) == Coverage::All
+            };
+            let covered = Vec::from_iter(fields.iter().copied().filter(is_covered));
+            for field in fields {
                 let place = heap.field(field).place;
                 if !place.overlaps(extent) {
                     continue;
@@ -175,7 +184,11 @@ impl State {
                             || self.flags_of(heap, field) == Flags::ZERO);
                 let how =
                     Write { is_strong: is_certain && coverage == Coverage::All, ..Write::WEAK };
-                self.update(heap, field, if is_exact { &byte } else { &garbage }, how);
+                let values = if is_exact { &byte } else { &garbage };
+                self.update(heap, field, values, how);
+                self.check_write(heap, field, values, |other| {
+                    is_zero && covered.contains(&field) && covered.contains(&other)
+                });
             }
         }
         if object.flags.intersects(Flags::WILD) {
@@ -245,6 +258,7 @@ impl State {
                 }
             }
             self.update(heap, field, &values, Write { is_strong, ..Write::WEAK });
+            self.check_write(heap, field, &values, |_| false);
         }
         if target.flags.intersects(Flags::WILD) {
             for read in read {

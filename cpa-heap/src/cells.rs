@@ -7,7 +7,7 @@
 
 use std::sync::Arc;
 
-use cfa::IntTy;
+use cfa::{IntTy, Scope};
 use numeric::Interval;
 use smallvec::SmallVec;
 
@@ -15,9 +15,10 @@ use crate::flags::{FieldId, Flags};
 use crate::form::Form;
 use crate::heap::{Heap, Source};
 use crate::hull::Values;
-use crate::numbers::Infeasible;
+use crate::numbers::{HUGE, Infeasible};
 use crate::state::{Cell, ObjectIndex, Provenance, Sharing, State, Value, worst};
 use crate::targets::{Offsets, Place};
+use crate::unpacking::Location;
 
 /// The most cells of a state.
 const MAX_CELLS: usize = 48;
@@ -41,6 +42,7 @@ impl State {
                 data.before.plus(1, offset).map_or(Interval::TOP, |sum| self.numbers.bounds(&sum))
             }
         };
+        let mut rest = None;
         for index in 0..heap.sets.get(data.targets).len() {
             let target = heap.sets.get(data.targets)[index];
             if (target.offsets.stride, delta.stride) == (0, 0)
@@ -49,11 +51,19 @@ impl State {
                 places.push(Place::scalar(target.class, at, bytes));
                 continue;
             }
-            let inside = Interval::at_most(heap.size(target.class).high - i128::from(bytes));
+            let rest =
+                *rest.get_or_insert_with(|| self.least_room(object, offset).max(bytes.into()));
+            let inside = Interval::at_most(heap.size(target.class).high - rest);
             let offsets = target.offsets.plus(delta).within(inside.meet(absolute));
             places.extend(offsets.and_then(|offsets| Place::at(target.class, offsets, bytes)));
         }
         places
+    }
+
+    /// The fewest bytes of an object that lie at or after a distance from its anchor.
+    pub(crate) fn least_room(&self, object: ObjectIndex, offset: &Form) -> i128 {
+        let excess = offset.minus(&self.object(object).room);
+        excess.map_or(-HUGE, |excess| -self.numbers.upper(&excess, 2, i128::MIN))
     }
 
     pub(crate) fn places_of(&self, heap: &mut Heap, cell: &Cell) -> Places {
@@ -139,6 +149,23 @@ impl State {
         }
     }
 
+    /// Removes the cells that hold 0 in the C library's own variables. Their flags say as much, and they
+    /// would make up half of a state.
+    pub(crate) fn evict_library_zeros(&mut self, heap: &mut Heap) {
+        self.evict_cells(heap, |state, heap, cell| {
+            let (class, offset) = (state.object(cell.object).declared, cell.offset.as_constant());
+            let (Some(class), Some(offset), Some(0)) = (class, offset, cell.value.as_constant())
+            else {
+                return false;
+            };
+            match heap.class(class).declared().map(|object| &heap.module().objects[object.index()])
+            {
+                Some(object) => object.scope == Scope::Global && object.visible.is_none(),
+                None => !heap.tables.is_users[Heap::variable_at(offset as i64).index()],
+            }
+        });
+    }
+
     /// Prepares the removal of a cell: commits it, or else passes on what tests have found about it.
     pub(crate) fn write_back(&mut self, heap: &mut Heap, at: usize) {
         let cell = self.cells[at];
@@ -178,7 +205,9 @@ impl State {
             }
         };
         let flags = self.flags_of(heap, field);
-        if flags.intersects(excluded) {
+        let is_unchecked = flags.intersects(Flags::WILD | Flags::UNDEFINED)
+            && !heap.field(field).relations.is_empty();
+        if flags.intersects(excluded) && !is_unchecked {
             // An arbitrary value that turns out to be 0 may be the only trace of a caller's write.
             let was_written = self.changes.set.get(field).intersects(Flags::WRITTEN)
                 || (flags & excluded).intersects(Flags::WILD | Flags::UNDEFINED);
@@ -233,14 +262,15 @@ impl State {
             (false, true) => Source::Constant,
             (false, false) => Source::Copy,
         };
+        let how = Write { is_strong, source, store: cell.provenance.cause, cause };
+        self.guess_relations(heap, &cell, &places);
         for place in places {
-            let how = Write { is_strong, source, store: cell.provenance.cause, cause };
-            self.write(heap, place, &values, how);
+            self.write(heap, &cell, place, &values, how);
         }
     }
 
-    /// Updates the flags and the invariants of the fields that overlap a place.
-    pub(crate) fn write(&mut self, heap: &mut Heap, place: Place, values: &Values, how: Write) {
+    /// Updates the flags and the invariants of the fields that overlap a place of a cell.
+    fn write(&mut self, heap: &mut Heap, cell: &Cell, place: Place, values: &Values, how: Write) {
         if heap.class(place.class).is_fixed {
             // Only an initialiser gets here, whose effect is not among the fixed contents.
             heap.has_given_up |= heap.tables.startup.contains(heap.edge.index());
@@ -255,6 +285,7 @@ impl State {
                     values,
                     Write { is_strong: how.is_strong && own.is_scalar(), ..how },
                 );
+                self.check_commit(heap, field, cell);
                 continue;
             }
             let is_covered =
@@ -262,8 +293,11 @@ impl State {
             let is_zero = values.flags == Flags::ZERO;
             let parts = if is_zero && (is_covered || own.bytes == 1) {
                 *values
-            } else if is_zero && self.flags_of(heap, field) == Flags::ZERO {
-                continue;
+            } else if is_zero
+                && (Flags::ZERO | Flags::UNDEFINED).contains(self.flags_of(heap, field))
+            {
+                // It stays indeterminate until its last byte is written.
+                *values
             } else {
                 values.fragmented(&mut heap.sets)
             };
@@ -273,10 +307,11 @@ impl State {
                 &parts,
                 Write { is_strong: how.is_strong && is_covered, ..how },
             );
+            self.check_write(heap, field, &parts, |_| false);
         }
     }
 
-    /// Lets one field have some values.
+    /// Lets one field have some values. Unless they are arbitrary, the caller must check its relations.
     pub(crate) fn update(&mut self, heap: &mut Heap, field: FieldId, values: &Values, how: Write) {
         heap.note_use(field);
         heap.note_cause(field, values.flags, how.cause);
@@ -324,6 +359,8 @@ impl State {
                         &Values::only(pending.flags),
                         Write { cause, ..Write::WEAK },
                     );
+                    // The other fields are checked when they are committed.
+                    self.check_write(heap, field, &Values::only(pending.flags), |_| true);
                 }
             }
         }
@@ -335,7 +372,12 @@ impl State {
             return (heap.fixed_values(place), None);
         }
         let field = heap.field_at(place);
-        (Values { flags: self.flags_of(heap, field), hull: heap.hull(field) }, Some(field))
+        let mut flags = self.flags_of(heap, field);
+        if heap.class(place.class).is_vector {
+            flags |=
+                if place.bytes * 8 == heap.word.bits.into() { Flags::ZERO } else { Flags::NUMBER };
+        }
+        (Values { flags, hull: heap.hull(field) }, Some(field))
     }
 
     pub(crate) fn find_cell(
@@ -360,6 +402,10 @@ impl State {
         is_pointer: bool,
     ) -> Result<Value, Infeasible> {
         let (offset, bytes) = (self.numbers.folded(&offset), i64::from(ty.bits.div_ceil(8)));
+        let location = Location { object, offset, bytes };
+        if self.object(object).pending.is_none() {
+            self.unpack(heap, location)?;
+        }
         if let Some(at) = self.find_cell(object, &offset, bytes) {
             let value = self.cells[at].value;
             if let Some(loaded) = value.object {
@@ -367,6 +413,23 @@ impl State {
             }
             return Ok(Value { ty, ..self.resolved(value) });
         }
+        let cell = self.fetch(heap, location, ty, is_pointer)?;
+        if !self.object(object).flags.intersects(Flags::WILD) && cell.value.as_constant().is_none()
+        {
+            self.add_cell(heap, cell);
+        }
+        self.locate_nonzero(heap, &cell)?;
+        Ok(cell.value)
+    }
+
+    /// A clean cell for a valid location that has none, by the invariants of its fields.
+    pub(crate) fn fetch(
+        &mut self,
+        heap: &mut Heap,
+        Location { object, offset, bytes }: Location,
+        ty: IntTy,
+        is_pointer: bool,
+    ) -> Result<Cell, Infeasible> {
         let places = self.places(heap, object, &offset, bytes);
         let wild = self.object(object).flags & Flags::WILD;
         let extent = Form::constant(bytes.into());
@@ -380,7 +443,12 @@ impl State {
             Provenance { field: None, cause: self.object(object).provenance.cause };
         values.flags |= pending.map_or(Flags::empty(), |pending| pending.flags);
         for &place in places.iter().filter(|_| pending.is_none_or(|pending| pending.has_spilled)) {
-            let (own, field) = self.values_at(heap, place);
+            let (mut own, field) = self.values_at(heap, place);
+            if let Some(field) = field.filter(|_| heap.class(place.class).is_vector)
+                && self.precedes_last_word(heap, object, (&offset, &extent))
+            {
+                own.flags = self.flags_of(heap, field);
+            }
             let before = worst(values.flags);
             values = values.join(&own, &mut heap.sets);
             provenance.field = field;
@@ -393,10 +461,7 @@ impl State {
         {
             self.object_mut(loaded).provenance = provenance;
         }
-        if wild.is_empty() && value.as_constant().is_none() {
-            self.add_cell(heap, Cell { object, offset, value, is_dirty: false, provenance });
-        }
-        Ok(value)
+        Ok(Cell { object, offset, value, is_dirty: false, provenance })
     }
 
     pub(crate) fn add_cell(&mut self, heap: &mut Heap, cell: Cell) {
@@ -418,8 +483,9 @@ impl State {
         object: ObjectIndex,
         offset: Form,
         value: Value,
-    ) {
+    ) -> Result<(), Infeasible> {
         let (offset, bytes) = (self.numbers.folded(&offset), value.bytes());
+        self.unpack(heap, Location { object, offset, bytes })?;
         let places = self.places(heap, object, &offset, bytes);
         let extent = Form::constant(bytes.into());
         let old = self.find_cell(object, &offset, bytes).map(|at| self.cells.remove(at));
@@ -428,7 +494,11 @@ impl State {
         });
         let is_zero =
             self.numbers.interval(&value.form) == Interval::constant(0) && value.object.is_none();
-        let spares_zeros = is_zero || old.is_some_and(|old| self.is_nonzero_character(&old.value));
+        let was_nonzero = old.is_some_and(|old| self.is_nonzero_character(&old.value));
+        let spares_zeros = is_zero || was_nonzero;
+        // The rest of a string that is split in two is still read.
+        let is_split = was_nonzero && self.object(object).terminator.is_some();
+        self.overwrite_sentinel(heap, object, (&offset, &extent), &places);
         if !spares_zeros {
             self.overwrite_terminators(heap, object, (&offset, &extent), &places);
         }
@@ -440,7 +510,15 @@ impl State {
         self.add_cell(heap, Cell { object, offset, value, is_dirty: true, provenance });
         let last = self.cells.len() - 1;
         let is_fixed = places.iter().any(|place| heap.class(place.class).is_fixed);
-        if offset.as_constant().is_none() || !wild.is_empty() || is_fixed {
+        let is_indeterminate = value.object.map(|it| self.object(it)).is_some_and(|it| {
+            it.targets.is_empty()
+                && (it.flags == Flags::UNDEFINED || it.flags.contains(Flags::FOREIGN))
+        });
+        if is_indeterminate && wild.is_empty() && self.object(object).pending.is_none() {
+            // As a flag it is forgotten after the next store, whereas a join would make it any number.
+            self.commit(heap, last);
+            self.cells.remove(last);
+        } else if offset.as_constant().is_none() || !wild.is_empty() || is_fixed {
             self.commit(heap, last);
         } else if self.is_strong(heap, object, &places) {
             self.update_flags(heap, places[0], &value);
@@ -449,9 +527,10 @@ impl State {
             self.as_number(heap, value);
             self.cells.retain(|cell| cell.object != object);
             self.clobber_exposed(heap, wild);
-        } else if is_zero && bytes == 1 {
+        } else if is_zero && bytes == 1 && !is_split {
             self.found_terminator(heap, object, offset);
         }
+        Ok(())
     }
 
     /// Anticipates the strong update of the flags that the commit of a cell will make, so that the

@@ -11,7 +11,7 @@ use numeric::Interval;
 use crate::flags::Flags;
 use crate::form::Form;
 use crate::heap::{Heap, Kind};
-use crate::numbers::Infeasible;
+use crate::numbers::{HUGE, Infeasible};
 use crate::state::{ObjectIndex, State, Value, worst};
 use crate::targets::Target;
 
@@ -142,6 +142,7 @@ impl State {
         alarms: &mut dyn Alarms,
     ) -> Result<(ObjectIndex, Form), Infeasible> {
         let (object, Value { form: offset, .. }) = self.as_pointer(heap, pointer);
+        self.note_access(heap, object);
         let flags = self.object(object).flags;
         let bounds_fault = if write { Fault::OutOfBoundsWrite } else { Fault::OutOfBoundsRead };
         self.raise_without_object(object, flags, &NO_OBJECT, alarms);
@@ -196,7 +197,7 @@ impl State {
     }
 
     /// Bounds the room and the terminator of an anchor that certainly has an object.
-    fn limit_room(&mut self, heap: &mut Heap, object: ObjectIndex) {
+    pub(crate) fn limit_room(&mut self, heap: &mut Heap, object: ObjectIndex) {
         let (data, most) = (*self.object(object), heap.word.max());
         if self.numbers.interval(&data.room).high < most {
             return;
@@ -205,6 +206,7 @@ impl State {
         for target in Arc::clone(heap.sets.get(data.targets)).iter() {
             room = room.max(heap.size(target.class).high.saturating_sub(target.offsets.range.low));
         }
+        let room = room.min(HUGE);
         self.numbers.learn(Some(data.room), Interval::at_most(room));
         self.numbers.learn(data.terminator, Interval::at_most(room.saturating_sub(1)));
     }

@@ -7,13 +7,16 @@ use numeric::Interval;
 use crate::flags::Flags;
 use crate::form::Form;
 use crate::heap::Heap;
+use crate::hull::Values;
 use crate::join::Purpose;
-use crate::numbers::Infeasible;
-use crate::state::{Object, ObjectIndex, State, Value};
-use crate::targets::{Offsets, Target};
+use crate::numbers::{Infeasible, Range};
+use crate::state::{Cell, Object, ObjectIndex, State, Value};
+use crate::targets::{Class, Offsets, Place, Target};
 
 /// The disjuncts of larger conditions are not analysed one by one.
 const LARGE_DISJUNCTION: u32 = 64;
+/// The most targets of an object among which a test of one of its cells selects.
+const MAX_SELECTED: usize = 24;
 
 impl State {
     /// Restricts the state to where a condition has a truth value. That may renumber its objects and
@@ -46,7 +49,7 @@ impl State {
                 }
             }
             ExprKind::Cmp(op, left, right) => {
-                let (left, right) = (self.evaluate(heap, left)?, self.evaluate(heap, right)?);
+                let [left, right] = self.compared(heap, op, [left, right])?;
                 let (op, left, right) = op.holding(left, right, truth);
                 self.assume_comparison(heap, op, left, right)
             }
@@ -76,6 +79,29 @@ impl State {
             }
         }
         Ok(())
+    }
+
+    /// The values of the operands of a comparison. If an integer that holds an address is compared with
+    /// a number, that reveals bits of the address.
+    pub(crate) fn compared(
+        &mut self,
+        heap: &mut Heap,
+        op: CmpOp,
+        operands: [ExprId; 2],
+    ) -> Result<[Value; 2], Infeasible> {
+        let values = [self.evaluate(heap, operands[0])?, self.evaluate(heap, operands[1])?];
+        for (own, other) in [(0, 1), (1, 0)] {
+            let is_test_of_constant =
+                matches!(op, CmpOp::Eq | CmpOp::Ne) && values[other].as_constant().is_some();
+            if values[own].object.is_some()
+                && values[other].object.is_none()
+                && !is_test_of_constant
+                && !heap.has_pointer_type(operands[own])
+            {
+                self.as_number(heap, values[own]);
+            }
+        }
+        Ok(values)
     }
 
     /// The exact difference of two numbers.
@@ -120,17 +146,7 @@ impl State {
             return self.decide(op, &difference);
         }
         let is_equality = matches!(op, CmpOp::Eq | CmpOp::Ne);
-        if is_equality && self.are_distinct(heap, left, right) {
-            return Some(op == CmpOp::Ne);
-        }
-        // Otherwise it reveals bits of an address.
-        let is_pointer =
-            |value: &Value| value.object.is_some() || is_equality && value.as_constant().is_some();
-        if !(is_pointer(&left) && is_pointer(&right)) {
-            self.as_number(heap, left);
-            self.as_number(heap, right);
-        }
-        None
+        (is_equality && self.are_distinct(heap, left, right)).then_some(op == CmpOp::Ne)
     }
 
     /// Whether pointers into one object would compare as their offsets do.
@@ -222,7 +238,11 @@ impl State {
             }
             return match (op, number.as_constant()) {
                 (CmpOp::Eq, Some(0)) => self.assume_null(pointer),
-                (CmpOp::Ne, Some(0)) => self.assume_not_null(pointer),
+                (CmpOp::Ne, Some(0)) => {
+                    self.assume_not_null(pointer)?;
+                    let cell = self.cells.iter().rfind(|cell| cell.value == pointer).copied();
+                    cell.map_or(Ok(()), |cell| self.locate_nonzero(heap, &cell))
+                }
                 _ => Ok(()),
             };
         };
@@ -279,6 +299,84 @@ impl State {
         if targets.is_empty() && object.flags.is_empty() { Err(Infeasible) } else { Ok(()) }
     }
 
+    /// Restricts a pointer that is called to a function with which a condition compares it. As for an
+    /// access, an indeterminate pointer has no object, and a number has only an exposed one.
+    pub(crate) fn assume_callee(
+        &mut self,
+        heap: &mut Heap,
+        cond: ExprId,
+    ) -> Result<(), Infeasible> {
+        let ExprKind::Cmp(_, pointer, function) = heap.module().exprs.get(cond).kind else {
+            return Ok(());
+        };
+        let (function, _) = heap.module().exprs.as_address(function).expect("it is a function");
+        let (class, pointer) = (Class::declared(function), self.evaluate(heap, pointer)?);
+        let (object, _) = self.as_pointer(heap, pointer);
+        let Object { flags, targets, .. } = *self.object(object);
+        let may_be_callee = heap.sets.has_class(targets, class)
+            || flags.contains(Flags::FOREIGN)
+            || flags.contains(Flags::NUMBER) && heap.is_exposed(class);
+        if !may_be_callee {
+            return Err(Infeasible);
+        }
+        let may_hold = |_: &Self, heap: &Heap, _: &Cell, values: &Values| {
+            values.flags.contains(Flags::VALUE) && heap.sets.has_class(values.hull.targets, class)
+        };
+        self.select_holders(heap, |cell| cell.value.object == Some(object), may_hold)
+    }
+
+    /// Removes the targets of objects at which a tested cell cannot have its value. So a test of a tag,
+    /// or a call through a table of functions, tells the classes of an object apart.
+    fn select_holders(
+        &mut self,
+        heap: &mut Heap,
+        is_tested: impl Fn(&Cell) -> bool,
+        may_hold: impl Fn(&Self, &Heap, &Cell, &Values) -> bool,
+    ) -> Result<(), Infeasible> {
+        for at in 0..self.cells.len() {
+            let cell = self.cells[at];
+            let Some(offset) = cell.offset.as_constant().filter(|_| is_tested(&cell)) else {
+                continue;
+            };
+            let holder = *self.object(cell.object);
+            let targets = std::sync::Arc::clone(heap.sets.get(holder.targets));
+            let is_plain =
+                holder.flags.is_empty() && !holder.is_conditional && !holder.is_private();
+            if cell.is_dirty || !is_plain || !(2..=MAX_SELECTED).contains(&targets.len()) {
+                continue;
+            }
+            let mut kept = targets.to_vec();
+            kept.retain(|target| {
+                let at =
+                    target.offsets.as_constant().and_then(|it| i64::try_from(it + offset).ok());
+                let Some(at @ 0..) = at else { return true };
+                let place = Place::scalar(target.class, at, cell.value.bytes());
+                let (values, _) = self.values_at(heap, place);
+                values.flags.intersects(Flags::WILD) || may_hold(self, heap, &cell, &values)
+            });
+            if kept.is_empty() {
+                return Err(Infeasible);
+            }
+            if kept.len() < targets.len() {
+                self.object_mut(cell.object).targets = heap.sets.of(kept);
+            }
+        }
+        Ok(())
+    }
+
+    /// Whether the number in a cell may be among some values.
+    fn may_be_among(&self, _: &Heap, cell: &Cell, values: &Values) -> bool {
+        let ty = cell.value.ty;
+        let own =
+            self.numbers.range_with(&cell.value.form, self.numbers.interval(&cell.value.form));
+        let own = own.wrapped(ty);
+        let intersects = |range: Range| !range.wrapped(ty).interval.meet(own.interval).is_empty();
+        values.flags.contains(Flags::UNDEFINED)
+            || values.flags.contains(Flags::ZERO) && !own.excludes_zero
+            || values.flags.contains(Flags::VALUE)
+                && (!values.hull.targets.is_empty() || values.hull.numbers.is_some_and(intersects))
+    }
+
     pub(crate) fn assume_null(&mut self, pointer: Value) -> Result<(), Infeasible> {
         let Some(index) = pointer.object.filter(|_| !pointer.is_displaced) else { return Ok(()) };
         let object = *self.object(index);
@@ -327,14 +425,33 @@ impl State {
                 self.numbers.assume_within(difference, Interval::constant(0))?;
                 if let (&[(a, x), (b, y)], 0) = (difference.terms(), difference.constant)
                     && x == -y
-                    && [a, b].iter().any(|&side| self.numbers.excludes_zero(&Form::symbol(side)))
                 {
-                    self.numbers.assume_nonzero(&Form::symbol(a))?;
-                    self.numbers.assume_nonzero(&Form::symbol(b))?;
+                    self.identify([a, b].map(Form::symbol))?;
                 }
             }
         }
+        if let Some((symbol, _)) = difference.as_term() {
+            let is_tested = |cell: &Cell| {
+                cell.value.object.is_none() && cell.value.form.as_symbol() == Some(symbol)
+            };
+            self.select_holders(heap, is_tested, Self::may_be_among)?;
+        }
         self.locate_terminators(heap, difference)
+    }
+
+    /// Lets the characters that have one of two equal symbols have the other, so that a later test of
+    /// one bears on both.
+    fn identify(&mut self, [kept, other]: [Form; 2]) -> Result<(), Infeasible> {
+        if self.numbers.excludes_zero(&kept) || self.numbers.excludes_zero(&other) {
+            self.numbers.assume_nonzero(&kept)?;
+            self.numbers.assume_nonzero(&other)?;
+        }
+        for value in self.values_mut().filter(|it| it.ty.bits == 8 && it.object.is_none()) {
+            if value.form == other {
+                value.form = kept;
+            }
+        }
+        Ok(())
     }
 
     /// Makes `other` a pointer relative to the anchor of `kept`, given that both have the same object.

@@ -9,10 +9,11 @@ use cpa_core::domain::{Cfg, Domain, Env, Level, Passes, Setting, Simple, Unit, U
 use rustc_hash::FxHashMap;
 
 use crate::flags::Flags;
+use crate::form::Form;
 use crate::heap::Heap;
 use crate::join::Purpose;
 use crate::numbers::Infeasible;
-use crate::state::{Frame, State, Value};
+use crate::state::{Cell, Frame, State, Value};
 use crate::tables::Tables;
 use crate::targets::{Class, Place};
 use crate::transfer::Transfer;
@@ -34,6 +35,8 @@ const REQUIRED_CHECKS: [Fault; 9] = [
 const MAX_GARBAGE: usize = 250;
 /// Few loops need so many widenings.
 const LATE_WIDENING: u32 = 6;
+/// After so many, an invariant has only variables.
+const LAST_CELLS: u32 = 24;
 
 /// The domain for one module. Its states are meaningful only with it, and within one pass.
 pub struct HeapDomain {
@@ -117,14 +120,19 @@ impl HeapDomain {
         Ok(state)
     }
 
-    fn leave(&mut self, mut state: State, func: FuncId, result: Option<VarId>) -> State {
+    fn leave(
+        &mut self,
+        mut state: State,
+        func: FuncId,
+        result: Option<VarId>,
+    ) -> Result<State, Infeasible> {
         let value = self.cfg.func(func).ret.and_then(|ret| state.local(ret));
         state.frames.pop();
         if let Some(result) = result {
             let value = value.unwrap_or_else(|| state.uninitialised(&self.heap, result));
-            state.assign(&mut self.heap, result, value);
+            state.assign(&mut self.heap, result, value)?;
         }
-        state
+        Ok(state)
     }
 }
 
@@ -160,7 +168,7 @@ impl Domain for HeapDomain {
                 next.extend(self.enter(state, *callee, args))
             }
             (Step::Leave(_), &Op::Call { callee, result, .. }) => {
-                next.push(self.leave(state, callee, result))
+                next.extend(self.leave(state, callee, result))
             }
             _ => unreachable!("only calls are entered and left"),
         }
@@ -170,7 +178,7 @@ impl Domain for HeapDomain {
         &mut self,
         _: &mut Env<'_>,
         mut state: State,
-        [edge, _]: [EdgeId; 2],
+        edges @ [edge, _]: [EdgeId; 2],
         next: &mut [Vec<State>; 2],
     ) {
         let Op::Assume { cond, .. } = self.cfg.edge(edge).op else {
@@ -184,6 +192,10 @@ impl Domain for HeapDomain {
             Ok(None) => [Some((false, state.clone())), Some((true, state))],
         };
         for (truth, mut state) in sides.into_iter().flatten() {
+            let is_selection = heap.tables.selections.contains(&edges[usize::from(truth)]);
+            if is_selection && state.assume_callee(heap, cond).is_err() {
+                continue;
+            }
             if state.assume(heap, cond, truth).is_ok() {
                 next[usize::from(truth)].push(state);
             }
@@ -191,7 +203,8 @@ impl Domain for HeapDomain {
     }
 
     fn leq(&mut self, lesser: &State, greater: &State) -> bool {
-        greater.includes(&mut self.heap, &mut lesser.clone(), false)
+        !greater.evidently_lacks(lesser)
+            && greater.includes(&mut self.heap, &mut lesser.clone(), false)
     }
 
     fn join(&mut self, mut one: State, mut other: State) -> State {
@@ -199,12 +212,19 @@ impl Domain for HeapDomain {
     }
 
     fn widen(&mut self, mut old: State, mut new: State, earlier: u32) -> State {
-        let widened = State::join(&mut self.heap, [&mut old, &mut new], Purpose::Widen(earlier));
+        if earlier >= LAST_CELLS {
+            old.evict_cells(&mut self.heap, |_, _, _| true);
+        }
+        if earlier == 0 {
+            old.adopt_texts(&mut self.heap, &new);
+        }
+        let mut widened =
+            State::join(&mut self.heap, [&mut old, &mut new], Purpose::Widen(earlier));
         if earlier < LATE_WIDENING {
             return widened;
         }
         // Inclusion is the equality with a join, so the state must be in the form that this produces.
-        widened.collected(&mut self.heap, Purpose::Inclusion(false))
+        State::join(&mut self.heap, [&mut widened, &mut new], Purpose::Inclusion(false))
     }
 
     fn key(&self, state: &State, level: Level) -> PartitionKey {
@@ -222,7 +242,17 @@ impl Domain for HeapDomain {
                 _ => {}
             }
         }
-        PartitionKey::of((self.outcome(state), features))
+        // `isspace(*p)` must tell its caller that `*p` is no terminator.
+        let is_zero_character = |cell: &Cell| {
+            let value = cell.value;
+            value.ty.bits == 8
+                && value.object.is_none()
+                && state.numbers.folded(&value.form) == Form::ZERO
+        };
+        let has_read_zero = state.frames.len() > 2
+            && heap.module().is_model(heap.module().func_of(heap.edge.index()))
+            && state.cells.last().is_some_and(|cell| !cell.is_dirty && is_zero_character(cell));
+        PartitionKey::of((self.outcome(state), features, has_read_zero))
     }
 
     fn forget_dead(&self, state: &mut State, _: FuncId, live: &[VarId]) {
@@ -240,6 +270,13 @@ impl Simple for HeapDomain {
     }
 
     fn collect_garbage(&mut self, state: &mut State, is_forced: bool) {
+        if is_forced {
+            state.evict_library_zeros(&mut self.heap);
+            // An invariant can only relate a cursor to a terminator that is there before the loop.
+            for object in Vec::from_iter(state.frame().iter().filter_map(|entry| entry.1.object)) {
+                state.terminator(&mut self.heap, object);
+            }
+        }
         if is_forced || state.numbers.ranges.len().max(state.objects.len()) > MAX_GARBAGE {
             *state =
                 std::mem::replace(state, State::empty(0)).collected(&mut self.heap, Purpose::Merge);

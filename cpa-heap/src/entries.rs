@@ -10,6 +10,7 @@ use rustc_hash::FxBuildHasher;
 
 use crate::flags::{Changes, FlagVector};
 use crate::heap::Heap;
+use crate::relations::RelationId;
 
 /// What a unit has to do with flags.
 #[derive(Default)]
@@ -22,6 +23,8 @@ pub(crate) struct UnitFlags {
     pub(crate) used: FlagVector,
     /// The changes between its entry and its calls of each unit, in its latest analysis.
     pub(crate) calls: IndexMap<Unit, Changes, FxBuildHasher>,
+    /// The first relation that has been proposed since that analysis began.
+    pub(crate) first_new_relation: RelationId,
 }
 
 impl Heap {

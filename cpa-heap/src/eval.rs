@@ -9,13 +9,13 @@ use crate::flags::Flags;
 use crate::form::Form;
 use crate::heap::Heap;
 use crate::numbers::{Infeasible, Range};
-use crate::state::{FAR, Operation, State, Value};
+use crate::state::{FAR, ObjectIndex, Operation, State, Value};
 use crate::targets::Class;
 
 /// The most operations that a state remembers.
 const MAX_OPERATIONS: usize = 12;
 /// A larger expression may have shared parts. Only its variables are visited.
-const LARGE_EXPRESSION: u32 = 400;
+const LARGE_EXPRESSION: u32 = 3000;
 /// The most symbols in a value.
 const MAX_TERMS: usize = 2;
 
@@ -53,27 +53,38 @@ impl State {
         }
     }
 
-    pub(crate) fn assign(&mut self, heap: &mut Heap, var: VarId, value: Value) {
+    pub(crate) fn assign(
+        &mut self,
+        heap: &mut Heap,
+        var: VarId,
+        value: Value,
+    ) -> Result<(), Infeasible> {
         let data = &heap.module().vars[var.index()];
         let value = Value { ty: data.ty, ..value };
         if data.scope == Scope::Global {
             let globals = self.declared(heap, Class::GLOBALS);
-            self.store(heap, globals, Form::constant(Heap::offset_of_variable(var).into()), value);
-        } else {
-            self.set_local(var, value);
+            let offset = Form::constant(Heap::offset_of_variable(var).into());
+            return self.store(heap, globals, offset, value);
         }
+        self.set_local(var, value);
+        Ok(())
     }
 
     /// A form that is congruent to a value. For a pointer that is any address, which exposes its object.
     pub(crate) fn as_number(&mut self, heap: &mut Heap, value: Value) -> Form {
         let value = self.resolved(value);
         let Some(object) = value.object else { return value.form };
+        self.expose(heap, object);
+        self.any_number(value.ty).form
+    }
+
+    /// Lets numbers be addresses within an object.
+    fn expose(&mut self, heap: &mut Heap, object: ObjectIndex) {
         self.publish(heap, object);
         heap.expose(self.object(object).targets);
         if self.object(object).flags.contains(Flags::FOREIGN) {
             heap.expose_all();
         }
-        self.any_number(value.ty).form
     }
 
     fn number(&mut self, heap: &mut Heap, id: ExprId) -> Result<Form, Infeasible> {
@@ -139,8 +150,18 @@ impl State {
                 if let Some(truth) = self.truth(heap, cond)? {
                     return self.evaluate(heap, if truth { yes } else { no });
                 }
-                let (yes, no) = (self.evaluate(heap, yes)?, self.evaluate(heap, no)?);
-                return self.either(heap, [yes, no], ty);
+                let values = [self.evaluate(heap, yes)?, self.evaluate(heap, no)?];
+                if values.iter().any(|value| value.object.is_some()) {
+                    return self.either(heap, values, ty);
+                }
+                let ranges = [(true, yes), (false, no)].map(|(truth, side)| {
+                    let mut state = self.clone();
+                    state.assume(heap, cond, truth).ok()?;
+                    let value = state.number(heap, side).ok()?;
+                    Some(state.numbers.range(&value).wrapped(ty))
+                });
+                let range = ranges.into_iter().flatten().reduce(|one, other| one.join(&other));
+                self.numbers.any(range.ok_or(Infeasible)?)
             }
             _ => return self.opaque(heap, id),
         };
@@ -192,9 +213,24 @@ impl State {
             }
             PointerExpr::Distance(left, right) => {
                 let (left, right) = (self.evaluate(heap, left)?, self.evaluate(heap, right)?);
-                self.binary(heap, BinOp::Sub, Value { ty, ..left }, Value { ty, ..right })
+                let (left, right) = (self.resolved(left), self.resolved(right));
+                let distance = match (left.object, right.object) {
+                    (Some(one), Some(other)) => self.distance(heap, [left, right], [one, other]),
+                    // The distance from a null pointer is an address.
+                    _ => self.as_number(heap, left).minus(&self.as_number(heap, right)),
+                };
+                match distance {
+                    Some(distance) => Value::number(self.simplified(distance, ty), ty),
+                    None => self.any_number(ty),
+                }
             }
-            PointerExpr::Expose(pointer) => Value { ty, ..self.evaluate(heap, pointer)? },
+            PointerExpr::Expose(pointer) => {
+                let pointer = self.evaluate(heap, pointer)?;
+                if let Some(object) = pointer.object {
+                    self.expose(heap, object);
+                }
+                Value { ty, ..pointer }
+            }
         })
     }
 
@@ -452,7 +488,7 @@ impl State {
                 }
             }
             ExprKind::Cmp(op, left, right) => {
-                let (left, right) = (self.evaluate(heap, left)?, self.evaluate(heap, right)?);
+                let [left, right] = self.compared(heap, op, [left, right])?;
                 self.compare(heap, op, left, right)
             }
             _ => {

@@ -24,6 +24,8 @@ bitflags::bitflags! {
         const DANGLING = 1 << 5;
         /// For a field, a pointer that no zero byte follows in its object.
         const UNTERMINATED = 1 << 6;
+        /// A pointer to an object that is not the latest of a class which counts as single.
+        const SUPERSEDED = 1 << 7;
 
         const WILD = Self::NUMBER.bits() | Self::FOREIGN.bits();
         const NO_OBJECT = Self::ZERO.bits() | Self::UNDEFINED.bits() | Self::WILD.bits();
@@ -38,8 +40,14 @@ impl Flags {
     pub(crate) const EXISTS: Self = Self::VALUE;
     /// The lifetime of one of its objects has ended.
     pub(crate) const RELEASED: Self = Self::DANGLING;
+    /// A new object has superseded one that may have been live.
+    pub(crate) const RENEWED: Self = Self::SUPERSEDED;
     /// A zero byte in one of its objects has been overwritten.
     pub(crate) const OVERWRITTEN: Self = Self::UNTERMINATED;
+    /// It is a [text](crate::heap::Heap::is_text) that may have no zero byte.
+    pub(crate) const NO_TERMINATOR: Self = Self::UNDEFINED;
+    /// What a write does that may hit any zero byte.
+    pub(crate) const CLOBBERED: Self = Self::OVERWRITTEN.union(Self::NO_TERMINATOR);
 }
 
 /// A set of bytes at the same offsets in all objects of a class, or the state of the class itself.

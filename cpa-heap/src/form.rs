@@ -2,6 +2,7 @@
 //! Short linear forms over the symbols of one state.
 
 use std::fmt;
+use std::hash::{Hash, Hasher};
 
 use num_integer::{div_ceil, gcd};
 
@@ -21,7 +22,7 @@ pub(crate) const MAX_COEFFICIENT: i128 = 1 << 24;
 const MAX_CONSTANT: i128 = 1 << 118;
 
 /// A sum of up to four multiples of symbols, and a constant.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Form {
     /// In ascending order of the symbols, padded with zero coefficients.
     terms: [(Symbol, i32); CAPACITY],
@@ -185,6 +186,15 @@ impl Form {
             sum = sum.plus(coefficient.into(), &of(symbol)?)?;
         }
         Some(sum)
+    }
+}
+
+impl Hash for Form {
+    /// Most forms have at most one term and a small constant.
+    fn hash<H: Hasher>(&self, state: &mut H) {
+        let (symbol, coefficient) = self.terms[0];
+        state.write_u64(u64::from(symbol.0) << 32 | u64::from(coefficient as u32));
+        state.write_u64(self.constant as u64 ^ u64::from(self.terms[1].0.0) << 48);
     }
 }
 

@@ -8,7 +8,7 @@
 
 use num_integer::{div_ceil, div_floor, gcd};
 use numeric::Interval;
-use rustc_hash::FxHashMap;
+use rustc_hash::{FxBuildHasher, FxHashMap};
 use smallvec::SmallVec;
 
 use crate::form::{Form, MAX_COEFFICIENT, Symbol};
@@ -26,6 +26,8 @@ const MAX_COMPARED: usize = 16;
 const MAX_IMAGES: usize = 4;
 /// A guessed inequality is kept only if its constant is at most this.
 const MAX_SLACK: i128 = 1 << 12;
+/// The most by which an inequality is taken to change in each iteration.
+const MAX_STEP: i128 = 64;
 
 struct Generalised {
     instances: [Form; 2],
@@ -49,7 +51,12 @@ const COUNTER: [Form; 2] = [Form::ZERO, Form::constant(1)];
 
 impl<'a> Generalisation<'a> {
     pub(crate) fn new(sides: [&'a Numbers; 2], purpose: Purpose) -> Self {
-        Self { sides, purpose, symbols: Vec::with_capacity(32), known: FxHashMap::default() }
+        Self {
+            sides,
+            purpose,
+            symbols: Vec::with_capacity(32),
+            known: FxHashMap::with_capacity_and_hasher(32, FxBuildHasher),
+        }
     }
 
     /// A form for a distance in bytes, which at least one side has.
@@ -175,7 +182,10 @@ impl<'a> Generalisation<'a> {
             if let Some(side) = symbol.witnessed {
                 range.mask |= [a, b][1 - side].mask;
             }
-            if !matches!(self.purpose, Purpose::Merge | Purpose::Interface(_)) {
+            // What a loop does not change keeps its landmarks for an enclosing loop.
+            if !matches!(self.purpose, Purpose::Merge | Purpose::Interface(_))
+                && a.interval != range.interval
+            {
                 range.landmarks = Interval::TOP;
             }
             range.interval = range.interval.meet(limits).non_empty().unwrap_or(range.interval);
@@ -185,7 +195,9 @@ impl<'a> Generalisation<'a> {
             let [first, second] = &symbol.instances;
             let is_renamed = first.as_symbol().is_some() && second.as_symbol().is_some();
             if symbol.scale != 0
-                && (!is_renamed || a.interval != b.interval || self.purpose.is_interface())
+                && (!is_renamed
+                    || (a.interval, a.tests) != (b.interval, b.tests)
+                    || self.purpose.is_interface())
             {
                 changed.push(at);
             }
@@ -200,7 +212,12 @@ impl<'a> Generalisation<'a> {
         let numbers = self.sides[side];
         match form.as_symbol() {
             Some(symbol) => {
-                let own = numbers.ranges[symbol.index()];
+                let mut own = numbers.ranges[symbol.index()];
+                // The inequalities may be about symbols that the join drops. A state that must be
+                // reproduced or widened stays as it is.
+                if side == 1 || self.purpose == Purpose::Merge {
+                    own.interval = numbers.tightened(symbol);
+                }
                 Range {
                     excludes_zero: own.excludes_zero || !own.interval.contains(0),
                     mask: own.mask & Range::new(own.interval).mask,
@@ -228,6 +245,9 @@ impl<'a> Generalisation<'a> {
             if !tried.contains(&candidate) {
                 tried.push(candidate);
                 self.try_relation(numbers, candidate, Some(side), may_weaken);
+                if let Some(tilted) = self.tilted(&candidate, side) {
+                    self.insert(numbers, tilted);
+                }
             }
         }
         if !only_keeps && self.purpose != Purpose::Merge {
@@ -237,7 +257,7 @@ impl<'a> Generalisation<'a> {
             let compared = Vec::from_iter(changed.iter().filter(is_real).take(most).copied());
             for (position, &one) in compared.iter().enumerate() {
                 for &other in &compared[..position] {
-                    self.compare(numbers, one, other);
+                    self.compare(numbers, [one, other], &tried);
                 }
             }
         }
@@ -245,12 +265,17 @@ impl<'a> Generalisation<'a> {
         numbers.relations.sort_unstable();
     }
 
-    /// Guesses the inequalities between two symbols, as the program's values have them.
-    fn compare(&self, numbers: &mut Numbers, one: usize, other: usize) {
+    /// Guesses the inequalities between two symbols, as the program's values have them. A widening
+    /// does not guess those again that it has `tried`, since their constants would only grow.
+    fn compare(&self, numbers: &mut Numbers, [one, other]: [usize; 2], tried: &[Form]) {
         let term = |at: usize| Form::term(Symbol(at as u32), self.symbols[at].scale as i32);
         if let Some(difference) = term(one).minus(&term(other)).map(|form| form.normalised()) {
-            self.try_relation(numbers, difference, None, true);
-            self.try_relation(numbers, difference.negated(), None, true);
+            for form in [difference, difference.negated()] {
+                let is_tried = tried.iter().any(|known| known.has_same_terms(&form));
+                if !is_tried || self.purpose.widenings().is_none() {
+                    self.try_relation(numbers, form, None, true);
+                }
+            }
         }
     }
 
@@ -275,6 +300,8 @@ impl<'a> Generalisation<'a> {
                 own.extend(image.plus(-step, &Form::symbol(counter)));
             }
         }
+        let is_kept = |symbol: Symbol| !images[symbol.index()].is_empty();
+        let projected = if only_keeps { Vec::new() } else { self.sides[side].projected(is_kept) };
         let mut add = |form: &Form, extra: Form| {
             let mut all = SmallVec::<[Form; 2]>::from_iter([extra.shifted(form.constant)]);
             for &(symbol, coefficient) in form.terms() {
@@ -287,7 +314,7 @@ impl<'a> Generalisation<'a> {
             }
             candidates.extend(all.into_iter().map(|form| (side, form.normalised())));
         };
-        for relation in &self.sides[side].relations {
+        for relation in self.sides[side].relations.iter().chain(&projected) {
             add(relation, Form::ZERO);
         }
         for (at, generalised) in self.symbols.iter().enumerate().filter(|_| !only_keeps) {
@@ -313,11 +340,7 @@ impl<'a> Generalisation<'a> {
         }
         let plain = numbers.interval(&form).high;
         // What the ranges imply is kept where a widening may yet enlarge them.
-        if plain <= 0
-            && origin.is_some()
-            && self.purpose != Purpose::Merge
-            && !matches!(self.purpose, Purpose::Widen(0) | Purpose::Inclusion(_))
-        {
+        if plain <= 0 && origin.is_some() && matches!(self.purpose, Purpose::Interface(_)) {
             return;
         }
         let (mut excess, enough) = if origin.is_some() { (0, 0) } else { (-HUGE, i128::MIN) };
@@ -336,6 +359,29 @@ impl<'a> Generalisation<'a> {
         if (excess != 0 || origin.is_none()) && form.constant.abs() > MAX_SLACK {
             return;
         }
+        self.insert(numbers, form);
+    }
+
+    /// The convex hull of an inequality of one side and its weaker form on the other side, after the first
+    /// iteration of a loop: `start + 1 <= end` with `i = 0` and `start + 2 <= end` with `i = 1` give
+    /// `start + i + 1 <= end`.
+    fn tilted(&self, form: &Form, origin: usize) -> Option<Form> {
+        let &counter = self.known.get(&COUNTER).filter(|_| self.purpose == Purpose::Widen(0))?;
+        if form.terms().is_empty() || form.terms().iter().any(|term| term.0 == counter) {
+            return None;
+        }
+        let other = 1 - origin;
+        let excess = self.sides[other].upper(&self.instance(other, form)?, 2, 0);
+        if !(1..=MAX_STEP).contains(&excess) {
+            return None;
+        }
+        match origin {
+            0 => form.plus(-excess, &Form::symbol(counter)),
+            _ => form.shifted(-excess).plus(excess, &Form::symbol(counter)),
+        }
+    }
+
+    fn insert(&self, numbers: &mut Numbers, form: Form) {
         match numbers.relations.iter_mut().find(|known| known.has_same_terms(&form)) {
             Some(known) => known.constant = known.constant.max(form.constant),
             None => numbers.relations.push(form),

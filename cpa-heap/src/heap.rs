@@ -6,17 +6,22 @@
 
 use std::sync::Arc;
 
-use cfa::{AllocKind, Derivation, EdgeId, IntTy, Module, ObjectId, Op, Scope, VarId};
+use cfa::{
+    AllocKind, Derivation, EdgeId, ExprId, ExprKind, IntTy, Module, ObjectId, Op, PointerExpr,
+    Scope, VarId,
+};
 use cpa_core::domain::{Origin, Unit};
-use fixedbitset::FixedBitSet;
 use numeric::Interval;
 use rustc_hash::FxHashMap;
 
 use crate::entries::UnitFlags;
+use crate::exposure::Exposure;
 use crate::flags::{FieldId, FlagVector, Flags};
 use crate::hull::{Hull, Initialisers, Values};
+use crate::relations::{Relation, RelationId};
+use crate::schedule::{Readers, Schedule};
 use crate::tables::Tables;
-use crate::targets::{Class, END, Offsets, Place, TargetSet, TargetSets};
+use crate::targets::{Class, END, Place, TargetSets};
 
 /// The distance between the fields of [`Class::GLOBALS`].
 const VARIABLE_STRIDE: i64 = 16;
@@ -60,29 +65,6 @@ pub(crate) enum Kind {
     Library,
 }
 
-/// The units that have read an unknown since it has last grown.
-#[derive(Clone, Default)]
-pub(crate) struct Readers(FixedBitSet);
-
-/// Which units must be analysed again.
-#[derive(Default)]
-pub(crate) struct Schedule {
-    pub(crate) stale: FixedBitSet,
-    /// The unit that is being analysed.
-    pub(crate) current: Unit,
-}
-
-impl Schedule {
-    pub(crate) fn read(&self, readers: &mut Readers) {
-        readers.0.grow_and_insert(self.current.index());
-    }
-
-    pub(crate) fn wake(&mut self, readers: &mut Readers) {
-        self.stale.union_with(&readers.0);
-        readers.0.clear();
-    }
-}
-
 pub(crate) struct ClassData {
     pub(crate) kind: Kind,
     /// `None` for the global variables.
@@ -90,13 +72,17 @@ pub(crate) struct ClassData {
     /// The edge that allocates its objects.
     pub(crate) allocation: Option<EdgeId>,
     pub(crate) is_read_only: bool,
+    /// Whether it is `argv`. The flags of its fields leave out the null pointer at its end.
+    pub(crate) is_vector: bool,
     /// Whether its contents are those of its initialiser for good. It then has no fields.
     pub(crate) is_fixed: bool,
     /// The sizes of its objects in bytes; empty until one is allocated.
     size: Interval,
     size_updates: u32,
-    /// Whether several of its objects may be live at once.
-    is_many: bool,
+    /// Whether one of its objects may be accessed after the allocation of another.
+    pub(crate) is_many: bool,
+    /// Whether one of its objects may be allocated while another is live.
+    pub(crate) is_renewed: bool,
     /// The least offset of a zero byte that is relied on to end a string.
     first_terminator: i64,
     readers: Readers,
@@ -107,6 +93,8 @@ pub(crate) struct ClassData {
     holder_readers: Readers,
     status: Option<FieldId>,
     pub(crate) is_exposed: bool,
+    /// Whether one of its fields has a relation.
+    pub(crate) has_relations: bool,
 }
 
 pub(crate) struct Field {
@@ -120,18 +108,9 @@ pub(crate) struct Field {
     /// The fields that share bytes with it, itself included.
     overlapping: Vec<FieldId>,
     overlap_readers: Readers,
+    pub(crate) relations: Vec<RelationId>,
     /// For each flag, the first edge that has set it.
     causes: [Option<EdgeId>; 8],
-}
-
-/// The objects whose addresses a number may be (the model PNVI-ae of ISO/IEC TS 6010).
-#[derive(Default)]
-pub(crate) struct Exposure {
-    pub(crate) is_total: bool,
-    /// Whether a load through a number has happened, which exposes what exposed objects point to.
-    is_transitive: bool,
-    pub(crate) classes: Vec<Class>,
-    pub(crate) readers: Readers,
 }
 
 /// What tells the classes of allocated objects apart.
@@ -160,6 +139,7 @@ pub(crate) struct Heap {
     pub(crate) classes: Vec<ClassData>,
     sites: FxHashMap<Site, Class>,
     pub(crate) fields: Vec<Field>,
+    pub(crate) relations: Vec<Relation>,
     /// The field that has each place.
     known: FxHashMap<Place, FieldId>,
     fixed_values: FxHashMap<Place, Values>,
@@ -182,10 +162,12 @@ impl ClassData {
             origin,
             allocation: None,
             is_read_only: false,
+            is_vector: false,
             is_fixed: false,
             size,
             size_updates: 0,
             is_many: false,
+            is_renewed: false,
             first_terminator: END,
             readers: Readers::default(),
             fields: Vec::new(),
@@ -194,6 +176,7 @@ impl ClassData {
             holder_readers: Readers::default(),
             status: None,
             is_exposed: false,
+            has_relations: false,
         }
     }
 
@@ -239,6 +222,7 @@ impl Heap {
             classes,
             sites: FxHashMap::default(),
             fields: Vec::new(),
+            relations: Vec::new(),
             known: FxHashMap::default(),
             fixed_values: FxHashMap::default(),
             census_readers: Readers::default(),
@@ -256,6 +240,14 @@ impl Heap {
 
     pub(crate) fn signed_word(&self) -> IntTy {
         IntTy { signed: true, ..self.word }
+    }
+
+    pub(crate) fn has_pointer_type(&self, id: ExprId) -> bool {
+        match self.module().exprs.get(id).kind {
+            ExprKind::Var(var) => self.tables.is_pointer[var.index()],
+            ExprKind::Pointer(PointerExpr::Address(..) | PointerExpr::Offset { .. }) => true,
+            _ => false,
+        }
     }
 
     pub(crate) fn class(&self, class: Class) -> &ClassData {
@@ -277,6 +269,22 @@ impl Heap {
     pub(crate) fn is_fixed_string(&self, class: Class) -> bool {
         let initialisers = Initialisers { module: self.module(), contents: &self.tables.initial };
         self.class(class).declared().is_some_and(|object| initialisers.is_fixed_string(object))
+    }
+
+    /// Whether a class is a declared array of characters that may change. Its status says whether it
+    /// holds a string.
+    pub(crate) fn is_text(&self, class: Class) -> bool {
+        let data = self.class(class);
+        let object = data.declared().map(|object| &self.module().objects[object.index()]);
+        !data.is_fixed && object.is_some_and(|object| object.align == 1 && object.size > 1)
+    }
+
+    /// Whether the last byte of a declared object is zero at the start of the program.
+    fn starts_terminated(&self, class: Class) -> bool {
+        let initialisers = Initialisers { module: self.module(), contents: &self.tables.initial };
+        let object = self.class(class).declared().expect("it is declared");
+        let size = self.module().objects[object.index()].size as i64;
+        initialisers.number(object, size - 1, 1) == Some(0)
     }
 
     /// The class of the objects of a site.
@@ -305,6 +313,7 @@ impl Heap {
         self.classes.push(ClassData {
             allocation: Some(site.edge),
             is_read_only,
+            is_vector: how == AllocKind::Arguments,
             ..ClassData::new(kind, Some(origin), NO_SIZE)
         });
         self.sites.insert(site, class);
@@ -322,6 +331,7 @@ impl Heap {
     }
 
     pub(crate) fn add_size(&mut self, class: Class, new: Interval) {
+        let largest = i128::from(self.module().machine.largest_object());
         let (most, data) = (self.word.max(), &mut self.classes[class.index()]);
         if data.size.is_empty() {
             data.size = new;
@@ -331,20 +341,34 @@ impl Heap {
             data.size = data.size.join(new);
         } else {
             let low = if new.low < data.size.low { new.low.min(1) } else { data.size.low };
-            let high = if new.high > data.size.high { most } else { data.size.high };
+            // The limits of `int`, and of the allocations that succeed, bound many sizes.
+            let limits = [i32::MAX.into(), largest].into_iter().filter(|&it| it >= new.high);
+            let high = if new.high > data.size.high {
+                limits.min().unwrap_or(most)
+            } else {
+                data.size.high
+            };
             data.size = Interval::new(low, high);
         }
         data.size_updates += 1;
         self.schedule.wake(&mut data.readers);
     }
 
-    /// Whether at most one object of a class is live at any time.
+    /// Whether only the latest object of a class is ever accessed (Balakrishnan and Reps, 2006). Its flags
+    /// then say nothing about the others.
     pub(crate) fn is_single(&mut self, class: Class) -> bool {
         let data = &mut self.classes[class.index()];
         if !data.is_many && matches!(data.origin, Some(Origin::Allocated(_))) {
             self.schedule.read(&mut data.readers);
         }
         !data.is_many
+    }
+
+    pub(crate) fn note_renewal(&mut self, class: Class) {
+        let data = &mut self.classes[class.index()];
+        if !std::mem::replace(&mut data.is_renewed, true) {
+            self.schedule.wake(&mut data.readers);
+        }
     }
 
     pub(crate) fn note_many(&mut self, class: Class) {
@@ -359,6 +383,11 @@ impl Heap {
         let data = &mut self.classes[place.class.index()];
         self.schedule.read(&mut data.readers);
         data.first_terminator < place.end()
+    }
+
+    /// Whether all writes to a class are noted in its status.
+    pub(crate) fn is_relied_on_as_string(&self, class: Class) -> bool {
+        self.class(class).first_terminator == 0
     }
 
     /// Notes that a zero byte at this offset, or a later one, is relied on.
@@ -395,6 +424,7 @@ impl Heap {
             readers: Readers::default(),
             overlapping: Vec::new(),
             overlap_readers: Readers::default(),
+            relations: Vec::new(),
             causes: [None; 8],
         });
         FieldId(self.fields.len() as u32 - 1)
@@ -407,6 +437,11 @@ impl Heap {
         }
         let field = self.new_field(Place::scalar(class, 0, 0));
         self.classes[class.index()].status = Some(field);
+        if self.is_text(class) && !self.starts_terminated(class) {
+            let mut flags = FlagVector::default();
+            flags.set(field, Flags::NO_TERMINATOR);
+            self.extend_entry(Unit::START, flags);
+        }
         field
     }
 
@@ -487,19 +522,37 @@ impl Heap {
         self.initialise(field);
     }
 
-    /// Adds the values that a field has at the start of the program.
-    fn initialise(&mut self, field: FieldId) {
+    /// Makes the units stale that have read the invariant of a field.
+    pub(crate) fn wake_readers(&mut self, field: FieldId) {
+        self.schedule.wake(&mut self.fields[field.index()].readers);
+    }
+
+    /// Makes the units stale that have written to a field.
+    pub(crate) fn wake_writers(&mut self, field: FieldId) {
+        for other in self.field(field).overlapping.clone() {
+            self.schedule.wake(&mut self.fields[other.index()].overlap_readers);
+        }
+        let class = self.field(field).place.class;
+        self.schedule.wake(&mut self.classes[class.index()].field_readers);
+    }
+
+    /// The values that a field has at the start of the program, if its object exists then.
+    pub(crate) fn first_values(&mut self, field: FieldId) -> Option<Values> {
         let place = self.field(field).place;
-        let values = match self.class(place.class).origin {
-            _ if place.bytes == 0 => return,
-            Some(Origin::Allocated(_)) => return,
+        match self.class(place.class).origin {
+            _ if place.bytes == 0 => None,
+            Some(Origin::Allocated(_)) => None,
             Some(Origin::Declared(object))
                 if self.module().objects[object.index()].scope == Scope::Global =>
             {
-                self.initial_values(object, place)
+                Some(self.initial_values(object, place))
             }
-            _ => Values::only(Flags::UNDEFINED),
-        };
+            _ => Some(Values::only(Flags::UNDEFINED)),
+        }
+    }
+
+    fn initialise(&mut self, field: FieldId) {
+        let Some(values) = self.first_values(field) else { return };
         self.extend(field, &values.hull, Source::Constant, self.edge);
         let mut flags = FlagVector::default();
         flags.set(field, values.flags);
@@ -511,7 +564,7 @@ impl Heap {
         initialisers.values(object, place, &mut self.sets)
     }
 
-    /// The values at a place in a class whose contents are fixed.
+    /// The first values at a place in a static object. It keeps them if its contents are fixed.
     pub(crate) fn fixed_values(&mut self, place: Place) -> Values {
         if let Some(&values) = self.fixed_values.get(&place) {
             return values;
@@ -565,7 +618,7 @@ impl Heap {
             grown = old.widen(new, data.place.bytes, *weight < FINAL_WEIGHT, &mut self.sets);
         }
         if let Some(range) = &mut grown.numbers {
-            range.landmarks = Interval::TOP;
+            (range.landmarks, range.tests) = (Interval::TOP, 0);
         }
         data.hull = grown;
         self.schedule.wake(&mut data.readers);
@@ -597,43 +650,5 @@ impl Heap {
     /// The first edge that has set one flag of a field.
     pub(crate) fn cause(&self, field: FieldId, flag: Flags) -> Option<EdgeId> {
         *self.field(field).causes.get(flag.bits().trailing_zeros() as usize)?
-    }
-
-    /// Lets numbers be the addresses of the objects of some classes.
-    pub(crate) fn expose(&mut self, targets: TargetSet) {
-        for target in Arc::clone(self.sets.get(targets)).iter() {
-            if !std::mem::replace(&mut self.classes[target.class.index()].is_exposed, true) {
-                self.exposure.classes.push(target.class);
-                self.schedule.wake(&mut self.exposure.readers);
-                if self.exposure.is_transitive {
-                    self.expose_contents(target.class);
-                }
-            }
-        }
-    }
-
-    pub(crate) fn expose_all(&mut self) {
-        if !std::mem::replace(&mut self.exposure.is_total, true) {
-            self.schedule.wake(&mut self.exposure.readers);
-        }
-    }
-
-    /// Notes a load through a number, whose result may be any pointer that an exposed object holds.
-    pub(crate) fn expose_transitively(&mut self) {
-        if !self.exposure.is_total && !std::mem::replace(&mut self.exposure.is_transitive, true) {
-            self.exposure.classes.clone().into_iter().for_each(|class| self.expose_contents(class));
-        }
-    }
-
-    fn expose_contents(&mut self, class: Class) {
-        let all = Offsets::new(Interval::NATURAL, 1, 0).and_then(|all| Place::at(class, all, 1));
-        let place = all.expect("there are such offsets");
-        let hull = if self.class(class).is_fixed {
-            self.fixed_values(place).hull
-        } else {
-            let field = self.field_at(place);
-            self.field(field).hull
-        };
-        self.expose(hull.fragments);
     }
 }

@@ -82,16 +82,19 @@ struct Join<'a> {
 impl State {
     /// An upper bound of two states. The dirty cells that it lacks are committed in them.
     pub(crate) fn join(heap: &mut Heap, mut sides: [&mut Self; 2], purpose: Purpose) -> Self {
-        sides.iter_mut().for_each(|side| side.normalise());
+        for side in &mut sides {
+            side.commit_consistent_cells(heap);
+            side.normalise();
+        }
         let [a, b] = [&*sides[0], &*sides[1]];
         let mut join = Join {
             heap,
             sides: [a, b],
             purpose,
             forms: Generalisation::new([&a.numbers, &b.numbers], purpose),
-            pairs: Vec::new(),
-            objects: Vec::new(),
-            matches: Vec::new(),
+            pairs: Vec::with_capacity(a.objects.len() + 4),
+            objects: Vec::with_capacity(a.objects.len() + 4),
+            matches: Vec::with_capacity(a.cells.len()),
         };
         let frames = (0..a.frames.len()).map(|depth| join.frame(depth)).collect();
         join.cells();
@@ -127,6 +130,22 @@ impl State {
     /// Whether this state, which is the result of a join, includes another one.
     pub(crate) fn includes(&self, heap: &mut Heap, other: &mut Self, is_interface: bool) -> bool {
         Self::join(heap, [&mut self.clone(), other], Purpose::Inclusion(is_interface)) == *self
+    }
+
+    /// Whether a variable has values in another state that it lacks in this one. That saves most of the
+    /// tests of inclusion that would fail.
+    pub(crate) fn evidently_lacks(&self, other: &Self) -> bool {
+        self.frame().iter().any(|&(var, ours)| {
+            let Some(theirs) = other.local(var).filter(|it| it.object.is_none()) else {
+                return false;
+            };
+            let (general, specific) =
+                (self.numbers.interval(&ours.form), other.numbers.interval(&theirs.form));
+            ours.object.is_none()
+                && specific.fits(theirs.ty)
+                && !specific.leq(general)
+                && !other.numbers.bounds(&theirs.form).leq(general)
+        })
     }
 
     /// Makes all numbers exact, and replaces what has only one value by a constant.
@@ -310,6 +329,17 @@ impl Join<'_> {
         if let Some(index) = found {
             return ObjectIndex(index as u32);
         }
+        // A loop invariant keeps its anchors, which could otherwise move on in each iteration.
+        let is_invariant = matches!(self.purpose, Purpose::Widen(1..) | Purpose::Inclusion(false));
+        let deltas = match deltas[1].minus(&deltas[0]) {
+            Some(difference)
+                if is_invariant && deltas[0].as_constant().is_some() && objects[0].is_some() =>
+            {
+                [Form::ZERO, difference]
+            }
+            _ if is_invariant && objects[0].is_some() => [Form::ZERO; 2],
+            _ => deltas,
+        };
         for side in (0..2).filter(|_| is_moved) {
             if let Side::Object(object, shift) = &mut pair[side] {
                 let data = self.sides[side].object(*object);
@@ -382,13 +412,21 @@ impl Join<'_> {
             let Some(other) = object.declared.and_then(|class| b.find_declared(class)) else {
                 continue;
             };
-            let is_string = object.terminator.is_some()
-                && b.object(other).terminator.is_some()
-                && !object.declared.is_some_and(|class| self.heap.class(class).is_fixed);
+            let class = object.declared.expect("it has been found by its class");
+            if self.heap.class(class).is_fixed {
+                continue;
+            }
+            // The status of a text says as much as a terminator in its last byte.
+            let is_implied = |object: &Object| {
+                self.heap.is_text(class) && object.terminator == Some(object.room.shifted(-1))
+            };
+            let is_string = [object, b.object(other)]
+                .iter()
+                .all(|&object| object.terminator.is_some() && !is_implied(object));
             let is_shared = |cell: &Cell| {
                 cell.object == index
                     && (b.find_cell(other, &cell.offset, cell.value.bytes()).is_some()
-                        || self.purpose == Purpose::Merge && cell.offset.as_constant().is_none())
+                        || !self.purpose.is_interface() && cell.offset.as_constant().is_none())
             };
             if (is_string || a.cells.iter().any(is_shared))
                 && !self.objects.iter().any(|known| known.declared == object.declared)
@@ -429,7 +467,7 @@ impl Join<'_> {
             (positions[side], values[side]) = (Some(at), Some(cell.value));
             let mut other_offset = Some(offset);
             if offset.as_constant().is_none() {
-                let is_wanted = self.purpose == Purpose::Merge && side == 0 && theirs.is_some();
+                let is_wanted = !self.purpose.is_interface() && side == 0 && theirs.is_some();
                 let Some(found) = self.forms.translated(&offset).filter(|_| is_wanted) else {
                     continue;
                 };

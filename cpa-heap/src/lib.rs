@@ -38,10 +38,12 @@
 //! |---|---|
 //! | `domain`, `tables` | the domain value; static properties of the module |
 //! | `targets`, `hull`, `heap` | classes, places and points-to sets; sets of values; the invariants of all fields |
+//! | `schedule`, `exposure` | which units depend on which unknowns; the objects that numbers may point to |
 //! | `flags` | what is flow-sensitive about a field: null, dangling, unterminated |
 //! | `form`, `numbers`, `state` | linear forms; their bounds; states |
 //! | `eval`, `conditions` | machine arithmetic and comparisons |
-//! | `cells`, `blocks`, `strings`, `lifetimes` | loads and stores; copies and fills; terminators; allocation and release |
+//! | `cells`, `blocks`, `strings`, `sentinels`, `lifetimes` | loads and stores; copies and fills; the ends of strings and of tables; allocation and release |
+//! | `relations`, `unpacking` | invariants between two fields; how states guess, assume and check them |
 //! | `checks`, `transfer` | alarms; edges |
 //! | `join`, `generalisation` | anti-unification and its constraints |
 //! | `units`, `entries` | the entry and exit states of functions; the flags at their entries |
@@ -54,6 +56,7 @@ mod conditions;
 mod domain;
 mod entries;
 mod eval;
+mod exposure;
 mod flags;
 mod form;
 mod generalisation;
@@ -63,12 +66,16 @@ mod join;
 mod lifetimes;
 mod membership;
 mod numbers;
+mod relations;
+mod schedule;
+mod sentinels;
 mod state;
 mod strings;
 mod tables;
 mod targets;
 mod transfer;
 mod units;
+mod unpacking;
 
 pub use domain::HeapDomain;
 pub use state::State;

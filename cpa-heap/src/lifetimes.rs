@@ -8,7 +8,6 @@ use std::sync::Arc;
 
 use cfa::{AllocKind, FuncId, ObjectId, Op};
 use cfa_analysis::Damage;
-use cpa_core::domain::Origin;
 
 use crate::cells::Write;
 use crate::flags::{FieldId, Flags};
@@ -32,14 +31,14 @@ impl State {
             self.numbers.bounds(&size).meet(numeric::Interval::of_type(heap.word)),
         );
         let status = heap.status(class);
-        if self.flags_of(heap, status).contains(Flags::EXISTS) {
-            heap.note_many(class);
-        }
-        self.changes.add(status, Flags::EXISTS);
         let is_single = heap.is_single(class);
         if is_single {
+            if self.flags_of(heap, status).contains(Flags::EXISTS) {
+                self.supersede(heap, class);
+            }
             self.reset(heap, class, flags);
         }
+        self.changes.add(status, Flags::EXISTS);
         let object = self.add_object(Object {
             targets: heap.sets.single(class, 0),
             room: size,
@@ -48,6 +47,34 @@ impl State {
             ..Object::without_targets(Flags::empty(), Some(heap.edge))
         });
         Value::pointer(object, Form::ZERO, heap.word)
+    }
+
+    /// Marks what may refer to the object of a single class, which is about to get a new one.
+    fn supersede(&mut self, heap: &mut Heap, class: Class) {
+        let has_class = |heap: &Heap, object: &Object| heap.sets.has_class(object.targets, class);
+        self.evict_cells(heap, |state, heap, cell| has_class(heap, state.object(cell.object)));
+        let status = heap.status(class);
+        heap.note_renewal(class);
+        self.changes.add(status, Flags::RENEWED);
+        for holder in heap.holders(class) {
+            self.taint_holder(heap, holder, Flags::SUPERSEDED, Sharing::Shared);
+        }
+        for object in self.objects.iter_mut().filter(|object| has_class(heap, object)) {
+            object.flags |= Flags::SUPERSEDED;
+        }
+    }
+
+    /// Notes that the contents of an object are accessed. If it may be superseded, its class is not single.
+    pub(crate) fn note_access(&mut self, heap: &mut Heap, index: ObjectIndex) {
+        let object = self.object_mut(index);
+        if object.flags.contains(Flags::SUPERSEDED) {
+            object.flags -= Flags::SUPERSEDED;
+            for target in Arc::clone(heap.sets.get(object.targets)).iter() {
+                if heap.is_single(target.class) && heap.class(target.class).is_renewed {
+                    heap.note_many(target.class);
+                }
+            }
+        }
     }
 
     /// Gives all fields of the only object of a class the same flags.
@@ -59,6 +86,7 @@ impl State {
                 &Values::only(flags),
                 Write { is_strong: true, ..Write::WEAK },
             );
+            self.check_write(heap, field, &Values::only(flags), |_| true);
         }
     }
 
@@ -76,7 +104,7 @@ impl State {
             self.object_mut(index).terminator = None;
         }
         let status = heap.status(class);
-        self.changes.add(status, Flags::OVERWRITTEN);
+        self.changes.add(status, Flags::CLOBBERED);
         for holder in heap.holders(class) {
             self.taint_holder(heap, holder, Flags::UNTERMINATED, Sharing::Shared);
         }
@@ -249,49 +277,10 @@ impl State {
                 }
             }
             let status = heap.status(class);
-            self.changes.add(status, Flags::OVERWRITTEN);
+            self.changes.add(status, Flags::CLOBBERED);
             for holder in heap.holders(class) {
                 self.taint_holder(heap, holder, Flags::UNTERMINATED, Sharing::Shared);
             }
         }
-    }
-}
-
-impl Heap {
-    /// Notes a read through a pointer with some wild flags, which uses all fields that it may reach.
-    pub(crate) fn note_wild_read(&mut self, wild: Flags) {
-        if wild.is_empty() {
-            return;
-        }
-        if wild.contains(Flags::NUMBER) {
-            self.expose_transitively();
-        }
-        for class in self.reachable_by(wild) {
-            self.fields_of(class).into_iter().for_each(|field| self.note_use(field));
-        }
-    }
-
-    /// The classes that a pointer with some wild flags may have besides its targets.
-    pub(crate) fn reachable_by(&mut self, flags: Flags) -> Vec<Class> {
-        self.schedule.read(&mut self.exposure.readers);
-        if flags.contains(Flags::FOREIGN) || self.exposure.is_total {
-            self.changed_by(Damage::Pointer)
-        } else {
-            self.exposure.classes.clone()
-        }
-    }
-
-    /// The classes of the objects that some damage may change.
-    fn changed_by(&mut self, damage: Damage) -> Vec<Class> {
-        self.schedule.read(&mut self.census_readers);
-        let is_changed = |class: &Class| match self.class(*class).origin {
-            _ if self.class(*class).is_fixed => false,
-            Some(Origin::Declared(object)) => {
-                self.tables.interference.changes_object(damage, object)
-            }
-            Some(Origin::Allocated(_)) => true,
-            None => false,
-        };
-        (0..self.classes.len() as u32).map(Class).filter(is_changed).collect()
     }
 }

@@ -15,6 +15,7 @@ use crate::form::Form;
 use crate::heap::{Heap, Kind};
 use crate::hull::Values;
 use crate::numbers::{Numbers, Range};
+use crate::relations::{Bound, Relation};
 use crate::state::{Cell, Frame, Object, ObjectIndex, State, Value};
 use crate::targets::{Class, Offsets, Place, Target, TargetSet};
 
@@ -283,6 +284,7 @@ impl Membership<'_> {
     /// invariants of their fields.
     fn fields(&self) -> Result<(), Mismatch> {
         for &field in &self.heap.class(Class::GLOBALS).fields {
+            self.relations_of(None, field)?;
             let var = Heap::variable_at(self.heap.field(field).place.first);
             if let Some(values) = self.values_of(field) {
                 self.among(&values, self.execution.variable(var), self.heap.field(field).place)
@@ -304,6 +306,8 @@ impl Membership<'_> {
             if let Some(instance) = instance.filter(|&it| self.execution.is_live(it))
                 && let [class] = self.classes_of(instance, object.targets)[..]
                 && object.pending.is_none()
+                && !(object.flags.contains(Flags::SUPERSEDED)
+                    && self.execution.has_successor(instance))
             {
                 self.fields_of(instance, class).map_err(|why| format!("in an object, {why}"))?;
             }
@@ -317,13 +321,70 @@ impl Membership<'_> {
             else {
                 continue;
             };
+            // The flags of `argv` leave out its last element.
+            let word = if self.heap.class(class).is_vector { self.heap.word.bits / 8 } else { 0 };
+            let end = self.execution.size(instance) - i128::from(word);
             let offsets = (place.first..=place.last).step_by(place.stride.max(1) as usize);
+            let offsets = offsets.take_while(|&offset| i128::from(offset + place.bytes) <= end);
             for offset in offsets.take(MAX_ELEMENTS) {
                 if let Some(concrete) = self.execution.load(instance, offset.into(), place.bytes) {
                     self.among(&values, concrete, place)
                         .map_err(|why| format!("the field at offset {offset} {why}"))?;
                 }
             }
+            self.relations_of(Some(instance), field)?;
+        }
+        let (status, unit) =
+            (self.heap.known_status(class), &self.heap.flags[self.state.unit.index()]);
+        let is_string = status.is_some_and(|status| {
+            self.heap.is_text(class)
+                && self.heap.is_relied_on_as_string(class)
+                && !self.state.changes.get(status, &unit.entry).contains(Flags::NO_TERMINATOR)
+        });
+        require(!is_string || self.may_be_terminated(instance, 0), || {
+            "the string has no end".into()
+        })
+    }
+
+    /// Tests the relations in which a field of an object is the lesser one.
+    fn relations_of(&self, instance: Option<Instance>, field: FieldId) -> Result<(), Mismatch> {
+        for id in self.heap.relations_of(field) {
+            let Relation { fields, template, bounds, .. } = self.heap.relation(id);
+            let contents = |field: FieldId| {
+                let values = self.values_of(field)?;
+                let place = self.heap.field(field).place;
+                let concrete = match self.heap.class(place.class).declared() {
+                    _ if values.flags.intersects(Flags::UNDEFINED | Flags::WILD) => None,
+                    _ if place.class == Class::GLOBALS => {
+                        Some(self.execution.variable(Heap::variable_at(place.first)))
+                    }
+                    Some(object) => self.execution.load(
+                        self.execution.declared(object),
+                        place.first.into(),
+                        place.bytes,
+                    ),
+                    None => self.execution.load(instance?, place.first.into(), place.bytes),
+                };
+                concrete.filter(|it| it.pointing != Pointing::ByAddress)
+            };
+            let (true, [Some(lesser), Some(greater)]) = (fields[0] == field, fields.map(contents))
+            else {
+                continue;
+            };
+            let number = template.types[0].wrap(lesser.number);
+            let (quantity, bound) = match (lesser.pointing, template.element, greater.pointing) {
+                (Pointing::Nowhere, None, Pointing::Nowhere) => {
+                    (number - template.types[1].wrap(greater.number), bounds.excess)
+                }
+                (Pointing::Nowhere, Some(element), Pointing::Into(target, offset)) => {
+                    (number * element - (self.execution.size(target) - offset), bounds.excess)
+                }
+                (Pointing::Nowhere, Some(_), _) if greater.number == 0 => (number, bounds.if_null),
+                _ => continue,
+            };
+            require(Bound::AtMost(quantity) <= bound, || {
+                format!("a field is {number}, which violates its relation to another")
+            })?;
         }
         Ok(())
     }

@@ -4,6 +4,7 @@
 //! A form is bounded by up to two Fourier-Motzkin steps. There is no closure.
 
 use cfa::IntTy;
+use itertools::Itertools;
 use num_integer::{div_ceil, div_floor, gcd};
 use numeric::Interval;
 
@@ -11,6 +12,8 @@ use crate::form::{Form, Symbol};
 
 /// The most inequalities of a state.
 pub(crate) const MAX_RELATIONS: usize = 32;
+/// The most consequences that are added with an inequality.
+const MAX_CHAINS: usize = 2;
 /// No symbol is greater. It stands in for the size of the object of a null pointer.
 pub(crate) const HUGE: i128 = 1 << 90;
 
@@ -28,6 +31,8 @@ pub(crate) struct Range {
     /// Those of the lowest 64 bits that may be 1.
     pub(crate) mask: u64,
     pub(crate) excludes_zero: bool,
+    /// How often conditions have been about it. A loop that tests it may have it in its invariant.
+    pub(crate) tests: u32,
 }
 
 impl PartialEq for Range {
@@ -55,6 +60,7 @@ impl Range {
             landmarks: Interval::TOP,
             mask: mask_of(interval),
             excludes_zero: !interval.contains(0),
+            tests: 0,
         }
     }
 
@@ -67,6 +73,7 @@ impl Range {
             landmarks: Interval::new(lowest.landmarks.low, highest.landmarks.high),
             mask: self.mask | other.mask,
             excludes_zero: self.excludes_zero && other.excludes_zero,
+            tests: self.tests.max(other.tests),
         }
     }
 
@@ -192,6 +199,48 @@ impl Numbers {
         best
     }
 
+    /// The bounds of a symbol by its range and by each single inequality.
+    pub(crate) fn tightened(&self, symbol: Symbol) -> Interval {
+        let own = self.ranges[symbol.index()].interval;
+        let mut bounds = own;
+        for relation in &self.relations {
+            let Some(term) = relation.terms().iter().find(|term| term.0 == symbol) else {
+                continue;
+            };
+            let (slack, coefficient) = (-self.interval(relation).low, i128::from(term.1));
+            if coefficient > 0 {
+                bounds.high = bounds.high.min(own.low + div_floor(slack, coefficient));
+            } else {
+                bounds.low = bounds.low.max(own.high + div_ceil(slack, coefficient));
+            }
+        }
+        bounds.non_empty().unwrap_or(own)
+    }
+
+    /// Some consequences of the inequalities that have one symbol which is not kept, without that symbol.
+    pub(crate) fn projected(&self, is_kept: impl Fn(Symbol) -> bool) -> Vec<Form> {
+        let dropped = |form: &Form| {
+            form.terms().iter().copied().filter(|it| !is_kept(it.0)).exactly_one().ok()
+        };
+        let affected = self.relations.iter().filter_map(|form| Some((form, dropped(form)?)));
+        let (affected, mut found) = (Vec::from_iter(affected), Vec::new());
+        for &(form, (symbol, coefficient)) in &affected {
+            let Interval { low, high } = self.ranges[symbol.index()].interval;
+            let least = Form::symbol(symbol).shifted(-if coefficient > 0 { low } else { high });
+            found.extend(
+                form.plus((-coefficient).into(), &least).filter(|it| it.constant.abs() < 1 << 16),
+            );
+            for &(other, (_, opposite)) in affected.iter().filter(|it| it.1.0 == symbol) {
+                if coefficient > 0 && opposite < 0 {
+                    let scaled = form.times((-opposite).into());
+                    found.extend(scaled.and_then(|it| it.plus(coefficient.into(), other)));
+                }
+            }
+        }
+        found.retain(|form| form.terms().len() > 1 && self.plain_upper(form) > 0);
+        found
+    }
+
     /// Whether a form is certainly at most 0.
     pub(crate) fn entails(&self, form: &Form) -> bool {
         self.upper(form, 1, 0) <= 0 || self.upper(form, 2, 0) <= 0
@@ -300,7 +349,9 @@ impl Numbers {
             return Err(Infeasible);
         }
         for &(symbol, coefficient) in form.terms() {
-            let Range { interval, landmarks, excludes_zero, .. } = &mut self.ranges[symbol.index()];
+            let Range { interval, landmarks, excludes_zero, tests, .. } =
+                &mut self.ranges[symbol.index()];
+            *tests = tests.wrapping_add(1);
             let coefficient = i128::from(coefficient);
             if coefficient > 0 {
                 let bound = interval.low + div_floor(-least, coefficient);
@@ -328,6 +379,19 @@ impl Numbers {
             self.insert(form);
         }
         Ok(())
+    }
+
+    /// The same, and adds its consequences with the latest inequalities between two symbols. So `length <=
+    /// capacity` and `capacity <= size` leave both steps of a later proof for other inequalities.
+    pub(crate) fn assume_with_chains(&mut self, form: &Form) -> Result<(), Infeasible> {
+        let opposite = form.negated();
+        let chain = |known: &Form| {
+            let (ours, theirs) = shared_term(opposite.terms(), known.terms())?;
+            let sum = form.times(theirs.into())?.plus(ours.into(), known)?;
+            (known.terms().len() == 2 && sum.terms().len() == 2).then_some(sum)
+        };
+        let chains = Vec::from_iter(self.relations.iter().rev().filter_map(chain).take(MAX_CHAINS));
+        chains.iter().chain([form]).try_for_each(|form| self.assume(form))
     }
 
     fn insert(&mut self, mut form: Form) {

@@ -354,7 +354,7 @@ impl State {
         let mut flags = self.pointer_flags(&value);
         let targets = self.targets_at(heap, index, &value.form);
         if targets.is_empty() {
-            return Values::only(flags - Flags::DANGLING);
+            return Values::only(flags - Flags::DANGLING - Flags::SUPERSEDED);
         }
         flags |= Flags::VALUE;
         if !self
@@ -388,7 +388,7 @@ impl State {
         }
         flags -= Flags::VALUE;
         if hull.targets.is_empty() {
-            flags -= Flags::DANGLING | Flags::UNTERMINATED;
+            flags -= Flags::DANGLING | Flags::UNTERMINATED | Flags::SUPERSEDED;
             if flags.is_empty() && hull.numbers.is_none() {
                 // The field is new, and its writes have yet to run again. Going on finds more fields.
                 return Ok(Value::constant(0, ty));

@@ -10,7 +10,7 @@ use crate::form::Form;
 use crate::heap::Heap;
 use crate::numbers::Infeasible;
 use crate::state::{Cell, ObjectIndex, State, Value};
-use crate::targets::{Place, Target};
+use crate::targets::{Offsets, Place, Target};
 
 /// The most bytes of a constant object that are searched for a character.
 const MAX_SCAN: i64 = 256;
@@ -19,25 +19,50 @@ impl State {
     /// The distance from the anchor of an object to a zero byte in it.
     pub(crate) fn terminator(&mut self, heap: &mut Heap, index: ObjectIndex) -> Option<Form> {
         let object = *self.object(index);
-        if object.terminator.is_some() || object.targets.is_empty() || object.pending.is_some() {
+        let has_fields = object.pending.is_none() && !object.flags.contains(Flags::SUPERSEDED);
+        if object.terminator.is_some() || object.targets.is_empty() || !has_fields {
             return object.terminator;
         }
-        for target in Arc::clone(heap.sets.get(object.targets)).iter() {
-            if !self.ends_with_zero(heap, target) {
-                return None;
-            }
-        }
+        let targets = Arc::clone(heap.sets.get(object.targets));
         // A dirty cell may hold the last byte.
         let is_character = |cell: &Cell| {
             cell.is_dirty
                 && cell.value.as_constant() != Some(0)
                 && self.may_alias(heap, cell.object, index)
         };
-        if self.cells.iter().any(is_character) {
-            return None;
+        let has_dirty_character = self.cells.iter().any(is_character);
+        if !has_dirty_character && targets.iter().all(|target| self.ends_with_zero(heap, target)) {
+            self.set_terminator(heap, index, object.room.shifted(-1));
+        } else if targets.iter().all(|target| self.starts_string(heap, target)) {
+            let sizes = targets.iter().map(|target| heap.size(target.class).high);
+            let end = self.numbers.any_in(Interval::new(0, sizes.max().unwrap_or(1) - 1));
+            self.numbers.learn(object.room.minus(&end), Interval::at_least(1));
+            self.set_terminator(heap, index, end);
         }
-        self.set_terminator(heap, index, object.room.shifted(-1));
         self.object(index).terminator
+    }
+
+    /// Looks for the terminators of the declared strings that a later state knows, since a loop has
+    /// begun to scan them.
+    pub(crate) fn adopt_texts(&mut self, heap: &mut Heap, later: &Self) {
+        let strings = later.objects.iter().filter(|object| object.terminator.is_some());
+        for class in strings.filter_map(|object| object.declared) {
+            if heap.is_text(class) {
+                let index = self.declared(heap, class);
+                self.terminator(heap, index);
+            }
+        }
+    }
+
+    /// Whether a target is the start of a declared object that has a zero byte.
+    fn starts_string(&self, heap: &mut Heap, &Target { class, offsets }: &Target) -> bool {
+        if offsets != Offsets::constant(0) || !heap.is_text(class) {
+            return offsets == Offsets::constant(0) && heap.is_fixed_string(class);
+        }
+        // From now on, all writes to it are noted in its status.
+        heap.note_terminator(class, 0);
+        let status = heap.status(class);
+        !self.flags_of(heap, status).contains(Flags::NO_TERMINATOR)
     }
 
     /// Whether the objects of a class have one size, hold an array of characters, and end with a zero.
@@ -61,6 +86,20 @@ impl State {
         for target in Arc::clone(heap.sets.get(self.object(index).targets)).iter() {
             heap.note_terminator(target.class, target.offsets.range.low.saturating_add(least));
         }
+        self.note_string(heap, index);
+    }
+
+    /// Notes in the status of a text that it has a zero byte, if an object with a terminator is that text.
+    fn note_string(&mut self, heap: &mut Heap, index: ObjectIndex) {
+        let object = self.object(index);
+        if object.terminator.is_some()
+            && let Some(class) = heap.sets.only_class(object.targets)
+            && heap.is_text(class)
+            && self.is_certain(heap, index)
+        {
+            let status = heap.status(class);
+            self.changes.remove(status, Flags::NO_TERMINATOR);
+        }
     }
 
     /// Notes that a byte is zero. It replaces a known terminator, unless that is constant and no nearer.
@@ -68,7 +107,10 @@ impl State {
         let is_better = |known: Form| {
             distance.as_constant().is_some() && self.numbers.is_at_most(&distance, &known)
         };
-        if !self.object(index).terminator.is_some_and(is_better) {
+        // A flag in a structure, or a global variable, ends no string.
+        let is_flag = self.object(index).declared.is_some_and(|class| !heap.is_text(class))
+            && distance.as_constant().is_some();
+        if !is_flag && !self.object(index).terminator.is_some_and(is_better) {
             self.set_terminator(heap, index, distance);
         }
     }
@@ -80,8 +122,7 @@ impl State {
             && self.numbers.excludes_zero(&value.form)
     }
 
-    /// Draws the conclusions from the characters that a test of `tested` has found to be zero or not: the
-    /// first is a terminator, and the second is none.
+    /// Draws the conclusions from the cells that a test of `tested` has found to be zero or not.
     pub(crate) fn locate_terminators(
         &mut self,
         heap: &mut Heap,
@@ -90,22 +131,45 @@ impl State {
         for at in 0..self.cells.len() {
             let cell = self.cells[at];
             let is_tested = |symbol| tested.terms().iter().any(|term| term.0 == symbol);
-            if cell.value.ty.bits != 8
+            if cell.value.object.is_some()
                 || !cell.value.form.as_term().is_some_and(|term| is_tested(term.0))
                 || self.object(cell.object).flags.intersects(Flags::NO_OBJECT)
             {
                 continue;
             }
-            self.locate_in_table(heap, &cell)?;
-            if self.is_nonzero_character(&cell.value) {
-                let distance =
-                    self.terminator(heap, cell.object).and_then(|end| cell.offset.minus(&end));
-                distance.map_or(Ok(()), |distance| self.numbers.assume_nonzero(&distance))?;
-            } else if self.numbers.interval(&cell.value.form) == Interval::constant(0) {
-                self.found_terminator(heap, cell.object, cell.offset);
+            if cell.value.ty.bits == 8 {
+                self.locate_in_table(heap, &cell)?;
+                if self.numbers.interval(&cell.value.form) == Interval::constant(0) {
+                    self.found_terminator(heap, cell.object, cell.offset);
+                }
             }
+            self.locate_nonzero(heap, &cell)?;
         }
         Ok(())
+    }
+
+    /// If a cell is not zero, notes that it is neither a terminator nor a sentinel.
+    pub(crate) fn locate_nonzero(
+        &mut self,
+        heap: &mut Heap,
+        cell: &Cell,
+    ) -> Result<(), Infeasible> {
+        if self.object(cell.object).flags.intersects(Flags::NO_OBJECT) {
+            return Ok(());
+        }
+        if self.is_nonzero_character(&cell.value) {
+            let distance =
+                self.terminator(heap, cell.object).and_then(|end| cell.offset.minus(&end));
+            return distance.map_or(Ok(()), |distance| self.numbers.assume_nonzero(&distance));
+        }
+        let is_nonzero = match cell.value.object {
+            Some(_) => !self.pointer_flags(&cell.value).intersects(Flags::NO_OBJECT),
+            None => {
+                let form = &cell.value.form;
+                self.numbers.excludes_zero(form) && self.numbers.interval(form).fits(cell.value.ty)
+            }
+        };
+        if is_nonzero { self.exclude_sentinel(heap, cell) } else { Ok(()) }
     }
 
     /// Restricts the offset of a cell with one value to where a constant string or table has that byte.
@@ -143,7 +207,7 @@ impl State {
                 continue;
             }
             let status = heap.status(place.class);
-            self.changes.add(status, Flags::OVERWRITTEN);
+            self.changes.add(status, Flags::CLOBBERED);
             for holder in heap.holders(place.class) {
                 let is_before = |target: &Target| {
                     target.class == place.class && target.offsets.range.low < place.end().into()
@@ -176,5 +240,6 @@ impl State {
                 self.object_mut(other).terminator = None;
             }
         }
+        self.note_string(heap, index);
     }
 }

@@ -33,6 +33,10 @@ pub(crate) struct InitialContents {
 pub(crate) struct Tables {
     /// Whether each variable occurs with pointer type.
     pub(crate) is_pointer: Vec<bool>,
+    /// The temporaries that are stored as they are. One that is uninitialised makes memory indeterminate.
+    pub(crate) is_stored: FixedBitSet,
+    /// Whether the user's code assigns to each variable after the start of the program.
+    pub(crate) is_users: Vec<bool>,
     pub(crate) tree_sizes: Vec<u32>,
     /// The edges that execute before the entry function.
     pub(crate) startup: FixedBitSet,
@@ -50,6 +54,8 @@ pub(crate) struct Tables {
     pub(crate) statuses: Vec<VarId>,
     /// For the last case of each call through a pointer, that pointer.
     pub(crate) callees: FxHashMap<EdgeId, ExprId>,
+    /// The edges at which a call through a pointer selects a function.
+    pub(crate) selections: FxHashSet<EdgeId>,
     /// The number of edges of each function.
     pub(crate) sizes: Vec<usize>,
     pub(crate) interference: Interference,
@@ -81,6 +87,8 @@ impl Tables {
         let initial = initial_contents(module, &mut redundant);
         let mut stack_sites = vec![Vec::new(); module.funcs.len()];
         let (mut statuses, mut callees) = (Vec::new(), FxHashMap::default());
+        let mut is_stored = FixedBitSet::with_capacity(module.vars.len());
+        let (leaving, mut selections) = (module.graph.leaving(), FxHashSet::default());
         for &at in &edges {
             let mut earlier = std::iter::successors(predecessor(at), |&at| predecessor(at))
                 .map(|at| &module.graph.edges[at].op)
@@ -88,6 +96,19 @@ impl Tables {
             match module.graph.edges[at].op {
                 Op::Alloc { kind: AllocKind::Stack | AllocKind::VariableLength, .. } => {
                     stack_sites[module.func_of(at).index()].push(EdgeId::new(at));
+                }
+                Op::Store { value, .. } => {
+                    // The null pointer at the end of `argv` is implied.
+                    if matches!(earlier.next(), Some(Op::Alloc { kind: AllocKind::Arguments, .. }))
+                        && module.exprs.as_const(value) == Some(0)
+                    {
+                        redundant.insert(at);
+                    }
+                    if let ExprKind::Var(var) = module.exprs.get(value).kind
+                        && module.vars[var.index()].temporary
+                    {
+                        is_stored.insert(var.index());
+                    }
                 }
                 Op::Zero { addr, size, .. } => {
                     if let Some(&Op::Zero { addr: other, size: bytes, .. }) = earlier.next()
@@ -110,14 +131,37 @@ impl Tables {
                 Op::Unsupported { construct: Construct::InvalidCallee } => {
                     let pointer = earlier.take(2).find_map(|op| tested_for_null(module, op));
                     callees.extend(pointer.map(|pointer| (EdgeId::new(at), pointer)));
+                    // The tests that have failed lead here. Their other sides are the selections.
+                    let path = std::iter::successors(predecessor(at), |&at| predecessor(at));
+                    let tests =
+                        path.filter(|&at| matches!(module.graph.edges[at].op, Op::Assume { .. }));
+                    for test in tests
+                        .take_while(|&test| pointer.is_some_and(|it| is_case(module, test, it)))
+                    {
+                        let sides = leaving.of(module.graph.edges[test].src.index());
+                        let other = sides.iter().filter(|&&side| side as usize != test);
+                        selections.extend(other.map(|&side| EdgeId::new(side as usize)));
+                    }
                 }
                 _ => {}
             }
         }
+        let startup = FixedBitSet::from_iter(module.startup_edges());
+        let mut is_users = vec![false; module.vars.len()];
+        for &at in edges
+            .iter()
+            .filter(|&&at| !startup.contains(at) && !module.is_model(module.func_of(at)))
+        {
+            if let Some(var) = module.graph.edges[at].op.written() {
+                is_users[var.index()] = !module.vars[var.index()].temporary;
+            }
+        }
         Self {
+            is_users,
             is_pointer: module.pointer_variables(),
+            is_stored,
             tree_sizes: module.exprs.tree_sizes(),
-            startup: module.startup_edges().into_iter().collect(),
+            startup,
             initial,
             redundant,
             calls,
@@ -126,10 +170,19 @@ impl Tables {
             allocators: allocators(module, &edges),
             statuses,
             callees,
+            selections,
             sizes,
             interference: Interference::new(program),
         }
     }
+}
+
+/// Whether an edge tests a pointer for being the address of a function.
+fn is_case(module: &Module, edge: usize, pointer: ExprId) -> bool {
+    let Op::Assume { cond, .. } = module.graph.edges[edge].op else { return false };
+    let ExprKind::Cmp(_, left, right) = module.exprs.get(cond).kind else { return false };
+    let is_function = |(object, _): (ObjectId, i64)| module.objects[object.index()].size == 0;
+    left == pointer && module.exprs.as_address(right).is_some_and(is_function)
 }
 
 /// The pointer of the guard that precedes the last case of a call through it.

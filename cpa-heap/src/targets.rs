@@ -47,6 +47,10 @@ impl Offsets {
         Self { range: Interval::constant(offset), stride: 0, phase: offset }
     }
 
+    pub(crate) fn as_constant(self) -> Option<i128> {
+        (self.stride == 0).then_some(self.phase)
+    }
+
     /// `None` if there is no such number. Bounds beyond all objects become infinite.
     pub(crate) fn new(range: Interval, stride: i128, phase: i128) -> Option<Self> {
         if stride == 0 {

@@ -2,7 +2,10 @@
 //! The successors of a state along one edge, other than a call.
 
 use cfa::objects::{CopyShape, Query};
-use cfa::{AllocKind, Construct, ExprId, ExprKind, Filling, HavocOrigin, ObjectOp, Op, VarId};
+use cfa::{
+    AllocKind, Choice, Construct, ExprId, ExprKind, Filling, HavocOrigin, ObjectOp, Op, Scope,
+    VarId,
+};
 use cfa_analysis::Damage;
 use cpa_core::domain::{Alarms, Env};
 use numeric::Interval;
@@ -63,6 +66,7 @@ impl State {
     fn block(&mut self, heap: &mut Heap, start: ExprId, length: Form) -> Result<Block, Infeasible> {
         let pointer = self.evaluate(heap, start)?;
         let (object, pointer) = self.as_pointer(heap, pointer);
+        self.note_access(heap, object);
         Ok(Block { object, offset: pointer.form, length })
     }
 }
@@ -102,7 +106,7 @@ impl Transfer<'_, '_> {
             }
             Op::Havoc { var, ref origin } => {
                 let value = self.arbitrary(&mut state, var, origin);
-                state.assign(self.heap, var, value);
+                state.assign(self.heap, var, value)?;
             }
             Op::Load { var, addr, .. } => {
                 let (ty, is_pointer) =
@@ -112,7 +116,7 @@ impl Transfer<'_, '_> {
                 let (object, offset) =
                     state.check_access(heap, pointer, bytes, false, self.env.alarms)?;
                 let value = state.load(heap, object, offset, ty, is_pointer)?;
-                state.assign(heap, var, value);
+                state.assign(heap, var, value)?;
             }
             Op::Zero { addr, size, .. } => {
                 let length = state.exact_value(heap, size)?;
@@ -122,7 +126,7 @@ impl Transfer<'_, '_> {
             Op::Alloc { var, size, kind, .. } => {
                 let size = state.exact_value(heap, size)?;
                 let pointer = self.allocate(&mut state, size, kind);
-                state.assign(self.heap, var, pointer);
+                state.assign(self.heap, var, pointer)?;
             }
             Op::Free { addr } => {
                 let pointer = state.evaluate(heap, addr)?;
@@ -142,7 +146,7 @@ impl Transfer<'_, '_> {
     fn put(&mut self, op: &Op, state: &mut State, value: Value) -> Result<(), Infeasible> {
         let heap = &mut *self.heap;
         match *op {
-            Op::Assign { var, .. } => state.assign(heap, var, value),
+            Op::Assign { var, .. } => state.assign(heap, var, value)?,
             Op::Store { addr, .. } => {
                 let (pointer, bytes) =
                     (state.evaluate(heap, addr)?, Form::constant(value.bytes().into()));
@@ -150,7 +154,7 @@ impl Transfer<'_, '_> {
                 let write = !heap.tables.startup.contains(heap.edge.index());
                 let alarms: &mut dyn Alarms = self.env.alarms;
                 let (object, offset) = state.check_access(heap, pointer, bytes, write, alarms)?;
-                state.store(heap, object, offset, value);
+                state.store(heap, object, offset, value)?;
             }
             _ => unreachable!("only these have a value"),
         }
@@ -167,7 +171,7 @@ impl Transfer<'_, '_> {
         let class = heap.class_of_site(site, kind);
         let flags = match kind {
             // Each element that the program may read gets a string, or is the null pointer at the end.
-            AllocKind::Arguments => Flags::ZERO,
+            AllocKind::Arguments => Flags::empty(),
             AllocKind::Stack if heap.tables.startup.contains(heap.edge.index()) => Flags::WILD,
             _ if kind.is_supplied() => Flags::NUMBER,
             _ => Flags::UNDEFINED,
@@ -184,17 +188,26 @@ impl Transfer<'_, '_> {
             HavocOrigin::Uninitialised | HavocOrigin::Padding
                 if !heap.tables.startup.contains(heap.edge.index()) =>
             {
+                if heap.tables.is_stored.contains(var.index()) {
+                    return state.stray_pointer(heap, Flags::UNDEFINED, ty);
+                }
                 return state.uninitialised(heap, var);
             }
             // Code without a body may write an address byte by byte.
             HavocOrigin::Output { .. } => true,
             HavocOrigin::Nondet { function } => {
-                is_word && !function.starts_with("__VERIFIER_nondet")
+                is_word
+                    && !function.starts_with("__VERIFIER_nondet")
+                    && Choice::of(function).is_none()
             }
             HavocOrigin::Uninitialised => is_word && !heap.module().vars[var.index()].temporary,
             _ => false,
         };
-        if heap.tables.is_pointer[var.index()] {
+        // Most variables that no file defines are never read, and then expose nothing.
+        let is_undefined_word = may_be_address
+            && ty.bits == heap.word.bits
+            && heap.tables.startup.contains(heap.edge.index());
+        if heap.tables.is_pointer[var.index()] || is_undefined_word {
             return state.stray_pointer(heap, Flags::FOREIGN | Flags::ZERO, ty);
         }
         if may_be_address {
@@ -216,11 +229,24 @@ impl Transfer<'_, '_> {
                 return Err(Infeasible);
             }
         }
-        if construct.may_interfere() || !construct.is_call() {
+        if construct.may_interfere() {
             heap.has_given_up = true;
             return Err(Infeasible);
         }
-        state.pass_call(heap, Damage::of(construct), construct.may_close_streams());
+        let closes_streams = construct.may_close_streams() || !construct.is_call();
+        state.pass_call(heap, Damage::of(construct), closes_streams);
+        if !construct.is_call() {
+            let scope = Scope::Local(heap.module().func_of(heap.edge.index()));
+            let vars = heap.module().vars.iter().enumerate().filter(|(_, var)| var.scope == scope);
+            for (index, var) in vars {
+                let value = if var.ty.bits == heap.word.bits {
+                    state.stray_pointer(heap, Flags::FOREIGN | Flags::ZERO, var.ty)
+                } else {
+                    state.any_number(var.ty)
+                };
+                state.set_local(VarId::new(index), value);
+            }
+        }
         Ok(())
     }
 
@@ -259,14 +285,15 @@ impl Transfer<'_, '_> {
                     && pointer.object.is_some()
                 {
                     let mut null = state.clone();
-                    if null.assume_null(pointer).is_ok() {
-                        null.assign(heap, var, Value::constant(0, heap.word));
+                    let zero = Value::constant(0, heap.word);
+                    if null.assume_null(pointer).and_then(|()| null.assign(heap, var, zero)).is_ok()
+                    {
                         self.next.push(null);
                     }
                     state.assume_not_null(pointer)?;
                 }
                 let answer = state.answer(heap, pointer, query)?;
-                state.assign(heap, var, answer);
+                state.assign(heap, var, answer)?;
             }
             ObjectOp::StorageLive(object) => state.declare(heap, object),
             ObjectOp::StorageDead(pointer) => {

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use cfa::{EdgeId, FuncId};
+use cfa::{EdgeId, FuncId, Scope};
 use cpa_core::domain::{Unit, Units};
 use numeric::Interval;
 use rustc_hash::FxHashMap;
@@ -14,9 +14,10 @@ use crate::blocks::Block;
 use crate::entries::UnitFlags;
 use crate::flags::{Changes, FlagVector, Flags};
 use crate::form::{Form, Symbol};
-use crate::heap::{Heap, Readers};
+use crate::heap::Heap;
 use crate::join::Purpose;
 use crate::numbers::Infeasible;
+use crate::schedule::Readers;
 use crate::state::{Cell, Frame, Object, ObjectIndex, Sharing, State, Value};
 use crate::targets::Class;
 
@@ -27,6 +28,9 @@ const MAX_PASSED_CELLS: usize = 16;
 
 /// A function gets no further unit once its units have so many edges together.
 const MAX_CLONED_EDGES: usize = 1500;
+/// The same for a call that passes a temporary object, as one with variable arguments does. A join of
+/// those would lose their types.
+const MAX_VARIADIC_EDGES: usize = 40_000;
 
 /// The declared objects among the arguments of a call.
 pub(crate) type Context = smallvec::SmallVec<[Class; 4]>;
@@ -90,7 +94,9 @@ impl State {
             let used =
                 uses.is_none_or(|uses| self.is_among(heap, &self.cells[at], uses, Flags::all()));
             is_used[at] = Some(used);
-            if used {
+            // After the first analysis of the callee, this call is analysed again. Until then, an
+            // object whose relations are broken for a moment need not be committed.
+            if used && (uses.is_some() || !self.may_have_relations(heap, self.cells[at].object)) {
                 self.write_back(heap, at);
             }
         }
@@ -99,7 +105,7 @@ impl State {
             unit: Unit::START,
             frames: vec![self.frame().clone()],
             objects: self.objects.clone(),
-            cells: cells.map(|(cell, _)| *cell).collect(),
+            cells: cells.map(|(cell, _)| Cell { is_dirty: false, ..*cell }).collect(),
             numbers: self.numbers.clone(),
             operations: Vec::new(),
             changes: Changes::default(),
@@ -122,6 +128,7 @@ impl State {
             is_done[at] = true;
             self.write_back(heap, at);
         }
+        self.evict_library_zeros(heap);
         self.keep_latest_cells();
     }
 
@@ -141,10 +148,16 @@ impl State {
                 at += 1;
             }
         }
-        for object in self.objects.iter_mut().filter(|object| !object.is_private()) {
+        for object in &mut self.objects {
             for target in heap.sets.get(object.targets).iter() {
                 let Some(status) = heap.known_status(target.class) else { continue };
                 let flags = changes.set.get(status);
+                if flags.contains(Flags::RENEWED) {
+                    object.flags |= Flags::SUPERSEDED;
+                }
+                if object.is_private() {
+                    continue;
+                }
                 if flags.contains(Flags::RELEASED) {
                     object.taint(Flags::DANGLING, heap.cause(status, Flags::RELEASED));
                 }
@@ -368,7 +381,14 @@ impl HeapDomain {
             Context::from_iter(objects.filter(|&class| !self.heap.class(class).is_fixed));
         let known = self.by_function.entry(func).or_default();
         let size = self.heap.tables.sizes[func.index()];
-        if !known.contains_key(&context) && known.len() * size > MAX_CLONED_EDGES {
+        let is_temporary = |&class: &Class| {
+            let object = self.heap.class(class).declared();
+            let object = object.map(|object| &self.heap.module().objects[object.index()]);
+            object.is_some_and(|object| object.scope != Scope::Global && object.visible.is_none())
+        };
+        let has_temporary = context.iter().any(is_temporary);
+        let most = if has_temporary { MAX_VARIADIC_EDGES } else { MAX_CLONED_EDGES };
+        if !known.contains_key(&context) && known.len() * size > most {
             context.clear();
         }
         *known.entry(context).or_insert(Unit::new(self.units.len()))
@@ -388,6 +408,7 @@ impl HeapDomain {
         let length = state.exact(length, heap.word);
         let blocks = [to, from].map(|pointer| {
             let (object, pointer) = state.as_pointer(heap, pointer);
+            state.note_access(heap, object);
             Block { object, offset: pointer.form, length }
         });
         state.copy(heap, blocks, 1, false);
@@ -463,6 +484,10 @@ impl Units<State> for HeapDomain {
         states
     }
 
+    fn refinements(&self) -> usize {
+        self.heap.relations.len()
+    }
+
     fn is_stale(&self, unit: Unit) -> bool {
         self.heap.schedule.stale.contains(unit.index())
     }
@@ -479,6 +504,7 @@ impl Units<State> for HeapDomain {
         heap.schedule.stale.grow(unit.index() + 1);
         heap.schedule.stale.remove(unit.index());
         heap.flags[unit.index()].calls.clear();
+        heap.flags[unit.index()].first_new_relation = heap.next_relation();
         self.active.push((std::mem::replace(&mut heap.schedule.current, unit), heap.edge));
         let data = &self.units[unit.index()];
         let Some(mut state) = data.entry.clone() else {

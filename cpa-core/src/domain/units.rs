@@ -43,6 +43,9 @@ pub trait Units<S> {
     /// The exit states for such an entry state, as far as they are known.
     fn returns(&mut self, unit: Unit, entry: S) -> Vec<S>;
 
+    /// How often the domain has begun to track a new kind of fact. States from before that lack it.
+    fn refinements(&self) -> usize;
+
     /// Whether a unit must be analysed again.
     fn is_stale(&self, unit: Unit) -> bool;
 

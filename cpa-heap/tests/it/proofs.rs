@@ -82,3 +82,126 @@ fn range_of_a_field() {
         }";
     check(text, "2", "3");
 }
+
+#[test]
+fn length_and_capacity() {
+    let text = "struct vector { int *items; size_t length, capacity; };
+        void push(struct vector *vector) {
+          if (vector->length @ vector->capacity) {
+            if (vector->capacity > 1000000) exit(1);
+            size_t capacity = 2 * vector->capacity + 4;
+            int *items = realloc(vector->items, capacity * sizeof *items);
+            if (!items) exit(1);
+            vector->items = items; vector->capacity = capacity;
+          }
+          vector->items[vector->length++] = 1;
+        }
+        int sum(struct vector *vector) {
+          unsigned sum = 0;
+          for (size_t i = 0; i < vector->length; i++) sum += vector->items[i];
+          return sum;
+        }
+        int main(void) {
+          struct vector *vector = calloc(1, sizeof *vector);
+          if (!vector) return 1;
+          while (nondet_int()) { if (nondet_int()) push(vector); else sum(vector); }
+        }";
+    check(text, "==", ">");
+}
+
+#[test]
+fn cursor_and_rest() {
+    let text = "struct stream { char buffer[50]; char *next; unsigned rest; int *count; } stream;
+        void put(struct stream *stream) {
+          while (nondet_int() && stream->rest) { *stream->next++ = 1; stream->rest--; }
+        }
+        int main(void) {
+          int count = 0;
+          stream.count = &count;
+          while (nondet_int()) {
+            stream.next = stream.buffer; stream.rest = @;
+            while (nondet_int()) put(&stream);
+            *stream.count = 1;
+          }
+        }";
+    check(text, "50", "80");
+}
+
+#[test]
+fn only_the_latest_object_is_used() {
+    let text = "struct context { char *text; } *first;
+        void open(struct context *context) { if (!(context->text = malloc(4))) exit(1); }
+        int main(void) {
+          while (nondet_int()) {
+            struct context *context = malloc(sizeof *context);
+            if (!context) return 1;
+            open(context);
+            if (!first) first = context;
+            @->text[3] = 0;
+            free(context->text);
+          }
+        }";
+    check(text, "context", "first");
+}
+
+#[test]
+fn table_of_functions_selects_the_class() {
+    let text = "struct shape { int (*area)(struct shape *); };
+        struct square { struct shape shape; int side; };
+        int none(struct shape *shape) { return 0; }
+        int side(struct shape *shape) { return ((struct square *)shape)->side; }
+        struct shape point = { @ };
+        struct square square = { { side }, 2 };
+        struct shape *shapes[] = { &point, &square.shape };
+        int main(void) { struct shape *shape = shapes[nondet_int() & 1]; return shape->area(shape); }";
+    check(text, "none", "side");
+}
+
+#[test]
+fn argument_vector() {
+    let text = "int main(int argc, char **argv) {
+          for (int i = 1; i @ argc; i++) strlen(argv[i]);
+          for (char **at = argv; *at; at++) strlen(*at);
+        }";
+    check(text, "<", "<=");
+}
+
+#[test]
+fn table_with_a_sentinel() {
+    let text =
+        "struct option { const char *name; int value; } options[] = { {\"a\"}, {\"bc\"}, {0} };
+        int main(void) { @ for (int i = 0; options[i].name; i++) strlen(options[i].name); }";
+    check(text, "", "options[2].name = \"d\";");
+}
+
+#[test]
+fn string_in_a_global_array() {
+    let text = "char name[16];
+        void set(void) { int n = nondet_int() & 15; memset(name, 'a', 16); @ }
+        size_t get(void) { size_t n = 0; for (int i = 0; i < 2; i++) n = strlen(name); return n; }
+        int main(void) { while (nondet_int()) { if (nondet_int()) set(); else get(); } }";
+    check(text, "name[n] = 0;", "");
+}
+
+#[test]
+fn comparisons_and_searches_of_strings() {
+    let text = "int strcmp(const char *, const char *); char *strchr(const char *, int);
+        int main(int argc, char **argv) {
+          for (int i = 0; i < argc; i++) {
+            char *sign = strchr(argv[i], '=');
+            if (strcmp(\"--help\", argv[i]) && sign) strlen(sign + @);
+          }
+        }";
+    check(text, "1", "2");
+}
+
+#[test]
+fn variable_arguments() {
+    let text = "int get(int is_pointer, ...) {
+          __builtin_va_list list;
+          __builtin_va_start(list, is_pointer);
+          return is_pointer ? *__builtin_va_arg(list, int *) : __builtin_va_arg(list, int);
+        }
+        int main(void) { int x = 0; get(1, &x); return get(@, 7); }";
+    check(text, "0", "1");
+}

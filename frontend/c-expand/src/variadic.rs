@@ -6,11 +6,11 @@
 //! start of its cell, since it would become a number if it were extended.
 //!
 //! A `va_list` is the address of the next argument, or 0 if invalid. A `va_arg` with a mismatched tag
-//! or past the end reaches an unsupported edge.
+//! or past the end violates a precondition, and reaches an unsupported edge if those are not checked.
 
 use c_sema::layout::size_align;
 use c_sema::types::{Type, int, promote};
-use cfa::{CmpOp, ExprId, IntTy, MachineModel, NodeId, Op};
+use cfa::{CmpOp, ExprId, Fault, IntTy, MachineModel, NodeId, Op, Operands};
 
 use crate::copies::copy;
 use crate::places::{load, store_at};
@@ -158,6 +158,10 @@ pub fn next_argument(out: &mut impl Emitter, list: &Place, ty: &Type) -> Val {
     let found = load(out, &Place::Memory(at), CELL, None);
     let expected = out.exprs().constant(CELL, kind);
     let other = out.exprs().cmp(CmpOp::Ne, found, expected);
+    let opaque = out.exprs().constant(CELL, OTHER);
+    let is_modelled = out.exprs().cmp(CmpOp::Ne, found, opaque);
+    let is_wrong = out.exprs().and(other, is_modelled);
+    out.guard(Fault::Precondition, is_wrong, Operands::None);
     out.refuse_if(other, "variable argument of a mismatched type, or past the last one");
     let cell = out.exprs().displace(at, STEP / 2);
     let stored = match ty.storage(machine) {

@@ -10,7 +10,7 @@ use c_sema::types::{Type, int};
 use c_spec::{Clause, Extent};
 use c_syntax::ast::ExprRef;
 use cfa::objects::Check;
-use cfa::{BinOp, CmpOp, ExprId, Fault, Op, Operands, plain_name};
+use cfa::{BinOp, CmpOp, ExprId, ExprKind, Fault, Op, Operands, plain_name};
 
 use crate::aliases::target_of;
 use crate::caller::fail;
@@ -270,6 +270,10 @@ pub(crate) fn scan_string<C: Caller>(
 ) -> ExprId {
     let word = out.machine().size_type();
     let [zero, one, step] = [0, 1, bits / 8].map(|n| out.exprs().constant(word, n.into()));
+    // An analysis would otherwise choose between the strings of `c ? "a" : "bc"` for each character.
+    let is_choice = matches!(out.exprs().get(text).kind, ExprKind::Ite(..));
+    let text =
+        if is_choice { out.saved_as(text, &Type::Pointer(int(bits, true).into())) } else { text };
     let var = out.temporary(&Type::Int(word));
     let length = out.exprs().var(var, word);
     out.emit(Op::Assign { var, value: zero });

@@ -310,6 +310,7 @@ fn flatten(
         let edge = &mut uninstrumented.graph.edges[at];
         *edge = cfa::Edge { src: edge.src, ..original };
     }
+    regions::bypass_guards(&mut uninstrumented, &scratch);
     let Annotations { scopes, lvalues, prechecked, .. } = annotations;
     let mut instrumentation = cfa_shadow::instrument(
         &mut module,

@@ -60,8 +60,7 @@ pub(crate) fn assign(module: &mut Module, partition: &Partition) -> Vec<(usize, 
     dead
 }
 
-/// Guards the accesses through pointers from the environment. Returns the variables that several
-/// guards have in common.
+/// Guards the accesses through pointers from the environment. Returns the variables of the guards.
 pub(crate) fn guard_unknown_accesses(
     module: &mut Module,
     accesses: &[UnknownAccess],
@@ -108,7 +107,7 @@ fn guard_unknown_access(
     // Reports leave out the steps on ghost variables.
     let mut accessed = address;
     if !starts.is_empty() {
-        let var = code.module.ghost("accessed", word, Scope::Local(func));
+        let var = ghost(code.module, "accessed", word);
         code.emit(Op::Assign { var, value: address });
         accessed = code.module.read(var);
     }
@@ -140,6 +139,27 @@ fn guard_unknown_access(
     graph.edges[access.edge].src =
         graph.chain(branch, vec![Op::Assume { cond, truth: true }], span);
     graph.chain(branch, vec![Op::Assume { cond, truth: false }], span);
+}
+
+/// Leads past the guards that have these variables. They only concern counterexamples, and may make up
+/// half of the edges of a module.
+pub(crate) fn bypass_guards(module: &mut Module, variables: &FxHashSet<VarId>) {
+    let (leaving, edges) = (module.graph.leaving(), &mut module.graph.edges);
+    for first in 0..edges.len() {
+        if !edges[first].op.written().is_some_and(|var| variables.contains(&var)) {
+            continue;
+        }
+        // All paths but the dead ends lead to the havoc, and from there to the access.
+        let next = |edge: &&cfa::Edge| {
+            let following = leaving.of(edge.dst.index()).iter().map(|&at| &edges[at as usize]);
+            following.into_iter().find(|next| !leaving.of(next.dst.index()).is_empty())
+        };
+        let mut path = std::iter::successors(Some(&edges[first]), next);
+        path.find(|edge| matches!(edge.op, Op::Havoc { origin: HavocOrigin::ForeignTarget, .. }));
+        if let Some(test) = path.next() {
+            (edges[first].dst, edges[first].op) = (test.dst, Op::Skip);
+        }
+    }
 }
 
 /// The vector `argv` of the entry function.

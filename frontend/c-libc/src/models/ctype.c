@@ -72,6 +72,7 @@ int toupper(int c) {
 // undefined behaviour.
 unsigned short __ctype_b_of(int c) {
   int known = 1 << (c < -128 || c > 255 ? 32 : 0);
+  if (c == 0) return 2;
   if (__locale_effect(c < -1 || c > 127)) return __locale_effect(1) & ~0x1800;
   if (c >= 'a' && c <= 'z') return c <= 'f' ? 54792 : 50696;
   if (c >= 'A' && c <= 'Z') return c <= 'F' ? 54536 : 50440;

@@ -288,13 +288,8 @@ void __invalidate_strerror(void) {
   __end_storage(*__unknown_message());
 }
 
-// glibc's longest message has 49 characters. A translation may be longer, and may replace an earlier
-// message.
-char *strerror(int number) {
-  static char *messages[134];
-  _Bool is_known = number >= 0 && number < 134 && number != 41 && number != 58;
-  if (is_known && messages[number] && !__locale_effect(1)) return messages[number];
-  if (!is_known) __invalidate_strerror();
+// glibc's longest message has 49 characters. A translation may be longer.
+static char *__new_message(_Bool is_known) {
   size_t length = __VERIFIER_nondet_uchar();
   if (__locale_effect(length == 255)) length = (uint16_t)__locale_effect(1);
   else if (length == 0 || length > 49) length = 49;
@@ -304,7 +299,18 @@ char *strerror(int number) {
     message[i] = c ? c : 'x';
   }
   message[length] = 0;
-  if (!is_known) *__unknown_message() = message;
-  else if (!messages[number] || __locale_effect(1)) messages[number] = message;
+  return message;
+}
+
+// A translation may replace an earlier message.
+char *strerror(int number) {
+  static char *messages[134];
+  if (number < 0 || number >= 134 || number == 41 || number == 58) {
+    __invalidate_strerror();
+    return *__unknown_message() = __new_message(0);
+  }
+  if (messages[number] && !__locale_effect(1)) return messages[number];
+  char *message = __new_message(1);
+  if (!messages[number] || __locale_effect(1)) messages[number] = message;
   return message;
 }

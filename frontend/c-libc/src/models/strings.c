@@ -23,7 +23,7 @@ char *rindex(const char *text, int wanted) {
 
 int strcasecmp(const char *left, const char *right) {
   size_t i = 0;
-  while (left[i] && tolower((unsigned char)left[i]) == tolower((unsigned char)right[i])) i++;
+  while (left[i] && right[i] && tolower((unsigned char)left[i]) == tolower((unsigned char)right[i])) i++;
   int a = tolower((unsigned char)left[i]);
   int b = tolower((unsigned char)right[i]);
   return a - b;
@@ -34,7 +34,7 @@ int strncasecmp(const char *left, const char *right, size_t count) {
     int a = tolower((unsigned char)left[i]);
     int b = tolower((unsigned char)right[i]);
     if (a != b) return a - b;
-    if (!a) break;
+    if (!left[i] || !right[i]) break;
   }
   return 0;
 }
