@@ -140,6 +140,18 @@ impl State {
             && self.object(block.object).before.plus(1, &block.offset) == Some(Form::ZERO)
     }
 
+    /// Prepares a write to the fields of an object that may be pending. If it `is_whole`, nothing is left
+    /// of the pending contents.
+    fn spill(&mut self, heap: &mut Heap, object: ObjectIndex, is_whole: bool) {
+        if let Some(pending) = self.object_mut(object).pending.as_mut().filter(|_| is_whole) {
+            pending.flags = Flags::empty();
+        }
+        self.settle_if_single(heap, object);
+        if let Some(pending) = &mut self.object_mut(object).pending {
+            pending.has_spilled = true;
+        }
+    }
+
     /// Writes the same values to each byte of a block.
     pub(crate) fn fill(&mut self, heap: &mut Heap, block: Block, byte: Values) {
         let length = self.length_of(&block, 1);
@@ -153,17 +165,14 @@ impl State {
             let last = block.offset.plus(1, &block.length).map(|end| end.shifted(-1));
             last.into_iter().for_each(|last| self.found_terminator(heap, block.object, last));
         }
-        if let Some(mut pending) = object.pending {
-            let is_whole = self.is_whole(&block, length);
-            if is_zero && is_whole {
-                self.object_mut(block.object).pending =
-                    Some(Pending { flags: Flags::ZERO, has_spilled: false });
-                return;
-            }
-            pending.has_spilled = true;
-            pending.flags = if is_whole { Flags::empty() } else { pending.flags };
-            self.object_mut(block.object).pending = Some(pending);
+        let is_whole = self.is_whole(&block, length);
+        if let Some(pending) =
+            self.object_mut(block.object).pending.as_mut().filter(|_| is_zero && is_whole)
+        {
+            *pending = Pending { flags: Flags::ZERO, has_spilled: false };
+            return;
         }
+        self.spill(heap, block.object, is_whole);
         let is_certain = starts.len() == 1 && self.is_certain(heap, block.object);
         let garbage = byte.fragmented(&mut heap.sets);
         for (start, extent) in starts.into_iter().zip(extents) {
@@ -186,7 +195,7 @@ impl State {
                     Write { is_strong: is_certain && coverage == Coverage::All, ..Write::WEAK };
                 let values = if is_exact { &byte } else { &garbage };
                 self.update(heap, field, values, how);
-                self.check_write(heap, field, values, |other| {
+                self.check_write(heap, field, values, self.object(block.object).pending, |other| {
                     is_zero && covered.contains(&field) && covered.contains(&other)
                 });
             }
@@ -221,9 +230,9 @@ impl State {
             !wild.is_empty()
                 || state.overlaps(heap, cell, from.object, (&from.offset, &from.length), &read)
         });
+        self.note_access(heap, from.object);
         let terminator = self.copied_terminator(heap, &from);
         let (starts, extents) = self.extents(heap, &to, length);
-        let is_certain = starts.len() == 1 && self.is_certain(heap, to.object);
         let mut writes = Vec::new();
         for (start, extent) in starts.iter().zip(&extents) {
             for field in heap.fields_of(start.class) {
@@ -239,16 +248,24 @@ impl State {
                     let own = self.copied_values(heap, elements, start.offsets, *origin, *read);
                     values = values.join(&own, &mut heap.sets);
                 }
-                writes.push((field, values, is_certain && coverage == Coverage::All));
+                writes.push((field, values, coverage == Coverage::All));
             }
         }
+        let pending = self.objects.iter().filter(|object| object.pending.is_some());
+        let pending = Vec::from_iter(pending.map(|object| object.targets));
         self.clear(heap, &to, &extents, false);
-        if let Some(mut pending) = self.object(to.object).pending {
-            pending.has_spilled = true;
-            pending.flags = if self.is_whole(&to, length) { Flags::empty() } else { pending.flags };
-            self.object_mut(to.object).pending = Some(pending);
-        }
-        for (field, mut values, is_strong) in writes {
+        self.spill(heap, to.object, self.is_whole(&to, length));
+        let is_certain = starts.len() == 1 && self.is_certain(heap, to.object);
+        let mut renewed = Vec::from_iter(
+            pending.iter().flat_map(|&set| heap.sets.get(set).iter().map(|it| it.class)),
+        );
+        renewed.retain(|&class| heap.is_single(class));
+        for (field, mut values, is_covered) in writes {
+            let is_strong = is_certain && is_covered;
+            // A copied pointer may point to an object that has just been superseded.
+            if heap.sets.get(values.hull.targets).iter().any(|it| renewed.contains(&it.class)) {
+                values.flags |= Flags::SUPERSEDED;
+            }
             // The copy may overwrite the end of a string to which a copied pointer points.
             for &extent in &extents {
                 if heap.sets.has_class(values.hull.targets, extent.class)
@@ -258,7 +275,7 @@ impl State {
                 }
             }
             self.update(heap, field, &values, Write { is_strong, ..Write::WEAK });
-            self.check_write(heap, field, &values, |_| false);
+            self.check_write(heap, field, &values, self.object(to.object).pending, |_| false);
         }
         if target.flags.intersects(Flags::WILD) {
             for read in read {

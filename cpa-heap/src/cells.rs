@@ -5,9 +5,8 @@
 //! *committed*: when other code may read it, or the state loses track of it. So the invariant need not
 //! hold while one object is being changed (Su, Navas, Gurfinkel and Garcia-Contreras, 2025).
 
-use std::sync::Arc;
-
 use cfa::{IntTy, Scope};
+use itertools::Itertools;
 use numeric::Interval;
 use smallvec::SmallVec;
 
@@ -75,6 +74,7 @@ impl State {
         let data = self.object(object);
         data.flags.is_empty()
             && !data.is_conditional
+            && data.pending.is_none()
             && heap.sets.only_class(data.targets).is_some_and(|class| heap.is_single(class))
     }
 
@@ -205,8 +205,8 @@ impl State {
             }
         };
         let flags = self.flags_of(heap, field);
-        let is_unchecked = flags.intersects(Flags::WILD | Flags::UNDEFINED)
-            && !heap.field(field).relations.is_empty();
+        let is_unchecked =
+            flags.intersects(Flags::WILD | Flags::UNDEFINED) && heap.has_relations(field);
         if flags.intersects(excluded) && !is_unchecked {
             // An arbitrary value that turns out to be 0 may be the only trace of a caller's write.
             let was_written = self.changes.set.get(field).intersects(Flags::WRITTEN)
@@ -222,10 +222,11 @@ impl State {
     /// Makes the invariants of the fields of a dirty cell include its value.
     pub(crate) fn commit(&mut self, heap: &mut Heap, at: usize) {
         let cell = self.cells[at];
-        let mut values = self.abstracted(heap, &cell.value);
+        self.settle_if_single(heap, cell.object);
         if let Some(object) = cell.value.object {
             self.publish(heap, object);
         }
+        let mut values = self.abstracted(heap, &cell.value);
         self.cells[at].is_dirty = false;
         if let Some(pending) = &mut self.object_mut(cell.object).pending {
             pending.has_spilled = true;
@@ -307,7 +308,7 @@ impl State {
                 &parts,
                 Write { is_strong: how.is_strong && is_covered, ..how },
             );
-            self.check_write(heap, field, &parts, |_| false);
+            self.check_write(heap, field, &parts, self.object(cell.object).pending, |_| false);
         }
     }
 
@@ -344,24 +345,31 @@ impl State {
             Some((data.before.plus(1, &cell.offset)?.as_constant()?, cell.value.bytes()))
         };
         let covered = Vec::from_iter(own.filter_map(offset));
-        for target in Arc::clone(heap.sets.get(data.targets)).iter() {
-            for field in heap.fields_of(target.class) {
+        let classes = heap.sets.get(data.targets).iter().map(|target| target.class).dedup();
+        for class in Vec::from_iter(classes) {
+            let is_single = heap.is_single(class);
+            if is_single {
+                self.supersede(heap, class, object);
+            }
+            let how = Write {
+                is_strong: is_single && !pending.has_spilled,
+                cause: data.provenance.cause,
+                ..Write::WEAK
+            };
+            for field in heap.fields_of(class) {
                 let place = heap.field(field).place;
                 let covers = |&(start, bytes): &(i128, i64)| {
                     start <= place.first.into()
                         && i128::from(place.end()) <= start + i128::from(bytes)
                 };
-                if !covered.iter().any(covers) {
-                    let cause = data.provenance.cause;
-                    self.update(
-                        heap,
-                        field,
-                        &Values::only(pending.flags),
-                        Write { cause, ..Write::WEAK },
-                    );
-                    // The other fields are checked when they are committed.
-                    self.check_write(heap, field, &Values::only(pending.flags), |_| true);
-                }
+                let values = if covered.iter().any(covers) {
+                    Values::NONE
+                } else {
+                    Values::only(pending.flags)
+                };
+                self.update(heap, field, &values, how);
+                // The other fields are checked when they are committed.
+                self.check_write(heap, field, &values, None, |_| true);
             }
         }
     }
@@ -436,6 +444,8 @@ impl State {
         self.commit_cells(heap, |state, heap, cell| {
             !wild.is_empty() || state.overlaps(heap, cell, object, (&offset, &extent), &places)
         });
+        // One of those commits may have superseded it.
+        self.note_access(heap, object);
         let mut values = Values::only(wild);
         heap.note_wild_read(wild);
         let pending = self.object(object).pending;

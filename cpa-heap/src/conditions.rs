@@ -164,6 +164,7 @@ impl State {
         }
         let class = heap.sets.only_class(a.targets);
         (a.flags | b.flags).is_empty()
+            && a.pending.or(b.pending).is_none()
             && class == heap.sets.only_class(b.targets)
             && class.is_some_and(|class| heap.is_single(class))
     }
@@ -320,7 +321,9 @@ impl State {
             return Err(Infeasible);
         }
         let may_hold = |_: &Self, heap: &Heap, _: &Cell, values: &Values| {
-            values.flags.contains(Flags::VALUE) && heap.sets.has_class(values.hull.targets, class)
+            values.flags.contains(Flags::VALUE)
+                && (values.hull.numbers.is_some()
+                    || heap.sets.has_class(values.hull.targets, class))
         };
         self.select_holders(heap, |cell| cell.value.object == Some(object), may_hold)
     }

@@ -36,8 +36,10 @@ bitflags::bitflags! {
 
 /// The flags of the pseudo-field that describes a class as a whole.
 impl Flags {
-    /// It has a live object.
-    pub(crate) const EXISTS: Self = Self::VALUE;
+    /// One of its objects has been allocated.
+    pub(crate) const ALLOCATED: Self = Self::VALUE;
+    /// It is single, and has a live object that is no longer pending.
+    pub(crate) const SETTLED: Self = Self::ZERO;
     /// The lifetime of one of its objects has ended.
     pub(crate) const RELEASED: Self = Self::DANGLING;
     /// A new object has superseded one that may have been live.

@@ -105,6 +105,8 @@ impl State {
         for (object, pair) in result.objects.iter_mut().zip(&pairs) {
             let own = (0..2).filter_map(|side| Some(sides[side].object(pair[side].index()?)));
             let own = own.filter(|object| !object.targets.is_empty());
+            // A commit may have superseded it.
+            own.clone().for_each(|it| object.flags |= it.flags & Flags::SUPERSEDED);
             object.sharing = own.clone().map(|it| it.sharing).min().unwrap_or(Sharing::Shared);
             object.pending = own.filter_map(|it| it.pending).reduce(|a, b| Pending {
                 flags: a.flags | b.flags,

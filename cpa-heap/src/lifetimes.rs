@@ -31,36 +31,46 @@ impl State {
             self.numbers.bounds(&size).meet(numeric::Interval::of_type(heap.word)),
         );
         let status = heap.status(class);
-        let is_single = heap.is_single(class);
-        if is_single {
-            if self.flags_of(heap, status).contains(Flags::EXISTS) {
-                self.supersede(heap, class);
-            }
-            self.reset(heap, class, flags);
-        }
-        self.changes.add(status, Flags::EXISTS);
+        self.changes.add(status, Flags::ALLOCATED);
         let object = self.add_object(Object {
             targets: heap.sets.single(class, 0),
             room: size,
             sharing: Sharing::Private,
-            pending: (!is_single).then_some(Pending { flags, has_spilled: false }),
+            pending: Some(Pending { flags, has_spilled: false }),
             ..Object::without_targets(Flags::empty(), Some(heap.edge))
         });
         Value::pointer(object, Form::ZERO, heap.word)
     }
 
-    /// Marks what may refer to the object of a single class, which is about to get a new one.
-    fn supersede(&mut self, heap: &mut Heap, class: Class) {
-        let has_class = |heap: &Heap, object: &Object| heap.sets.has_class(object.targets, class);
-        self.evict_cells(heap, |state, heap, cell| has_class(heap, state.object(cell.object)));
+    /// Makes the object at `index`, which has been pending, the latest of a single class. Marks what may
+    /// refer to the earlier ones.
+    pub(crate) fn supersede(&mut self, heap: &mut Heap, class: Class, index: ObjectIndex) {
         let status = heap.status(class);
+        let has_earlier = self.flags_of(heap, status).contains(Flags::SETTLED);
+        self.changes.add(status, Flags::SETTLED);
+        if !has_earlier {
+            return;
+        }
         heap.note_renewal(class);
         self.changes.add(status, Flags::RENEWED);
         for holder in heap.holders(class) {
             self.taint_holder(heap, holder, Flags::SUPERSEDED, Sharing::Shared);
         }
-        for object in self.objects.iter_mut().filter(|object| has_class(heap, object)) {
-            object.flags |= Flags::SUPERSEDED;
+        for other in self.indices().filter(|&other| other != index) {
+            let object = self.object_mut(other);
+            if object.pending.is_none() && heap.sets.has_class(object.targets, class) {
+                object.flags |= Flags::SUPERSEDED;
+            }
+        }
+    }
+
+    /// Settles a pending object that is about to be written to its fields, if its class is single.
+    pub(crate) fn settle_if_single(&mut self, heap: &mut Heap, index: ObjectIndex) {
+        let Object { pending, targets, .. } = *self.object(index);
+        if pending.is_some()
+            && Arc::clone(heap.sets.get(targets)).iter().any(|it| heap.is_single(it.class))
+        {
+            self.settle(heap, index);
         }
     }
 
@@ -86,7 +96,7 @@ impl State {
                 &Values::only(flags),
                 Write { is_strong: true, ..Write::WEAK },
             );
-            self.check_write(heap, field, &Values::only(flags), |_| true);
+            self.check_write(heap, field, &Values::only(flags), None, |_| true);
         }
     }
 
@@ -167,7 +177,7 @@ impl State {
             if self.is_certain(heap, index) {
                 let status = heap.status(classes[0]);
                 heap.note_use(status);
-                self.changes.remove(status, Flags::EXISTS);
+                self.changes.remove(status, Flags::SETTLED);
             }
             self.cells.retain(|cell| cell.object != index);
             let data = self.object_mut(index);
@@ -202,7 +212,7 @@ impl State {
             debug_assert!(matches!(kind, AllocKind::Stack | AllocKind::VariableLength));
             let class = heap.class_of_site(Site::of(edge), kind);
             let status = heap.status(class);
-            if !self.changes.set.get(status).contains(Flags::EXISTS) {
+            if !self.changes.set.get(status).contains(Flags::ALLOCATED) {
                 continue;
             }
             for index in self.indices() {
@@ -216,7 +226,9 @@ impl State {
             }
             self.mark_dangling(heap, class, Sharing::Young);
             // Those of the callers, if the function is recursive, still exist.
-            self.changes.set.set(status, self.changes.set.get(status) - Flags::EXISTS);
+            self.changes
+                .set
+                .set(status, self.changes.set.get(status) - Flags::ALLOCATED - Flags::SETTLED);
         }
     }
 

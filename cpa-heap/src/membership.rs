@@ -306,8 +306,7 @@ impl Membership<'_> {
             if let Some(instance) = instance.filter(|&it| self.execution.is_live(it))
                 && let [class] = self.classes_of(instance, object.targets)[..]
                 && object.pending.is_none()
-                && !(object.flags.contains(Flags::SUPERSEDED)
-                    && self.execution.has_successor(instance))
+                && !(object.flags.contains(Flags::SUPERSEDED) && self.heap.class(class).is_renewed)
             {
                 self.fields_of(instance, class).map_err(|why| format!("in an object, {why}"))?;
             }

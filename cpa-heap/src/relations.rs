@@ -102,6 +102,12 @@ impl Heap {
         RelationId(self.relations.len() as u32)
     }
 
+    /// Whether a field has a relation. The current unit runs again if it gets one.
+    pub(crate) fn has_relations(&mut self, field: FieldId) -> bool {
+        self.hull(field);
+        !self.field(field).relations.is_empty()
+    }
+
     /// The relations of a field that have not been given up.
     pub(crate) fn relations_of(&self, field: FieldId) -> smallvec::SmallVec<[RelationId; 4]> {
         let all = self.field(field).relations.iter().copied();

@@ -152,7 +152,7 @@ impl State {
             for target in heap.sets.get(object.targets).iter() {
                 let Some(status) = heap.known_status(target.class) else { continue };
                 let flags = changes.set.get(status);
-                if flags.contains(Flags::RENEWED) {
+                if flags.contains(Flags::RENEWED) && object.pending.is_none() {
                     object.flags |= Flags::SUPERSEDED;
                 }
                 if object.is_private() {

@@ -15,7 +15,7 @@ use crate::heap::Heap;
 use crate::hull::Values;
 use crate::numbers::{HUGE, Infeasible};
 use crate::relations::{Bound, Bounds, MAX_EXCESS, RelationId, Template};
-use crate::state::{Cell, ObjectIndex, State, Value};
+use crate::state::{Cell, ObjectIndex, Pending, State, Value};
 use crate::targets::Place;
 
 /// The most fields that one access unpacks.
@@ -101,6 +101,16 @@ impl State {
             form: object.map(|object| room(object.room)),
             may_be_null: self.pointer_flags(&value).intersects(Flags::ZERO | Flags::WILD),
         }
+    }
+
+    /// The same for a check. A pointer in the place of a number counts as 0 if it may be null, since a
+    /// later test may find it to be that.
+    fn stored_quantity(&mut self, template: Template, side: usize, value: Value) -> Quantity {
+        let is_number = side == 0 || template.element.is_none();
+        let may_be_null =
+            value.object.is_some() && self.pointer_flags(&value).intersects(Flags::NO_OBJECT);
+        let value = if is_number && may_be_null { Value::constant(0, value.ty) } else { value };
+        self.quantity(template, side, value)
     }
 
     fn bounds_between(&self, template: Template, [lesser, greater]: [Quantity; 2]) -> Bounds {
@@ -197,9 +207,16 @@ impl State {
                 let side = relation.side_of(field);
                 let other = heap.field(relation.fields[1 - side]).place;
                 heap.hull(field);
+                // A smaller object of the class may lack the other field.
+                let partner = self.partner(heap, location, place, other);
+                let has_partner = heap.size(other.class).low >= other.end().into()
+                    || self.least_room(partner.object, &partner.offset) >= other.bytes.into();
+                if !has_partner {
+                    continue;
+                }
                 own.push(Link {
                     side,
-                    other: self.partner(heap, location, place, other),
+                    other: partner,
                     template: relation.template,
                     bounds: relation.bounds,
                     flags: relation.fields.map(|field| self.flags_of(heap, field)),
@@ -323,13 +340,21 @@ impl State {
         relations
     }
 
-    /// Checks the relations of a field that gets some values. The fields for which `is_alike` holds get
-    /// the same at once.
+    /// What the other field of a relation may hold, if it has no cell.
+    fn partner_values(&self, heap: &mut Heap, place: Place, pending: Option<Pending>) -> Values {
+        let mut values = self.values_at(heap, place).0;
+        values.flags |= pending.map_or(Flags::empty(), |pending| pending.flags);
+        values
+    }
+
+    /// Checks the relations of a field that gets some values, in an object with these `pending` contents.
+    /// The fields for which `is_alike` holds get the same at once.
     pub(crate) fn check_write(
         &mut self,
         heap: &mut Heap,
         field: FieldId,
         values: &Values,
+        pending: Option<Pending>,
         is_alike: impl Fn(FieldId) -> bool,
     ) {
         for id in Self::checked_relations(heap, field) {
@@ -338,7 +363,7 @@ impl State {
             let other = relation.fields[1 - side];
             let mut both = [*values; 2];
             if !is_alike(other) {
-                both[1 - side] = self.values_at(heap, heap.field(other).place).0;
+                both[1 - side] = self.partner_values(heap, heap.field(other).place, pending);
             }
             heap.weaken(id, relation.template.bounds_of(&both[0], &both[1]));
         }
@@ -351,14 +376,12 @@ impl State {
             let (side, template) = (relation.side_of(field), relation.template);
             let [own, other] = [side, 1 - side].map(|side| heap.field(relation.fields[side]).place);
             let location = self.partner(heap, cell.location(), own, other);
-            let mut quantities = [self.quantity(template, side, cell.value); 2];
+            let mut quantities = [self.stored_quantity(template, side, cell.value); 2];
             let partner = self.cell_at(location);
             quantities[1 - side] = match (partner, self.object(location.object).pending) {
-                (Some(at), _) => self.quantity(template, 1 - side, self.cells[at].value),
+                (Some(at), _) => self.stored_quantity(template, 1 - side, self.cells[at].value),
                 (None, pending) => {
-                    let mut values = self.values_at(heap, other).0;
-                    values.flags |= pending.map_or(Flags::empty(), |pending| pending.flags);
-                    template.quantity_of(1 - side, &values)
+                    template.quantity_of(1 - side, &self.partner_values(heap, other, pending))
                 }
             };
             heap.weaken(id, self.bounds_between(template, quantities));

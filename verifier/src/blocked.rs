@@ -162,6 +162,15 @@ impl<'a> Run<'a> {
         self.feasible().is_none_or(|feasible| feasible.reaches(self.decisions.program, node))
     }
 
+    /// Whether an execution may go on after an unsupported construct.
+    fn is_passed(&self, check: &Check) -> bool {
+        let program = self.decisions.program;
+        let mut edges =
+            check.targets.iter().flat_map(|&node| &program.node(node).leaving).peekable();
+        edges.peek().is_none()
+            || edges.any(|&edge| self.feasible().is_none_or(|it| it.contains(edge)))
+    }
+
     /// For a span in a library model, that of a call by the user which may lead there.
     fn users_span(&self, span: Span) -> Span {
         let program = self.decisions.program;
@@ -194,7 +203,9 @@ impl<'a> Run<'a> {
         let mut found = Vec::new();
         for check in open {
             let cause = match (&check.kind, self.decisions.outcomes[&check.id].verdict()) {
-                (CheckKind::Unsupported(_), _) => Cause::Unsupported,
+                (CheckKind::Unsupported(_), _) if self.is_passed(check) => Cause::Unsupported,
+                // Only undefined behaviour leads to it, such as a call through an uninitialised pointer.
+                (CheckKind::Unsupported(_), _) => Cause::Undecided,
                 _ if check.targets.iter().all(|target| passed.contains(target)) => continue,
                 (_, Verdict::False(_)) => Cause::Violation,
                 _ => Cause::Undecided,

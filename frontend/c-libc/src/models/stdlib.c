@@ -88,18 +88,18 @@ double atof(const char *text) { return strtod(text, 0); }
 
 // Registers a handler of `exit` or `quick_exit`, or runs those in reverse order of registration.
 static void __at_exit(int quick, int run, void (*handler)(void)) {
-  static void (*handlers[2][32])(void);
-  static int counts[2];
-  if (run) {
-    while (counts[quick] > 0) {
-      counts[quick]--;
-      handlers[quick][counts[quick]]();
-    }
-  } else if (counts[quick] == 32) {
-    __unsupported("more than 32 exit handlers");
-  } else {
-    handlers[quick][counts[quick]] = handler;
-    counts[quick]++;
+  static struct entry { struct entry *next; void (*handler)(void); } *latest[2];
+  struct entry *entry;
+  if (!run) {
+    entry = __new_object(sizeof *entry, sizeof(void *));
+    entry->next = latest[quick];
+    entry->handler = handler;
+    latest[quick] = entry;
+    return;
+  }
+  while ((entry = latest[quick])) {
+    latest[quick] = entry->next;
+    entry->handler();
   }
 }
 

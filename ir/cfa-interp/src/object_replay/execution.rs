@@ -172,11 +172,6 @@ impl<'p> Execution<'p> {
         self.creators[instance.0]
     }
 
-    /// Whether the same declaration or edge has created a later object.
-    pub fn has_successor(&self, instance: Instance) -> bool {
-        self.creators[instance.0 + 1..].contains(&self.creator(instance))
-    }
-
     /// The size of an object in bytes.
     pub fn size(&self, instance: Instance) -> i128 {
         self.machine.objects.all[instance.0].size.into()
