@@ -381,6 +381,9 @@ impl<D: Interpretable> Analyser<D> {
                 &Claims { domain, functions, program, log, unanalysed, findings, invariants },
             )?;
         }
+        if let Some(units) = self.domain.units() {
+            findings.object_invariants = units.invariants(&self.program);
+        }
         self.findings = findings;
         log.states.retain(|visit| self.is_loop_head(visit.node));
         Ok(Exports { invariants, described, visits: unanalysed.is_empty().then_some(log.states) })

@@ -40,6 +40,9 @@ pub struct PassResult {
     pub doubtful_accesses: rustc_hash::FxHashSet<cfa::Span>,
     /// Conditions that hold at the loop heads, if this pass was to [export](Wanted::invariants) them.
     pub invariants: Invariants,
+    /// Conditions between the fields of objects, in C, each with a place that it concerns. They hold
+    /// except while an object is being changed.
+    pub object_invariants: Vec<(cfa::Span, String)>,
     /// The states at the [wanted line](Wanted::line), each as a list of facts in terms of the source.
     /// There is none in dead code. `None` if the line has no code that may run.
     pub states: Option<Vec<Vec<String>>>,
@@ -155,6 +158,7 @@ impl<D: Interpretable> AbstractInterpreter<D> {
             alarms,
             doubtful_accesses,
             invariants,
+            object_invariants: analyser.findings.object_invariants.clone(),
             states,
         });
         self.facts.publish(Arc::clone(&result));

@@ -23,6 +23,44 @@ pub struct Alarm {
     /// What holds at the check, as a phrase such as "offset in [0, 67], 4 bytes, object `out` of 64
     /// bytes". Empty if nothing is known.
     pub known: String,
+    /// The store, call or release at which the analysis has lost what the check needs.
+    pub origin: Option<Span>,
+}
+
+impl Alarm {
+    /// An alarm about which nothing more is known.
+    pub fn new(cause: Cause) -> Self {
+        Self { cause, known: String::new(), origin: None }
+    }
+}
+
+/// An alarm as a domain raises it.
+#[derive(Clone, Copy)]
+pub(crate) struct Raised {
+    cause: Cause,
+    known: Known,
+    /// The store from which an operand has its range.
+    store: Option<EdgeId>,
+}
+
+impl Raised {
+    fn join(self, other: Self) -> Self {
+        Self {
+            cause: self.cause.max(other.cause),
+            known: self.known.join(other.known),
+            store: self.store.or(other.store),
+        }
+    }
+
+    fn alarm(self, program: &Program, module: &Module) -> Alarm {
+        let span = |edge: EdgeId| module.graph.edges[edge.index()].span;
+        let origin = match self.known {
+            Known::Lost(_, edge) => Some(edge),
+            _ => self.store,
+        };
+        let origin = origin.map(span).filter(|&span| program.is_users(span));
+        Alarm { cause: self.cause, known: describe(self.known, program, module), origin }
+    }
 }
 
 /// The values at a check, as a phrase.
@@ -92,7 +130,7 @@ pub struct Visit<S> {
 pub(crate) struct Log<D: Interpretable> {
     /// The first node of each block that was reached, and how many of its edges were taken.
     pub(crate) blocks: FxHashMap<NodeId, usize>,
-    pub(crate) alarms: FxHashMap<Obligation, (Cause, Known)>,
+    pub(crate) alarms: FxHashMap<Obligation, Raised>,
     /// The functions of which a call was not followed.
     pub(crate) skipped: BTreeSet<FuncId>,
     /// The arguments of those calls.
@@ -121,9 +159,8 @@ impl<D: Interpretable> Log<D> {
         *taken = edges.max(*taken);
     }
 
-    fn raise(&mut self, obligation: Obligation, cause: Cause, known: Known) {
-        let joined = |old: &mut (Cause, Known)| *old = (old.0.max(cause), old.1.join(known));
-        self.alarms.entry(obligation).and_modify(joined).or_insert((cause, known));
+    fn raise(&mut self, obligation: Obligation, new: Raised) {
+        self.alarms.entry(obligation).and_modify(|old| *old = old.join(new)).or_insert(new);
     }
 
     /// Records a call that is not followed.
@@ -134,10 +171,7 @@ impl<D: Interpretable> Log<D> {
 
     pub(crate) fn add(&mut self, other: &Self) {
         other.blocks.iter().for_each(|(&block, &edges)| self.reach(block, edges));
-        other
-            .alarms
-            .iter()
-            .for_each(|(&obligation, &(cause, known))| self.raise(obligation, cause, known));
+        other.alarms.iter().for_each(|(&obligation, &raised)| self.raise(obligation, raised));
         self.induction.add(&other.induction);
         self.skipped.extend(&other.skipped);
         self.incomplete.extend(&other.incomplete);
@@ -174,9 +208,13 @@ impl<D: Interpretable> Alarms for Recorder<'_, D> {
     }
 
     fn raise(&mut self, fault: Fault, cause: Cause, known: Known) {
+        self.raise_from(fault, cause, known, None);
+    }
+
+    fn raise_from(&mut self, fault: Fault, cause: Cause, known: Known, store: Option<EdgeId>) {
         let obligation = Obligation { edge: self.edge, fault, call: self.call };
         if let Some(Some(_)) = self.obligations.get(&obligation) {
-            self.log.raise(obligation, cause, known);
+            self.log.raise(obligation, Raised { cause, known, store });
         }
     }
 }
@@ -190,6 +228,8 @@ pub(crate) struct Findings {
     pub(crate) obligations: FxHashMap<Obligation, Option<Alarm>>,
     /// The obligations among them that have no target, each with a guard of the same operation.
     omitted: Vec<(Obligation, usize)>,
+    /// See [`Units::invariants`](cpa_core::domain::Units::invariants).
+    pub(crate) object_invariants: Vec<(Span, String)>,
 }
 
 /// The faults for which the passes omit a guard if the points-to sets exclude them.
@@ -231,9 +271,14 @@ impl Findings {
         let mut reached = FixedBitSet::with_capacity(cfg.node_count());
         reached.insert_range(..);
         let Cfg::Module(ir) = cfg else {
-            return Self { reached, obligations: FxHashMap::default(), omitted: Vec::new() };
+            return Self {
+                reached,
+                obligations: FxHashMap::default(),
+                omitted: Vec::new(),
+                object_invariants: Vec::new(),
+            };
         };
-        let open = Alarm { cause: Cause::NotAnalysed, known: String::new() };
+        let open = Alarm::new(Cause::NotAnalysed);
         let guards = ir.guards.iter().filter(|(guard, _)| guard.target.is_some());
         let mut obligations: FxHashMap<_, _> =
             guards.map(|guard| (obligation(&ir.module, guard), Some(open.clone()))).collect();
@@ -251,7 +296,7 @@ impl Findings {
                 }
             }
         }
-        Self { reached, obligations, omitted }
+        Self { reached, obligations, omitted, object_invariants: Vec::new() }
     }
 
     /// The accesses that may have a fault for which they have no guard, if a thread may be started.
@@ -312,10 +357,28 @@ impl Findings {
                 _ if !self.reached.contains(source.index()) => *slot = None,
                 _ if !is_known || slot.is_none() => {}
                 // An earlier pass that has said more about the pointer is of more use.
-                Some((Cause::UnknownObject, _))
+                Some(Raised { cause: Cause::UnknownObject, .. })
                     if slot.as_ref().is_some_and(|earlier| !earlier.known.is_empty()) => {}
-                Some(&(cause, known)) => {
-                    *slot = Some(Alarm { cause, known: describe(known, program, module) })
+                Some(raised) => {
+                    let mut alarm = raised.alarm(program, module);
+                    let passes = self.reached.contains(module.graph.edges[*edge].dst.index());
+                    // A guard without operands is the end of a path that earlier tests have chosen.
+                    if !passes
+                        && guard.operands != Operands::None
+                        && guard.fault.is_conclusive()
+                        && guard.fault != Fault::WriteToConstant
+                        && obligation.call.is_none()
+                    {
+                        alarm.cause = Cause::Inevitable;
+                    }
+                    if let Some(earlier) = slot.as_ref().filter(|_| alarm.origin.is_none()) {
+                        // Only the heap domain knows origins and evidence.
+                        alarm.origin = earlier.origin;
+                        if (earlier.cause, alarm.cause) == (Cause::SmallExcess, Cause::Range) {
+                            alarm.cause = earlier.cause;
+                        }
+                    }
+                    *slot = Some(alarm);
                 }
                 None => *slot = None,
             }

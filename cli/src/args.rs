@@ -37,7 +37,7 @@ pub(crate) enum Dump {
     Arg,
     /// The predicates of the predicate analysis and where they are tracked.
     Predicates,
-    /// The invariants of a proof at loops.
+    /// The invariants of a proof at loops, and those between the fields of objects.
     Invariants,
     /// The SMT queries, as SMT-LIB 2 files in the directory of --output-path.
     Queries,

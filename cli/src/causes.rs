@@ -28,6 +28,11 @@ causes! {
     POSSIBLE_VIOLATION: "possible-violation", "an execution fails if unmodelled values are as it needs them",
         "decide whether the real functions can behave so. --confirm runs the program with them, \
          and gives FALSE if the check fails there.";
+    INEVITABLE: "fails-if-reached", "a check fails whenever it is reached",
+        "treat it as a bug, unless no execution gets there. --unwind N searches the short \
+         executions for one that does.";
+    SMALL_EXCESS: "small-excess", "an access is bounded, but may end a few bytes after its object",
+        "look for a size, capacity or bound that is off by one.";
     UNDEFINED_FUNCTION: "undefined-function", "a called function has no definition or model",
         "add the file that defines it, or describe it with --specifications FILE, for which the \
          report has a draft if it takes a pointer. --replace-function OLD=NEW puts a stub in its place.";
@@ -116,6 +121,8 @@ pub(crate) fn of_reason(reason: &Reason) -> &'static Cause {
 
 pub(crate) fn of_alarm(alarm: AlarmCause) -> Option<&'static Cause> {
     match alarm {
+        AlarmCause::Inevitable => Some(&INEVITABLE),
+        AlarmCause::SmallExcess => Some(&SMALL_EXCESS),
         AlarmCause::Range => Some(&RANGE),
         AlarmCause::Null => Some(&NULL),
         AlarmCause::Lifetime => Some(&LIFETIME),

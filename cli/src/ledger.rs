@@ -215,7 +215,7 @@ impl Ledger {
                     Status::Unknown(Doubt {
                         cause: causes::of_possible_violation(),
                         possible: Some(self.describe_possible(&sources, check)),
-                        ..self.doubt(check, why)
+                        ..self.doubt(&sources, check, why)
                     })
                 }
                 Verdict::False(run) if explain => {
@@ -223,17 +223,17 @@ impl Ledger {
                 }
                 Verdict::False(_) => Status::Violated(Box::default()),
                 Verdict::Unknown(why @ Reason::Bounded(_)) => {
-                    Status::Bounded(self.doubt(check, why))
+                    Status::Bounded(self.doubt(&sources, check, why))
                 }
                 Verdict::Unknown(why @ Reason::Blocked(_)) => {
-                    Status::Blocked(self.doubt(check, why))
+                    Status::Blocked(self.doubt(&sources, check, why))
                 }
                 Verdict::Unknown(why @ Reason::Unsupported { construct, .. })
                     if construct.may_interfere() && check.kind.limitation().is_none() =>
                 {
-                    Status::Blocked(self.doubt(check, why))
+                    Status::Blocked(self.doubt(&sources, check, why))
                 }
-                Verdict::Unknown(why) => Status::Unknown(self.doubt(check, why)),
+                Verdict::Unknown(why) => Status::Unknown(self.doubt(&sources, check, why)),
             },
         });
         summary.set_checks(results.collect());
@@ -297,13 +297,14 @@ impl Ledger {
         Box::new(Violation { confirmation: self.settled.get(&check.id).cloned(), ..violation })
     }
 
-    fn doubt(&self, check: &Check, reason: &Reason) -> Doubt {
+    fn doubt(&self, sources: &SourceMap<'_>, check: &Check, reason: &Reason) -> Doubt {
         let alarm = self.alarms.get(&check.id);
         let known = match (&check.kind, reason) {
             (CheckKind::Unsupported(_), Reason::Unsupported { .. }) => None,
             (CheckKind::Unsupported(construct), _) => Some(construct.to_string()),
             _ => alarm.map(|alarm| alarm.known.clone()).filter(|known| !known.is_empty()),
         };
+        let origin = alarm.and_then(|alarm| alarm.origin).map(|span| sources.excerpt(span));
         let alarm = alarm.map(|alarm| alarm.cause);
         let is_alarm_the_reason = *reason == Reason::Stopped(Stop::Timeout)
             && self.outlook.is_beyond_search
@@ -312,6 +313,7 @@ impl Ledger {
             cause: cause(&check.kind, reason, alarm),
             reason: if is_alarm_the_reason { ALARM.into() } else { reason.to_string() },
             known,
+            origin,
             possible: None,
             is_own: alarm.is_some() || check.kind.limitation().is_some(),
         }

@@ -271,10 +271,8 @@ impl Results<'_> {
     fn proof(&self, summary: &mut Summary) -> Result<(), Failure> {
         let invariants = &self.search.invariants;
         let known = witness::loop_invariants(self.program, invariants);
-        summary.invariants = known
-            .into_iter()
-            .map(|known| (self.program.location(known.place), known.text))
-            .collect();
+        let located = known.into_iter().map(|it| (self.program.location(it.place), it.text));
+        summary.invariants.extend(located);
         let Some(path) = &self.args.witness else { return Ok(()) };
         let write_witness = match self.args.witness_format {
             WitnessFormat::GraphMl => graphml::correctness,

@@ -388,6 +388,8 @@ impl Session {
             results.ledger = &settled;
         }
         let mut summary = results.summary()?;
+        let of_objects = verifier::object_invariants(&ledger.facts).into_iter();
+        summary.invariants.extend(of_objects.map(|(span, text)| (program.location(span), text)));
         results.execute(&mut summary)?;
         if cfa::Mark::Cover.sites(program).next().is_some() {
             self.begin_phase(Phase::Validation, "searching for the coverage goals");
@@ -527,7 +529,7 @@ mod tests {
             _ => panic!("there is no result"),
         };
         session.limit_reached.set(Stop::Timeout).unwrap();
-        let alarm = Alarm { cause: AlarmCause::Range, known: String::new() };
+        let alarm = Alarm::new(AlarmCause::Range);
         ledger.alarms.insert(ledger.checks[0].id, alarm.clone());
         assert!(output(&ledger).contains("Reason: the time limit was reached"));
 
@@ -537,6 +539,28 @@ mod tests {
 
         ledger.outlook.is_coverage_growing = true;
         assert!(output(&ledger).contains("a longer --timelimit may decide more: the fuzzer"));
+    }
+
+    #[test]
+    fn open_lines_are_counted_by_their_origin() {
+        let folder = tempfile::tempdir().unwrap();
+        let file = folder.path().join("a.c");
+        let text = "int main(int n) {\nint a = 1 / n;\nint b = 2 / n;\nreturn (a ^ b) / n; }";
+        std::fs::write(&file, text).unwrap();
+        let args = Args::parse_from([Path::new("cpa-verify"), &file]);
+        let session = Session::new(&args, Config::preset("default").unwrap()).unwrap();
+        let program = session.input.load(&session.input.options, cfa_c::load).unwrap();
+        let mut ledger = Ledger::new(&program, Check::all(&program, &session.input.property));
+        let origin = Some(ledger.checks[0].span);
+        let alarm = |check: &Check| (check.id, Alarm { origin, ..Alarm::new(AlarmCause::Range) });
+        ledger.alarms = ledger.checks.iter().map(alarm).collect();
+        ledger.explain_cancellation(&Stop::Timeout);
+        let Ok(Reply::Result(summary)) = session.conclude(&ledger, None) else { panic!() };
+        let text = summary.lines(Default::default()).join("\n");
+        assert!(text.contains("`1 / n`: 3 open lines where an index"), "{text}");
+        let result = serde_json::to_value(summary.json()).unwrap();
+        assert_eq!([&result["origins"][0]["line"], &result["origins"][0]["open_lines"]], [2, 3]);
+        assert_eq!(result["checks"][1]["origin"]["line"], 2);
     }
 
     #[test]
@@ -552,7 +576,7 @@ mod tests {
         session.begin_phase(Phase::Loading, "busy");
         *session.monitor.ledger() = Some(Ledger::new(&program, checks.clone()));
         session.monitor.decided(&[&checks[1]], &Outcome::proof());
-        let alarm = Alarm { cause: AlarmCause::Range, known: "divisor in [0, 9]".into() };
+        let alarm = Alarm { known: "divisor in [0, 9]".into(), ..Alarm::new(AlarmCause::Range) };
         session.monitor.interpreted(&Default::default(), &[(checks[0].id, alarm)].into());
         assert_eq!(session.monitor.status_line(), "1/2 checks decided, 0 violated; busy");
 

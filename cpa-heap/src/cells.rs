@@ -411,7 +411,8 @@ impl State {
     ) -> Result<Value, Infeasible> {
         let (offset, bytes) = (self.numbers.folded(&offset), i64::from(ty.bits.div_ceil(8)));
         let location = Location { object, offset, bytes };
-        if self.object(object).pending.is_none() {
+        if self.object(object).pending.is_none() && self.may_have_relations(heap, object) {
+            self.places(heap, object, &offset, bytes).into_iter().for_each(|it| heap.note_name(it));
             self.unpack(heap, location)?;
         }
         if let Some(at) = self.find_cell(object, &offset, bytes) {
@@ -419,6 +420,7 @@ impl State {
             if let Some(loaded) = value.object {
                 self.object_mut(loaded).is_conditional = false;
             }
+            self.refresh(heap, self.cells[at]);
             return Ok(Value { ty, ..self.resolved(value) });
         }
         let cell = self.fetch(heap, location, ty, is_pointer)?;
@@ -428,6 +430,48 @@ impl State {
         }
         self.locate_nonzero(heap, &cell)?;
         Ok(cell.value)
+    }
+
+    /// Restores from the invariants of its fields what joins have lost about a clean cell: the range of a
+    /// number, or the end of a string.
+    fn refresh(&mut self, heap: &mut Heap, cell: Cell) {
+        let (holder, value) = (self.object(cell.object), cell.value);
+        let is_vague = match value.object {
+            Some(object) => self
+                .object(object)
+                .terminator
+                .is_some_and(|end| !self.numbers.is_at_most(&value.form, &end)),
+            None => {
+                value.ty.bits >= 32
+                    && self.numbers.interval(&value.form).abs().high >= i32::MAX.into()
+            }
+        };
+        if cell.is_dirty || !is_vague || !holder.flags.is_empty() || holder.pending.is_some() {
+            return;
+        }
+        let mut values = Values::NONE;
+        for place in self.places_of(heap, &cell) {
+            values = values.join(&self.values_at(heap, place).0, &mut heap.sets);
+        }
+        if values.flags.intersects(Flags::UNDEFINED | Flags::WILD)
+            || !values.flags.contains(Flags::VALUE)
+        {
+            return;
+        }
+        match (value.object, values.hull.numbers) {
+            (Some(object), None) if !values.flags.contains(Flags::UNTERMINATED) => {
+                let length = self.numbers.any_in(Interval::new(0, HUGE));
+                self.object_mut(object).terminator = value.form.plus(1, &length);
+            }
+            (None, Some(range))
+                if values.hull.targets.is_empty()
+                    && self.numbers.interval(&value.form).fits(value.ty) =>
+            {
+                let range = range.wrapped(value.ty).interval.join(Interval::constant(0));
+                self.numbers.learn(Some(value.form), range);
+            }
+            _ => {}
+        }
     }
 
     /// A clean cell for a valid location that has none, by the invariants of its fields.
@@ -516,7 +560,7 @@ impl State {
         // A copy of a field's own value cannot make its invariant grow for ever.
         let source = self.cells.iter().find(|cell| cell.value == value && !cell.is_dirty);
         let field = source.and_then(|cell| cell.provenance.field);
-        let provenance = Provenance { field, cause: Some(heap.edge) };
+        let provenance = Provenance { field, cause: Some(heap.users_edge) };
         self.add_cell(heap, Cell { object, offset, value, is_dirty: true, provenance });
         let last = self.cells.len() - 1;
         let is_fixed = places.iter().any(|place| heap.class(place.class).is_fixed);

@@ -19,6 +19,9 @@ use crate::targets::Target;
 const NO_OBJECT: [Fault; 3] =
     [Fault::NullDereference, Fault::InvalidPointer, Fault::UnknownPointer];
 
+/// The most bytes by which an access exceeds its object if a bound is off by one element.
+const SMALL_EXCESS: i128 = 64;
+
 /// The offsets at which the address of a pointer of 64 bits wraps around in no placement.
 const NEAR: Interval = Interval::new(-1 << 16, 1 << 62);
 
@@ -178,7 +181,13 @@ impl State {
         }
         let is_inside = self.is_inside(heap, object, &offset, &bytes);
         if !is_inside {
-            alarms.raise(bounds_fault, Cause::Range, self.position(heap, object, &offset, &bytes));
+            let known = self.position(heap, object, &offset, &bytes);
+            let is_scan = !write && bytes.as_constant() == Some(1);
+            let cause =
+                if is_scan { Cause::Range } else { self.cause_of_excess(object, &offset, &bytes) };
+            let store = self.numbers.store_of(&offset).or(self.numbers.store_of(&bytes));
+            alarms.raise_from(bounds_fault, cause, known, store);
+            self.numbers.note_failure(&offset);
         }
         if !is_inside || is_constant {
             self.remove_unfit_targets(heap, object, &offset, &bytes, write)?;
@@ -194,6 +203,20 @@ impl State {
             }
         }
         Ok((object, offset))
+    }
+
+    /// Whether an access that may be out of bounds suggests a bound that is off by a little. That is not so
+    /// for an object of unknown size, or if the bound comes from an earlier alarm, as in most scans.
+    fn cause_of_excess(&self, object: ObjectIndex, offset: &Form, bytes: &Form) -> Cause {
+        let room = self.object(object).room;
+        let Some(end) = offset.plus(1, bytes) else { return Cause::Range };
+        let apart = self.numbers.interval(&end).high - self.numbers.interval(&room).low;
+        let excess = end.minus(&room).map_or(HUGE, |it| self.numbers.upper(&it, 2, i128::MIN));
+        let is_evidence = (1..=SMALL_EXCESS).contains(&excess)
+            && (excess < apart || room.as_constant().is_some())
+            && self.starts_within(object, offset)
+            && !self.numbers.is_assumed(offset);
+        if is_evidence { Cause::SmallExcess } else { Cause::Range }
     }
 
     /// Bounds the room and the terminator of an anchor that certainly has an object.
@@ -364,7 +387,8 @@ impl State {
             if let Some(result) = a.plus(if op == "+" { 1 } else { -1 }, &b) {
                 let limits = Interval::of_type(heap.module().exprs.ty(left));
                 if !self.numbers.bounds_within(&result, limits).leq(limits) {
-                    alarms.raise(fault, Cause::Range, self.known_operands(heap, operands)?);
+                    let known = self.known_operands(heap, operands)?;
+                    alarms.raise_from(fault, Cause::Range, known, self.numbers.store_of(&result));
                     if is_fatal {
                         self.numbers.assume_within(&result, limits)?;
                     }
@@ -374,7 +398,19 @@ impl State {
         }
         if self.truth(heap, cond)? != Some(false) && self.clone().assume(heap, cond, true).is_ok() {
             let cause = if operands == Operands::None { Cause::Reachable } else { Cause::Range };
-            alarms.raise(fault, cause, self.known_operands(heap, operands)?);
+            let known = self.known_operands(heap, operands)?;
+            let decisive = match operands {
+                Operands::Index { index: id, .. }
+                | Operands::Value(id)
+                | Operands::Binary(_, _, id) => self.evaluate(heap, id)?.form,
+                _ => Form::ZERO,
+            };
+            let is_off_by_one = matches!(known, Known::Index { index, length }
+                if index.low >= 0 && Some(index.high) == length.as_constant());
+            let is_evidence = is_off_by_one && !self.numbers.is_assumed(&decisive);
+            let cause = if is_evidence { Cause::SmallExcess } else { cause };
+            alarms.raise_from(fault, cause, known, self.numbers.store_of(&decisive));
+            self.numbers.note_failure(&decisive);
         } else if !matches!(operands, Operands::Index { .. }) {
             return Ok(());
         }

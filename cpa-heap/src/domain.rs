@@ -102,6 +102,13 @@ impl HeapDomain {
         key << 2 | kind
     }
 
+    fn move_to(&mut self, edge: EdgeId, env: &Env<'_>) {
+        let module = self.heap.module();
+        let is_users = |edge: &EdgeId| !module.is_model(module.func_of(edge.index()));
+        let users_edge = env.calls.iter().copied().chain([edge]).rfind(is_users);
+        (self.heap.edge, self.heap.users_edge) = (edge, users_edge.unwrap_or(edge));
+    }
+
     fn enter(
         &mut self,
         mut state: State,
@@ -152,7 +159,7 @@ impl Domain for HeapDomain {
 
     fn post(&mut self, env: &mut Env<'_>, mut state: State, step: Step, next: &mut Vec<State>) {
         let (ir, edge) = (Arc::clone(&self.heap.ir), step.edge());
-        self.heap.edge = edge;
+        self.move_to(edge, env);
         if state.objects.len() > 2 * MAX_GARBAGE && edge.index() % MAX_GARBAGE == 0 {
             // One block may initialise a large table of addresses.
             self.collect_garbage(&mut state, true);
@@ -176,7 +183,7 @@ impl Domain for HeapDomain {
 
     fn branch(
         &mut self,
-        _: &mut Env<'_>,
+        env: &mut Env<'_>,
         mut state: State,
         edges @ [edge, _]: [EdgeId; 2],
         next: &mut [Vec<State>; 2],
@@ -184,8 +191,8 @@ impl Domain for HeapDomain {
         let Op::Assume { cond, .. } = self.cfg.edge(edge).op else {
             unreachable!("only assumptions branch")
         };
+        self.move_to(edge, env);
         let heap = &mut self.heap;
-        heap.edge = edge;
         let sides = match state.truth(heap, cond) {
             Err(Infeasible) => return,
             Ok(Some(truth)) => [Some((truth, state)), None],
@@ -272,6 +279,12 @@ impl Simple for HeapDomain {
     fn collect_garbage(&mut self, state: &mut State, is_forced: bool) {
         if is_forced {
             state.evict_library_zeros(&mut self.heap);
+            // Otherwise what a widening adds to such a cell would count as written.
+            state.commit_cells(&mut self.heap, |state, heap, cell| {
+                cell.value.as_constant().is_some()
+                    && state.object(cell.object).declared.is_some()
+                    && !state.may_have_relations(heap, cell.object)
+            });
             // An invariant can only relate a cursor to a terminator that is there before the loop.
             for object in Vec::from_iter(state.frame().iter().filter_map(|entry| entry.1.object)) {
                 state.terminator(&mut self.heap, object);

@@ -242,7 +242,12 @@ impl<'a> Generalisation<'a> {
         let may_weaken = self.purpose.widenings().is_none() && !only_keeps;
         let mut tried: Vec<Form> = Vec::new();
         for (side, candidate) in candidates {
-            if !tried.contains(&candidate) {
+            // An inequality that has not held would come back with ever larger constants.
+            let is_unstable =
+                |old: &Form| old.has_same_terms(&candidate) && old.constant > candidate.constant;
+            let has_failed =
+                side == 1 && self.purpose.widenings().is_some() && tried.iter().any(is_unstable);
+            if !has_failed && !tried.contains(&candidate) {
                 tried.push(candidate);
                 self.try_relation(numbers, candidate, Some(side), may_weaken);
                 if let Some(tilted) = self.tilted(&candidate, side) {

@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use cfa::{
     AllocKind, Derivation, EdgeId, ExprId, ExprKind, IntTy, Module, ObjectId, Op, PointerExpr,
-    Scope, VarId,
+    Scope, Span, VarId,
 };
 use cpa_core::domain::{Origin, Unit};
 use numeric::Interval;
@@ -109,6 +109,8 @@ pub(crate) struct Field {
     overlapping: Vec<FieldId>,
     overlap_readers: Readers,
     pub(crate) relations: Vec<RelationId>,
+    /// An expression of the user that reads it, if its class has relations.
+    pub(crate) read_at: Option<Span>,
     /// For each flag, the first edge that has set it.
     causes: [Option<EdgeId>; 8],
 }
@@ -151,6 +153,8 @@ pub(crate) struct Heap {
     pub(crate) flags: Vec<UnitFlags>,
     /// The edge that is being analysed.
     pub(crate) edge: EdgeId,
+    /// The same, or within a library model the user's call of it.
+    pub(crate) users_edge: EdgeId,
     /// Whether a construct has been reached whose effects the domain does not cover.
     pub(crate) has_given_up: bool,
 }
@@ -230,6 +234,7 @@ impl Heap {
             schedule: Schedule::default(),
             flags: Vec::new(),
             edge: EdgeId::new(0),
+            users_edge: EdgeId::new(0),
             has_given_up: false,
         }
     }
@@ -425,6 +430,7 @@ impl Heap {
             overlapping: Vec::new(),
             overlap_readers: Readers::default(),
             relations: Vec::new(),
+            read_at: None,
             causes: [None; 8],
         });
         FieldId(self.fields.len() as u32 - 1)
@@ -618,7 +624,13 @@ impl Heap {
             grown = old.widen(new, data.place.bytes, *weight < FINAL_WEIGHT, &mut self.sets);
         }
         if let Some(range) = &mut grown.numbers {
-            (range.landmarks, range.tests) = (Interval::TOP, 0);
+            (range.landmarks, range.tests, range.is_assumed) = (Interval::TOP, 0, false);
+            if old.numbers.is_none_or(|old| old.interval != range.interval) {
+                // A copy passes on the blame.
+                let copied =
+                    new.numbers.and_then(|new| new.store).filter(|_| source == Source::Copy);
+                range.store = copied.or(Some(edge));
+            }
         }
         data.hull = grown;
         self.schedule.wake(&mut data.readers);
@@ -642,7 +654,7 @@ impl Heap {
     pub(crate) fn note_cause(&mut self, field: FieldId, flags: Flags, cause: Option<EdgeId>) {
         let (causes, mut bits) = (&mut self.fields[field.index()].causes, flags.bits());
         while bits != 0 {
-            causes[bits.trailing_zeros() as usize].get_or_insert(cause.unwrap_or(self.edge));
+            causes[bits.trailing_zeros() as usize].get_or_insert(cause.unwrap_or(self.users_edge));
             bits &= bits - 1;
         }
     }

@@ -363,7 +363,7 @@ impl Join<'_> {
         for side in 0..2 {
             match pair[side] {
                 Side::Absent => result.is_conditional = true,
-                Side::Number(flags) => result.taint(flags, Some(self.heap.edge)),
+                Side::Number(flags) => result.taint(flags, Some(self.heap.users_edge)),
                 Side::Object(index, shift) => {
                     let (state, object) = (self.sides[side], self.sides[side].object(index));
                     result.taint(object.flags, object.provenance.cause);

@@ -43,7 +43,7 @@
 //! | `form`, `numbers`, `state` | linear forms; their bounds; states |
 //! | `eval`, `conditions` | machine arithmetic and comparisons |
 //! | `cells`, `blocks`, `strings`, `sentinels`, `lifetimes` | loads and stores; copies and fills; the ends of strings and of tables; allocation and release |
-//! | `relations`, `unpacking` | invariants between two fields; how states guess, assume and check them |
+//! | `relations`, `unpacking`, `description` | invariants between two fields; how states guess, assume and check them; their text |
 //! | `checks`, `transfer` | alarms; edges |
 //! | `join`, `generalisation` | anti-unification and its constraints |
 //! | `units`, `entries` | the entry and exit states of functions; the flags at their entries |
@@ -53,6 +53,7 @@ mod blocks;
 mod cells;
 mod checks;
 mod conditions;
+mod description;
 mod domain;
 mod entries;
 mod eval;

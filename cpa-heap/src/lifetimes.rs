@@ -37,7 +37,7 @@ impl State {
             room: size,
             sharing: Sharing::Private,
             pending: Some(Pending { flags, has_spilled: false }),
-            ..Object::without_targets(Flags::empty(), Some(heap.edge))
+            ..Object::without_targets(Flags::empty(), Some(heap.users_edge))
         });
         Value::pointer(object, Form::ZERO, heap.word)
     }
@@ -156,7 +156,7 @@ impl State {
             let object = self.object_mut(index);
             let is_older = sharing > Sharing::Shared && arguments.contains(&index);
             if !object.is_private() && !is_older && heap.sets.has_class(object.targets, class) {
-                object.taint(Flags::DANGLING, Some(heap.edge));
+                object.taint(Flags::DANGLING, Some(heap.users_edge));
             }
         }
     }
@@ -178,6 +178,8 @@ impl State {
                 let status = heap.status(classes[0]);
                 heap.note_use(status);
                 self.changes.remove(status, Flags::SETTLED);
+                // No object is left that the flags would have to describe.
+                self.reset(heap, classes[0], Flags::empty());
             }
             self.cells.retain(|cell| cell.object != index);
             let data = self.object_mut(index);
@@ -189,7 +191,7 @@ impl State {
         }
         classes.retain(|&class| is_released(heap.class(class).kind));
         if !classes.is_empty() {
-            self.object_mut(index).taint(Flags::DANGLING, Some(heap.edge));
+            self.object_mut(index).taint(Flags::DANGLING, Some(heap.users_edge));
         }
         if !object.is_private() {
             // A number may be the address of an older object.
@@ -221,7 +223,7 @@ impl State {
                     if heap.sets.only_class(object.targets).is_some() {
                         self.cells.retain(|cell| cell.object != index);
                     }
-                    self.object_mut(index).taint(Flags::DANGLING, Some(heap.edge));
+                    self.object_mut(index).taint(Flags::DANGLING, Some(heap.users_edge));
                 }
             }
             self.mark_dangling(heap, class, Sharing::Young);

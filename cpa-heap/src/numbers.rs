@@ -3,7 +3,7 @@
 //!
 //! A form is bounded by up to two Fourier-Motzkin steps. There is no closure.
 
-use cfa::IntTy;
+use cfa::{EdgeId, IntTy};
 use itertools::Itertools;
 use num_integer::{div_ceil, div_floor, gcd};
 use numeric::Interval;
@@ -33,6 +33,10 @@ pub(crate) struct Range {
     pub(crate) excludes_zero: bool,
     /// How often conditions have been about it. A loop that tests it may have it in its invariant.
     pub(crate) tests: u32,
+    /// For reports: the store that has given a field this range.
+    pub(crate) store: Option<EdgeId>,
+    /// For reports: whether it is bounded only because an earlier access is taken to be valid.
+    pub(crate) is_assumed: bool,
 }
 
 impl PartialEq for Range {
@@ -61,6 +65,8 @@ impl Range {
             mask: mask_of(interval),
             excludes_zero: !interval.contains(0),
             tests: 0,
+            store: None,
+            is_assumed: false,
         }
     }
 
@@ -74,6 +80,8 @@ impl Range {
             mask: self.mask | other.mask,
             excludes_zero: self.excludes_zero && other.excludes_zero,
             tests: self.tests.max(other.tests),
+            store: highest.store.or(lowest.store),
+            is_assumed: self.is_assumed || other.is_assumed,
         }
     }
 
@@ -123,6 +131,7 @@ impl Range {
             result = Self::new(within.non_empty().unwrap_or(result.interval));
             result.mask &= mask;
         }
+        (result.store, result.is_assumed) = (self.store, self.is_assumed);
         let most = (1 << ty.bits) - 1;
         result.excludes_zero |= self.excludes_zero && self.interval.leq(Interval::new(-most, most));
         result
@@ -290,8 +299,24 @@ impl Numbers {
                 range.mask &= own.mask << zeros;
             }
         }
+        (range.store, range.is_assumed) = (self.store_of(form), self.is_assumed(form));
         range.landmarks = Interval::new(-self.reach(&form.negated()), self.reach(form));
         range
+    }
+
+    /// The store from which the widest symbol of a form has its range.
+    pub(crate) fn store_of(&self, form: &Form) -> Option<EdgeId> {
+        let ranges = form.terms().iter().map(|term| &self.ranges[term.0.index()]);
+        ranges.max_by_key(|range| range.interval.high - range.interval.low)?.store
+    }
+
+    pub(crate) fn is_assumed(&self, form: &Form) -> bool {
+        form.terms().iter().any(|term| self.ranges[term.0.index()].is_assumed)
+    }
+
+    /// Notes that a form has failed a check, after which it is taken to be in range.
+    pub(crate) fn note_failure(&mut self, form: &Form) {
+        form.terms().iter().for_each(|term| self.ranges[term.0.index()].is_assumed = true);
     }
 
     pub(crate) fn range(&self, form: &Form) -> Range {

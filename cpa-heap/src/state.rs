@@ -279,7 +279,7 @@ impl State {
 
     /// A pointer that has no object that is known.
     pub(crate) fn stray_pointer(&mut self, heap: &Heap, flags: Flags, ty: IntTy) -> Value {
-        let object = self.add_object(Object::without_targets(flags, Some(heap.edge)));
+        let object = self.add_object(Object::without_targets(flags, Some(heap.users_edge)));
         Value::pointer(object, Form::ZERO, ty)
     }
 

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use cfa::{EdgeId, FuncId, Scope};
+use cfa::{EdgeId, FuncId, Program, Scope, Span};
 use cpa_core::domain::{Unit, Units};
 use numeric::Interval;
 use rustc_hash::FxHashMap;
@@ -482,6 +482,10 @@ impl Units<State> for HeapDomain {
             }
         }
         states
+    }
+
+    fn invariants(&self, program: &Program) -> Vec<(Span, String)> {
+        self.heap.invariants(program)
     }
 
     fn refinements(&self) -> usize {

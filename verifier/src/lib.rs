@@ -70,7 +70,7 @@ pub use config::Config;
 pub use error::Error;
 pub use observer::{Activity, Observer, QueryLog};
 pub use portfolio::Preemption;
-pub use results::{Outlook, SearchReport, StageReport, Verification};
+pub use results::{Outlook, SearchReport, StageReport, Verification, object_invariants};
 pub use run::{Until, Verifier};
 pub use task::Task;
 pub use undefined::checks_after_calls;

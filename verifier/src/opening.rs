@@ -204,7 +204,7 @@ impl Run<'_> {
             } else {
                 AlarmCause::Reachable
             };
-            (check.id, found.cloned().unwrap_or(Alarm { cause, known: String::new() }))
+            (check.id, found.cloned().unwrap_or(Alarm::new(cause)))
         };
         self.passes.alarms = open.iter().map(alarm).collect();
         let all = self.decisions.outcomes.len();

@@ -40,6 +40,13 @@ pub struct Verification {
     pub cpu_time: Duration,
 }
 
+/// The invariants of objects that abstract interpretation has found in a run with these facts: each a
+/// condition in C, with a place that it concerns.
+pub fn object_invariants(facts: &Facts) -> Vec<(cfa::Span, String)> {
+    let latest = facts.results::<algo_absint::PassResult>().last();
+    latest.map(|result| result.object_invariants.clone()).unwrap_or_default()
+}
+
 impl Verification {
     /// The search that explains [`Verification::outcome`] best, with that outcome.
     pub fn into_decisive(mut self) -> SearchReport {

@@ -11,6 +11,11 @@ pub trait Alarms {
 
     /// Reports that the fault may occur.
     fn raise(&mut self, fault: Fault, cause: Cause, known: Known);
+
+    /// The same, if an operand has its range from what an edge has stored.
+    fn raise_from(&mut self, fault: Fault, cause: Cause, known: Known, _store: Option<EdgeId>) {
+        self.raise(fault, cause, known);
+    }
 }
 
 /// For code without guards.
@@ -25,6 +30,10 @@ impl Alarms for () {
 /// Why a check is not proved.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Cause {
+    /// No execution passes the operation, so it fails whenever it is reached.
+    Inevitable,
+    /// An access is bounded, but may end a few bytes after its object.
+    SmallExcess,
     /// An index, offset or operand is not bounded tightly enough.
     Range,
     /// A pointer may be null or uninitialised.

@@ -5,7 +5,7 @@
 //! read. The domain keeps those, and any other unknowns that it needs. A unit is *stale* if something has
 //! grown that its last analysis has read. Once none is, those analyses cover all executions.
 
-use cfa::{EdgeId, FuncId};
+use cfa::{EdgeId, FuncId, Program, Span};
 
 /// The number of a unit.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Debug)]
@@ -42,6 +42,10 @@ pub trait Units<S> {
 
     /// The exit states for such an entry state, as far as they are known.
     fn returns(&mut self, unit: Unit, entry: S) -> Vec<S>;
+
+    /// After a pass, what holds of objects whenever they are not being changed: each condition in C, with
+    /// a place that it concerns.
+    fn invariants(&self, program: &Program) -> Vec<(Span, String)>;
 
     /// How often the domain has begun to track a new kind of fact. States from before that lack it.
     fn refinements(&self) -> usize;

@@ -7,8 +7,8 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
 
-use algo_absint::{Analyser, Precision, UNITS};
-use cfa::{Category, MachineModel, Options, Property, Source};
+use algo_absint::{Analyser, Cause, Precision, UNITS};
+use cfa::{Category, MachineModel, Options, Program, Property, Source};
 use cpa_core::{Check, Cx};
 use cpa_heap::HeapDomain;
 
@@ -21,8 +21,8 @@ const PRELUDE: &str = "typedef unsigned long size_t, uintptr_t; int nondet_int(v
 /// Small functions are inlined with the first of these, and none with the second.
 const PRECISIONS: [Precision; 2] = [UNITS, Precision { inlined: 0, ..UNITS }];
 
-/// The lines of a text with a check that the domain does not prove.
-fn open_lines(text: &str, precision: Precision) -> BTreeSet<u32> {
+/// Runs one pass over a text with the default checks.
+fn analyse(text: &str, precision: Precision) -> (Arc<Program>, Analyser<HeapDomain>) {
     let property = Property::of(&Category::DEFAULT);
     let (machine, faults) = (MachineModel::LP64, property.faults.clone());
     let source = Source { name: "t.c".into(), text: format!("{PRELUDE}{text}") };
@@ -30,6 +30,13 @@ fn open_lines(text: &str, precision: Precision) -> BTreeSet<u32> {
     let program = Arc::new(program.unwrap());
     let mut analyser = Analyser::with_domain(&program, HeapDomain::of(&program).unwrap());
     analyser.refine(&Cx::unlimited(), precision).unwrap();
+    (program, analyser)
+}
+
+/// The lines of a text with a check that the domain does not prove.
+fn open_lines(text: &str, precision: Precision) -> BTreeSet<u32> {
+    let ((program, analyser), property) =
+        (analyse(text, precision), Property::of(&Category::DEFAULT));
     let feasible = analyser.feasible();
     let is_open = |check: &Check| check.targets.iter().any(|&it| feasible.reaches(&program, it));
     let open = Check::all(&program, &property).into_iter().filter(is_open);
@@ -48,4 +55,32 @@ fn faults_stay_open() {
             assert!(open_lines(&text, precision).contains(&line), "{}", path.display());
         }
     }
+}
+
+#[test]
+fn alarms_have_evidence_and_origins() {
+    let text = "char *text; int table[16], position;
+        void set(int value) { position = value; }
+        int main(void) {
+          if (!(text = calloc(4, 1))) return 1;
+          int c = nondet_int();
+          if (c == 'f') free(text);
+          if (c >= 0 && c <= 16) table[c] = 1;
+          if (c == 'n') table[c] = 2;
+          if (nondet_int()) set(nondet_int());
+          return nondet_int() ? table[position] : text[1];
+        }";
+    let (program, analyser) = analyse(text, UNITS);
+    let (alarms, line) = (analyser.alarms(), |span| program.location(span).line);
+    let found = program.guards.iter().filter_map(|guard| {
+        let alarm = alarms.get(&guard.target?)?;
+        Some((line(guard.span), alarm.cause, alarm.origin.map(line)))
+    });
+    let expected = [
+        (7, Cause::SmallExcess, None),
+        (8, Cause::Inevitable, None),
+        (10, Cause::Range, Some(2)),
+        (10, Cause::Lifetime, Some(6)),
+    ];
+    assert_eq!(BTreeSet::from_iter(found), expected.into());
 }

@@ -33,6 +33,8 @@ pub struct Doubt {
     pub reason: String,
     /// What holds at the check, such as the range of an offset and the size of its object.
     pub known: Option<String>,
+    /// The store, call or release at which abstract interpretation has lost what it needs.
+    pub origin: Option<Excerpt>,
     /// An execution that violates it if unmodelled values are as it [needs](Violation::needs) them.
     pub possible: Option<Box<Violation>>,
     /// Whether the cause lies in the check itself. Otherwise another operation keeps it open.

@@ -8,7 +8,7 @@ use serde_json::{Map, Value, json};
 use crate::checks::{CheckResult, Doubt};
 use crate::coverage::{Goal, GoalStatus};
 use crate::needs::Condition;
-use crate::review::{CauseGroup, Review};
+use crate::review::{CauseGroup, Origin, Review};
 use crate::summary::Summary;
 use crate::verdict::VerdictLine;
 use crate::violation::Violation;
@@ -86,12 +86,14 @@ struct DoubtEntry<'a> {
     reason: &'a str,
     cause: &'a str,
     known: Option<&'a str>,
+    origin: Option<Value>,
 }
 
 impl<'a> DoubtEntry<'a> {
     fn of(check: &'a CheckResult) -> Option<Self> {
-        let Doubt { cause, reason, known, .. } = check.doubt()?;
-        Some(Self { reason, cause: cause.name, known: known.as_deref() })
+        let Doubt { cause, reason, known, origin, .. } = check.doubt()?;
+        let origin = origin.as_ref().map(|origin| place(&origin.location));
+        Some(Self { reason, cause: cause.name, known: known.as_deref(), origin })
     }
 }
 
@@ -135,6 +137,7 @@ impl Summary {
             "drafts": self.drafts,
             "lines": review.total(),
             "files": review.files,
+            "origins": Vec::from_iter(review.origins.iter().map(origin)),
         });
         let causes = review.groups.iter().map(CauseEntry::new).collect();
         Document { head, causes, checks: Lazy(|| self.checks.iter().map(check)) }
@@ -143,6 +146,12 @@ impl Summary {
 
 fn place(at: &Location) -> Value {
     json!({"file": at.file, "line": at.line, "column": at.column})
+}
+
+fn origin(Origin { source, checks }: &Origin<'_>) -> Value {
+    let mut entry = place(&source.location);
+    entry["open_lines"] = checks.len().into();
+    entry
 }
 
 fn goal(goal: &Goal) -> Value {

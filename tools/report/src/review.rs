@@ -3,13 +3,15 @@
 //! the open lines grouped by cause.
 
 use std::cmp::Reverse;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::iter::Sum;
 
+use cfa::Location;
 use itertools::Itertools;
 use serde::Serialize;
 
 use crate::checks::{Cause, CheckResult};
+use crate::source::Excerpt;
 
 /// Numbers of source lines. A line may be both violated and open.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Debug, Serialize)]
@@ -80,6 +82,14 @@ pub(crate) struct CauseGroup<'a> {
     pub(crate) lines: Vec<Vec<&'a CheckResult>>,
 }
 
+/// A place at which abstract interpretation has lost knowledge, and the open lines that follow from it.
+#[derive(Debug)]
+pub(crate) struct Origin<'a> {
+    pub(crate) source: &'a Excerpt,
+    /// The first check of each line that has this origin.
+    pub(crate) checks: Vec<&'a CheckResult>,
+}
+
 /// The checks of a run by source line.
 #[derive(Debug)]
 pub(crate) struct Review<'a> {
@@ -87,6 +97,8 @@ pub(crate) struct Review<'a> {
     pub(crate) files: Vec<FileSummary<'a>>,
     /// By the rank of their causes. Each open line is in one group.
     pub(crate) groups: Vec<CauseGroup<'a>>,
+    /// Those with the most lines first. A line may have several.
+    pub(crate) origins: Vec<Origin<'a>>,
 }
 
 impl<'a> Review<'a> {
@@ -100,13 +112,14 @@ impl<'a> Review<'a> {
         let cause = |check: &CheckResult| check.doubt().map(|doubt| doubt.cause);
         let mut groups: BTreeMap<&Cause, Vec<_>> = BTreeMap::new();
         sorted.retain(|check| cause(check).is_some());
+        let origins = origins(&sorted);
         for line in sorted.chunk_by_mut(|a, b| is_same_line(a, b)) {
             line.sort_by_key(|check| check.doubt().map(|doubt| (!doubt.is_own, doubt.cause)));
             let first = cause(line[0]).expect("only open checks are left");
             groups.entry(first).or_default().push(line.to_vec());
         }
-        let groups = groups.into_iter().map(|(cause, lines)| CauseGroup { cause, lines }).collect();
-        Self { files, groups }
+        let group = |(cause, lines)| CauseGroup { cause, lines: ranked(lines) };
+        Self { files, groups: groups.into_iter().map(group).collect(), origins }
     }
 
     /// The counts of the whole program.
@@ -132,6 +145,35 @@ impl<'a> FileSummary<'a> {
                 .collect(),
         }
     }
+}
+
+fn origin(check: &CheckResult) -> Option<&Excerpt> {
+    check.doubt()?.origin.as_ref()
+}
+
+/// The origins of some open checks, which are sorted by line.
+fn origins<'a>(open: &[&'a CheckResult]) -> Vec<Origin<'a>> {
+    let mut by_place = BTreeMap::<&Location, Origin<'a>>::new();
+    for (&check, source) in open.iter().filter_map(|check| Some((check, origin(check)?))) {
+        let Origin { checks, .. } =
+            by_place.entry(&source.location).or_insert(Origin { source, checks: Vec::new() });
+        if !checks.last().is_some_and(|last| is_same_line(last, check)) {
+            checks.push(check);
+        }
+    }
+    by_place.into_values().sorted_by_key(|origin| Reverse(origin.checks.len())).collect()
+}
+
+/// Moves the lines to the end that repeat the origin of an earlier one, so the first lines show different
+/// problems.
+fn ranked(lines: Vec<Vec<&CheckResult>>) -> Vec<Vec<&CheckResult>> {
+    let mut seen = BTreeSet::new();
+    let is_new = |line: &Vec<&CheckResult>| {
+        origin(line[0]).is_none_or(|origin| seen.insert(origin.location.clone()))
+    };
+    let (mut first, repeated): (Vec<_>, Vec<_>) = lines.into_iter().partition(is_new);
+    first.extend(repeated);
+    first
 }
 
 fn is_same_line(one: &CheckResult, other: &CheckResult) -> bool {

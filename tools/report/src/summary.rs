@@ -57,7 +57,7 @@ pub struct Summary {
     pub drafts: Vec<Draft>,
     /// The coverage goals in source order.
     pub goals: Vec<Goal>,
-    /// Loop invariants, if requested.
+    /// Loop invariants, if requested, and the invariants of objects.
     pub invariants: Vec<(Location, String)>,
 }
 

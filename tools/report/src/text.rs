@@ -53,6 +53,7 @@ impl Summary {
             let review = Review::new(&self.checks);
             lines.extend(self.decided(style));
             lines.extend(review.open_lines(style));
+            lines.extend(review.losses(style));
             lines.extend(review::drafts(&self.drafts, style));
             lines.extend(review.table(style));
             lines.extend(self.table());

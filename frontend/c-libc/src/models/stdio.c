@@ -252,7 +252,7 @@ size_t fread(void *buffer, size_t size, size_t count, void *stream) {
   size_t bytes = __VERIFIER_nondet_size_t();
   if (bytes > size * count) bytes = size * count;
   for (size_t i = 0; i < bytes; i++) ((char *)buffer)[i] = __VERIFIER_nondet_char();
-  IF_USED(ungetc) if (count > 0 && __has_pushback(stream)) *(char *)buffer = __take_pushback(), bytes += bytes == 0;
+  IF_USED(ungetc) if (count > 0 && __has_pushback(stream)) *(char *)buffer = __take_pushback(), bytes = bytes ? bytes : 1;
   return bytes / size;
 }
 

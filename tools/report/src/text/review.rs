@@ -5,7 +5,7 @@ use itertools::Itertools;
 
 use super::{MAX_LINES, Style};
 use crate::checks::CheckResult;
-use crate::review::{CauseGroup, LineCounts, Review};
+use crate::review::{CauseGroup, LineCounts, Origin, Review};
 use crate::summary::Draft;
 
 /// The least number of lines that are shown of each cause.
@@ -16,6 +16,8 @@ const LARGE_PROGRAM: usize = 30;
 const MAX_FUNCTIONS: usize = 3;
 /// The number of drafts in a short report.
 const MAX_DRAFTS: usize = 5;
+/// The number of places where knowledge was lost in a short report.
+const MAX_ORIGINS: usize = 5;
 /// The width to which advice is wrapped.
 const WIDTH: usize = 100;
 
@@ -24,6 +26,31 @@ impl Review<'_> {
     pub(super) fn open_lines(&self, style: Style) -> Vec<String> {
         let share = (MAX_LINES / self.groups.len().max(1)).max(MIN_LINES);
         self.groups.iter().flat_map(|group| group.paragraph(share, style)).collect()
+    }
+
+    /// The places from which several open lines follow.
+    pub(super) fn losses(&self, style: Style) -> Vec<String> {
+        let origins = Vec::from_iter(self.origins.iter().filter(|origin| origin.checks.len() > 1));
+        if origins.is_empty() {
+            return Vec::new();
+        }
+        let shown = if style.lists_open() { origins.len() } else { origins.len().min(MAX_ORIGINS) };
+        let mut lines = vec!["Where knowledge was lost:".to_owned()];
+        for Origin { source, checks } in &origins[..shown] {
+            let title = checks[0].doubt().map_or("", |doubt| doubt.cause.title);
+            let (place, text, open) =
+                (&source.location, source.text(), count(checks.len(), "open line"));
+            lines.push(format!("  {place}: `{text}`: {open} where {title}"));
+        }
+        if let more @ 1.. = origins.len() - shown {
+            lines.push(format!("  ... and {} (all with --list-open)", count(more, "more place")));
+        }
+        lines.extend(wrap(
+            "Next: review these first. If a stored value has a range that the analysis \
+            has not found, a cpa_assume before the store may close all its lines.",
+        ));
+        lines.push(String::new());
+        lines
     }
 
     /// The number of lines by file and function. A short table has only the most urgent ones.
