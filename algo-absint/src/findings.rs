@@ -430,6 +430,16 @@ impl Findings {
         blocked
     }
 
+    /// The locations of the program at which an unsupported construct starts that no execution passes.
+    fn dead_ends(&self, cfg: &Cfg) -> FxHashSet<NodeId> {
+        let Cfg::Module(ir) = cfg else { return FxHashSet::default() };
+        let edges = ir.module.graph.edges.iter();
+        let unsupported = edges.filter(|edge| matches!(edge.op, Op::Unsupported { .. }));
+        let is_reached = |node: NodeId| self.reached.contains(node.index());
+        let ends = unsupported.filter(|edge| is_reached(edge.src) && !is_reached(edge.dst));
+        ends.filter_map(|edge| ir.nodes[edge.src.index()]).collect()
+    }
+
     /// Translates to the program, whose other nodes are reached if a path leads there.
     pub(crate) fn feasible(&self, program: &Program, functions: &Functions) -> Feasible {
         let (blocked, targets) = match &functions.cfg {
@@ -438,9 +448,13 @@ impl Findings {
         };
         let mut feasible =
             Feasible(FixedBitSet::with_capacity(program.edges.len() + program.nodes.len()));
+        let dead_ends = self.dead_ends(&functions.cfg);
         let mut open = vec![program.entry];
         while let Some(node) = open.pop() {
             if feasible.0.put(program.edges.len() + node.index()) {
+                continue;
+            }
+            if dead_ends.contains(&node) {
                 continue;
             }
             for &id in &program.node(node).leaving {

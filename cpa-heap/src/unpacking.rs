@@ -474,6 +474,6 @@ impl State {
         let apart = self.numbers.interval(&number).high * template.element.unwrap_or(1)
             - self.numbers.interval(&limit).low;
         let excess = self.numbers.upper(&template.excess(&number, &limit)?, 2, i128::MIN);
-        (excess < apart && excess <= 1 && excess >= -MAX_EXCESS).then_some(template)
+        (excess < apart && (-MAX_EXCESS..=1).contains(&excess)).then_some(template)
     }
 }
