@@ -431,13 +431,17 @@ impl Findings {
     }
 
     /// The locations of the program at which an unsupported construct starts that no execution passes.
-    fn dead_ends(&self, cfg: &Cfg) -> FxHashSet<NodeId> {
+    fn dead_ends(&self, program: &Program, cfg: &Cfg) -> FxHashSet<NodeId> {
         let Cfg::Module(ir) = cfg else { return FxHashSet::default() };
         let edges = ir.module.graph.edges.iter();
         let unsupported = edges.filter(|edge| matches!(edge.op, Op::Unsupported { .. }));
         let is_reached = |node: NodeId| self.reached.contains(node.index());
         let ends = unsupported.filter(|edge| is_reached(edge.src) && !is_reached(edge.dst));
-        ends.filter_map(|edge| ir.nodes[edge.src.index()]).collect()
+        let starts_construct = |node: &NodeId| {
+            let mut leaving = program.node(*node).leaving.iter();
+            leaving.all(|&edge| matches!(program.edge(edge).op, Op::Unsupported { .. }))
+        };
+        ends.filter_map(|edge| ir.nodes[edge.src.index()]).filter(starts_construct).collect()
     }
 
     /// Translates to the program, whose other nodes are reached if a path leads there.
@@ -448,7 +452,7 @@ impl Findings {
         };
         let mut feasible =
             Feasible(FixedBitSet::with_capacity(program.edges.len() + program.nodes.len()));
-        let dead_ends = self.dead_ends(&functions.cfg);
+        let dead_ends = self.dead_ends(program, &functions.cfg);
         let mut open = vec![program.entry];
         while let Some(node) = open.pop() {
             if feasible.0.put(program.edges.len() + node.index()) {

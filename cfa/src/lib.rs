@@ -69,7 +69,10 @@ pub use ir::{
     HavocOrigin, IntTy, Linkage, Node, Object, Op, Region, Roots, Scope, Span, UNUSUAL_INPUT, UnOp,
     Var,
 };
-pub use libc::{Choice, VERSIONS, is_dynamic_linking, is_long_jump, plain_name, returns_twice};
+pub use libc::{
+    Choice, VERSIONS, is_dynamic_linking, is_long_jump, maps_memory, plain_name, returns_twice,
+    sends_bytes,
+};
 pub use location::Location;
 pub use loops::{Loop, Loops};
 pub use machine_model::{

@@ -100,6 +100,19 @@ pub fn is_dynamic_linking(name: &str) -> bool {
     matches!(plain_name(name), "dlopen" | "dlmopen" | "dlclose" | "dlsym" | "dlvsym")
 }
 
+/// Whether a function of the library can make memory executable.
+pub fn maps_memory(name: &str) -> bool {
+    matches!(plain_name(name), "mmap" | "mmap64" | "mprotect" | "pkey_mprotect" | "shmat")
+}
+
+/// Whether a function of the library sends the bytes of a buffer to where the program may read them again.
+pub fn sends_bytes(name: &str) -> bool {
+    let name = plain_name(name);
+    ["fwrite", "write", "pwrite", "aio_write", "send", "mq_send", "mq_timedsend", "msgsnd"]
+        .iter()
+        .any(|family| name.starts_with(family))
+}
+
 /// Whether a call of a function of the library may return a second time, after its caller has gone on.
 pub fn returns_twice(name: &str) -> bool {
     let name = plain_name(name).trim_start_matches('_');

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Copies and fills of ranges of bytes, field by field.
 
+use cfa::IntTy;
 use num_integer::gcd;
 use numeric::Interval;
 
@@ -149,6 +150,21 @@ impl State {
         self.settle_if_single(heap, object);
         if let Some(pending) = &mut self.object_mut(object).pending {
             pending.has_spilled = true;
+        }
+    }
+
+    /// Exposes the objects whose addresses a block may hold, as reading its bytes does.
+    pub(crate) fn expose_contents(&mut self, heap: &mut Heap, block: Block) {
+        self.indices().for_each(|index| self.publish(heap, index));
+        // The block may be empty or invalid, so nothing is learnt from this load.
+        let mut reader = self.clone();
+        let last = reader.numbers.bounds(&block.length).high.clamp(1, END.into()) - 1;
+        let distance = reader.numbers.any_in(Interval::new(0, last));
+        let offset = block.offset.plus(1, &distance);
+        let offset = offset.unwrap_or_else(|| reader.numbers.any_in(Interval::TOP));
+        let byte = IntTy { bits: 8, signed: false };
+        if let Ok(value) = reader.load(heap, block.object, offset, byte, false) {
+            reader.as_number(heap, value);
         }
     }
 

@@ -81,8 +81,8 @@ impl State {
         Ok(())
     }
 
-    /// The values of the operands of a comparison. If an integer that holds an address is compared with
-    /// a number, that reveals bits of the address.
+    /// The values of the operands of a comparison. If an address is compared with a number, that
+    /// reveals bits of it. Its type does not matter, since a union gives a variable several.
     pub(crate) fn compared(
         &mut self,
         heap: &mut Heap,
@@ -91,13 +91,10 @@ impl State {
     ) -> Result<[Value; 2], Infeasible> {
         let values = [self.evaluate(heap, operands[0])?, self.evaluate(heap, operands[1])?];
         for (own, other) in [(0, 1), (1, 0)] {
-            let is_test_of_constant =
-                matches!(op, CmpOp::Eq | CmpOp::Ne) && values[other].as_constant().is_some();
-            if values[own].object.is_some()
-                && values[other].object.is_none()
-                && !is_test_of_constant
-                && !heap.has_pointer_type(operands[own])
-            {
+            let is_equality = matches!(op, CmpOp::Eq | CmpOp::Ne);
+            let reveals_nothing =
+                values[other].as_constant().is_some_and(|it| is_equality || it == 0);
+            if values[own].object.is_some() && values[other].object.is_none() && !reveals_nothing {
                 self.as_number(heap, values[own]);
             }
         }

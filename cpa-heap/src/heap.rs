@@ -6,10 +6,7 @@
 
 use std::sync::Arc;
 
-use cfa::{
-    AllocKind, Derivation, EdgeId, ExprId, ExprKind, IntTy, Module, ObjectId, Op, PointerExpr,
-    Scope, Span, VarId,
-};
+use cfa::{AllocKind, Derivation, EdgeId, IntTy, Module, ObjectId, Op, Scope, Span, VarId};
 use cpa_core::domain::{Origin, Unit};
 use numeric::Interval;
 use rustc_hash::FxHashMap;
@@ -245,14 +242,6 @@ impl Heap {
 
     pub(crate) fn signed_word(&self) -> IntTy {
         IntTy { signed: true, ..self.word }
-    }
-
-    pub(crate) fn has_pointer_type(&self, id: ExprId) -> bool {
-        match self.module().exprs.get(id).kind {
-            ExprKind::Var(var) => self.tables.is_pointer[var.index()],
-            ExprKind::Pointer(PointerExpr::Address(..) | PointerExpr::Offset { .. }) => true,
-            _ => false,
-        }
     }
 
     pub(crate) fn class(&self, class: Class) -> &ClassData {

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use cfa::objects::Check;
 use cfa::{
     AllocKind, Construct, EdgeId, ExprId, ExprKind, Fault, FuncId, Module, ObjectId, ObjectOp, Op,
-    PointerExpr, Program, Scope, VarId,
+    PointerExpr, Program, Scope, VarId, maps_memory, sends_bytes,
 };
 use cfa_analysis::{CallGraph, Interference};
 use fixedbitset::FixedBitSet;
@@ -56,6 +56,10 @@ pub(crate) struct Tables {
     pub(crate) callees: FxHashMap<EdgeId, ExprId>,
     /// The edges at which a call through a pointer selects a function.
     pub(crate) selections: FxHashSet<EdgeId>,
+    /// Whether the program may execute the contents of an object.
+    pub(crate) may_execute_data: bool,
+    /// The edges that check a buffer whose bytes leave the program.
+    pub(crate) outputs: FxHashSet<EdgeId>,
     /// The number of edges of each function.
     pub(crate) sizes: Vec<usize>,
     pub(crate) interference: Interference,
@@ -171,10 +175,25 @@ impl Tables {
             statuses,
             callees,
             selections,
+            may_execute_data: program.calls.iter().any(|(name, ..)| maps_memory(name)),
+            outputs: outputs(program, &edges),
             sizes,
             interference: Interference::new(program),
         }
     }
+}
+
+/// Those of some edges that check a buffer which a call of `fwrite` or the like reads.
+fn outputs(program: &Program, edges: &[usize]) -> FxHashSet<EdgeId> {
+    let calls = Vec::from_iter(program.calls.iter().filter(|(name, ..)| sends_bytes(name)));
+    let is_output = |&at: &usize| {
+        let cfa::Edge { op, span, .. } = &program.derivation.module.graph.edges[at];
+        matches!(op.as_object(), Some(ObjectOp::Check(Check::Access { write: false, .. })))
+            && calls.iter().any(|(_, _, call)| {
+                call.file == span.file && call.start <= span.start && span.end <= call.end
+            })
+    };
+    edges.iter().copied().filter(is_output).map(EdgeId::new).collect()
 }
 
 /// Whether an edge tests a pointer for being the address of a function.

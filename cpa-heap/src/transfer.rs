@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The successors of a state along one edge, other than a call.
 
-use cfa::objects::{CopyShape, Query};
+use cfa::objects::{Check, CopyShape, Query};
 use cfa::{
     AllocKind, Choice, Construct, ExprId, ExprKind, Filling, HavocOrigin, ObjectOp, Op, Scope,
     VarId,
@@ -224,7 +224,9 @@ impl Transfer<'_, '_> {
         let heap = &mut *self.heap;
         if let Some(&pointer) = heap.tables.callees.get(&heap.edge) {
             let pointer = state.evaluate(heap, pointer)?;
-            if !state.pointer_flags(&pointer).intersects(Flags::WILD) {
+            let has_targets = pointer.object.is_some_and(|it| !state.object(it).targets.is_empty());
+            let may_be_code = has_targets && heap.tables.may_execute_data;
+            if !may_be_code && !state.pointer_flags(&pointer).intersects(Flags::WILD) {
                 // It is no function, so the call is undefined.
                 return Err(Infeasible);
             }
@@ -253,6 +255,14 @@ impl Transfer<'_, '_> {
     fn object_operation(&mut self, op: &ObjectOp, mut state: State) -> Result<(), Infeasible> {
         let heap = &mut *self.heap;
         match *op {
+            ObjectOp::Check(check @ Check::Access { pointer, bytes, .. })
+                if heap.tables.outputs.contains(&heap.edge) =>
+            {
+                let length = state.exact_value(heap, bytes)?;
+                let block = state.block(heap, pointer, length)?;
+                state.expose_contents(heap, block);
+                return state.check(heap, check, self.env.alarms, self.next);
+            }
             ObjectOp::Check(check) => return state.check(heap, check, self.env.alarms, self.next),
             ObjectOp::Copy { to, from, size, ref shape } => {
                 let length = state.exact_value(heap, size)?;

@@ -70,7 +70,7 @@ fn alarms_have_evidence_and_origins() {
           if (nondet_int()) set(nondet_int());
           return nondet_int() ? table[position] : text[1];
         }";
-    let (program, analyser) = analyse(text, UNITS);
+    let (program, analyser) = analyse(text, Precision { inlined: 0, ..UNITS });
     let (alarms, line) = (analyser.alarms(), |span| program.location(span).line);
     let found = program.guards.iter().filter_map(|guard| {
         let alarm = alarms.get(&guard.target?)?;

@@ -17,6 +17,10 @@ const TRANSFERS: &str = "call calll callq lcall ljmp ret retl retq iret iretq in
                          jal jalr jr mret sret tail icall eicall rcall ijmp eijmp reti bctr bctrl \
                          blrl sc rfi trap";
 
+/// The transfers that return, or enter the system or a debugger. The others may call any function.
+const RETURNS_AND_TRAPS: &str = "ret retl retq iret iretq int int3 syscall sysenter hlt ud2 svc swi \
+                                 bkpt brk udf ecall ebreak mret sret reti sc rfi trap";
+
 /// Instructions that change the floating-point environment.
 const MODE_SWITCHES: &str = "ldmxcsr vldmxcsr fldcw fldenv vmsr fsrm fsrmi fscsr mtfsf mtfsfi";
 
@@ -119,16 +123,32 @@ impl<'t> Template<'t> {
         may_call: bool,
         is_symbol: impl Fn(&str) -> bool,
     ) -> Option<&'t str> {
-        let is_in =
-            |list: &str, word: &str| list.split(' ').any(|one| one.eq_ignore_ascii_case(word));
         self.0.iter().find_map(|words| {
-            let is_indirect_jump =
-                words[0].starts_with("jmp") && words.iter().any(|word| word.starts_with('%'));
-            let transfers = is_indirect_jump || is_in(TRANSFERS, words[0]);
-            if is_in(MODE_SWITCHES, words[0]) || transfers && !(may_call && words[0] == "call") {
+            let transfers = is_transfer(words) && !(may_call && words[0] == "call");
+            if is_in(MODE_SWITCHES, words[0]) || transfers {
                 return Some(words[0]);
             }
             words[1..].iter().copied().find(|word| is_symbol(word))
         })
     }
+
+    /// Whether it may run a function of the program: it jumps away, or has a word that `is_function`.
+    pub fn may_run_functions(&self, is_function: impl Fn(&str) -> bool) -> bool {
+        self.0.iter().any(|words| {
+            let returns = is_in(RETURNS_AND_TRAPS, words[0])
+                || matches!(words[..], ["bx", "lr"] | ["jr", "ra"] | ["blr"]);
+            is_transfer(words) && !returns || words[1..].iter().any(|word| is_function(word))
+        })
+    }
+}
+
+fn is_in(list: &str, word: &str) -> bool {
+    list.split(' ').any(|one| one.eq_ignore_ascii_case(word))
+}
+
+/// Whether an instruction with its operands runs other code or may not continue.
+fn is_transfer(words: &[&str]) -> bool {
+    let is_indirect_jump =
+        words[0].starts_with("jmp") && words.iter().any(|word| word.starts_with('%'));
+    is_indirect_jump || is_in(TRANSFERS, words[0])
 }

@@ -125,6 +125,8 @@ pub struct Assembly<'a> {
     pub outputs: Vec<(&'a str, ExprRef)>,
     pub inputs: Vec<(&'a str, ExprRef)>,
     pub clobbers_memory: bool,
+    /// Whether it is an `asm goto`.
+    pub has_labels: bool,
 }
 
 /// An item of an initialiser list, with its designators.

@@ -190,15 +190,17 @@ impl Rewrite<'_> {
         let ty = self.module.exprs.ty(exact);
         let approximate = match dependence.observation {
             Observation::Unmodelled(what) => {
+                let is_truth = self.module.exprs.is_truth(exact);
+                let storage = if is_truth { IntTy { bits: 8, signed: false } } else { ty };
+                let var = self.temporary("layout", storage);
+                self.module.vars[var.index()].truth = is_truth;
+                // The operation is still evaluated, since it exposes the objects of its operands.
+                let value = self.module.exprs.cast(exact, storage);
                 let origin = HavocOrigin::Unmodelled { what: what.into() };
-                if self.module.exprs.is_truth(exact) {
-                    let value = self.arbitrary("layout", IntTy { bits: 8, signed: false }, origin);
-                    self.module.vars.last_mut().expect("just created").truth = true;
-                    let truth = self.module.exprs.truth(value);
-                    self.module.exprs.cast(truth, ty)
-                } else {
-                    self.arbitrary("layout", ty, origin)
-                }
+                self.prelude.extend([Op::Assign { var, value }, Op::Havoc { var, origin }]);
+                let (read, exprs) = (self.module.read(var), &mut self.module.exprs);
+                let result = if is_truth { exprs.truth(read) } else { read };
+                exprs.cast(result, ty)
             }
             Observation::Bits(mask) => self.with_arbitrary_bits(exact, mask),
             Observation::RoundedDown { mask, unknown } => {

@@ -145,6 +145,7 @@ fn guard_unknown_access(
 /// half of the edges of a module.
 pub(crate) fn bypass_guards(module: &mut Module, variables: &FxHashSet<VarId>) {
     let (leaving, edges) = (module.graph.leaving(), &mut module.graph.edges);
+    let mut shortcuts = Vec::new();
     for first in 0..edges.len() {
         if !edges[first].op.written().is_some_and(|var| variables.contains(&var)) {
             continue;
@@ -156,9 +157,10 @@ pub(crate) fn bypass_guards(module: &mut Module, variables: &FxHashSet<VarId>) {
         };
         let mut path = std::iter::successors(Some(&edges[first]), next);
         path.find(|edge| matches!(edge.op, Op::Havoc { origin: HavocOrigin::ForeignTarget, .. }));
-        if let Some(test) = path.next() {
-            (edges[first].dst, edges[first].op) = (test.dst, Op::Skip);
-        }
+        shortcuts.extend(path.next().map(|test| (first, test.dst)));
+    }
+    for (first, access) in shortcuts {
+        (edges[first].dst, edges[first].op) = (access, Op::Skip);
     }
 }
 

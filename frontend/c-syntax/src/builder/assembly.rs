@@ -11,9 +11,6 @@ use super::{Builder, children};
 impl<'a> Builder<'a, '_> {
     pub(super) fn assembly(&mut self, node: Node<'_>) -> Result<Expr<'a>, ParseError> {
         let part = |kind| node.named_children().find(|child| child.kind() == kind);
-        if part("gnu_asm_goto_list").is_some() {
-            return Ok(Expr::Other("inline assembly that jumps to labels"));
-        }
         let code = self.source_of(self.required(node, "assembly_code")?);
         let Some((units, _)) = strings::string(code, cfa::IntTy::INT) else {
             return Ok(Expr::Other("inline assembly with unknown characters"));
@@ -25,6 +22,7 @@ impl<'a> Builder<'a, '_> {
             outputs: self.assembly_operands(node.child_by_field("output_operands"))?,
             inputs: self.assembly_operands(node.child_by_field("input_operands"))?,
             clobbers_memory: clobbers.into_iter().any(|clobber| self.is_memory(clobber)),
+            has_labels: part("gnu_asm_goto_list").is_some(),
         })))
     }
 

@@ -2,7 +2,7 @@
 //! Inline assembly, over-approximated by what its constraints and clobbers allow.
 
 use c_sema::assembly::{Template, is_memory, without_comments};
-use cfa::{HavocOrigin, Roots, UndefinedFunctions};
+use cfa::{Construct, HavocOrigin, Roots, UndefinedFunctions};
 
 use crate::ast::{Assembly, Range};
 use crate::types::Type;
@@ -20,6 +20,12 @@ impl<'a> Lower<'a> {
         let is_barrier =
             template.is_barrier() || self.preemptible && template.only_masks(architecture);
         let (outputs, inputs) = self.assembly_operands(assembly, is_barrier, range);
+        if assembly.has_labels {
+            // No edge leads to the labels, so no proof may rely on the paths that there are.
+            let construct = Construct::from("inline assembly that jumps to labels");
+            self.unsupported(construct.interfering(), range);
+            return Val::Void;
+        }
         if template.traps() {
             self.check_exit(Roots::StaticAndStack, range);
             self.cur = self.fresh();
@@ -38,9 +44,17 @@ impl<'a> Lower<'a> {
         let is_symbol = |word: &str| {
             self.symbols.definition(self.file, word).is_some() || self.links.is_noreturn(word)
         };
+        let is_function = |word: &str| {
+            let symbol = self.symbols.get(self.symbols.key(self.file, word));
+            symbol.is_some_and(|symbol| symbol.is_function)
+        };
         if let Some(word) = template.undeclared_effect(may_call, is_symbol).filter(|_| !is_barrier)
         {
-            self.unsupported(format!("inline assembly that uses '{word}'"), range);
+            let mut construct = Construct::from(format!("inline assembly that uses '{word}'"));
+            if template.may_run_functions(is_function) {
+                construct = construct.interfering();
+            }
+            self.unsupported(construct, range);
             return Val::Void;
         }
         if !is_barrier {

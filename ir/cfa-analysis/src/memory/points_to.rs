@@ -546,9 +546,9 @@ impl<'p> PointsTo<'p> {
         }
     }
 
-    /// Records that the program looks at the bits of a value.
+    /// Records that the program looks at the bits of a value. A union needs no conversion for that.
     fn inspect(&mut self, value: Value) {
-        if let (Some(class), true) = (value.class, value.exposed) {
+        if let Some(class) = value.class {
             self.classes.inspect(class);
         }
     }
