@@ -59,8 +59,8 @@ fn faults_stay_open() {
 
 #[test]
 fn alarms_have_evidence_and_origins() {
-    let text = "char *text; int table[16], position;
-        void set(int value) { position = value; }
+    let text = "char *text; int table[16], positions[4];
+        void set(int value) { positions[value & 3] = value; }
         int main(void) {
           if (!(text = calloc(4, 1))) return 1;
           int c = nondet_int();
@@ -68,9 +68,9 @@ fn alarms_have_evidence_and_origins() {
           if (c >= 0 && c <= 16) table[c] = 1;
           if (c == 'n') table[c] = 2;
           if (nondet_int()) set(nondet_int());
-          return nondet_int() ? table[position] : text[1];
+          return nondet_int() ? table[positions[1]] : text[1];
         }";
-    let (program, analyser) = analyse(text, Precision { inlined: 0, ..UNITS });
+    let (program, analyser) = analyse(text, UNITS);
     let (alarms, line) = (analyser.alarms(), |span| program.location(span).line);
     let found = program.guards.iter().filter_map(|guard| {
         let alarm = alarms.get(&guard.target?)?;

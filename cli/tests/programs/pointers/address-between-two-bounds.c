@@ -1,5 +1,6 @@
 // expect: UNKNOWN
 // run: --64 --checks division
+// output: bits of an address
 // Comparisons for order reveal an address, so the store may change `x`.
 unsigned long __VERIFIER_nondet_ulong(void);
 int x = 1;

@@ -1,5 +1,6 @@
 // expect: UNKNOWN
 // run: --64 --checks division --timelimit 2s
+// output: unknown [division-by-zero] `1 / x`
 // The loop counts up to an address that it reads from a union, so the store changes `x`.
 int x = 1;
 int main(void) {

@@ -142,18 +142,19 @@ fn a_branch_that_depends_on_the_layout() {
         "int a, b; int main(void) { int *p = &a, *q = &b; a = 1; b = 2; if (p < q) return *p; return *q; }",
         expect_test::expect![[r#"
             entry n0
-            main(): n2 .. n10
+            main(): n2 .. n11
               n0 -> n1: *(int *)536870912 = 0
               n1 -> n2: *(int *)536870944 = 0
               n2 -> n3: main::p = 536870912
               n3 -> n4: main::q = 536870944
               n4 -> n5: *(int *)536870912 = 1
               n5 -> n6: *(int *)536870944 = 2
-              n6 -> n7: main::__layout = ? (order of addresses of different objects)
-              n7 -> n8: [main::__layout != 0]
-              n7 -> n9: [main::__layout == 0]
-              n8 -> n10: main::__ret = *(int *)main::p
-              n9 -> n10: main::__ret = *(int *)main::q
+              n6 -> n7: main::__layout = (uint8_t)(main::p < main::q)
+              n7 -> n8: main::__layout = ? (order of addresses of different objects)
+              n8 -> n9: [main::__layout != 0]
+              n8 -> n10: [main::__layout == 0]
+              n9 -> n11: main::__ret = *(int *)main::p
+              n10 -> n11: main::__ret = *(int *)main::q
         "#]],
     );
 }

@@ -483,6 +483,10 @@ impl DependenceFinder<'_, '_, '_> {
         if [left, right].iter().any(is_local_ghost) {
             return None;
         }
+        if let Some(&address) = self.found.guesses.get(&id).filter(|_| !self.in_library()) {
+            let (part, observation) = (id, Observation::Bits(1));
+            return Some(Dependence { address, part, observation, mixed: false, relative: false });
+        }
         let (a, b) = match (self.found.pointed(left), self.found.pointed(right)) {
             (Some(a), Some(b)) => (a, b),
             (Some(_), None) => return self.equality_with_number(id, left, right),

@@ -52,6 +52,8 @@ pub(super) struct PointsTo<'p> {
     pub(super) converged: bool,
     /// Whether an input is used as an address, and so may point anywhere.
     pub(super) wild: bool,
+    /// The comparisons of an address with a pointer that is made from an input number, each with that address.
+    pub(super) guesses: FxHashMap<ExprId, ExprId>,
 }
 
 impl<'p> PointsTo<'p> {
@@ -98,6 +100,7 @@ impl<'p> PointsTo<'p> {
             _ => None,
         };
         let mut analysis = PointsTo {
+            guesses: FxHashMap::default(),
             input,
             copiers,
             worklist: Worklist::new(input.edges.len(), module.vars.len(), classes.len()),
@@ -414,6 +417,9 @@ impl<'p> PointsTo<'p> {
                 let value = self.values[var.index()];
                 if value.class.is_none() && value.input {
                     self.assign(var, address.somewhere());
+                    if !value.unknown && self.pointer_vars.contains(&var) {
+                        self.guesses.insert(cond, other);
+                    }
                 }
             }
         }
