@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Comparisons of numbers and of pointers, and the states in which they hold.
 
-use cfa::{CmpOp, ExprId, ExprKind, MARGIN};
+use cfa::{CmpOp, ExprId, ExprKind, MARGIN, ObjectOp};
 use numeric::Interval;
 
 use crate::flags::Flags;
@@ -90,6 +90,11 @@ impl State {
         operands: [ExprId; 2],
     ) -> Result<[Value; 2], Infeasible> {
         let values = [self.evaluate(heap, operands[0])?, self.evaluate(heap, operands[1])?];
+        let edge = &heap.module().graph.edges[heap.edge.index()];
+        if matches!(edge.op.as_object(), Some(ObjectOp::UnlessSameObject(..))) {
+            // It only asks whether both pointers may be in string literals.
+            return Ok(values);
+        }
         for (own, other) in [(0, 1), (1, 0)] {
             let is_equality = matches!(op, CmpOp::Eq | CmpOp::Ne);
             let reveals_nothing =

@@ -186,9 +186,20 @@ impl Tables {
 /// Those of some edges that check a buffer which a call of `fwrite` or the like reads.
 fn outputs(program: &Program, edges: &[usize]) -> FxHashSet<EdgeId> {
     let calls = Vec::from_iter(program.calls.iter().filter(|(name, ..)| sends_bytes(name)));
+    let all = &program.derivation.module.graph.edges;
+    let stream_of = |edge: &cfa::Edge| match edge.op.as_object() {
+        Some(&ObjectOp::Check(Check::Stream(stream))) => Some(stream),
+        _ => None,
+    };
+    // The access check of a stream argument is not that of a buffer.
+    let streams = FxHashSet::from_iter(all.iter().filter_map(stream_of));
     let is_output = |&at: &usize| {
-        let cfa::Edge { op, span, .. } = &program.derivation.module.graph.edges[at];
-        matches!(op.as_object(), Some(ObjectOp::Check(Check::Access { write: false, .. })))
+        let cfa::Edge { op, span, .. } = &all[at];
+        let Some(ObjectOp::Check(Check::Access { pointer, write: false, .. })) = op.as_object()
+        else {
+            return false;
+        };
+        !streams.contains(pointer)
             && calls.iter().any(|(_, _, call)| {
                 call.file == span.file && call.start <= span.start && span.end <= call.end
             })

@@ -4,11 +4,11 @@
 //! Dead code after a call of a skipped function is blocked too. What a search proves after a violation
 //! counts as dead code until an execution is found that gets there.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
 use algo_absint::{Feasible, PassResult};
-use cfa::{Fault, NodeId, Op, Operands, Program, Span};
+use cfa::{Edge, Fault, FuncId, NodeId, Op, Operands, Program, Span};
 use cpa_core::{Check, CheckId, CheckKind, Cx, Outcome, Reason, Verdict};
 
 use crate::paths::{Labels, Paths};
@@ -266,8 +266,10 @@ fn continuations<'c>(
         }
     }
     let (ir, mut exits_by_head) = (&program.derivation, BTreeMap::new());
+    let mut failing = BTreeMap::new();
     for (guard, edge) in ir.guards.iter().filter(|(guard, _)| guard.is_fatal) {
         let Some(&check) = guard.target.and_then(|target| by_target.get(&target)) else { continue };
+        failing.extend(guard.target.map(|target| (program.node(target).func, check)));
         let checked = ir.module.graph.edges.get(*edge);
         let next = checked.and_then(|edge| ir.nodes[edge.dst.index()]);
         found.extend(next.map(|node| (node, check)));
@@ -278,6 +280,33 @@ fn continuations<'c>(
             let exits = exits_by_head.entry(around.head);
             let exits = exits.or_insert_with(|| dead_exits(program, feasible, test));
             found.extend(exits.iter().map(|&node| (node, check)));
+        }
+    }
+    found.extend(dead_returns(program, feasible, &failing));
+    found
+}
+
+/// The locations after the calls that executions enter and never leave, each with a check that may fail
+/// during the call. `failing` has one for each function that has any.
+fn dead_returns<'c>(
+    program: &Program,
+    feasible: &Feasible,
+    failing: &BTreeMap<FuncId, &'c Check>,
+) -> Vec<(NodeId, &'c Check)> {
+    let mut calls: BTreeMap<FuncId, Vec<&Edge>> = BTreeMap::new();
+    for edge in program.edges.iter().filter(|edge| feasible.reaches(program, edge.src)) {
+        if let Op::Call { callee, .. } = edge.op {
+            calls.entry(callee).or_default().push(edge);
+        }
+    }
+    let mut pending = VecDeque::from_iter(failing.iter().map(|(&func, &check)| (func, check)));
+    let mut found = Vec::new();
+    while let Some((func, check)) = pending.pop_front() {
+        for call in calls.remove(&func).unwrap_or_default() {
+            if !feasible.reaches(program, call.dst) {
+                found.push((call.dst, check));
+            }
+            pending.push_back((program.node(call.src).func, check));
         }
     }
     found
