@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //! What the template of GNU inline assembly may do, judged by its mnemonics.
 
-use cfa::Architecture;
+use c_syntax::ast::Assembly;
+use cfa::{Architecture, Construct};
 
 use crate::interrupt_masks::{self, MaskAccess};
 
@@ -116,30 +117,39 @@ impl<'t> Template<'t> {
         self.0.first().is_some_and(|words| words[0] == "ud2")
     }
 
-    /// An instruction, or a word that `is_symbol`, through which it does more than its operands
+    /// The unsupported construct, if an instruction or a word that `is_symbol` does more than the operands
     /// declare. With `may_call`, the instruction `call` does not count.
     pub fn undeclared_effect(
         &self,
         may_call: bool,
         is_symbol: impl Fn(&str) -> bool,
-    ) -> Option<&'t str> {
-        self.0.iter().find_map(|words| {
+        is_function: impl Fn(&str) -> bool,
+    ) -> Option<Construct> {
+        let word = self.0.iter().find_map(|words| {
             let transfers = is_transfer(words) && !(may_call && words[0] == "call");
             if is_in(MODE_SWITCHES, words[0]) || transfers {
                 return Some(words[0]);
             }
             words[1..].iter().copied().find(|word| is_symbol(word))
-        })
+        })?;
+        let construct = Construct::from(format!("inline assembly that uses '{word}'"));
+        Some(if self.may_run_functions(is_function) { construct.interfering() } else { construct })
     }
 
     /// Whether it may run a function of the program: it jumps away, or has a word that `is_function`.
-    pub fn may_run_functions(&self, is_function: impl Fn(&str) -> bool) -> bool {
+    fn may_run_functions(&self, is_function: impl Fn(&str) -> bool) -> bool {
         self.0.iter().any(|words| {
             let returns = is_in(RETURNS_AND_TRAPS, words[0])
                 || matches!(words[..], ["bx", "lr"] | ["jr", "ra"] | ["blr"]);
             is_transfer(words) && !returns || words[1..].iter().any(|word| is_function(word))
         })
     }
+}
+
+/// The unsupported construct of an `asm goto`. No edge leads to its labels, so it blocks all proofs.
+pub fn jump_to_labels(assembly: &Assembly<'_>) -> Option<Construct> {
+    let construct = Construct::from("inline assembly that jumps to labels");
+    assembly.has_labels.then(|| construct.interfering())
 }
 
 fn is_in(list: &str, word: &str) -> bool {

@@ -378,6 +378,11 @@ impl<'a> Symbols<'a> {
         self.get(self.key(file, name))?.definition
     }
 
+    /// Whether an identifier with linkage denotes a function in a unit.
+    pub fn is_function(&self, file: usize, name: &str) -> bool {
+        self.get(self.key(file, name)).is_some_and(|symbol| symbol.is_function)
+    }
+
     /// The assembler label of an identifier in a unit.
     pub fn label(&self, file: usize, name: &str) -> Option<&'a str> {
         self.units.get(file)?.get(name)?.label

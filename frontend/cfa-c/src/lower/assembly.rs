@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Inline assembly, over-approximated by what its constraints and clobbers allow.
 
-use c_sema::assembly::{Template, is_memory, without_comments};
-use cfa::{Construct, HavocOrigin, Roots, UndefinedFunctions};
+use c_sema::assembly::{Template, is_memory, jump_to_labels, without_comments};
+use cfa::{HavocOrigin, Roots, UndefinedFunctions};
 
 use crate::ast::{Assembly, Range};
 use crate::types::Type;
@@ -20,13 +20,7 @@ impl<'a> Lower<'a> {
         let is_barrier =
             template.is_barrier() || self.preemptible && template.only_masks(architecture);
         let (outputs, inputs) = self.assembly_operands(assembly, is_barrier, range);
-        if assembly.has_labels {
-            // No edge leads to the labels, so no proof may rely on the paths that there are.
-            let construct = Construct::from("inline assembly that jumps to labels");
-            self.unsupported(construct.interfering(), range);
-            return Val::Void;
-        }
-        if template.traps() {
+        if template.traps() && !assembly.has_labels {
             self.check_exit(Roots::StaticAndStack, range);
             self.cur = self.fresh();
             return Val::Void;
@@ -44,16 +38,9 @@ impl<'a> Lower<'a> {
         let is_symbol = |word: &str| {
             self.symbols.definition(self.file, word).is_some() || self.links.is_noreturn(word)
         };
-        let is_function = |word: &str| {
-            let symbol = self.symbols.get(self.symbols.key(self.file, word));
-            symbol.is_some_and(|symbol| symbol.is_function)
-        };
-        if let Some(word) = template.undeclared_effect(may_call, is_symbol).filter(|_| !is_barrier)
-        {
-            let mut construct = Construct::from(format!("inline assembly that uses '{word}'"));
-            if template.may_run_functions(is_function) {
-                construct = construct.interfering();
-            }
+        let is_function = |word: &str| self.symbols.is_function(self.file, word);
+        let effect = template.undeclared_effect(may_call, is_symbol, is_function);
+        if let Some(construct) = jump_to_labels(assembly).or(effect.filter(|_| !is_barrier)) {
             self.unsupported(construct, range);
             return Val::Void;
         }
