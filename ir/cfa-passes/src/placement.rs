@@ -202,6 +202,10 @@ impl Rewrite<'_> {
                 let result = if is_truth { exprs.truth(read) } else { read };
                 exprs.cast(result, ty)
             }
+            Observation::Unsupported(what) => {
+                self.prelude.push(Op::Unsupported { construct: what.into() });
+                exact
+            }
             Observation::Bits(mask) => self.with_arbitrary_bits(exact, mask),
             Observation::RoundedDown { mask, unknown } => {
                 let real = self.with_arbitrary_bits(address, unknown);

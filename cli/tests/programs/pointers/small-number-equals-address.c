@@ -1,10 +1,12 @@
 // expect: UNKNOWN
 // run: --64 --checks division --timelimit 2s
-// output: bits of an address
+// output: comparison of an address with an input
 // The address of `x` fits into an `int` in some placements, as in a program that is linked with -no-pie.
 int __VERIFIER_nondet_int(void);
-int x;
+int x = 1;
 int main(void) {
   int *guess = (int *)(long)__VERIFIER_nondet_int();
-  return guess == &x ? 1 / x : 0;
+  if (guess != &x) return 0;
+  *guess = 0;
+  return 1 / x;
 }

@@ -25,12 +25,15 @@ const ORDER: Observation = Observation::Unmodelled("order of addresses of differ
 const DISTANCE: Observation = Observation::Unmodelled("distance of different objects");
 const FRAME: Observation = Observation::Unmodelled("address of a local variable in another call");
 const BITS: Observation = Observation::Unmodelled("bits of an address");
+const GUESS: Observation = Observation::Unsupported("comparison of an address with an input");
 
 /// How a placement-dependent value is over-approximated.
 #[derive(Clone, Copy)]
 pub enum Observation {
     /// By an arbitrary value on which no counterexample may rest; the text names it.
     Unmodelled(&'static str),
+    /// Not at all, since later accesses would depend on the placement too. The text names it.
+    Unsupported(&'static str),
     /// The bits of the mask are arbitrary in proofs. Counterexamples use the reference placement.
     Bits(i128),
     /// The expression rounds the address down by clearing the bits of `mask`, of which those of
@@ -484,7 +487,7 @@ impl DependenceFinder<'_, '_, '_> {
             return None;
         }
         if let Some(&address) = self.found.guesses.get(&id).filter(|_| !self.in_library()) {
-            let (part, observation) = (id, Observation::Bits(1));
+            let (part, observation) = (id, GUESS);
             return Some(Dependence { address, part, observation, mixed: false, relative: false });
         }
         let (a, b) = match (self.found.pointed(left), self.found.pointed(right)) {
