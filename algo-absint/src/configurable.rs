@@ -213,7 +213,8 @@ impl<D: Resumable> Analysis<D> {
     fn at(&mut self, calls: &[EdgeId], edge: EdgeId, work: impl FnOnce(&mut D, &mut Env<'_>)) {
         let (obligations, call) =
             (&self.findings.obligations, user_call(&self.skeleton.functions.cfg, calls));
-        let recorder = &mut Recorder { log: &mut self.log, obligations, edge, call };
+        let recorder =
+            &mut Recorder { log: &mut self.log, obligations, edge, call, inlined_call: None };
         work(&mut self.domain, &mut Env::new(calls, &mut self.globals, recorder));
     }
 

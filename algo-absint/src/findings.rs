@@ -25,12 +25,35 @@ pub struct Alarm {
     pub known: String,
     /// The store, call or release at which the analysis has lost what the check needs.
     pub origin: Option<Span>,
+    /// If its function is so small that each call was analysed apart, all calls that may be executed.
+    pub calls: Vec<CallStatus>,
+}
+
+/// Whether a check in a function is proved for one call of that.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct CallStatus {
+    /// The call.
+    pub span: Span,
+    /// Whether no execution violates the check during that call.
+    pub is_proved: bool,
 }
 
 impl Alarm {
     /// An alarm about which nothing more is known.
     pub fn new(cause: Cause) -> Self {
-        Self { cause, known: String::new(), origin: None }
+        Self { cause, known: String::new(), origin: None, calls: Vec::new() }
+    }
+
+    /// The alarm of a check that has two guards which are not proved.
+    #[must_use]
+    pub fn with(mut self, other: &Self) -> Self {
+        if !self.calls.iter().map(|call| call.span).eq(other.calls.iter().map(|call| call.span)) {
+            self.calls.clear();
+        }
+        for (ours, theirs) in self.calls.iter_mut().zip(&other.calls) {
+            ours.is_proved &= theirs.is_proved;
+        }
+        self
     }
 }
 
@@ -59,7 +82,7 @@ impl Raised {
             _ => self.store,
         };
         let origin = origin.map(span).filter(|&span| program.is_users(span));
-        Alarm { cause: self.cause, known: describe(self.known, program, module), origin }
+        Alarm { known: describe(self.known, program, module), origin, ..Alarm::new(self.cause) }
     }
 }
 
@@ -131,9 +154,13 @@ pub(crate) struct Log<D: Interpretable> {
     /// The first node of each block that was reached, and how many of its edges were taken.
     pub(crate) blocks: FxHashMap<NodeId, usize>,
     pub(crate) alarms: FxHashMap<Obligation, Raised>,
+    /// Each alarm with the calls of its function for which it was raised. `None` stands for any.
+    pub(crate) failing_calls: FxHashSet<(Obligation, Option<EdgeId>)>,
     /// The functions of which a call was not followed.
     pub(crate) skipped: BTreeSet<FuncId>,
-    /// The arguments of those calls.
+    /// The library models of which a call was replaced by a summary, since it has no fault.
+    pub(crate) replaced: BTreeSet<FuncId>,
+    /// The arguments of the calls that were not followed.
     pub(crate) calls: BTreeMap<FuncId, D::Arguments>,
     /// The functions whose own code was not analysed, though their callees were.
     pub(crate) incomplete: BTreeSet<FuncId>,
@@ -147,9 +174,21 @@ pub(crate) struct Log<D: Interpretable> {
 
 impl<D: Interpretable> Default for Log<D> {
     fn default() -> Self {
-        let (blocks, alarms, skipped, calls, incomplete, states, induction, summaries) =
+        let (blocks, alarms, skipped, replaced, calls, incomplete, states, induction, summaries) =
             Default::default();
-        Self { blocks, alarms, skipped, calls, incomplete, states, induction, summaries }
+        let failing_calls = FxHashSet::default();
+        Self {
+            blocks,
+            alarms,
+            failing_calls,
+            skipped,
+            replaced,
+            calls,
+            incomplete,
+            states,
+            induction,
+            summaries,
+        }
     }
 }
 
@@ -172,13 +211,39 @@ impl<D: Interpretable> Log<D> {
     pub(crate) fn add(&mut self, other: &Self) {
         other.blocks.iter().for_each(|(&block, &edges)| self.reach(block, edges));
         other.alarms.iter().for_each(|(&obligation, &raised)| self.raise(obligation, raised));
+        self.failing_calls.extend(&other.failing_calls);
         self.induction.add(&other.induction);
         self.skipped.extend(&other.skipped);
+        self.replaced.extend(&other.replaced);
         self.incomplete.extend(&other.incomplete);
         other.calls.iter().for_each(|(&func, arguments)| self.add_call(func, arguments));
         self.states.extend(other.states.iter().cloned());
         self.summaries
             .extend(other.summaries.iter().map(|(&number, log)| (number, Arc::clone(log))));
+    }
+
+    /// The status of an alarm for each of the calls of its function; none unless each was analysed apart.
+    fn statuses_of_calls(
+        &self,
+        module: &Module,
+        obligation: Obligation,
+        calls: &[EdgeId],
+    ) -> Vec<CallStatus> {
+        let fails = |call| self.failing_calls.contains(&(obligation, call));
+        // The user cannot see the call of a callback.
+        let is_in_model = |call: &EdgeId| module.is_model(module.func_of(call.index()));
+        if calls.len() < 2
+            || calls.iter().any(is_in_model)
+            || fails(None)
+            || !calls.iter().any(|&call| fails(Some(call)))
+        {
+            return Vec::new();
+        }
+        let status = |&call: &EdgeId| CallStatus {
+            span: module.graph.edges[call.index()].span,
+            is_proved: !fails(Some(call)),
+        };
+        calls.iter().map(status).collect()
     }
 
     /// Adds the logs of all summaries that were used, directly or not.
@@ -200,6 +265,8 @@ pub(crate) struct Recorder<'l, D: Interpretable> {
     pub(crate) obligations: &'l FxHashMap<Obligation, Option<Alarm>>,
     pub(crate) edge: EdgeId,
     pub(crate) call: Option<Span>,
+    /// In a pass with units, the inlined call of the innermost function of the user, if that is one.
+    pub(crate) inlined_call: Option<EdgeId>,
 }
 
 impl<D: Interpretable> Alarms for Recorder<'_, D> {
@@ -215,6 +282,7 @@ impl<D: Interpretable> Alarms for Recorder<'_, D> {
         let obligation = Obligation { edge: self.edge, fault, call: self.call };
         if let Some(Some(_)) = self.obligations.get(&obligation) {
             self.log.raise(obligation, Raised { cause, known, store });
+            self.log.failing_calls.insert((obligation, self.inlined_call));
         }
     }
 }
@@ -306,11 +374,16 @@ impl Findings {
         open.map(|&(_, guard)| ir.guards[guard].0.span).collect()
     }
 
-    /// The functions about which a log says nothing, since they may run within a skipped call.
+    /// The functions whose states a log does not have.
     pub(crate) fn unanalysed<D: Interpretable>(
         functions: &Functions,
         log: &Log<D>,
     ) -> BTreeSet<FuncId> {
+        &functions.calls.reachable(log.replaced.iter().copied()) | &Self::unchecked(functions, log)
+    }
+
+    /// Those of which it does not have the alarms either, since they may run within a skipped call.
+    fn unchecked<D: Interpretable>(functions: &Functions, log: &Log<D>) -> BTreeSet<FuncId> {
         &functions.calls.reachable(log.skipped.iter().copied()) | &log.incomplete
     }
 
@@ -333,10 +406,19 @@ impl Findings {
         );
         self.reached &= reached;
         let Cfg::Module(ir) = cfg else { return };
-        let module = &ir.module;
+        let (module, unchecked) = (&ir.module, Self::unchecked(functions, log));
         let within_models = functions
             .calls
             .reachable(log.skipped.iter().copied().filter(|&it| module.is_model(it)));
+        let mut calls: FxHashMap<FuncId, Vec<EdgeId>> = FxHashMap::default();
+        for (at, edge) in module.graph.edges.iter().enumerate() {
+            if let Op::Call { callee, .. } = edge.op
+                && functions.has_node(edge.src)
+                && self.reached.contains(edge.src.index())
+            {
+                calls.entry(callee).or_default().push(EdgeId::new(at));
+            }
+        }
         let guarded = ir.guards.iter().filter(|(guard, _)| guard.target.is_some());
         let guarded = guarded.map(|entry| (obligation(module, entry), entry));
         let omitted = self.omitted.iter().map(|&(omitted, guard)| (omitted, &ir.guards[guard]));
@@ -350,7 +432,7 @@ impl Findings {
             let func = module.graph.func(source);
             let user = guard.node.map_or(func, |node| program.node(node).func);
             let is_known = domain.decides(obligation.fault)
-                && !unanalysed.contains(&user)
+                && !unchecked.contains(&user)
                 && !within_models.contains(&func);
             let slot = self.obligations.get_mut(&obligation).expect("all obligations are listed");
             match log.alarms.get(&obligation) {
@@ -370,6 +452,14 @@ impl Findings {
                         && obligation.call.is_none()
                     {
                         alarm.cause = Cause::Inevitable;
+                    }
+                    alarm.calls = log.statuses_of_calls(
+                        module,
+                        obligation,
+                        calls.get(&user).map_or(&[], |it| it),
+                    );
+                    if let Some(earlier) = slot.as_ref().filter(|_| alarm.calls.is_empty()) {
+                        alarm.calls.clone_from(&earlier.calls);
                     }
                     if let Some(earlier) = slot.as_ref().filter(|_| alarm.origin.is_none()) {
                         // Only the heap domain knows origins and evidence.

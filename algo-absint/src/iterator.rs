@@ -98,7 +98,10 @@ impl<'p, D: Interpretable> Pass<'p, D> {
     /// Lets the domain work on an edge.
     pub(crate) fn at(&mut self, edge: EdgeId, work: impl FnOnce(&mut D, &mut Env<'_>)) {
         let (obligations, call) = (&self.findings.obligations, user_call(self.cfg, &self.calls));
-        let recorder = &mut Recorder { log: &mut self.log, obligations, edge, call };
+        let calls_user = |call: &EdgeId| matches!(self.cfg.edge(*call).op, Op::Call { callee, .. } if !self.cfg.is_model(callee));
+        let inlined_call =
+            self.domain.units().and_then(|_| self.calls.iter().copied().rfind(calls_user));
+        let recorder = &mut Recorder { log: &mut self.log, obligations, edge, call, inlined_call };
         work(self.domain, &mut Env::new(&self.calls, self.globals, recorder));
     }
 

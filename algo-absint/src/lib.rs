@@ -49,5 +49,5 @@ pub use analyser::{Analyser, Nesting, PRECISIONS, Precision, UNITS, WHOLE};
 pub use configurable::{ModuleCpa, ModuleState};
 pub use cpa_core::domain::Cause;
 pub use engine::{AbstractInterpreter, INVARIANT_PASS, PassResult, Wanted};
-pub use findings::{Alarm, Feasible, Visit};
+pub use findings::{Alarm, CallStatus, Feasible, Visit};
 pub use self_check::{SelfCheck, Tested};

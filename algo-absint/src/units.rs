@@ -187,9 +187,9 @@ impl<D: Interpretable> Pass<'_, D> {
         mut entry: D::State,
     ) -> Result<Vec<D::State>, Stop> {
         let is_model = self.cfg.is_model(func);
-        if is_model && self.units().apply_model(func, &mut entry) {
-            self.log.skipped.insert(func);
-            return Ok(vec![entry]);
+        if is_model && let Some(exits) = self.units().apply_model(func, &entry) {
+            self.log.replaced.insert(func);
+            return Ok(exits);
         }
         let calls_it = |&edge: &EdgeId| matches!(self.cfg.edge(edge).op, Op::Call { callee, .. } if callee == func);
         let is_active = self.calls.iter().filter(|edge| calls_it(edge)).count() > 1
@@ -202,11 +202,14 @@ impl<D: Interpretable> Pass<'_, D> {
             exits = self.merge(exits);
             return Ok(exits);
         }
-        let unit = self.units().call(call, func, &mut entry, has_own_unit);
-        if has_own_unit {
-            self.rounds.sites.insert(unit, call);
+        // The alarms in a model belong to the user's call that has led there.
+        let is_in_user =
+            |edge: &EdgeId| !self.cfg.is_model(self.cfg.func_of(self.cfg.edge(*edge).src));
+        let site = self.calls.iter().copied().rfind(is_in_user).filter(|_| is_model);
+        let unit = self.units().call(site.unwrap_or(call), func, &mut entry, site.is_some());
+        if let Some(site) = site {
+            self.rounds.sites.insert(unit, site);
         } else if is_model {
-            // The alarms in a model belong to one call of it.
             self.log.skipped.insert(func);
         }
         if self.units().is_stale(unit)

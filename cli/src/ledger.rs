@@ -10,11 +10,11 @@ use cpa_core::{
     Assurance, Check, CheckId, CheckKind, Counterexample, Facts, Outcome, Reason, Stop, Verdict,
 };
 use itertools::Itertools;
-use report::checks::{Cause, CheckResult, Doubt, Status};
+use report::checks::{Call, Cause, CheckResult, Doubt, Status};
 use report::source::{Excerpt, SourceMap};
 use report::summary::{CoveredLine, Draft, Summary};
 use report::violation::Violation;
-use verifier::{Alarm, Outlook, PossibleViolation};
+use verifier::{Alarm, CallStatus, Outlook, PossibleViolation};
 
 use crate::causes::{self, cause};
 use crate::input::Input;
@@ -305,6 +305,18 @@ impl Ledger {
             _ => alarm.map(|alarm| alarm.known.clone()).filter(|known| !known.is_empty()),
         };
         let origin = alarm.and_then(|alarm| alarm.origin).map(|span| sources.excerpt(span));
+        let statuses = alarm.map_or(&[][..], |alarm| &alarm.calls);
+        let call = |it: &CallStatus| Call {
+            location: sources.excerpt(it.span).location,
+            is_proved: it.is_proved,
+        };
+        let mut calls = Vec::from_iter(statuses.iter().map(call));
+        let summary = Call::summary(&calls);
+        if summary.is_none() {
+            calls.clear();
+        }
+        let known =
+            known.into_iter().chain(summary).reduce(|known, calls| format!("{known}; {calls}"));
         let alarm = alarm.map(|alarm| alarm.cause);
         let is_alarm_the_reason = *reason == Reason::Stopped(Stop::Timeout)
             && self.outlook.is_beyond_search
@@ -314,6 +326,7 @@ impl Ledger {
             reason: if is_alarm_the_reason { ALARM.into() } else { reason.to_string() },
             known,
             origin,
+            calls,
             possible: None,
             is_own: alarm.is_some() || check.kind.limitation().is_some(),
         }

@@ -2,16 +2,17 @@
 //! Copies and fills of ranges of bytes, field by field.
 
 use cfa::IntTy;
+use cpa_heap_values::flags::{FieldId, Flags};
+use cpa_heap_values::hull::Values;
+use cpa_heap_values::targets::{Class, END, Offsets, Place, Target};
+use linear_forms::form::Form;
 use num_integer::gcd;
 use numeric::Interval;
 
-use crate::cells::{Places, Write};
-use crate::flags::{FieldId, Flags};
-use crate::form::Form;
+use crate::cells::Places;
+use crate::commits::Write;
 use crate::heap::Heap;
-use crate::hull::Values;
 use crate::state::{ObjectIndex, Pending, State};
-use crate::targets::{Class, END, Offsets, Place, Target};
 
 /// A valid range of bytes.
 #[derive(Clone, Copy)]
@@ -113,8 +114,9 @@ impl State {
         (starts, extents)
     }
 
-    /// Prepares a write of a block: removes its cells, and the terminators unless it `is_zero`.
-    fn clear(&mut self, heap: &mut Heap, block: &Block, extents: &Places, is_zero: bool) {
+    /// Prepares a write of a block: removes its cells. `effect` says what it does to zero bytes, in the
+    /// flags of a status.
+    fn clear(&mut self, heap: &mut Heap, block: &Block, extents: &Places, effect: Flags) {
         let Block { object, offset, length } = *block;
         let numbers = &self.numbers;
         self.cells.retain(|cell| {
@@ -128,8 +130,9 @@ impl State {
             state.overlaps(heap, cell, object, (&offset, &length), extents)
         });
         self.overwrite_sentinel(heap, object, (&offset, &length), extents);
-        if !is_zero {
-            self.overwrite_terminators(heap, object, (&offset, &length), extents);
+        self.shorten_strings(heap, object, &offset, extents);
+        if !effect.is_empty() {
+            self.overwrite_terminators(heap, object, (&offset, &length), extents, effect);
         }
         heap.has_given_up |= heap.tables.startup.contains(heap.edge.index())
             && extents.iter().any(|extent| heap.class(extent.class).is_fixed);
@@ -176,7 +179,7 @@ impl State {
         }
         let (is_zero, object) = (byte.flags == Flags::ZERO, *self.object(block.object));
         let (starts, extents) = self.extents(heap, &block, length);
-        self.clear(heap, &block, &extents, is_zero);
+        self.clear(heap, &block, &extents, if is_zero { Flags::empty() } else { Flags::CLOBBERED });
         if is_zero && length.bounds.low > 0 {
             let last = block.offset.plus(1, &block.length).map(|end| end.shifted(-1));
             last.into_iter().for_each(|last| self.found_terminator(heap, block.object, last));
@@ -247,6 +250,12 @@ impl State {
                 || state.overlaps(heap, cell, from.object, (&from.offset, &from.length), &read)
         });
         self.note_access(heap, from.object);
+        if is_prefix {
+            // The new object takes over what the old one has owned.
+            self.evict_cells(heap, |state, heap, cell| {
+                cell.value.object.is_some() && state.may_alias(heap, cell.object, from.object)
+            });
+        }
         let terminator = self.copied_terminator(heap, &from);
         let (starts, extents) = self.extents(heap, &to, length);
         let mut writes = Vec::new();
@@ -261,7 +270,15 @@ impl State {
                 let is_elementwise = coverage != Coverage::Fragments || is_prefix;
                 for (origin, read) in sources.iter().zip(&read) {
                     let elements = Some(place).filter(|_| is_elementwise);
-                    let own = self.copied_values(heap, elements, start.offsets, *origin, *read);
+                    let (own, source) =
+                        self.copied_values(heap, elements, start.offsets, *origin, *read);
+                    if heap.has_ownable(own.hull.targets) && own.flags.contains(Flags::VALUE) {
+                        let is_moved =
+                            is_prefix && source.is_some_and(|source| heap.is_owning(source));
+                        if !is_moved {
+                            heap.note_borrowing(field);
+                        }
+                    }
                     values = values.join(&own, &mut heap.sets);
                 }
                 writes.push((field, values, coverage == Coverage::All));
@@ -269,7 +286,9 @@ impl State {
         }
         let pending = self.objects.iter().filter(|object| object.pending.is_some());
         let pending = Vec::from_iter(pending.map(|object| object.targets));
-        self.clear(heap, &to, &extents, false);
+        let is_string =
+            terminator.is_some_and(|end| self.numbers.is_at_most(&from.length, &end.shifted(1)));
+        self.clear(heap, &to, &extents, if is_string { Flags::EXTENDED } else { Flags::CLOBBERED });
         self.spill(heap, to.object, self.is_whole(&to, length));
         let is_certain = starts.len() == 1 && self.is_certain(heap, to.object);
         let mut renewed = Vec::from_iter(
@@ -313,7 +332,7 @@ impl State {
     }
 
     /// What the elements of a field get from a block that is copied from `origin` to `starts`, and lies
-    /// within the extent `read`. Without `elements`, they get fragments.
+    /// within the extent `read`, and the field that they get it from. Without `elements`, they get fragments.
     fn copied_values(
         &mut self,
         heap: &mut Heap,
@@ -321,29 +340,27 @@ impl State {
         starts: Offsets,
         origin: Target,
         read: Place,
-    ) -> Values {
-        let Some(place) = elements else { return self.bytes_within(heap, read) };
+    ) -> (Values, Option<FieldId>) {
+        let Some(place) = elements else { return (self.bytes_within(heap, read), None) };
         let offsets = place.offsets().plus(origin.offsets).plus(starts.negated());
         let last =
             i128::from(read.end()).min(heap.size(origin.class).high) - i128::from(place.bytes);
         let offsets = offsets.within(Interval::new(read.first.into(), last));
         match offsets.and_then(|offsets| Place::at(origin.class, offsets, place.bytes)) {
-            None => Values::NONE,
+            None => (Values::NONE, None),
             // Copies within one class would otherwise make each new field the source of another.
             Some(source) if source.first != place.first && heap.is_crowded(source) => {
                 let all =
                     Offsets::new(Interval::new(0, last), source.bytes.into(), source.first.into());
                 match all.and_then(|all| Place::at(origin.class, all, place.bytes)) {
-                    Some(array) if source.stride % source.bytes == 0 => {
-                        self.values_at(heap, array).0
-                    }
-                    _ => self.bytes_within(heap, read),
+                    Some(array) if source.stride % source.bytes == 0 => self.values_at(heap, array),
+                    _ => (self.bytes_within(heap, read), None),
                 }
             }
             Some(source) if source.is_scalar() || source.stride >= source.bytes => {
-                self.values_at(heap, source).0
+                self.values_at(heap, source)
             }
-            Some(_) => self.bytes_within(heap, read),
+            Some(_) => (self.bytes_within(heap, read), None),
         }
     }
 

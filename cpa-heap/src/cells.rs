@@ -6,17 +6,16 @@
 //! hold while one object is being changed (Su, Navas, Gurfinkel and Garcia-Contreras, 2025).
 
 use cfa::{IntTy, Scope};
-use itertools::Itertools;
+use cpa_heap_values::flags::{FieldId, Flags};
+use cpa_heap_values::hull::Values;
+use cpa_heap_values::targets::Place;
+use linear_forms::form::Form;
+use linear_forms::numbers::{HUGE, Infeasible};
 use numeric::Interval;
 use smallvec::SmallVec;
 
-use crate::flags::{FieldId, Flags};
-use crate::form::Form;
-use crate::heap::{Heap, Source};
-use crate::hull::Values;
-use crate::numbers::{HUGE, Infeasible};
-use crate::state::{Cell, ObjectIndex, Provenance, Sharing, State, Value, worst};
-use crate::targets::{Offsets, Place};
+use crate::heap::Heap;
+use crate::state::{Cell, Object, ObjectIndex, Provenance, Sharing, State, Value, worst};
 use crate::unpacking::Location;
 
 /// The most cells of a state.
@@ -62,7 +61,7 @@ impl State {
     /// The fewest bytes of an object that lie at or after a distance from its anchor.
     pub(crate) fn least_room(&self, object: ObjectIndex, offset: &Form) -> i128 {
         let excess = offset.minus(&self.object(object).room);
-        excess.map_or(-HUGE, |excess| -self.numbers.upper(&excess, 2, i128::MIN))
+        excess.map_or(-HUGE, |excess| -self.numbers.greatest(&excess))
     }
 
     pub(crate) fn places_of(&self, heap: &mut Heap, cell: &Cell) -> Places {
@@ -79,15 +78,27 @@ impl State {
     }
 
     /// Whether an access to some places has one and the same bytes in all executions.
-    fn is_strong(&self, heap: &mut Heap, object: ObjectIndex, places: &Places) -> bool {
+    pub(crate) fn is_strong(&self, heap: &mut Heap, object: ObjectIndex, places: &Places) -> bool {
         matches!(places[..], [place] if place.is_scalar()) && self.is_certain(heap, object)
     }
 
     /// Whether two objects of the state may be the same.
     pub(crate) fn may_alias(&self, heap: &Heap, one: ObjectIndex, other: ObjectIndex) -> bool {
         let (a, b) = (self.object(one), self.object(other));
-        one == other
-            || !a.is_private() && !b.is_private() && heap.sets.intersect(a.targets, b.targets)
+        if one == other || a.is_private() || b.is_private() {
+            return one == other;
+        }
+        let are_unowned = || {
+            (a.is_unowned && b.is_unowned)
+                && !(a.flags | b.flags).intersects(Flags::WILD)
+                && heap.sets.get(a.targets).iter().all(|target| heap.is_ownable(target.class))
+        };
+        let is_younger =
+            |young: &Object, old| young.sharing == Sharing::Young && self.is_argument(old);
+        heap.sets.intersect(a.targets, b.targets)
+            && !are_unowned()
+            && !is_younger(a, other)
+            && !is_younger(b, one)
     }
 
     /// Whether a cell may share bytes with a range of an object, which lies within `places`.
@@ -117,6 +128,16 @@ impl State {
                 .places_of(heap, cell)
                 .iter()
                 .any(|own| places.iter().any(|it| it.overlaps(*own)))
+    }
+
+    /// Whether a dirty cell may share bytes with a clean one, whose field then says nothing about it.
+    pub(crate) fn may_be_covered(&self, heap: &mut Heap, cell: &Cell) -> bool {
+        let (places, extent) =
+            (self.places_of(heap, cell), Form::constant(cell.value.bytes().into()));
+        self.cells.iter().any(|other| {
+            other.is_dirty
+                && self.overlaps(heap, other, cell.object, (&cell.offset, &extent), &places)
+        })
     }
 
     /// Commits the dirty cells that a predicate selects.
@@ -149,20 +170,35 @@ impl State {
         }
     }
 
-    /// Removes the cells that hold 0 in the C library's own variables. Their flags say as much, and they
-    /// would make up half of a state.
-    pub(crate) fn evict_library_zeros(&mut self, heap: &mut Heap) {
+    /// Removes the cells in the C library's own variables that say no more than their fields do. They would
+    /// make up half of a state.
+    pub(crate) fn evict_library_cells(&mut self, heap: &mut Heap) {
         self.evict_cells(heap, |state, heap, cell| {
-            let (class, offset) = (state.object(cell.object).declared, cell.offset.as_constant());
-            let (Some(class), Some(offset), Some(0)) = (class, offset, cell.value.as_constant())
+            let (Some(class), Some(offset)) =
+                (state.object(cell.object).declared, cell.offset.as_constant())
             else {
                 return false;
             };
-            match heap.class(class).declared().map(|object| &heap.module().objects[object.index()])
+            let is_librarys = match heap
+                .class(class)
+                .declared()
+                .map(|object| &heap.module().objects[object.index()])
             {
                 Some(object) => object.scope == Scope::Global && object.visible.is_none(),
                 None => !heap.tables.is_users[Heap::variable_at(offset as i64).index()],
-            }
+            };
+            let value = cell.value;
+            is_librarys
+                && match value.object {
+                    Some(object) => state.object(object).declared.is_some(),
+                    None => {
+                        let range = state.numbers.interval(&value.form);
+                        let is_free =
+                            value.form.as_symbol().is_some_and(|it| !state.numbers.is_related(it));
+                        range == Interval::constant(0)
+                            || is_free && Interval::of_type(value.ty).leq(range)
+                    }
+                }
         });
     }
 
@@ -219,161 +255,6 @@ impl State {
         }
     }
 
-    /// Makes the invariants of the fields of a dirty cell include its value.
-    pub(crate) fn commit(&mut self, heap: &mut Heap, at: usize) {
-        let cell = self.cells[at];
-        self.settle_if_single(heap, cell.object);
-        if let Some(object) = cell.value.object {
-            self.publish(heap, object);
-        }
-        let mut values = self.abstracted(heap, &cell.value);
-        self.cells[at].is_dirty = false;
-        if let Some(pending) = &mut self.object_mut(cell.object).pending {
-            pending.has_spilled = true;
-        }
-        let places = self.places_of(heap, &cell);
-        let is_strong = self.is_strong(heap, cell.object, &places);
-        let is_constant = cell.value.form.as_constant().is_some();
-        let mut is_computed = cell.value.form.as_symbol().is_none() && !is_constant;
-        let mut cause = cell.provenance.cause;
-        if let Some(object) = cell.value.object.map(|object| *self.object(object)) {
-            cause = object.provenance.cause.filter(|_| !worst(values.flags).is_empty()).or(cause);
-            is_computed |= cell.value.form != Form::ZERO && object.declared.is_none();
-            let is_source = |place: &Place| heap.known_field(*place) == object.provenance.field;
-            if let Some(step) = cell.value.form.as_constant().filter(|&step| step != 0)
-                && object.provenance.field.is_some()
-                && places.iter().any(is_source)
-            {
-                // A cursor that has advanced will do so again.
-                let steps = Offsets::new(
-                    Interval::new(0, step).join(Interval::new(step, 0)),
-                    step.abs(),
-                    0,
-                );
-                values.hull.targets = heap.sets.moved(object.targets, steps.expect("it has 0"));
-            }
-        } else {
-            is_computed |=
-                cell.value.form.as_constant().is_none() && cell.provenance.field.is_none();
-        }
-        let is_literal =
-            cell.value.object.is_none_or(|object| self.object(object).declared.is_some());
-        let source = match (is_computed, is_constant && is_literal) {
-            (true, _) => Source::Computed,
-            (false, true) => Source::Constant,
-            (false, false) => Source::Copy,
-        };
-        let how = Write { is_strong, source, store: cell.provenance.cause, cause };
-        self.guess_relations(heap, &cell, &places);
-        for place in places {
-            self.write(heap, &cell, place, &values, how);
-        }
-    }
-
-    /// Updates the flags and the invariants of the fields that overlap a place of a cell.
-    fn write(&mut self, heap: &mut Heap, cell: &Cell, place: Place, values: &Values, how: Write) {
-        if heap.class(place.class).is_fixed {
-            // Only an initialiser gets here, whose effect is not among the fixed contents.
-            heap.has_given_up |= heap.tables.startup.contains(heap.edge.index());
-            return;
-        }
-        for field in heap.fields_over(place) {
-            let own = heap.field(field).place;
-            if own.is_aligned_with(place) {
-                self.update(
-                    heap,
-                    field,
-                    values,
-                    Write { is_strong: how.is_strong && own.is_scalar(), ..how },
-                );
-                self.check_commit(heap, field, cell);
-                continue;
-            }
-            let is_covered =
-                place.is_scalar() && place.first <= own.first && own.end() <= place.end();
-            let is_zero = values.flags == Flags::ZERO;
-            let parts = if is_zero && (is_covered || own.bytes == 1) {
-                *values
-            } else if is_zero
-                && (Flags::ZERO | Flags::UNDEFINED).contains(self.flags_of(heap, field))
-            {
-                // It stays indeterminate until its last byte is written.
-                *values
-            } else {
-                values.fragmented(&mut heap.sets)
-            };
-            self.update(
-                heap,
-                field,
-                &parts,
-                Write { is_strong: how.is_strong && is_covered, ..how },
-            );
-            self.check_write(heap, field, &parts, self.object(cell.object).pending, |_| false);
-        }
-    }
-
-    /// Lets one field have some values. Unless they are arbitrary, the caller must check its relations.
-    pub(crate) fn update(&mut self, heap: &mut Heap, field: FieldId, values: &Values, how: Write) {
-        heap.note_use(field);
-        heap.note_cause(field, values.flags, how.cause);
-        heap.extend(field, &values.hull, how.source, how.store.unwrap_or(heap.edge));
-        if how.is_strong {
-            self.changes.assign(field, values.flags);
-        } else {
-            self.changes.add(field, values.flags);
-        }
-    }
-
-    /// Lets other pointers refer to an object.
-    pub(crate) fn publish(&mut self, heap: &mut Heap, object: ObjectIndex) {
-        if self.object(object).is_private() {
-            self.settle(heap, object);
-            self.object_mut(object).sharing = Sharing::Young;
-        }
-    }
-
-    /// Sets the flags that the pending contents of an object give to its fields.
-    pub(crate) fn settle(&mut self, heap: &mut Heap, object: ObjectIndex) {
-        let Some(pending) = self.object_mut(object).pending.take() else { return };
-        let data = *self.object(object);
-        // A dirty cell hides the pending contents, even if it has been committed before.
-        for cell in self.cells.iter_mut().filter(|cell| cell.object == object) {
-            cell.is_dirty |= cell.offset.as_constant().is_some();
-        }
-        let own = self.cells.iter().filter(|cell| cell.object == object && cell.is_dirty);
-        let offset = |cell: &Cell| {
-            Some((data.before.plus(1, &cell.offset)?.as_constant()?, cell.value.bytes()))
-        };
-        let covered = Vec::from_iter(own.filter_map(offset));
-        let classes = heap.sets.get(data.targets).iter().map(|target| target.class).dedup();
-        for class in Vec::from_iter(classes) {
-            let is_single = heap.is_single(class);
-            if is_single {
-                self.supersede(heap, class, object);
-            }
-            let how = Write {
-                is_strong: is_single && !pending.has_spilled,
-                cause: data.provenance.cause,
-                ..Write::WEAK
-            };
-            for field in heap.fields_of(class) {
-                let place = heap.field(field).place;
-                let covers = |&(start, bytes): &(i128, i64)| {
-                    start <= place.first.into()
-                        && i128::from(place.end()) <= start + i128::from(bytes)
-                };
-                let values = if covered.iter().any(covers) {
-                    Values::NONE
-                } else {
-                    Values::only(pending.flags)
-                };
-                self.update(heap, field, &values, how);
-                // The other fields are checked when they are committed.
-                self.check_write(heap, field, &values, None, |_| true);
-            }
-        }
-    }
-
     /// The values that the flags and the invariant allow at a place.
     pub(crate) fn values_at(&self, heap: &mut Heap, place: Place) -> (Values, Option<FieldId>) {
         if heap.class(place.class).is_fixed {
@@ -386,6 +267,15 @@ impl State {
                 if place.bytes * 8 == heap.word.bits.into() { Flags::ZERO } else { Flags::NUMBER };
         }
         (Values { flags, hull: heap.hull(field) }, Some(field))
+    }
+
+    /// The values that the flags and the invariants allow for a cell.
+    pub(crate) fn values_of(&self, heap: &mut Heap, cell: &Cell) -> Values {
+        let mut values = Values::NONE;
+        for place in self.places_of(heap, cell) {
+            values = values.join(&self.values_at(heap, place).0, &mut heap.sets);
+        }
+        values
     }
 
     pub(crate) fn find_cell(
@@ -433,14 +323,20 @@ impl State {
     }
 
     /// Restores from the invariants of its fields what joins have lost about a clean cell: the range of a
-    /// number, or the end of a string.
+    /// number, the end of a string, or that an object is live.
     fn refresh(&mut self, heap: &mut Heap, cell: Cell) {
         let (holder, value) = (self.object(cell.object), cell.value);
         let is_vague = match value.object {
-            Some(object) => self
-                .object(object)
-                .terminator
-                .is_some_and(|end| !self.numbers.is_at_most(&value.form, &end)),
+            Some(object) => {
+                let data = self.object(object);
+                data.flags.contains(Flags::DANGLING)
+                    || data
+                        .terminator
+                        .is_some_and(|end| !self.numbers.is_at_most(&value.form, &end))
+                    || data.terminator.is_none()
+                        && data.declared.is_none()
+                        && data.room.as_constant().is_none()
+            }
             None => {
                 value.ty.bits >= 32
                     && self.numbers.interval(&value.form).abs().high >= i32::MAX.into()
@@ -449,19 +345,30 @@ impl State {
         if cell.is_dirty || !is_vague || !holder.flags.is_empty() || holder.pending.is_some() {
             return;
         }
-        let mut values = Values::NONE;
-        for place in self.places_of(heap, &cell) {
-            values = values.join(&self.values_at(heap, place).0, &mut heap.sets);
+        if self.may_be_covered(heap, &cell) {
+            return;
         }
+        let values = self.values_of(heap, &cell);
         if values.flags.intersects(Flags::UNDEFINED | Flags::WILD)
             || !values.flags.contains(Flags::VALUE)
         {
             return;
         }
+        if let Some(object) = value.object.filter(|_| !values.flags.contains(Flags::DANGLING)) {
+            self.object_mut(object).flags -= Flags::DANGLING;
+        }
+        let is_terminated = |object| {
+            let end = self.object(object).terminator;
+            end.is_some_and(|end| self.numbers.is_at_most(&value.form, &end))
+        };
         match (value.object, values.hull.numbers) {
-            (Some(object), None) if !values.flags.contains(Flags::UNTERMINATED) => {
+            (Some(object), None)
+                if !values.flags.contains(Flags::UNTERMINATED) && !is_terminated(object) =>
+            {
                 let length = self.numbers.any_in(Interval::new(0, HUGE));
-                self.object_mut(object).terminator = value.form.plus(1, &length);
+                let data = self.object_mut(object);
+                data.terminator = value.form.plus(1, &length);
+                data.is_first_zero = value.form == Form::ZERO;
             }
             (None, Some(range))
                 if values.hull.targets.is_empty()
@@ -478,7 +385,7 @@ impl State {
     pub(crate) fn fetch(
         &mut self,
         heap: &mut Heap,
-        Location { object, offset, bytes }: Location,
+        location @ Location { object, offset, bytes }: Location,
         ty: IntTy,
         is_pointer: bool,
     ) -> Result<Cell, Infeasible> {
@@ -503,6 +410,9 @@ impl State {
             {
                 own.flags = self.flags_of(heap, field);
             }
+            if let Some(field) = field.filter(|_| pending.is_none()) {
+                self.select_variant(heap, location, place, field, &mut own);
+            }
             let before = worst(values.flags);
             values = values.join(&own, &mut heap.sets);
             provenance.field = field;
@@ -520,8 +430,10 @@ impl State {
 
     pub(crate) fn add_cell(&mut self, heap: &mut Heap, cell: Cell) {
         if self.cells.len() >= MAX_CELLS {
-            let is_dispensable =
-                |cell: &Cell| !cell.is_dirty || self.object(cell.object).pending.is_none();
+            let is_dispensable = |cell: &Cell| {
+                (!cell.is_dirty || self.object(cell.object).pending.is_none())
+                    && !self.is_remembered(cell)
+            };
             if let Some(oldest) = self.cells.iter().position(is_dispensable) {
                 self.write_back(heap, oldest);
                 self.cells.remove(oldest);
@@ -542,9 +454,20 @@ impl State {
         self.unpack(heap, Location { object, offset, bytes })?;
         let places = self.places(heap, object, &offset, bytes);
         let extent = Form::constant(bytes.into());
-        let old = self.find_cell(object, &offset, bytes).map(|at| self.cells.remove(at));
+        let old = self.find_cell(object, &offset, bytes);
+        let origin = self.moved_from(heap, &value, old.map(|at| self.cells[at]), &places);
+        let origin = origin.filter(|&at| Some(at) != old);
+        old.into_iter().for_each(|at| self.make_dirty(heap, at));
+        // If that is the same field, it keeps its value.
+        let origin = origin.map(|at| {
+            self.cells[at].is_dirty = true;
+            self.object_mut(value.object.expect("a pointer is moved")).is_unowned = true;
+            self.cells[at].location()
+        });
+        let old = old.map(|at| self.cells.remove(at));
         self.evict_cells(heap, |state, heap, cell| {
-            state.overlaps(heap, cell, object, (&offset, &extent), &places)
+            Some(cell.location()) != origin
+                && state.overlaps(heap, cell, object, (&offset, &extent), &places)
         });
         let is_zero =
             self.numbers.interval(&value.form) == Interval::constant(0) && value.object.is_none();
@@ -553,8 +476,12 @@ impl State {
         // The rest of a string that is split in two is still read.
         let is_split = was_nonzero && self.object(object).terminator.is_some();
         self.overwrite_sentinel(heap, object, (&offset, &extent), &places);
+        let ends_string = is_zero && bytes == 1 && self.rely_on_first_zero(heap, object, &offset);
+        if !self.is_nonzero_character(&value) {
+            self.shorten_strings(heap, object, &offset, &places);
+        }
         if !spares_zeros {
-            self.overwrite_terminators(heap, object, (&offset, &extent), &places);
+            self.overwrite_terminators(heap, object, (&offset, &extent), &places, Flags::CLOBBERED);
         }
         let wild = self.object(object).flags & Flags::WILD;
         // A copy of a field's own value cannot make its invariant grow for ever.
@@ -568,7 +495,14 @@ impl State {
             it.targets.is_empty()
                 && (it.flags == Flags::UNDEFINED || it.flags.contains(Flags::FOREIGN))
         });
-        if is_indeterminate && wild.is_empty() && self.object(object).pending.is_none() {
+        let may_be_origin = origin.and_then(|it| self.cell_at(it)).is_some_and(|at| {
+            self.overlaps(heap, &self.cells[at], object, (&offset, &extent), &places)
+        });
+        if may_be_origin {
+            // The two cells must not both stand for one field.
+            self.commit(heap, last);
+            self.cells.remove(last);
+        } else if is_indeterminate && wild.is_empty() && self.object(object).pending.is_none() {
             // As a flag it is forgotten after the next store, whereas a join would make it any number.
             self.commit(heap, last);
             self.cells.remove(last);
@@ -583,6 +517,8 @@ impl State {
             self.clobber_exposed(heap, wild);
         } else if is_zero && bytes == 1 && !is_split {
             self.found_terminator(heap, object, offset);
+            let data = self.object_mut(object);
+            data.is_first_zero |= ends_string && data.terminator == Some(offset);
         }
         Ok(())
     }
@@ -595,21 +531,4 @@ impl State {
         heap.note_use(field);
         self.changes.assign(field, flags);
     }
-}
-
-/// How a field is updated.
-#[derive(Clone, Copy)]
-pub(crate) struct Write {
-    /// Whether it loses its earlier values.
-    pub(crate) is_strong: bool,
-    pub(crate) source: Source,
-    /// The edge that has written the values, if not the current one.
-    pub(crate) store: Option<cfa::EdgeId>,
-    /// The edge to blame for its flags, if not the current one.
-    pub(crate) cause: Option<cfa::EdgeId>,
-}
-
-impl Write {
-    pub(crate) const WEAK: Self =
-        Self { is_strong: false, source: Source::Copy, store: None, cause: None };
 }

@@ -6,14 +6,15 @@ use std::sync::Arc;
 use cfa::objects::{Check, Query};
 use cfa::{ExprId, Fault, IntTy, MARGIN, Operands};
 use cpa_core::domain::{Alarms, Cause, Known, Loss};
+use cpa_heap_values::flags::Flags;
+use cpa_heap_values::targets::Target;
+use linear_forms::form::Form;
+use linear_forms::numbers::{HUGE, Infeasible};
 use numeric::Interval;
 
-use crate::flags::Flags;
-use crate::form::Form;
-use crate::heap::{Heap, Kind};
-use crate::numbers::{HUGE, Infeasible};
+use crate::classes::Kind;
+use crate::heap::Heap;
 use crate::state::{ObjectIndex, State, Value, worst};
-use crate::targets::Target;
 
 /// The faults of a pointer without an object; the program's guards tell them apart by its value.
 const NO_OBJECT: [Fault; 3] =
@@ -35,7 +36,7 @@ impl State {
         (pointer.object.expect("it has one"), pointer)
     }
 
-    fn starts_within(&self, object: ObjectIndex, offset: &Form) -> bool {
+    pub(crate) fn starts_within(&self, object: ObjectIndex, offset: &Form) -> bool {
         self.object(object)
             .before
             .plus(1, offset)
@@ -69,7 +70,13 @@ impl State {
     }
 
     /// Whether a range lies within the object of an anchor, if that has one.
-    fn is_inside(&self, heap: &mut Heap, object: ObjectIndex, offset: &Form, bytes: &Form) -> bool {
+    pub(crate) fn is_inside(
+        &self,
+        heap: &mut Heap,
+        object: ObjectIndex,
+        offset: &Form,
+        bytes: &Form,
+    ) -> bool {
         let Some(end) = offset.plus(1, bytes) else { return false };
         if !self.starts_within(object, offset) {
             return false;
@@ -80,6 +87,16 @@ impl State {
         let ends = self.targets_at(heap, object, &end);
         let ends = Arc::clone(heap.sets.get(ends));
         ends.iter().all(|target| target.offsets.range.high <= heap.size(target.class).low)
+    }
+
+    /// The object of a pointer that is about to be accessed, if it certainly has a live one.
+    pub(crate) fn live_object(&mut self, heap: &mut Heap, pointer: Value) -> Option<ObjectIndex> {
+        let object = pointer.object?;
+        self.note_access(heap, object);
+        let data = self.object(object);
+        let is_live = data.flags.is_empty() && !data.targets.is_empty();
+        is_live.then(|| self.limit_room(heap, object))?;
+        Some(object)
     }
 
     /// Why a pointer has the worst of its flags.
@@ -126,11 +143,11 @@ impl State {
         }
     }
 
-    fn has_class(
+    pub(crate) fn has_class(
         &self,
         heap: &Heap,
         object: ObjectIndex,
-        is_wanted: impl Fn(&crate::heap::ClassData) -> bool,
+        is_wanted: impl Fn(&crate::classes::ClassData) -> bool,
     ) -> bool {
         heap.sets.get(self.object(object).targets).iter().any(|it| is_wanted(heap.class(it.class)))
     }
@@ -211,7 +228,7 @@ impl State {
         let room = self.object(object).room;
         let Some(end) = offset.plus(1, bytes) else { return Cause::Range };
         let apart = self.numbers.interval(&end).high - self.numbers.interval(&room).low;
-        let excess = end.minus(&room).map_or(HUGE, |it| self.numbers.upper(&it, 2, i128::MIN));
+        let excess = end.minus(&room).map_or(HUGE, |it| self.numbers.greatest(&it));
         let is_evidence = (1..=SMALL_EXCESS).contains(&excess)
             && (excess < apart || room.as_constant().is_some())
             && self.starts_within(object, offset)
@@ -219,16 +236,20 @@ impl State {
         if is_evidence { Cause::SmallExcess } else { Cause::Range }
     }
 
-    /// Bounds the room and the terminator of an anchor that certainly has an object.
+    /// Bounds the offset, the room and the terminator of an anchor that certainly has an object.
     pub(crate) fn limit_room(&mut self, heap: &mut Heap, object: ObjectIndex) {
-        let (data, most) = (*self.object(object), heap.word.max());
-        if self.numbers.interval(&data.room).high < most {
+        let (data, most) =
+            (*self.object(object), i128::from(heap.module().machine.largest_object()));
+        let [before, known] = [data.before, data.room].map(|form| self.numbers.interval(&form));
+        if before.high <= most && known.high <= most {
             return;
         }
-        let mut room = 0;
+        let (mut room, mut size) = (0, 0);
         for target in Arc::clone(heap.sets.get(data.targets)).iter() {
+            size = size.max(heap.size(target.class).high);
             room = room.max(heap.size(target.class).high.saturating_sub(target.offsets.range.low));
         }
+        self.numbers.learn(Some(data.before), Interval::at_most(size - known.low));
         let room = room.min(HUGE);
         self.numbers.learn(Some(data.room), Interval::at_most(room));
         self.numbers.learn(data.terminator, Interval::at_most(room.saturating_sub(1)));

@@ -2,16 +2,16 @@
 //! Comparisons of numbers and of pointers, and the states in which they hold.
 
 use cfa::{CmpOp, ExprId, ExprKind, MARGIN, ObjectOp};
+use cpa_heap_values::flags::Flags;
+use cpa_heap_values::hull::Values;
+use cpa_heap_values::targets::{Class, Offsets, Place, Target};
+use linear_forms::form::Form;
+use linear_forms::generalisation::Purpose;
+use linear_forms::numbers::{Infeasible, Range};
 use numeric::Interval;
 
-use crate::flags::Flags;
-use crate::form::Form;
 use crate::heap::Heap;
-use crate::hull::Values;
-use crate::join::Purpose;
-use crate::numbers::{Infeasible, Range};
 use crate::state::{Cell, Object, ObjectIndex, State, Value};
-use crate::targets::{Class, Offsets, Place, Target};
 
 /// The disjuncts of larger conditions are not analysed one by one.
 const LARGE_DISJUNCTION: u32 = 64;
@@ -489,11 +489,16 @@ impl State {
         let is_common =
             |target: Target| classes.iter().any(|it| it.class == target.class).then_some(target);
         let targets = heap.sets.restricted(a.targets, is_common);
+        self.object_mut(other).is_unowned = false;
         let object = self.object_mut(kept);
+        object.is_unowned |= b.is_unowned;
         if !targets.is_empty() {
             object.targets = targets;
         }
         object.flags &= b.flags;
-        object.terminator = a.terminator.or(b.terminator.and_then(|end| end.plus(1, &distance)));
+        if a.terminator.is_none() {
+            object.terminator = b.terminator.and_then(|end| end.plus(1, &distance));
+            object.is_first_zero = false;
+        }
     }
 }

@@ -6,16 +6,16 @@ use std::sync::Arc;
 use cfa::{Derivation, EdgeId, Fault, FuncId, Op, Program, Step, VarId};
 use cpa_core::PartitionKey;
 use cpa_core::domain::{Cfg, Domain, Env, Level, Passes, Setting, Simple, Unit, Units};
+use cpa_heap_values::flags::Flags;
+use cpa_heap_values::targets::{Class, Place};
+use linear_forms::form::Form;
+use linear_forms::generalisation::Purpose;
+use linear_forms::numbers::Infeasible;
 use rustc_hash::FxHashMap;
 
-use crate::flags::Flags;
-use crate::form::Form;
 use crate::heap::Heap;
-use crate::join::Purpose;
-use crate::numbers::Infeasible;
 use crate::state::{Cell, Frame, State, Value};
 use crate::tables::Tables;
-use crate::targets::{Class, Place};
 use crate::transfer::Transfer;
 use crate::units::{Context, UnitData};
 
@@ -44,8 +44,8 @@ pub struct HeapDomain {
     pub(crate) heap: Heap,
     pub(crate) units: Vec<UnitData>,
     pub(crate) by_function: FxHashMap<FuncId, FxHashMap<Context, Unit>>,
-    /// The units that belong to one call within one other unit.
-    pub(crate) by_call: FxHashMap<(EdgeId, Unit), Unit>,
+    /// The units of library models, by the user's call that leads there and the unit that has it.
+    pub(crate) by_call: FxHashMap<(FuncId, EdgeId, Unit), Unit>,
     /// The units whose analysis is suspended, each with the edge of its call.
     pub(crate) active: Vec<(Unit, EdgeId)>,
 }
@@ -74,8 +74,9 @@ impl HeapDomain {
         domain
     }
 
-    /// How a function ends in a state: by a jump or not, and with what kind of result.
-    pub(crate) fn outcome(&self, state: &State) -> u64 {
+    /// How a function ends in a state: by a jump or not, and with what kind of result. One that `is_void`
+    /// may store its error code in an `int` of its caller.
+    pub(crate) fn outcome(&self, state: &State, is_void: bool) -> u64 {
         let (heap, mut key) = (&self.heap, 0);
         for &var in heap.tables.statuses.iter().take(8) {
             let bytes = (heap.module().vars[var.index()].ty.bits / 8).into();
@@ -93,6 +94,14 @@ impl HeapDomain {
             cfa::Scope::Global => false,
         };
         let result = state.frame().iter().find(is_result).map(|entry| state.resolved(entry.1));
+        let is_code = |cell: &&Cell| {
+            let object = state.object(cell.object);
+            cell.value.bytes() == 4
+                && object.room == Form::constant(4)
+                && heap.sets.get(object.targets).iter().all(|target| heap.is_local(target.class))
+        };
+        let result =
+            if is_void { state.cells.iter().rfind(is_code).map(|cell| cell.value) } else { result };
         let kind = match result.and_then(|result| result.as_constant()) {
             _ if key != 0 => 0,
             Some(0) => 1,
@@ -259,7 +268,25 @@ impl Domain for HeapDomain {
         let has_read_zero = state.frames.len() > 2
             && heap.module().is_model(heap.module().func_of(heap.edge.index()))
             && state.cells.last().is_some_and(|cell| !cell.is_dirty && is_zero_character(cell));
-        PartitionKey::of((self.outcome(state), features, has_read_zero))
+        // A signal may arrive between the store of a result and its test.
+        let stored = state.cells.last().filter(|cell| cell.is_dirty && level == Level::Flags);
+        let has_stored_null = stored.is_some_and(|cell| {
+            cell.value.ty.bits == heap.word.bits && cell.value.as_constant() == Some(0)
+        });
+        // In `if (slot->is_text) free(slot->text); slot->is_text = 0;` the join must wait for the store.
+        let is_freed_member = |cell: &Cell| {
+            cell.is_dirty && state.is_dangling(cell) && state.may_have_tag(heap, cell.object)
+        };
+        let has_freed_member = level == Level::Flags && state.cells.iter().any(is_freed_member);
+        let func = heap.module().func_of(heap.users_edge.index());
+        let is_void = state.frames.len() > 2 && heap.module().funcs[func.index()].ret.is_none();
+        PartitionKey::of((
+            self.outcome(state, is_void),
+            features,
+            has_read_zero,
+            has_stored_null,
+            has_freed_member,
+        ))
     }
 
     fn forget_dead(&self, state: &mut State, _: FuncId, live: &[VarId]) {
@@ -278,7 +305,7 @@ impl Simple for HeapDomain {
 
     fn collect_garbage(&mut self, state: &mut State, is_forced: bool) {
         if is_forced {
-            state.evict_library_zeros(&mut self.heap);
+            state.evict_library_cells(&mut self.heap);
             // Otherwise what a widening adds to such a cell would count as written.
             state.commit_cells(&mut self.heap, |state, heap, cell| {
                 cell.value.as_constant().is_some()

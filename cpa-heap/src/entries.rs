@@ -5,10 +5,10 @@
 //! analysis of the units in between, and only the units that have read them become stale.
 
 use cpa_core::domain::Unit;
+use cpa_heap_values::flags::{Changes, FlagVector};
 use indexmap::IndexMap;
 use rustc_hash::FxBuildHasher;
 
-use crate::flags::{Changes, FlagVector};
 use crate::heap::Heap;
 use crate::relations::RelationId;
 

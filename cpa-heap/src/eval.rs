@@ -3,14 +3,14 @@
 //! exact value (Simon and King, *Taming the Wrapping of Integer Arithmetic*, 2007).
 
 use cfa::{BinOp, CmpOp, ExprId, ExprKind, IntTy, PointerExpr, Scope, UnOp, VarId};
+use cpa_heap_values::flags::Flags;
+use cpa_heap_values::targets::Class;
+use linear_forms::form::Form;
+use linear_forms::numbers::{FAR, Infeasible, Range};
 use numeric::Interval;
 
-use crate::flags::Flags;
-use crate::form::Form;
 use crate::heap::Heap;
-use crate::numbers::{Infeasible, Range};
-use crate::state::{FAR, ObjectIndex, Operation, State, Value};
-use crate::targets::Class;
+use crate::state::{ObjectIndex, Operation, State, Value};
 
 /// The most operations that a state remembers.
 const MAX_OPERATIONS: usize = 12;
@@ -326,7 +326,7 @@ impl State {
     }
 
     /// A small form that is congruent to the given one.
-    fn simplified(&mut self, form: Form, ty: IntTy) -> Form {
+    pub(crate) fn simplified(&mut self, form: Form, ty: IntTy) -> Form {
         if let Some(value) = form.as_constant() {
             return Form::constant(ty.wrap(value));
         }

@@ -5,12 +5,12 @@ use std::sync::Arc;
 
 use cfa_analysis::Damage;
 use cpa_core::domain::Origin;
+use cpa_heap_values::flags::Flags;
+use cpa_heap_values::targets::{Class, Offsets, Place, TargetSet};
 use numeric::Interval;
 
-use crate::flags::Flags;
 use crate::heap::Heap;
 use crate::schedule::Readers;
-use crate::targets::{Class, Offsets, Place, TargetSet};
 
 /// The objects whose addresses a number may be (the model PNVI-ae of ISO/IEC TS 6010).
 #[derive(Default)]

@@ -6,26 +6,29 @@
 
 use std::sync::Arc;
 
-use cfa::{AllocKind, Derivation, EdgeId, IntTy, Module, ObjectId, Op, Scope, Span, VarId};
+use cfa::{Derivation, EdgeId, IntTy, Module, ObjectId, Scope, Span, VarId};
 use cpa_core::domain::{Origin, Unit};
+use cpa_heap_values::flags::{FieldId, FlagVector, Flags};
+use cpa_heap_values::hull::{Hull, Values};
+use cpa_heap_values::initialisers::Initialisers;
+use cpa_heap_values::targets::{Class, END, Place, TargetSets};
 use numeric::Interval;
 use rustc_hash::FxHashMap;
 
+use crate::classes::{ClassData, Site, declared_classes};
 use crate::entries::UnitFlags;
 use crate::exposure::Exposure;
-use crate::flags::{FieldId, FlagVector, Flags};
-use crate::hull::{Hull, Initialisers, Values};
 use crate::relations::{Relation, RelationId};
 use crate::schedule::{Readers, Schedule};
 use crate::tables::Tables;
-use crate::targets::{Class, END, Place, TargetSets};
+use crate::variants::Variant;
 
 /// The distance between the fields of [`Class::GLOBALS`].
 const VARIABLE_STRIDE: i64 = 16;
 /// Copies add no further fields to a class that has so many.
 const MANY_FIELDS: usize = 48;
 /// After so many extensions of a bound, it goes to infinity and no longer to a landmark.
-const LAST_LANDMARKS: u32 = 8;
+pub(crate) const LAST_LANDMARKS: u32 = 8;
 /// The weight of the growths by one edge from which an invariant is widened; see [`Source::weight`].
 const WIDENING_WEIGHT: u32 = 16;
 /// The weight from which that widening ignores landmarks.
@@ -51,49 +54,6 @@ impl Source {
     }
 }
 
-/// How the objects of a class are created.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Kind {
-    Declared,
-    Stack,
-    Heap,
-    Stream,
-    /// Storage of the environment or the C library, which that may take back.
-    Library,
-}
-
-pub(crate) struct ClassData {
-    pub(crate) kind: Kind,
-    /// `None` for the global variables.
-    pub(crate) origin: Option<Origin>,
-    /// The edge that allocates its objects.
-    pub(crate) allocation: Option<EdgeId>,
-    pub(crate) is_read_only: bool,
-    /// Whether it is `argv`. The flags of its fields leave out the null pointer at its end.
-    pub(crate) is_vector: bool,
-    /// Whether its contents are those of its initialiser for good. It then has no fields.
-    pub(crate) is_fixed: bool,
-    /// The sizes of its objects in bytes; empty until one is allocated.
-    size: Interval,
-    size_updates: u32,
-    /// Whether one of its objects may be accessed after the allocation of another.
-    pub(crate) is_many: bool,
-    /// Whether one of its objects may be allocated while another is live.
-    pub(crate) is_renewed: bool,
-    /// The least offset of a zero byte that is relied on to end a string.
-    first_terminator: i64,
-    readers: Readers,
-    pub(crate) fields: Vec<FieldId>,
-    field_readers: Readers,
-    /// The fields that may point to it.
-    holders: Vec<FieldId>,
-    holder_readers: Readers,
-    status: Option<FieldId>,
-    pub(crate) is_exposed: bool,
-    /// Whether one of its fields has a relation.
-    pub(crate) has_relations: bool,
-}
-
 pub(crate) struct Field {
     /// Its `bytes` are 0 for the status of a class.
     pub(crate) place: Place,
@@ -106,27 +66,15 @@ pub(crate) struct Field {
     overlapping: Vec<FieldId>,
     overlap_readers: Readers,
     pub(crate) relations: Vec<RelationId>,
+    /// Whether it may point to an object that another field owns.
+    pub(crate) is_borrowing: bool,
+    pub(crate) ownership_readers: Readers,
+    /// Empty unless its class has a tag.
+    pub(crate) variants: Vec<Variant>,
     /// An expression of the user that reads it, if its class has relations.
     pub(crate) read_at: Option<Span>,
     /// For each flag, the first edge that has set it.
     causes: [Option<EdgeId>; 8],
-}
-
-/// What tells the classes of allocated objects apart.
-#[derive(Clone, PartialEq, Eq, Hash)]
-pub(crate) struct Site {
-    /// The edge that allocates.
-    pub(crate) edge: EdgeId,
-    /// The unit that has got there, and its active calls from the innermost on.
-    pub(crate) unit: Unit,
-    pub(crate) calls: Vec<EdgeId>,
-}
-
-impl Site {
-    /// The site for all objects of an edge.
-    pub(crate) fn of(edge: EdgeId) -> Self {
-        Self { edge, unit: Unit::START, calls: Vec::new() }
-    }
 }
 
 pub(crate) struct Heap {
@@ -136,12 +84,13 @@ pub(crate) struct Heap {
     pub(crate) word: IntTy,
     pub(crate) sets: TargetSets,
     pub(crate) classes: Vec<ClassData>,
-    sites: FxHashMap<Site, Class>,
+    pub(crate) sites: FxHashMap<Site, Class>,
     pub(crate) fields: Vec<Field>,
     pub(crate) relations: Vec<Relation>,
     /// The field that has each place.
     known: FxHashMap<Place, FieldId>,
     fixed_values: FxHashMap<Place, Values>,
+    pub(crate) fixed_lengths: FxHashMap<Class, Option<i128>>,
     /// The units that depend on all classes and all their fields.
     pub(crate) census_readers: Readers,
     pub(crate) exposure: Exposure,
@@ -156,65 +105,9 @@ pub(crate) struct Heap {
     pub(crate) has_given_up: bool,
 }
 
-impl ClassData {
-    fn new(kind: Kind, origin: Option<Origin>, size: Interval) -> Self {
-        Self {
-            kind,
-            origin,
-            allocation: None,
-            is_read_only: false,
-            is_vector: false,
-            is_fixed: false,
-            size,
-            size_updates: 0,
-            is_many: false,
-            is_renewed: false,
-            first_terminator: END,
-            readers: Readers::default(),
-            fields: Vec::new(),
-            field_readers: Readers::default(),
-            holders: Vec::new(),
-            holder_readers: Readers::default(),
-            status: None,
-            is_exposed: false,
-            has_relations: false,
-        }
-    }
-
-    /// The sizes of its objects so far, for a message.
-    pub(crate) fn known_size(&self) -> Interval {
-        self.size
-    }
-
-    pub(crate) fn declared(&self) -> Option<ObjectId> {
-        match self.origin {
-            Some(Origin::Declared(object)) => Some(object),
-            _ => None,
-        }
-    }
-}
-
-const NO_SIZE: Interval = Interval::new(1, 0);
-
 impl Heap {
     pub(crate) fn new(ir: Arc<Derivation>, tables: Arc<Tables>) -> Self {
-        let initialisers = Initialisers { module: &ir.module, contents: &tables.initial };
-        let mut classes =
-            vec![ClassData::new(Kind::Declared, None, Interval::constant(END.into()))];
-        for (index, object) in ir.module.objects.iter().enumerate() {
-            let id = ObjectId::new(index);
-            let is_stream = ir.module.standard_streams.contains(&id);
-            let kind = if is_stream { Kind::Stream } else { Kind::Declared };
-            classes.push(ClassData {
-                is_read_only: object.constant,
-                is_fixed: initialisers.is_fixed(id),
-                ..ClassData::new(
-                    kind,
-                    Some(Origin::Declared(id)),
-                    Interval::constant(object.size.into()),
-                )
-            });
-        }
+        let classes = declared_classes(&ir.module, &tables);
         Self {
             word: ir.module.machine.size_type(),
             ir,
@@ -226,6 +119,7 @@ impl Heap {
             relations: Vec::new(),
             known: FxHashMap::default(),
             fixed_values: FxHashMap::default(),
+            fixed_lengths: FxHashMap::default(),
             census_readers: Readers::default(),
             exposure: Exposure::default(),
             schedule: Schedule::default(),
@@ -260,141 +154,6 @@ impl Heap {
         VarId::new((offset / VARIABLE_STRIDE) as usize)
     }
 
-    pub(crate) fn is_fixed_string(&self, class: Class) -> bool {
-        let initialisers = Initialisers { module: self.module(), contents: &self.tables.initial };
-        self.class(class).declared().is_some_and(|object| initialisers.is_fixed_string(object))
-    }
-
-    /// Whether a class is a declared array of characters that may change. Its status says whether it
-    /// holds a string.
-    pub(crate) fn is_text(&self, class: Class) -> bool {
-        let data = self.class(class);
-        let object = data.declared().map(|object| &self.module().objects[object.index()]);
-        !data.is_fixed && object.is_some_and(|object| object.align == 1 && object.size > 1)
-    }
-
-    /// Whether the last byte of a declared object is zero at the start of the program.
-    fn starts_terminated(&self, class: Class) -> bool {
-        let initialisers = Initialisers { module: self.module(), contents: &self.tables.initial };
-        let object = self.class(class).declared().expect("it is declared");
-        let size = self.module().objects[object.index()].size as i64;
-        initialisers.number(object, size - 1, 1) == Some(0)
-    }
-
-    /// The class of the objects of a site.
-    pub(crate) fn class_of_site(&mut self, site: Site, how: AllocKind) -> Class {
-        if let Some(&class) = self.sites.get(&site) {
-            return class;
-        }
-        let module = self.module();
-        let kind = match how {
-            _ if Some(module.func_of(site.edge.index())) == module.stream_allocator => Kind::Stream,
-            AllocKind::Heap => Kind::Heap,
-            AllocKind::Stack | AllocKind::VariableLength => Kind::Stack,
-            _ => Kind::Library,
-        };
-        let returns_pointer = |call: &&EdgeId| match module.graph.edges[call.index()].op {
-            Op::Call { callee, .. } => module.funcs[callee.index()]
-                .ret
-                .is_some_and(|ret| self.tables.is_pointer[ret.index()]),
-            _ => false,
-        };
-        // The user knows the object by the call of the outermost wrapper.
-        let wrapper = site.calls.iter().take_while(returns_pointer).last();
-        let origin = Origin::Allocated(wrapper.copied().unwrap_or(site.edge));
-        let is_read_only = how == AllocKind::ReadOnly;
-        let class = Class(self.classes.len() as u32);
-        self.classes.push(ClassData {
-            allocation: Some(site.edge),
-            is_read_only,
-            is_vector: how == AllocKind::Arguments,
-            ..ClassData::new(kind, Some(origin), NO_SIZE)
-        });
-        self.sites.insert(site, class);
-        self.schedule.wake(&mut self.census_readers);
-        class
-    }
-
-    /// The sizes of the objects of a class.
-    pub(crate) fn size(&mut self, class: Class) -> Interval {
-        let data = &mut self.classes[class.index()];
-        if matches!(data.origin, Some(Origin::Allocated(_))) {
-            self.schedule.read(&mut data.readers);
-        }
-        data.size
-    }
-
-    pub(crate) fn add_size(&mut self, class: Class, new: Interval) {
-        let largest = i128::from(self.module().machine.largest_object());
-        let (most, data) = (self.word.max(), &mut self.classes[class.index()]);
-        if data.size.is_empty() {
-            data.size = new;
-        } else if new.leq(data.size) {
-            return;
-        } else if data.size_updates < LAST_LANDMARKS {
-            data.size = data.size.join(new);
-        } else {
-            let low = if new.low < data.size.low { new.low.min(1) } else { data.size.low };
-            // The limits of `int`, and of the allocations that succeed, bound many sizes.
-            let limits = [i32::MAX.into(), largest].into_iter().filter(|&it| it >= new.high);
-            let high = if new.high > data.size.high {
-                limits.min().unwrap_or(most)
-            } else {
-                data.size.high
-            };
-            data.size = Interval::new(low, high);
-        }
-        data.size_updates += 1;
-        self.schedule.wake(&mut data.readers);
-    }
-
-    /// Whether only the latest object of a class is ever accessed (Balakrishnan and Reps, 2006). Its flags
-    /// then say nothing about the others.
-    pub(crate) fn is_single(&mut self, class: Class) -> bool {
-        let data = &mut self.classes[class.index()];
-        if !data.is_many && matches!(data.origin, Some(Origin::Allocated(_))) {
-            self.schedule.read(&mut data.readers);
-        }
-        !data.is_many
-    }
-
-    pub(crate) fn note_renewal(&mut self, class: Class) {
-        let data = &mut self.classes[class.index()];
-        if !std::mem::replace(&mut data.is_renewed, true) {
-            self.schedule.wake(&mut data.readers);
-        }
-    }
-
-    pub(crate) fn note_many(&mut self, class: Class) {
-        let data = &mut self.classes[class.index()];
-        if !std::mem::replace(&mut data.is_many, true) {
-            self.schedule.wake(&mut data.readers);
-        }
-    }
-
-    /// Whether a write may hit a zero byte that ends a string.
-    pub(crate) fn may_hit_terminator(&mut self, place: Place) -> bool {
-        let data = &mut self.classes[place.class.index()];
-        self.schedule.read(&mut data.readers);
-        data.first_terminator < place.end()
-    }
-
-    /// Whether all writes to a class are noted in its status.
-    pub(crate) fn is_relied_on_as_string(&self, class: Class) -> bool {
-        self.class(class).first_terminator == 0
-    }
-
-    /// Notes that a zero byte at this offset, or a later one, is relied on.
-    pub(crate) fn note_terminator(&mut self, class: Class, offset: i128) {
-        let data = &mut self.classes[class.index()];
-        let offset = offset.clamp(0, (END - 1).into()) as i64;
-        if offset < data.first_terminator && !data.is_fixed {
-            let is_stepping = data.first_terminator - offset < 4;
-            data.first_terminator = if is_stepping { 0 } else { offset };
-            self.schedule.wake(&mut data.readers);
-        }
-    }
-
     /// All fields of a class.
     pub(crate) fn fields_of(&mut self, class: Class) -> Vec<FieldId> {
         let data = &mut self.classes[class.index()];
@@ -419,6 +178,9 @@ impl Heap {
             overlapping: Vec::new(),
             overlap_readers: Readers::default(),
             relations: Vec::new(),
+            is_borrowing: false,
+            variants: Vec::new(),
+            ownership_readers: Readers::default(),
             read_at: None,
             causes: [None; 8],
         });
@@ -531,6 +293,16 @@ impl Heap {
         self.schedule.wake(&mut self.classes[class.index()].field_readers);
     }
 
+    /// Makes the units stale that have accessed a field of a class, or changed its flags.
+    pub(crate) fn wake_users(&mut self, class: Class) {
+        for (unit, flags) in self.flags.iter().enumerate() {
+            if self.class(class).fields.iter().any(|&field| !flags.used.get(field).is_empty()) {
+                self.schedule.stale.grow_and_insert(unit);
+            }
+        }
+        self.schedule.stale.grow_and_insert(self.schedule.current.index());
+    }
+
     /// The values that a field has at the start of the program, if its object exists then.
     pub(crate) fn first_values(&mut self, field: FieldId) -> Option<Values> {
         let place = self.field(field).place;
@@ -549,12 +321,13 @@ impl Heap {
     fn initialise(&mut self, field: FieldId) {
         let Some(values) = self.first_values(field) else { return };
         self.extend(field, &values.hull, Source::Constant, self.edge);
+        self.initialise_variants(field);
         let mut flags = FlagVector::default();
         flags.set(field, values.flags);
         self.extend_entry(Unit::START, flags);
     }
 
-    fn initial_values(&mut self, object: ObjectId, place: Place) -> Values {
+    pub(crate) fn initial_values(&mut self, object: ObjectId, place: Place) -> Values {
         let initialisers = Initialisers { module: &self.ir.module, contents: &self.tables.initial };
         initialisers.values(object, place, &mut self.sets)
     }

@@ -6,42 +6,19 @@
 //! result has no garbage, and its numbering depends only on its structure. So a state includes
 //! another one if their join is equal to it.
 
+use cpa_heap_values::flags::Flags;
+use cpa_heap_values::targets::Class;
+use itertools::Itertools;
+use linear_forms::form::Form;
+use linear_forms::generalisation::{Generalisation, Guesses, Purpose, Witness};
+use linear_forms::numbers::{FAR, HUGE};
 use numeric::Interval;
 
-use crate::flags::Flags;
-use crate::form::Form;
-use crate::generalisation::Generalisation;
 use crate::heap::Heap;
-use crate::numbers::HUGE;
-use crate::state::{Cell, FAR, Frame, Object, ObjectIndex, Pending, Sharing, State, Value};
+use crate::state::{Cell, Frame, Object, ObjectIndex, Pending, Sharing, State, Value};
 
-/// What a join is for.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Purpose {
-    /// Two paths meet.
-    Merge,
-    /// The first state is a candidate for a loop head, and the result of so many earlier widenings.
-    Widen(u32),
-    /// The first state is that of earlier calls of a function, or earlier returns. It is widened after
-    /// so many earlier widenings, or else joined.
-    Interface(Option<u32>),
-    /// The result is to be compared with the first state. That is of an interface if this is set.
-    Inclusion(bool),
-}
-
-impl Purpose {
-    pub(crate) fn widenings(self) -> Option<u32> {
-        match self {
-            Self::Widen(earlier) => earlier.checked_sub(1),
-            Self::Interface(earlier) => earlier,
-            Self::Merge | Self::Inclusion(_) => None,
-        }
-    }
-
-    pub(crate) fn is_interface(self) -> bool {
-        matches!(self, Self::Interface(_) | Self::Inclusion(true))
-    }
-}
+/// The most distances between pointers for which a join looks for bounds.
+const MAX_DISTANCES: usize = 6;
 
 /// What an object of the result is on one side.
 #[derive(Clone, Copy, PartialEq, Debug)]
@@ -96,11 +73,23 @@ impl State {
             objects: Vec::with_capacity(a.objects.len() + 4),
             matches: Vec::with_capacity(a.cells.len()),
         };
-        let frames = (0..a.frames.len()).map(|depth| join.frame(depth)).collect();
+        let frames: Vec<Frame> = (0..a.frames.len()).map(|depth| join.frame(depth)).collect();
         join.cells();
+        let guesses = Guesses {
+            inequalities: join.bounds_of_cursors(&frames),
+            differences: join.distances(),
+        };
         let Join { forms, pairs, objects, mut matches, .. } = join;
-        let mut result =
-            Self { unit: a.unit, frames, objects, numbers: forms.finish(), ..Self::empty(0) };
+        let mut result = Self {
+            unit: a.unit,
+            frames,
+            objects,
+            numbers: forms.finish(&guesses),
+            ..Self::empty(0)
+        };
+        if matches!(purpose, Purpose::Widen(_) | Purpose::Inclusion(false)) {
+            acquire_alike(heap, &mut sides, &pairs);
+        }
         reconcile(heap, &mut sides, &pairs, &matches);
         for (object, pair) in result.objects.iter_mut().zip(&pairs) {
             let own = (0..2).filter_map(|side| Some(sides[side].object(pair[side].index()?)));
@@ -113,6 +102,7 @@ impl State {
                 has_spilled: a.has_spilled || b.has_spilled,
             });
         }
+        keep_unowned(heap, &sides, &pairs, &mut result, purpose);
         matches.sort_by_key(|found| found.positions[0].ok_or(found.positions[1]));
         for Match { mut cell, positions } in matches {
             cell.is_dirty =
@@ -176,6 +166,49 @@ impl State {
     }
 }
 
+/// Acquires the objects that are unowned on the other side, as the first node of a list is to be if a
+/// loop frees one after the other.
+fn acquire_alike(heap: &mut Heap, sides: &mut [&mut State; 2], pairs: &[[Side; 2]]) {
+    for pair in pairs {
+        let [Some(one), Some(other)] = pair.map(Side::index) else { continue };
+        let is_taken = |side: &State, index| {
+            side.object(index).is_unowned && side.object(index).sharing == Sharing::Shared
+        };
+        if is_taken(sides[1], other) {
+            sides[0].acquire(heap, one);
+        }
+    }
+}
+
+/// Makes the objects of a join unowned that are so on both sides, but only one for each object of a side.
+fn keep_unowned(
+    heap: &Heap,
+    sides: &[&mut State; 2],
+    pairs: &[[Side; 2]],
+    result: &mut State,
+    purpose: Purpose,
+) {
+    let mut spent = Vec::new();
+    for (index, pair) in result.indices().zip(pairs) {
+        // A caller gives up the permissions of its arguments only.
+        if purpose.is_interface()
+            && result.frame().iter().all(|entry| entry.1.object != Some(index))
+        {
+            continue;
+        }
+        let object = result.object_mut(index);
+        let own = (0..2).filter_map(|side| Some((side, pair[side].index()?)));
+        let own = own.filter(|&(side, index)| heap.has_ownable(sides[side].object(index).targets));
+        let is_available = |key: (usize, ObjectIndex)| {
+            sides[key.0].object(key.1).is_unowned && !spent.contains(&key)
+        };
+        object.is_unowned = own.clone().next().is_some() && own.clone().all(is_available);
+        if object.is_unowned {
+            spent.extend(own);
+        }
+    }
+}
+
 /// Commits on each side what the result cannot represent.
 fn reconcile(heap: &mut Heap, sides: &mut [&mut State; 2], pairs: &[[Side; 2]], matches: &[Match]) {
     let kept = [0, 1].map(|side| {
@@ -228,6 +261,14 @@ fn reconcile(heap: &mut Heap, sides: &mut [&mut State; 2], pairs: &[[Side; 2]], 
                 } else if is_first && !cell.is_dirty {
                     sides[side].write_back(heap, at);
                 }
+            }
+        }
+        for found in matches {
+            if let [Some(one), Some(other)] = found.positions
+                && sides[0].cells[one].is_dirty != sides[1].cells[other].is_dirty
+            {
+                sides[0].make_dirty(heap, one);
+                sides[1].make_dirty(heap, other);
             }
         }
         is_first = false;
@@ -359,7 +400,7 @@ impl Join<'_> {
     fn add_pair(&mut self, pair: [Side; 2], may_be_declared: bool) -> ObjectIndex {
         let mut result = Object::without_targets(Flags::empty(), None);
         let (mut targets, mut forms) = ([result.targets; 2], [None::<[Option<Form>; 3]>; 2]);
-        let mut classes = [None; 2];
+        let (mut classes, mut is_first_zero) = ([None; 2], true);
         for side in 0..2 {
             match pair[side] {
                 Side::Absent => result.is_conditional = true,
@@ -378,6 +419,8 @@ impl Join<'_> {
                             state.targets_at(self.heap, index, &shift)
                         };
                         let terminator = object.terminator.and_then(|end| end.minus(&shift));
+                        is_first_zero &= object.is_first_zero
+                            && (shift == Form::ZERO || state.precedes_first_zero(index, &shift));
                         let own =
                             [object.before.plus(1, &shift), object.room.minus(&shift), terminator];
                         forms[side] =
@@ -398,12 +441,63 @@ impl Join<'_> {
             result.room = self.forms.form(room, sizes, Witness::Huge(0));
             if (0..2).all(|side| forms[side].is_none() || terminator[side].is_some()) {
                 result.terminator = Some(self.forms.form(terminator, sizes, Witness::Huge(1)));
+                result.is_first_zero = is_first_zero;
             }
         }
         result.declared = classes[0].filter(|_| may_be_declared && classes[0] == classes[1]);
         self.pairs.push(pair);
         self.objects.push(result);
         ObjectIndex(self.objects.len() as u32 - 1)
+    }
+
+    /// Inequalities that later checks are likely to need: a pointer lies within its string or else
+    /// within its object, and so does the character that a loop reads at an index.
+    fn bounds_of_cursors(&self, frames: &[Frame]) -> Vec<Form> {
+        let mut guesses = Vec::new();
+        if matches!(self.purpose, Purpose::Inclusion(_)) || self.purpose.widenings() > Some(1) {
+            return guesses;
+        }
+        let cells = self.matches.iter().map(|found| found.cell.value);
+        let values = Vec::from_iter(frames.iter().flatten().map(|entry| entry.1).chain(cells));
+        for value in values.iter().filter(|value| value.form.as_constant().is_none()) {
+            let Some(index) = value.object else { continue };
+            let object = &self.objects[index.index()];
+            let is_loop = matches!(self.purpose, Purpose::Widen(_));
+            let end = object.terminator.or((!is_loop).then_some(object.room));
+            guesses.extend(end.and_then(|end| value.form.minus(&end)));
+            guesses.extend(object.before.plus(1, &value.form).map(|offset| offset.negated()));
+        }
+        if !matches!(self.purpose, Purpose::Widen(_)) {
+            return guesses;
+        }
+        let is_index = |value: &&Value| value.object.is_none() && self.forms.has_moved(&value.form);
+        for (object, pair) in self.objects.iter().zip(&self.pairs) {
+            let (Some(end), Side::Object(own, shift)) = (object.terminator, pair[1]) else {
+                continue;
+            };
+            let is_read = |cell: &&Cell| cell.object == own && cell.value.bytes() == 1;
+            let Some(last) = self.sides[1].cells.iter().rfind(is_read) else { continue };
+            // The iteration has read at `start + index`, and then advanced the index by one.
+            let excess = |index: &Value| {
+                let earlier = self.forms.instance(1, &index.form)?.shifted(-1);
+                let start = last.offset.minus(&shift)?.minus(&earlier)?;
+                self.forms.translated(1, &start)?.0.plus(1, &index.form)?.minus(&end)
+            };
+            guesses.extend(values.iter().filter(is_index).filter_map(excess));
+        }
+        guesses
+    }
+
+    /// The distances between the pointers in cells that have the same object.
+    fn distances(&self) -> Vec<Form> {
+        if matches!(self.purpose, Purpose::Inclusion(_)) || self.purpose.widenings() > Some(0) {
+            return Vec::new();
+        }
+        let pointers =
+            self.matches.iter().map(|found| found.cell.value).filter(|it| it.object.is_some());
+        let pairs = pointers.tuple_combinations().filter(|(one, other)| one.object == other.object);
+        let distances = pairs.filter_map(|(one, other)| one.form.minus(&other.form));
+        distances.filter(|distance| distance.terms().len() > 1).take(MAX_DISTANCES).collect()
     }
 
     /// Matches the cells of all pairs of objects, which may lead to more pairs.
@@ -446,6 +540,47 @@ impl Join<'_> {
         }
     }
 
+    /// The cell of an object on the second side whose offset is variable, and is that of `cell` on the
+    /// first side, as `table[i]` is `table[0]` where `i` is 0. Returns its position and its new offset.
+    fn moved_cell(
+        &self,
+        cell: &Cell,
+        offset: Form,
+        object: ObjectIndex,
+        shift: Form,
+    ) -> Option<(usize, Form)> {
+        if self.purpose.is_interface() || offset.as_constant().is_none() {
+            return None;
+        }
+        self.sides[1].cells.iter().enumerate().find_map(|(at, other)| {
+            let is_alike = other.object == object
+                && other.value.bytes() == cell.value.bytes()
+                && other.offset.as_constant().is_none();
+            let (general, instance) =
+                self.forms.translated(1, &is_alike.then(|| other.offset.minus(&shift))??)?;
+            (instance == offset).then_some((at, general))
+        })
+    }
+
+    /// Whether a pointer has been written to an object on one side, and a number to the same bytes on the
+    /// other. Their join would be a pointer to anything, whereas the invariants can keep them apart by a
+    /// tag. Each object comes with the shift of its anchor.
+    fn have_different_members(&self, objects: [(ObjectIndex, Form); 2]) -> bool {
+        let ([a, b], [(one, our_shift), (other, their_shift)]) = (self.sides, objects);
+        let is_different = |ours: &Cell| {
+            let offset = ours.offset.minus(&our_shift)?.plus(1, &their_shift)?;
+            let theirs = b.cells[b.find_cell(other, &offset, ours.value.bytes())?];
+            let is_wild = |state: &State, value| state.pointer_flags(value).intersects(Flags::WILD);
+            Some(
+                (ours.is_dirty || theirs.is_dirty)
+                    && ours.value.object.is_some() != theirs.value.object.is_some()
+                    && is_wild(a, &ours.value) != is_wild(b, &theirs.value),
+            )
+        };
+        a.object(one).declared != Some(Class::GLOBALS)
+            && a.cells.iter().any(|cell| cell.object == one && is_different(cell) == Some(true))
+    }
+
     fn match_cells(&mut self, object: ObjectIndex) {
         let pair = self.pairs[object.index()];
         let [ours, theirs] = [0, 1].map(|side| match pair[side] {
@@ -462,6 +597,11 @@ impl Join<'_> {
         if ours.is_none() && self.purpose.widenings().is_some() {
             return;
         }
+        if let (Some(ours), Some(theirs)) = (ours, theirs)
+            && self.have_different_members([ours, theirs])
+        {
+            return;
+        }
         let state = self.sides[side];
         for (at, cell) in state.cells.iter().enumerate().filter(|(_, cell)| cell.object == index) {
             let Some(mut offset) = cell.offset.minus(&shift) else { continue };
@@ -470,7 +610,7 @@ impl Join<'_> {
             let mut other_offset = Some(offset);
             if offset.as_constant().is_none() {
                 let is_wanted = !self.purpose.is_interface() && side == 0 && theirs.is_some();
-                let Some(found) = self.forms.translated(&offset).filter(|_| is_wanted) else {
+                let Some(found) = self.forms.translated(0, &offset).filter(|_| is_wanted) else {
                     continue;
                 };
                 (offset, other_offset) = (found.0, Some(found.1));
@@ -479,6 +619,11 @@ impl Join<'_> {
                 let wanted = other_offset.and_then(|offset| offset.plus(1, &shift));
                 let found =
                     wanted.and_then(|it| self.sides[1].find_cell(other, &it, cell.value.bytes()));
+                let found = found.or_else(|| {
+                    let (found, general) = self.moved_cell(cell, offset, other, shift)?;
+                    offset = general;
+                    Some(found)
+                });
                 let Some(found) = found else { continue };
                 (positions[1], values[1]) = (Some(found), Some(self.sides[1].cells[found].value));
             }
@@ -486,13 +631,4 @@ impl Join<'_> {
             self.matches.push(Match { cell: Cell { object, offset, value, ..*cell }, positions });
         }
     }
-}
-
-/// The value that stands in for a form on a side where that means nothing.
-#[derive(Clone, Copy)]
-pub(crate) enum Witness {
-    /// Its least value on the other side.
-    Least,
-    /// So much less than the greatest number. Lower bounds then hold for it, and no upper ones are kept.
-    Huge(i128),
 }

@@ -32,51 +32,53 @@
 //! # Ok::<(), cfa_c::LoadError>(())
 //! ```
 //!
-//! `SOUNDNESS.md` says what a state means, and what each shortcut relies on.
+//! `SOUNDNESS.md` says what a state means, and what each shortcut relies on. The integers of a state are
+//! those of `linear-forms`; flags, points-to sets and sets of values are those of `cpa-heap-values`.
 //!
 //! | Modules | Contents |
 //! |---|---|
 //! | `domain`, `tables` | the domain value; static properties of the module |
-//! | `targets`, `hull`, `heap` | classes, places and points-to sets; sets of values; the invariants of all fields |
+//! | `classes`, `heap` | the classes of objects; the invariants of all fields |
 //! | `schedule`, `exposure` | which units depend on which unknowns; the objects that numbers may point to |
-//! | `flags` | what is flow-sensitive about a field: null, dangling, unterminated |
-//! | `form`, `numbers`, `state` | linear forms; their bounds; states |
+//! | `state` | states |
 //! | `eval`, `conditions` | machine arithmetic and comparisons |
-//! | `cells`, `blocks`, `strings`, `sentinels`, `lifetimes` | loads and stores; copies and fills; the ends of strings and of tables; allocation and release |
-//! | `relations`, `unpacking`, `description` | invariants between two fields; how states guess, assume and check them; their text |
-//! | `checks`, `transfer` | alarms; edges |
-//! | `join`, `generalisation` | anti-unification and its constraints |
+//! | `cells`, `commits`, `blocks`, `strings`, `sentinels`, `lifetimes` | loads and stores; how stores reach the invariants; copies and fills; the ends of strings and of tables; allocation and release |
+//! | `variants` | tagged unions |
+//! | `ownership` | the fields that hold the only pointers to their objects |
+//! | `relations`, `unpacking`, `cursors`, `description` | invariants between two fields; how states guess, assume and check them; their text |
+//! | `checks`, `transfer`, `library` | alarms; edges; summaries of string functions |
+//! | `join` | anti-unification |
 //! | `units`, `entries` | the entry and exit states of functions; the flags at their entries |
 //! | `membership` | for the self-check: the meaning of states |
 
 mod blocks;
 mod cells;
 mod checks;
+mod classes;
+mod commits;
 mod conditions;
+mod cursors;
 mod description;
 mod domain;
 mod entries;
 mod eval;
 mod exposure;
-mod flags;
-mod form;
-mod generalisation;
 mod heap;
-mod hull;
 mod join;
+mod library;
 mod lifetimes;
 mod membership;
-mod numbers;
+mod ownership;
 mod relations;
 mod schedule;
 mod sentinels;
 mod state;
 mod strings;
 mod tables;
-mod targets;
 mod transfer;
 mod units;
 mod unpacking;
+mod variants;
 
 pub use domain::HeapDomain;
 pub use state::State;

@@ -8,14 +8,16 @@ use std::sync::Arc;
 
 use cfa::{AllocKind, FuncId, ObjectId, Op};
 use cfa_analysis::Damage;
+use cpa_heap_values::flags::{FieldId, Flags};
+use cpa_heap_values::hull::Values;
+use cpa_heap_values::targets::{Class, TargetSet};
+use linear_forms::form::Form;
+use numeric::Interval;
 
-use crate::cells::Write;
-use crate::flags::{FieldId, Flags};
-use crate::form::Form;
-use crate::heap::{Heap, Kind, Site};
-use crate::hull::Values;
+use crate::classes::{Kind, Site};
+use crate::commits::Write;
+use crate::heap::Heap;
 use crate::state::{Object, ObjectIndex, Pending, Sharing, State, Value};
-use crate::targets::{Class, TargetSet};
 
 impl State {
     /// A pointer to a new object of a class, whose bytes have some flags.
@@ -26,16 +28,14 @@ impl State {
         size: Form,
         flags: Flags,
     ) -> Value {
-        heap.add_size(
-            class,
-            self.numbers.bounds(&size).meet(numeric::Interval::of_type(heap.word)),
-        );
+        heap.add_size(class, self.numbers.bounds(&size).meet(Interval::of_type(heap.word)));
         let status = heap.status(class);
         self.changes.add(status, Flags::ALLOCATED);
         let object = self.add_object(Object {
             targets: heap.sets.single(class, 0),
             room: size,
             sharing: Sharing::Private,
+            is_unowned: true,
             pending: Some(Pending { flags, has_spilled: false }),
             ..Object::without_targets(Flags::empty(), Some(heap.users_edge))
         });
@@ -94,7 +94,7 @@ impl State {
                 heap,
                 field,
                 &Values::only(flags),
-                Write { is_strong: true, ..Write::WEAK },
+                Write { is_strong: true, tags: Some(Interval::TOP), ..Write::WEAK },
             );
             self.check_write(heap, field, &Values::only(flags), None, |_| true);
         }
@@ -129,6 +129,9 @@ impl State {
         flag: Flags,
         sharing: Sharing,
     ) {
+        if flag != Flags::DANGLING && self.changes.set.get(field).contains(flag) {
+            return;
+        }
         let mut flags = self.flags_of(heap, field);
         if sharing > Sharing::Shared {
             // What it has held at the entry is older than the object.
@@ -136,12 +139,23 @@ impl State {
         }
         if flags.contains(Flags::VALUE) {
             heap.note_cause(field, flag, None);
+            if flag == Flags::DANGLING {
+                heap.note_variant(field, &Values::only(flag), Some(Interval::TOP));
+            }
             self.changes.add(field, flag);
         }
     }
 
-    /// Marks what may refer to an object of a class whose lifetime ends.
-    fn mark_dangling(&mut self, heap: &mut Heap, class: Class, sharing: Sharing) {
+    /// Marks what may refer to an object of a class whose lifetime ends. If that is unowned, `others` are
+    /// objects of the state that it is not.
+    fn mark_dangling(
+        &mut self,
+        heap: &mut Heap,
+        class: Class,
+        sharing: Sharing,
+        others: Option<&[ObjectIndex]>,
+    ) {
+        let others = others.filter(|_| heap.is_ownable(class));
         if sharing == Sharing::Shared {
             let status = heap.status(class);
             heap.note_use(status);
@@ -149,13 +163,19 @@ impl State {
             self.changes.add(status, Flags::RELEASED);
         }
         for holder in heap.holders(class) {
-            self.taint_holder(heap, holder, Flags::DANGLING, sharing);
+            if others.is_none() || !heap.is_owning(holder) {
+                self.taint_holder(heap, holder, Flags::DANGLING, sharing);
+            }
         }
-        let arguments = Vec::from_iter(self.frames[0].iter().filter_map(|entry| entry.1.object));
         for index in self.indices() {
+            let is_older = sharing > Sharing::Shared && self.is_argument(index);
             let object = self.object_mut(index);
-            let is_older = sharing > Sharing::Shared && arguments.contains(&index);
-            if !object.is_private() && !is_older && heap.sets.has_class(object.targets, class) {
+            let is_other = others.is_some_and(|others| others.contains(&index));
+            if !object.is_private()
+                && !is_older
+                && !is_other
+                && heap.sets.has_class(object.targets, class)
+            {
                 object.taint(Flags::DANGLING, Some(heap.users_edge));
             }
         }
@@ -173,7 +193,15 @@ impl State {
         classes.dedup();
         let is_certain = !object.flags.intersects(Flags::WILD | Flags::DANGLING)
             && classes.iter().all(|&class| is_released(heap.class(class).kind));
+        let others = self.acquire(heap, index).then(|| {
+            Vec::from_iter(self.indices().filter(|&other| self.is_apart_from(heap, other, index)))
+        });
         if is_certain {
+            for at in 0..self.cells.len() {
+                if self.cells[at].object == index {
+                    self.make_dirty(heap, at);
+                }
+            }
             if self.is_certain(heap, index) {
                 let status = heap.status(classes[0]);
                 heap.note_use(status);
@@ -197,7 +225,9 @@ impl State {
             // A number may be the address of an older object.
             let sharing =
                 if object.flags.intersects(Flags::WILD) { Sharing::Shared } else { object.sharing };
-            classes.into_iter().for_each(|class| self.mark_dangling(heap, class, sharing));
+            classes
+                .into_iter()
+                .for_each(|class| self.mark_dangling(heap, class, sharing, others.as_deref()));
         }
     }
 
@@ -226,7 +256,7 @@ impl State {
                     self.object_mut(index).taint(Flags::DANGLING, Some(heap.users_edge));
                 }
             }
-            self.mark_dangling(heap, class, Sharing::Young);
+            self.mark_dangling(heap, class, Sharing::Young, None);
             // Those of the callers, if the function is recursive, still exist.
             self.changes
                 .set
@@ -260,7 +290,7 @@ impl State {
             let is_spared =
                 data.kind == Kind::Stream && data.declared().is_some() && !closes_streams;
             if !matches!(data.kind, Kind::Declared | Kind::Stack) && !is_spared {
-                self.mark_dangling(heap, class, Sharing::Shared);
+                self.mark_dangling(heap, class, Sharing::Shared, None);
             }
         }
     }

@@ -7,17 +7,19 @@
 
 use cfa::{IntTy, ObjectId};
 use cfa_interp::{Concrete, Concretisation, Creator, Execution, Instance, Mismatch, Pointing};
+use cpa_heap_values::flags::{FieldId, Flags};
+use cpa_heap_values::hull::Values;
+use cpa_heap_values::targets::{Class, Offsets, Place, Target, TargetSet};
+use linear_forms::form::Form;
+use linear_forms::numbers::{Numbers, Range};
 use numeric::Interval;
 
 use crate::HeapDomain;
-use crate::flags::{FieldId, Flags};
-use crate::form::Form;
-use crate::heap::{Heap, Kind};
-use crate::hull::Values;
-use crate::numbers::{Numbers, Range};
-use crate::relations::{Bound, Relation};
+use crate::classes::Kind;
+use crate::heap::Heap;
+use crate::relations::{Bound, Compared, Relation};
 use crate::state::{Cell, Frame, Object, ObjectIndex, State, Value};
-use crate::targets::{Class, Offsets, Place, Target, TargetSet};
+use crate::variants::Variant;
 
 /// The most elements of an array that are compared.
 const MAX_ELEMENTS: usize = 8;
@@ -167,6 +169,15 @@ impl Membership<'_> {
                 require(self.is_zero_at(instance, offset), || {
                     format!("a string does not end at offset {offset}")
                 })?;
+                if self.state.object(index).is_first_zero
+                    && let Some((_, anchor)) = self.address(index, &Form::ZERO)
+                {
+                    let mut earlier = (anchor..offset).take(MAX_STRING as usize);
+                    require(
+                        anchor <= offset && !earlier.any(|at| self.is_zero_at(instance, at)),
+                        || format!("a string ends before offset {offset}"),
+                    )?;
+                }
             } else if let Some((instance, anchor)) = self.address(index, &Form::ZERO) {
                 let first = anchor.saturating_add(self.numbers.bounds(&end).low);
                 require(self.may_be_terminated(instance, first), || "a string has no end".into())?;
@@ -328,6 +339,7 @@ impl Membership<'_> {
             for offset in offsets.take(MAX_ELEMENTS) {
                 if let Some(concrete) = self.execution.load(instance, offset.into(), place.bytes) {
                     self.among(&values, concrete, place)
+                        .and_then(|()| self.within_variant(instance, field, offset, concrete))
                         .map_err(|why| format!("the field at offset {offset} {why}"))?;
                 }
             }
@@ -343,6 +355,38 @@ impl Membership<'_> {
         require(!is_string || self.may_be_terminated(instance, 0), || {
             "the string has no end".into()
         })
+    }
+
+    /// Tests the value of a field, at an offset of an object, against the variants for its tag.
+    fn within_variant(
+        &self,
+        instance: Instance,
+        field: FieldId,
+        offset: i64,
+        concrete: Concrete,
+    ) -> Result<(), Mismatch> {
+        let place = self.heap.field(field).place;
+        let Some(tag) = self.heap.class(place.class).tag else { return Ok(()) };
+        let is_in_tag = |&field: &FieldId| self.heap.field(field).place.overlaps(tag.place);
+        let mut parts = self.heap.class(place.class).fields.iter().copied().filter(is_in_tag);
+        let at = tag.distance(place).filter(|_| parts.all(|part| self.values_of(part).is_some()));
+        let Some(value) =
+            at.and_then(|at| self.execution.load(instance, (offset + at).into(), tag.place.bytes))
+        else {
+            return Ok(());
+        };
+        let value = tag.ty().wrap(value.number);
+        let Some(mut variants) = self.heap.variant(field, Interval::constant(value)) else {
+            return Ok(());
+        };
+        let admits = |variant: &Variant| match concrete.pointing {
+            _ if variant.flags.intersects(Flags::UNDEFINED | Flags::WILD) => true,
+            Pointing::Into(target, _) => !self.classes_of(target, variant.classes).is_empty(),
+            Pointing::ByAddress => true,
+            Pointing::Nowhere if concrete.number == 0 => variant.flags.contains(Flags::ZERO),
+            Pointing::Nowhere => variant.has_numbers,
+        };
+        require(variants.any(admits), || format!("does not fit its tag {value}"))
     }
 
     /// Tests the relations in which a field of an object is the lesser one.
@@ -371,14 +415,24 @@ impl Membership<'_> {
                 continue;
             };
             let number = template.types[0].wrap(lesser.number);
-            let (quantity, bound) = match (lesser.pointing, template.element, greater.pointing) {
-                (Pointing::Nowhere, None, Pointing::Nowhere) => {
+            let (quantity, bound) = match (lesser.pointing, template.kind, greater.pointing) {
+                (Pointing::Into(one, from), Compared::Cursors, Pointing::Into(other, to)) => {
+                    (if one == other { from - to } else { i128::MAX }, bounds.excess)
+                }
+                (_, Compared::Cursors, _) if (lesser.number == 0) != (greater.number == 0) => {
+                    (0, bounds.if_null)
+                }
+                (Pointing::Nowhere, Compared::Numbers, Pointing::Nowhere) => {
                     (number - template.types[1].wrap(greater.number), bounds.excess)
                 }
-                (Pointing::Nowhere, Some(element), Pointing::Into(target, offset)) => {
-                    (number * element - (self.execution.size(target) - offset), bounds.excess)
+                (
+                    Pointing::Nowhere,
+                    Compared::Capacity(element),
+                    Pointing::Into(target, offset),
+                ) => (number * element - (self.execution.size(target) - offset), bounds.excess),
+                (Pointing::Nowhere, Compared::Capacity(_), _) if greater.number == 0 => {
+                    (number, bounds.if_null)
                 }
-                (Pointing::Nowhere, Some(_), _) if greater.number == 0 => (number, bounds.if_null),
                 _ => continue,
             };
             require(Bound::AtMost(quantity) <= bound, || {

@@ -6,18 +6,18 @@
 //! has the unknowns; `unpacking` guesses, assumes and checks them.
 
 use cfa::IntTy;
+use cpa_heap_values::flags::FieldId;
+use cpa_heap_values::targets::Place;
 use itertools::Itertools;
 
-use crate::flags::FieldId;
 use crate::heap::Heap;
-use crate::targets::Place;
 
 /// A relation says nothing once its bound is greater.
 pub(crate) const MAX_EXCESS: i128 = 1 << 12;
 /// After so many growths a bound goes to 0, and then it is given up.
 const MAX_GROWTHS: u32 = 4;
 /// The most relations of one field, with those that have been given up.
-const MAX_PER_FIELD: usize = 6;
+const MAX_PER_FIELD: usize = 8;
 
 /// The number of a relation. Later ones are greater.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default, Debug)]
@@ -26,10 +26,38 @@ pub(crate) struct RelationId(pub(crate) u32);
 /// What a relation compares.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Template {
-    /// The types of the lesser field, which is a number, and of the greater one.
+    /// The types of the lesser field and of the greater one.
     pub(crate) types: [IntTy; 2],
-    /// If the greater one is a pointer, the size of the elements that the lesser one counts.
-    pub(crate) element: Option<i128>,
+    pub(crate) kind: Compared,
+}
+
+/// What the two fields of a relation hold.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Compared {
+    Numbers,
+    /// A number of elements of this size in bytes, and a pointer that has room for them.
+    Capacity(i128),
+    /// Two pointers into one object.
+    Cursors,
+}
+
+impl Template {
+    /// The size of the elements, if the lesser field counts some.
+    pub(crate) fn element(self) -> Option<i128> {
+        match self.kind {
+            Compared::Capacity(element) => Some(element),
+            Compared::Numbers | Compared::Cursors => None,
+        }
+    }
+
+    /// Whether the field on a side, of which 0 is the lesser one, is a pointer.
+    pub(crate) fn is_pointer(self, side: usize) -> bool {
+        match self.kind {
+            Compared::Numbers => false,
+            Compared::Capacity(_) => side == 1,
+            Compared::Cursors => true,
+        }
+    }
 }
 
 /// An upper bound of a quantity in all objects.
@@ -44,9 +72,9 @@ pub(crate) enum Bound {
 /// What is known about two fields.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Bounds {
-    /// By how much the lesser number exceeds the greater one, or its elements the room of the pointer.
+    /// By how much the lesser field exceeds the greater one, or its elements the room of the pointer.
     pub(crate) excess: Bound,
-    /// The number, if the pointer is null.
+    /// The number, if the pointer is null. For two pointers it is vacuous if they are only null together.
     pub(crate) if_null: Bound,
 }
 
@@ -118,7 +146,7 @@ impl Heap {
     pub(crate) fn propose(&mut self, fields: [FieldId; 2], template: Template) {
         let is_same = |&id: &RelationId| {
             let known = self.relation(id);
-            known.fields == fields && known.template.element == template.element
+            known.fields == fields && known.template.kind == template.kind
         };
         let known = fields.map(|field| &self.field(field).relations);
         if known.iter().any(|known| known.len() >= MAX_PER_FIELD) || known[0].iter().any(is_same) {

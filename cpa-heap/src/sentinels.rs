@@ -4,14 +4,14 @@
 //! An element that is not zero is not the last one, which bounds `for (i = 0; table[i].name; i++)`.
 
 use cfa::Scope;
+use cpa_heap_values::flags::Flags;
+use cpa_heap_values::targets::Place;
+use linear_forms::form::Form;
+use linear_forms::numbers::Infeasible;
 
 use crate::cells::Places;
-use crate::flags::Flags;
-use crate::form::Form;
 use crate::heap::Heap;
-use crate::numbers::Infeasible;
 use crate::state::{Cell, ObjectIndex, State};
-use crate::targets::Place;
 
 impl State {
     /// Notes that a cell whose value is not zero is no sentinel.

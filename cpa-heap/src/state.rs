@@ -3,14 +3,15 @@
 
 use cfa::{BinOp, EdgeId, IntTy, MARGIN, VarId};
 use cpa_core::domain::Unit;
+use cpa_heap_values::flags::{Changes, FieldId, Flags};
+use cpa_heap_values::hull::{Hull, Values};
+use cpa_heap_values::targets::{Class, Offsets, TargetSet};
+use linear_forms::form::Form;
+use linear_forms::numbers::{FAR, HUGE, Infeasible, Numbers, Range};
 use numeric::Interval;
 
-use crate::flags::{Changes, FieldId, Flags};
-use crate::form::Form;
-use crate::heap::{Heap, Kind};
-use crate::hull::{Hull, Values};
-use crate::numbers::{HUGE, Infeasible, Numbers, Range};
-use crate::targets::{Class, Offsets, TargetSet};
+use crate::classes::Kind;
+use crate::heap::Heap;
 
 /// An index into the objects of one state.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
@@ -86,9 +87,13 @@ pub(crate) struct Object {
     pub(crate) room: Form,
     /// The distance from the anchor to a zero byte within the object.
     pub(crate) terminator: Option<Form>,
+    /// Whether that is the first zero byte from the anchor on.
+    pub(crate) is_first_zero: bool,
     /// Its class, if the anchor is the start of a declared object. A state has one such for each.
     pub(crate) declared: Option<Class>,
     pub(crate) sharing: Sharing,
+    /// Whether no owning field points to it, if it is on the heap; see `ownership`.
+    pub(crate) is_unowned: bool,
     /// Whether it is known only from a cell of an object that may not exist. Then neither it nor its
     /// own cells say anything about the other executions.
     pub(crate) is_conditional: bool,
@@ -120,8 +125,10 @@ impl Object {
             before: Form::ZERO,
             room: Form::constant(HUGE),
             terminator: None,
+            is_first_zero: false,
             declared: None,
             sharing: Sharing::Shared,
+            is_unowned: false,
             is_conditional: false,
             pending: None,
             provenance: Provenance { field: None, cause },
@@ -222,6 +229,12 @@ impl State {
         }
     }
 
+    /// Whether an object is that of an argument of the unit, and so has existed at its entry.
+    pub(crate) fn is_argument(&self, object: ObjectIndex) -> bool {
+        self.frames[0].iter().any(|entry| entry.1.object == Some(object))
+            && self.object(object).sharing == Sharing::Shared
+    }
+
     /// The values of all variables and cells.
     pub(crate) fn values_mut(&mut self) -> impl Iterator<Item = &mut Value> {
         let variables = self.frames.iter_mut().flatten().map(|entry| &mut entry.1);
@@ -259,11 +272,12 @@ impl State {
             let status = heap.status(class);
             flags = self.flags_of(heap, status) & Flags::RELEASED;
         }
-        let size = heap.size(class).low;
+        let (size, length) = (heap.size(class).low, heap.length_of_fixed_string(class));
         self.add_object(Object {
             targets: heap.sets.single(class, 0),
             room: Form::constant(size),
             terminator: heap.is_fixed_string(class).then_some(Form::constant(size - 1)),
+            is_first_zero: length == Some(size - 1),
             declared: Some(class),
             ..Object::without_targets(flags, None)
         })
@@ -364,8 +378,7 @@ impl State {
             flags |= Flags::UNTERMINATED;
         }
         let room = self.object(index).room.minus(&value.form);
-        let mut room =
-            room.map_or(-HUGE, |room| -self.numbers.upper(&room.negated(), 2, i128::MIN));
+        let mut room = room.map_or(-HUGE, |room| -self.numbers.greatest(&room.negated()));
         if !flags.contains(Flags::UNTERMINATED) {
             room = room.max(1);
         }
@@ -449,6 +462,7 @@ impl State {
         object.before = offset;
         object.room = self.numbers.any_in(Interval::new(hull.room.min(most - 1), most));
         object.terminator = is_string.then(|| self.numbers.any_in(Interval::new(0, most - 1)));
+        object.is_first_zero = is_string;
         Value::pointer(self.add_object(object), Form::ZERO, ty)
     }
 
@@ -463,9 +477,6 @@ impl State {
         Form::constant(phase % stride).plus(stride, &index).expect("the numbers are small")
     }
 }
-
-/// No execution without undefined behaviour moves a pointer by so many elements.
-pub(crate) const FAR: i128 = 1 << 66;
 
 /// What signed numbers are as pointers. No object lies near the address 0.
 pub(crate) fn flags_of_numbers(range: &Range) -> Flags {

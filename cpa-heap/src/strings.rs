@@ -3,14 +3,17 @@
 
 use std::sync::Arc;
 
+use cfa::IntTy;
+use cpa_heap_values::flags::Flags;
+use cpa_heap_values::targets::{Offsets, Place, Target};
+use linear_forms::form::Form;
+use linear_forms::numbers::{HUGE, Infeasible};
 use numeric::Interval;
 
-use crate::flags::Flags;
-use crate::form::Form;
+use crate::blocks::Block;
 use crate::heap::Heap;
-use crate::numbers::Infeasible;
-use crate::state::{Cell, ObjectIndex, State, Value};
-use crate::targets::{Offsets, Place, Target};
+use crate::state::{Cell, Object, ObjectIndex, State, Value};
+use crate::unpacking::Location;
 
 /// The most bytes of a constant object that are searched for a character.
 const MAX_SCAN: i64 = 256;
@@ -38,8 +41,100 @@ impl State {
             let end = self.numbers.any_in(Interval::new(0, sizes.max().unwrap_or(1) - 1));
             self.numbers.learn(object.room.minus(&end), Interval::at_least(1));
             self.set_terminator(heap, index, end);
+            self.object_mut(index).is_first_zero = true;
         }
         self.object(index).terminator
+    }
+
+    /// Whether a distance from the anchor lies between that and the first zero byte, both included.
+    pub(crate) fn precedes_first_zero(&self, index: ObjectIndex, distance: &Form) -> bool {
+        let object = self.object(index);
+        object.is_first_zero
+            && self.numbers.entails(&distance.negated())
+            && object.terminator.is_some_and(|end| self.numbers.is_at_most(distance, &end))
+    }
+
+    /// The same for a caller that draws conclusions from it. All writes before that zero must then be noted.
+    pub(crate) fn rely_on_first_zero(
+        &self,
+        heap: &mut Heap,
+        index: ObjectIndex,
+        distance: &Form,
+    ) -> bool {
+        let is_before = self.precedes_first_zero(index, distance);
+        if is_before {
+            for target in Arc::clone(heap.sets.get(self.object(index).targets)).iter() {
+                heap.note_terminator(target.class, target.offsets.range.low);
+            }
+        }
+        is_before
+    }
+
+    /// The characters at a pointer without their terminator, if it certainly points to a string.
+    pub(crate) fn read_string(&mut self, heap: &mut Heap, pointer: Value) -> Option<Block> {
+        let (object, start) = (self.live_object(heap, pointer)?, pointer.form);
+        let most = self.terminator(heap, object)?.minus(&start)?;
+        if !self.starts_within(object, &start) || !self.numbers.entails(&most.negated()) {
+            return None;
+        }
+        let mut length = most;
+        if !self.rely_on_first_zero(heap, object, &start) {
+            let first = self.find_cell(object, &start, 1).map(|at| self.cells[at].value);
+            let least = i128::from(first.is_some_and(|first| self.is_nonzero_character(&first)));
+            let longest = self.numbers.bounds(&most).high.min(heap.word.max());
+            length = self.numbers.any_in(Interval::new(least, longest).non_empty()?);
+            self.numbers.assume_at_most(&length, &most).ok()?;
+            self.set_terminator(heap, object, start.plus(1, &length)?);
+            self.object_mut(object).is_first_zero = start == Form::ZERO;
+        }
+        // The load of any one character commits and exposes what the loads of all would.
+        let position = self.numbers.any_in(Interval::new(0, self.numbers.interval(&length).high));
+        let location = Location { object, offset: start.plus(1, &position)?, bytes: 1 };
+        self.fetch(heap, location, IntTy { bits: 8, signed: false }, false).ok()?;
+        Some(Block { object, offset: start, length })
+    }
+
+    /// Notes a write that starts at a distance from an anchor, lies within `places`, and may store zeros.
+    pub(crate) fn shorten_strings(
+        &mut self,
+        heap: &mut Heap,
+        index: ObjectIndex,
+        offset: &Form,
+        places: &[Place],
+    ) {
+        for place in places {
+            if !self.object(index).is_private() && heap.has_strings(place.class) {
+                let status = heap.status(place.class);
+                self.changes.add(status, Flags::SHORTENED);
+            }
+        }
+        for other in self.indices() {
+            let Object { terminator: Some(end), is_first_zero: true, .. } = *self.object(other)
+            else {
+                continue;
+            };
+            let is_later = other == index && self.numbers.is_at_most(&end, offset);
+            if !is_later && self.may_alias(heap, index, other) {
+                self.object_mut(other).is_first_zero = false;
+            }
+        }
+    }
+
+    /// Updates the terminator of an object after writes that have set some flags of its status.
+    pub(crate) fn disturb_terminator(&mut self, index: ObjectIndex, effect: Flags) {
+        let Some(end) = self.object(index).terminator else { return };
+        if effect.intersects(Flags::OVERWRITTEN | Flags::EXTENDED | Flags::SHORTENED) {
+            self.object_mut(index).is_first_zero = false;
+        }
+        if effect.contains(Flags::OVERWRITTEN) {
+            self.object_mut(index).terminator = None;
+        } else if effect.contains(Flags::EXTENDED) {
+            let most = self.numbers.interval(&self.object(index).room).high.min(HUGE) - 1;
+            let least = self.numbers.interval(&end).low.min(most);
+            let later = self.numbers.any_in(Interval::new(least, most));
+            self.numbers.learn(later.minus(&end), Interval::NATURAL);
+            self.object_mut(index).terminator = Some(later);
+        }
     }
 
     /// Looks for the terminators of the declared strings that a later state knows, since a loop has
@@ -71,7 +166,7 @@ impl State {
             return heap.is_fixed_string(target.class);
         }
         let Some(size @ 1..) = heap.size(target.class).as_constant() else { return false };
-        let reaches_end = |&field: &crate::flags::FieldId| {
+        let reaches_end = |&field: &cpa_heap_values::flags::FieldId| {
             let place = heap.field(field).place;
             place.stride == 1 && place.bytes == 1 && i128::from(place.last) + 2 >= size
         };
@@ -81,7 +176,8 @@ impl State {
     }
 
     pub(crate) fn set_terminator(&mut self, heap: &mut Heap, index: ObjectIndex, distance: Form) {
-        self.object_mut(index).terminator = Some(distance);
+        let object = self.object_mut(index);
+        (object.terminator, object.is_first_zero) = (Some(distance), false);
         let least = self.numbers.interval(&distance).low;
         for target in Arc::clone(heap.sets.get(self.object(index).targets)).iter() {
             heap.note_terminator(target.class, target.offsets.range.low.saturating_add(least));
@@ -140,12 +236,25 @@ impl State {
             if cell.value.ty.bits == 8 {
                 self.locate_in_table(heap, &cell)?;
                 if self.numbers.interval(&cell.value.form) == Interval::constant(0) {
-                    self.found_terminator(heap, cell.object, cell.offset);
+                    self.locate_zero(heap, &cell)?;
                 }
             }
             self.locate_nonzero(heap, &cell)?;
         }
         Ok(())
+    }
+
+    /// Notes that a character has been found to be zero.
+    fn locate_zero(&mut self, heap: &mut Heap, cell: &Cell) -> Result<(), Infeasible> {
+        match self.object(cell.object).terminator {
+            Some(end) if self.rely_on_first_zero(heap, cell.object, &cell.offset) => {
+                self.numbers.assume_at_most(&end, &cell.offset)
+            }
+            _ => {
+                self.found_terminator(heap, cell.object, cell.offset);
+                Ok(())
+            }
+        }
     }
 
     /// If a cell is not zero, notes that it is neither a terminator nor a sentinel.
@@ -189,14 +298,20 @@ impl State {
         offset.map_or(Ok(()), |offset| self.numbers.assume_within(&offset, offsets))
     }
 
-    /// Forgets the terminators that a write of a range may overwrite. It lies within `places`.
+    /// Updates the terminators that a write of a range may overwrite. It lies within `places`, and its
+    /// `effect` is [`Flags::EXTENDED`] if its last byte is zero, or else [`Flags::CLOBBERED`].
     pub(crate) fn overwrite_terminators(
         &mut self,
         heap: &mut Heap,
         index: ObjectIndex,
         (offset, bytes): (&Form, &Form),
         places: &[Place],
+        mut effect: Flags,
     ) {
+        let after = offset.plus(1, bytes).zip(self.object(index).terminator);
+        if after.is_some_and(|(after, end)| self.numbers.is_at_most(&after, &end)) {
+            effect = Flags::EXTENDED;
+        }
         let mut hit = false;
         for &place in places {
             if !heap.may_hit_terminator(place) {
@@ -207,12 +322,26 @@ impl State {
                 continue;
             }
             let status = heap.status(place.class);
-            self.changes.add(status, Flags::CLOBBERED);
+            self.changes.add(status, effect);
+            if effect == Flags::EXTENDED {
+                // Each pointer that a zero byte has followed is still followed by one.
+                continue;
+            }
             for holder in heap.holders(place.class) {
                 let is_before = |target: &Target| {
                     target.class == place.class && target.offsets.range.low < place.end().into()
                 };
-                if heap.sets.get(heap.field(holder).hull.targets).iter().any(is_before) {
+                if self.changes.set.get(holder).contains(Flags::UNTERMINATED)
+                    || !heap.sets.get(heap.field(holder).hull.targets).iter().any(is_before)
+                {
+                    continue;
+                }
+                let holds_strings = !self.flags_of(heap, holder).contains(Flags::UNTERMINATED);
+                let is_spared = holds_strings
+                    && heap.is_ownable(place.class)
+                    && heap.is_owning(holder)
+                    && self.acquire(heap, index);
+                if !is_spared {
                     self.taint_holder(
                         heap,
                         holder,
@@ -237,7 +366,7 @@ impl State {
                 }
             };
             if !is_spared {
-                self.object_mut(other).terminator = None;
+                self.disturb_terminator(other, effect);
             }
         }
         self.note_string(heap, index);

@@ -1,34 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Static properties of a module.
 
-use std::collections::BTreeMap;
-
 use cfa::objects::Check;
 use cfa::{
     AllocKind, Construct, EdgeId, ExprId, ExprKind, Fault, FuncId, Module, ObjectId, ObjectOp, Op,
     PointerExpr, Program, Scope, VarId, maps_memory, sends_bytes,
 };
 use cfa_analysis::{CallGraph, Interference};
+use cpa_heap_values::initialisers::{InitialContents, initial_contents};
 use fixedbitset::FixedBitSet;
+use itertools::Itertools;
 use rustc_hash::{FxHashMap, FxHashSet};
 
-/// What a static initialiser stores.
-#[derive(Clone, Copy, Debug)]
-pub(crate) enum Scalar {
-    Number(i128),
-    Address(ObjectId, i64),
-}
-
-/// The contents of a static object at the start of the program.
-#[derive(Default, Debug)]
-pub(crate) struct InitialContents {
-    /// By offset, each with its size in bytes. They do not overlap.
-    pub(crate) scalars: BTreeMap<i64, (i64, Scalar)>,
-    /// Whether all other bytes are zero.
-    pub(crate) is_zeroed: bool,
-    /// Whether later initialisers write to it as well.
-    pub(crate) is_continued: bool,
-}
+/// The most global variables whose values at the entry of a function are remembered.
+const MAX_RESTORED: usize = 2;
 
 pub(crate) struct Tables {
     /// Whether each variable occurs with pointer type.
@@ -45,11 +30,19 @@ pub(crate) struct Tables {
     /// The edges that need no transfer: those initialisers, and the repetitions of a fill.
     pub(crate) redundant: FixedBitSet,
     pub(crate) calls: CallGraph,
+    /// The functions of the user, and the library models that may call one, directly or not.
+    pub(crate) calls_user: FixedBitSet,
+    /// The functions that may allocate or release an object on the heap, directly or not.
+    pub(crate) manages_objects: FixedBitSet,
     /// The declared local objects of each function, and its edges that allocate on the stack.
     pub(crate) locals: Vec<Vec<ObjectId>>,
     pub(crate) stack_sites: Vec<Vec<EdgeId>>,
     /// The functions that may return an object that they have allocated.
     pub(crate) allocators: FxHashSet<FuncId>,
+    /// The variables whose values may be freed or closed, by way of variables and calls.
+    pub(crate) is_released: FxHashSet<VarId>,
+    /// For each function, the global pointers that it or one of its callees saves and restores.
+    pub(crate) restored: FxHashMap<FuncId, Vec<VarId>>,
     /// The global temporaries that are tested right after calls, as that for a `longjmp` in progress is.
     pub(crate) statuses: Vec<VarId>,
     /// For the last case of each call through a pointer, that pointer.
@@ -58,6 +51,8 @@ pub(crate) struct Tables {
     pub(crate) selections: FxHashSet<EdgeId>,
     /// Whether the program may execute the contents of an object.
     pub(crate) may_execute_data: bool,
+    /// Whether an execution ends at a copy between overlapping strings.
+    pub(crate) checks_overlap: bool,
     /// The edges that check a buffer whose bytes leave the program.
     pub(crate) outputs: FxHashSet<EdgeId>,
     /// The number of edges of each function.
@@ -168,18 +163,56 @@ impl Tables {
             startup,
             initial,
             redundant,
+            restored: restored_globals(module, &edges, &calls),
+            calls_user: callers(
+                module,
+                &calls,
+                (0..module.funcs.len()).map(FuncId::new).filter(|&it| !module.is_model(it)),
+            ),
+            manages_objects: callers(
+                module,
+                &calls,
+                edges
+                    .iter()
+                    .filter(|&&at| changes_lifetime(&module.graph.edges[at].op))
+                    .map(|&at| module.func_of(at)),
+            ),
             calls,
             locals,
             stack_sites,
             allocators: allocators(module, &edges),
+            is_released: released_variables(module, &edges),
             statuses,
             callees,
             selections,
             may_execute_data: program.calls.iter().any(|(name, ..)| maps_memory(name)),
+            checks_overlap: program.options.faults.contains(&Fault::OverlappingCopy),
             outputs: outputs(program, &edges),
             sizes,
             interference: Interference::new(program),
         }
+    }
+}
+
+/// Some functions, and all that may call one of them, directly or not.
+fn callers(
+    module: &Module,
+    calls: &CallGraph,
+    callees: impl Iterator<Item = FuncId>,
+) -> FixedBitSet {
+    let mut callers = vec![Vec::new(); module.funcs.len()];
+    for caller in (0..module.funcs.len()).map(FuncId::new) {
+        calls.callees(caller).iter().for_each(|callee| callers[callee.index()].push(caller));
+    }
+    let found = cfa::reachable(callees, |func| callers[func.index()].clone());
+    found.into_iter().map(FuncId::index).collect()
+}
+
+fn changes_lifetime(op: &Op) -> bool {
+    match op {
+        Op::Alloc { kind, .. } => !matches!(kind, AllocKind::Stack | AllocKind::VariableLength),
+        Op::Free { .. } => true,
+        _ => matches!(op.as_object(), Some(ObjectOp::Close(_))),
     }
 }
 
@@ -228,81 +261,6 @@ fn tested_for_null(module: &Module, op: &Op) -> Option<ExprId> {
     }
 }
 
-/// The contents of the objects whose initialisers are constants. Their edges are added to `redundant`.
-fn initial_contents(
-    module: &Module,
-    redundant: &mut FixedBitSet,
-) -> FxHashMap<ObjectId, InitialContents> {
-    let (exprs, leaving) = (&module.exprs, module.graph.leaving());
-    let entry = module.funcs[module.main.index()].body.map(|body| body.entry);
-    let mut found = FxHashMap::<ObjectId, (InitialContents, Vec<usize>)>::default();
-    let (mut node, mut irregular) = (module.start, FxHashSet::default());
-    while let &[at] = leaving.of(node.index())
-        && Some(node) != entry
-    {
-        let edge = &module.graph.edges[at as usize];
-        node = edge.dst;
-        let (addr, bytes, value) = match (&edge.op, edge.op.as_object()) {
-            (&Op::Store { addr, value, .. }, _) => {
-                let address = exprs.as_address(value).map(|(to, at)| Scalar::Address(to, at));
-                let bytes = i128::from(exprs.ty(value).bits / 8);
-                (addr, Some(bytes), exprs.as_const(value).map(Scalar::Number).or(address))
-            }
-            (&Op::Zero { addr, size, .. }, _) => (addr, exprs.as_const(size), None),
-            (_, Some(&(ObjectOp::Copy { to, .. } | ObjectOp::Fill { to, .. }))) => (to, None, None),
-            (Op::Skip | Op::Assign { .. } | Op::Havoc { .. } | Op::Alloc { .. }, _) => continue,
-            (_, Some(ObjectOp::StorageLive(_) | ObjectOp::StorageDead(_))) => continue,
-            // The library sets itself up.
-            (Op::Call { callee, args, .. }, _) if args.is_empty() && module.is_model(*callee) => {
-                continue;
-            }
-            _ => break,
-        };
-        let Some((object, offset)) = exprs.as_address(addr) else { break };
-        let (contents, edges) = found.entry(object).or_default();
-        edges.push(at as usize);
-        let size = i128::from(module.objects[object.index()].size);
-        match (bytes, value) {
-            (Some(bytes), Some(value)) if is_vacant(contents, offset, bytes as i64) => {
-                contents.scalars.insert(offset, (bytes as i64, value));
-            }
-            (Some(bytes), None)
-                if matches!(edge.op, Op::Zero { .. })
-                    && (offset, bytes) == (0, size)
-                    && contents.scalars.is_empty() =>
-            {
-                contents.is_zeroed = true;
-            }
-            _ => _ = irregular.insert(object),
-        }
-    }
-    found.retain(|object, _| {
-        !irregular.contains(object) && module.objects[object.index()].scope == Scope::Global
-    });
-    let mut contents = FxHashMap::default();
-    for (object, (initial, edges)) in found {
-        redundant.extend(edges);
-        contents.insert(object, initial);
-    }
-    for at in module.startup_edges().into_iter().filter(|&at| !redundant.contains(at)) {
-        let op = &module.graph.edges[at].op;
-        if let (&(Op::Store { addr, .. } | Op::Zero { addr, .. }), _)
-        | (_, Some(&(ObjectOp::Copy { to: addr, .. } | ObjectOp::Fill { to: addr, .. }))) =
-            (op, op.as_object())
-            && let Some(initial) =
-                exprs.as_address(addr).and_then(|(object, _)| contents.get_mut(&object))
-        {
-            initial.is_continued = true;
-        }
-    }
-    contents
-}
-
-fn is_vacant(contents: &InitialContents, offset: i64, bytes: i64) -> bool {
-    let last = contents.scalars.range(..offset + bytes).next_back();
-    last.is_none_or(|(&start, &(length, _))| start + length <= offset)
-}
-
 /// The functions whose results may come from an allocation, by way of variables and calls.
 fn allocators(module: &Module, edges: &[usize]) -> FxHashSet<FuncId> {
     let (mut fresh, mut flows) = (Vec::new(), FxHashMap::<VarId, Vec<VarId>>::default());
@@ -331,4 +289,62 @@ fn allocators(module: &Module, edges: &[usize]) -> FxHashSet<FuncId> {
     let returns_fresh =
         |func: &FuncId| module.funcs[func.index()].ret.is_some_and(|ret| reached.contains(&ret));
     (0..module.funcs.len()).map(FuncId::new).filter(returns_fresh).collect()
+}
+
+fn released_variables(module: &Module, edges: &[usize]) -> FxHashSet<VarId> {
+    let (mut released, mut sources) = (Vec::new(), FxHashMap::<VarId, Vec<VarId>>::default());
+    let variable = |value| module.exprs.converted_var(value);
+    for &at in edges {
+        let op = &module.graph.edges[at].op;
+        match (op, op.as_object()) {
+            (&Op::Free { addr }, _) | (_, Some(&ObjectOp::Close(addr))) => {
+                released.extend(variable(addr))
+            }
+            (&Op::Assign { var, value }, _) => {
+                sources.entry(var).or_default().extend(variable(value))
+            }
+            (Op::Call { callee, args, .. }, _) => {
+                for (&param, &arg) in module.funcs[callee.index()].params.iter().zip(args) {
+                    sources.entry(param).or_default().extend(variable(arg));
+                }
+            }
+            _ => {}
+        }
+    }
+    let is_local = |var: &VarId| module.vars[var.index()].scope != Scope::Global;
+    let earlier = |var| sources.get(&var).into_iter().flatten().copied().filter(is_local);
+    cfa::reachable(released.into_iter().filter(is_local), earlier).into_iter().collect()
+}
+
+fn restored_globals(
+    module: &Module,
+    edges: &[usize],
+    calls: &CallGraph,
+) -> FxHashMap<FuncId, Vec<VarId>> {
+    let (mut copies, is_pointer) = (Vec::new(), module.pointer_variables());
+    for &at in edges {
+        if let Op::Assign { var, value } = module.graph.edges[at].op
+            && let Some(source) = module.exprs.converted_var(value)
+        {
+            copies.push((var, source));
+        }
+    }
+    let (all, mut found) = (FxHashSet::from_iter(copies.iter().copied()), Vec::new());
+    for (global, local) in copies {
+        if let [Scope::Global, Scope::Local(func)] =
+            [global, local].map(|var| module.vars[var.index()].scope)
+            && is_pointer[global.index()]
+            && all.contains(&(local, global))
+        {
+            found.push((func, global));
+        }
+    }
+    let mut restored = FxHashMap::default();
+    for func in (0..module.funcs.len()).map(FuncId::new).filter(|_| !found.is_empty()) {
+        let reached = calls.reachable([func]);
+        let globals =
+            found.iter().filter(|(saver, _)| reached.contains(saver)).map(|entry| entry.1);
+        restored.insert(func, globals.unique().take(MAX_RESTORED).collect());
+    }
+    restored
 }

@@ -8,14 +8,15 @@ use cfa::{
 };
 use cfa_analysis::Damage;
 use cpa_core::domain::{Alarms, Env};
+use cpa_heap_values::flags::Flags;
+use cpa_heap_values::hull::Values;
+use linear_forms::form::Form;
+use linear_forms::numbers::{Infeasible, Range};
 use numeric::Interval;
 
 use crate::blocks::Block;
-use crate::flags::Flags;
-use crate::form::Form;
-use crate::heap::{Heap, Kind, Site};
-use crate::hull::Values;
-use crate::numbers::{Infeasible, Range};
+use crate::classes::{Kind, Site};
+use crate::heap::Heap;
 use crate::state::{State, Value};
 
 /// The most calls that tell the objects of one allocation edge apart.

@@ -4,22 +4,21 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use cfa::{EdgeId, FuncId, Program, Scope, Span};
+use cfa::{EdgeId, FuncId, Program, Scope, Span, VarId};
 use cpa_core::domain::{Unit, Units};
+use cpa_heap_values::flags::{Changes, FlagVector, Flags};
+use cpa_heap_values::targets::{Class, Place};
+use linear_forms::form::{Form, Symbol};
+use linear_forms::generalisation::Purpose;
+use linear_forms::numbers::Infeasible;
 use numeric::Interval;
 use rustc_hash::FxHashMap;
 
 use crate::HeapDomain;
-use crate::blocks::Block;
 use crate::entries::UnitFlags;
-use crate::flags::{Changes, FlagVector, Flags};
-use crate::form::{Form, Symbol};
 use crate::heap::Heap;
-use crate::join::Purpose;
-use crate::numbers::Infeasible;
 use crate::schedule::Readers;
 use crate::state::{Cell, Frame, Object, ObjectIndex, Sharing, State, Value};
-use crate::targets::Class;
 
 /// How often one call makes an entry state grow before that is widened. The same for an exit state.
 const WIDENING_DELAY: u32 = 2;
@@ -31,15 +30,28 @@ const MAX_CLONED_EDGES: usize = 1500;
 /// The same for a call that passes a temporary object, as one with variable arguments does. A join of
 /// those would lose their types.
 const MAX_VARIADIC_EDGES: usize = 40_000;
+/// The most edges of a function whose calls are told apart by null pointers.
+const MAX_NULL_CONTEXT_EDGES: usize = 100;
 
-/// The declared objects among the arguments of a call.
-pub(crate) type Context = smallvec::SmallVec<[Class; 4]>;
+/// What tells the calls of a function apart about one argument.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+pub(crate) enum Passed {
+    /// A declared object that may change, or an allocated structure of one class; and for a member of
+    /// one, its offset.
+    Object(Class, Option<i128>),
+    /// A pointer that may be null, for this parameter.
+    Null(VarId),
+}
+
+pub(crate) type Context = smallvec::SmallVec<[Passed; 4]>;
 
 /// What the fixpoint has found about a function.
 #[derive(Default)]
 pub(crate) struct UnitData {
     /// `None` for the start of the program.
     func: Option<FuncId>,
+    /// For a library model, the unit of the user's function whose call it serves.
+    owner: Option<Unit>,
     /// It has one frame, for the parameters, and no changes.
     entry: Option<State>,
     /// How often each call has made it grow.
@@ -64,8 +76,18 @@ impl State {
         })
     }
 
+    /// Whether a cell is that of a global variable whose value at the entry is remembered.
+    pub(crate) fn is_remembered(&self, cell: &Cell) -> bool {
+        let is_its_own = |var| cell.offset == Form::constant(Heap::offset_of_variable(var).into());
+        self.object(cell.object).declared == Some(Class::GLOBALS)
+            && self.frames[0].iter().any(|entry| is_its_own(entry.0))
+    }
+
     /// Removes the oldest cells, which must be clean, and all at variable offsets.
     fn keep_latest_cells(&mut self) {
+        let mut cells = std::mem::take(&mut self.cells);
+        cells.sort_by_key(|cell| self.is_remembered(cell));
+        self.cells = cells;
         self.cells.retain(|cell| cell.is_dirty || cell.offset.as_constant().is_some());
         let mut surplus = self
             .cells
@@ -80,39 +102,80 @@ impl State {
         });
     }
 
+    /// Adds the global variables that a function may restore to its arguments, so that its exit states
+    /// can say that they have their earlier values.
+    fn remember_saved_globals(&mut self, heap: &mut Heap, func: FuncId) {
+        for var in heap.tables.restored.get(&func).cloned().unwrap_or_default() {
+            if let Ok(value) = self.read(heap, var) {
+                self.set_local(var, value);
+            }
+        }
+    }
+
     /// Makes all that a function may see of this entry state visible to it, and returns that part.
     fn exported(&mut self, heap: &mut Heap, uses: Option<&FlagVector>) -> Self {
         for object in Vec::from_iter(self.frame().iter().filter_map(|entry| entry.1.object)) {
             self.publish(heap, object);
             self.terminator(heap, object);
         }
-        let mut is_used = vec![None; self.cells.len()];
-        // A commit may publish another object.
-        while let Some(at) = (0..self.cells.len())
-            .find(|&at| is_used[at].is_none() && !self.object(self.cells[at].object).is_private())
-        {
-            let used =
-                uses.is_none_or(|uses| self.is_among(heap, &self.cells[at], uses, Flags::all()));
-            is_used[at] = Some(used);
-            // After the first analysis of the callee, this call is analysed again. Until then, an
-            // object whose relations are broken for a moment need not be committed.
-            if used && (uses.is_some() || !self.may_have_relations(heap, self.cells[at].object)) {
-                self.write_back(heap, at);
+        for (param, value) in self.frame().clone() {
+            if let Some(object) = value.object.filter(|_| heap.tables.is_released.contains(&param))
+            {
+                self.acquire(heap, object);
             }
         }
-        let cells = self.cells.iter().zip(is_used).filter(|(_, used)| *used == Some(true));
+        self.evict_library_cells(heap);
+        let mut is_used = vec![None; self.cells.len()];
+        let mut hidden = self.out_of_reach(heap);
+        while let Some(at) = (0..self.cells.len())
+            .find(|&at| is_used[at].is_none() && !hidden.contains(&self.cells[at].object))
+        {
+            let cell = self.cells[at];
+            let is_unowned = cell.value.object.is_some_and(|it| self.object(it).is_unowned);
+            // After the first analysis of the callee, this call is analysed again. Until then, a cell
+            // need not be committed that is about to be freed, or whose relations are broken for a moment.
+            let used = match uses {
+                Some(uses) => self.is_among(heap, &cell, uses, Flags::all()),
+                None => {
+                    !is_unowned
+                        || self.frame().iter().all(|entry| entry.1.object != cell.value.object)
+                }
+            };
+            is_used[at] = Some(used);
+            if used && (uses.is_some() || !self.may_have_relations(heap, cell.object)) {
+                self.write_back(heap, at);
+                if cell.is_dirty && !hidden.is_empty() {
+                    hidden = self.out_of_reach(heap);
+                }
+            }
+        }
+        let mut cells = Vec::new();
+        for (cell, _) in self.cells.iter().zip(is_used).filter(|(_, used)| *used == Some(true)) {
+            let mut objects = [cell.object].into_iter().chain(cell.value.object);
+            let hides_nothing =
+                objects.all(|object| hidden.iter().all(|&it| self.is_apart_from(heap, object, it)));
+            // The callee would not know of a dirty cell that stays here.
+            if hides_nothing
+                && (cell.is_dirty
+                    || cell.value.object.is_none()
+                    || !self.may_be_covered(heap, cell))
+            {
+                cells.push(Cell { is_dirty: false, ..*cell });
+            }
+        }
         let mut entry = Self {
             unit: Unit::START,
             frames: vec![self.frame().clone()],
             objects: self.objects.clone(),
-            cells: cells.map(|(cell, _)| Cell { is_dirty: false, ..*cell }).collect(),
+            cells,
             numbers: self.numbers.clone(),
             operations: Vec::new(),
             changes: Changes::default(),
         };
         entry.keep_latest_cells();
-        for object in &mut entry.objects {
+        for (index, object) in self.indices().zip(&mut entry.objects) {
             (object.sharing, object.pending) = (Sharing::Shared, None);
+            object.is_unowned &= self.frame().iter().any(|entry| entry.1.object == Some(index));
         }
         entry
     }
@@ -128,19 +191,20 @@ impl State {
             is_done[at] = true;
             self.write_back(heap, at);
         }
-        self.evict_library_zeros(heap);
+        self.evict_library_cells(heap);
         self.keep_latest_cells();
     }
 
-    /// Applies the changes that a callee has made to the flags, and to the objects and cells here.
-    fn suffer(&mut self, heap: &mut Heap, changes: &Changes) {
+    /// Applies the changes that a callee has made to the flags, and to the objects and cells here that are
+    /// not hidden from it.
+    fn suffer(&mut self, heap: &mut Heap, changes: &Changes, hidden: &[ObjectIndex]) {
         self.changes = self.changes.then(changes);
         if changes.set.is_empty() {
             return;
         }
         let mut at = 0;
         while let Some(cell) = self.cells.get(at) {
-            if !self.object(cell.object).is_private()
+            if !hidden.contains(&cell.object)
                 && self.is_among(heap, cell, &changes.set, Flags::WRITTEN)
             {
                 self.cells.remove(at);
@@ -148,23 +212,23 @@ impl State {
                 at += 1;
             }
         }
-        for object in &mut self.objects {
+        for index in self.indices() {
+            let (object, mut all) = (self.object_mut(index), Flags::empty());
             for target in heap.sets.get(object.targets).iter() {
                 let Some(status) = heap.known_status(target.class) else { continue };
                 let flags = changes.set.get(status);
                 if flags.contains(Flags::RENEWED) && object.pending.is_none() {
                     object.flags |= Flags::SUPERSEDED;
                 }
-                if object.is_private() {
+                if hidden.contains(&index) {
                     continue;
                 }
                 if flags.contains(Flags::RELEASED) {
                     object.taint(Flags::DANGLING, heap.cause(status, Flags::RELEASED));
                 }
-                if flags.contains(Flags::OVERWRITTEN) {
-                    object.terminator = None;
-                }
+                all |= flags;
             }
+            self.disturb_terminator(index, all);
         }
     }
 }
@@ -264,6 +328,7 @@ impl Import<'_> {
         }
         let Some(shift) = argument.form.minus(&self.form(&own.form)) else { return Ok(()) };
         self.objects[index.index()] = Some((theirs, shift));
+        self.caller.object_mut(theirs).is_unowned |= data.is_unowned;
         if data.flags.intersects(Flags::NO_OBJECT) {
             return Ok(());
         }
@@ -277,16 +342,28 @@ impl Import<'_> {
     }
 
     /// Gives an object of the caller the terminator that it has in the exit state.
-    fn adopt_terminator(&mut self, index: ObjectIndex) {
-        let Some((theirs, shift)) = self.objects[index.index()] else { return };
+    fn adopt_terminator(&mut self, index: ObjectIndex) -> Result<(), Infeasible> {
+        let Some((theirs, shift)) = self.objects[index.index()] else { return Ok(()) };
         let data = self.exit.object(index);
-        let is_lacking = self.caller.object(theirs).terminator.is_none();
-        if let Some(end) = data.terminator
-            && (is_lacking || !data.flags.intersects(Flags::NO_OBJECT) && data.declared.is_none())
+        let (Some(end), known) = (data.terminator, self.caller.object(theirs).terminator) else {
+            return Ok(());
+        };
+        let has_object = !data.flags.intersects(Flags::NO_OBJECT);
+        if let Some(length) = known.and_then(|known| known.minus(&shift))
+            && has_object
+            && data.is_first_zero
+            && self.caller.precedes_first_zero(theirs, &shift)
+        {
+            return self.equate(&end, &length);
+        }
+        if (known.is_none() || has_object && data.declared.is_none())
             && let Some(end) = self.form(&end).plus(1, &shift)
         {
-            self.caller.object_mut(theirs).terminator = Some(end);
+            let object = self.caller.object_mut(theirs);
+            object.terminator = Some(end);
+            object.is_first_zero = data.is_first_zero && shift == Form::ZERO;
         }
+        Ok(())
     }
 
     fn object(&mut self, index: ObjectIndex) -> (ObjectIndex, Form) {
@@ -303,9 +380,6 @@ impl Import<'_> {
             }
         };
         self.objects[index.index()] = Some((new, Form::ZERO));
-        if data.declared.is_some() {
-            self.adopt_terminator(index);
-        }
         (new, Form::ZERO)
     }
 
@@ -329,11 +403,11 @@ impl Import<'_> {
                 self.bind(own, argument)?;
             }
         }
-        exit.indices().for_each(|index| self.adopt_terminator(index));
         for index in exit.indices() {
             if exit.object(index).declared.is_some() && exit.object(index).terminator.is_some() {
                 self.object(index);
             }
+            self.adopt_terminator(index)?;
         }
         let result: Frame =
             exit.frames[1].iter().map(|&(var, value)| (var, self.value(value))).collect();
@@ -372,16 +446,41 @@ impl Import<'_> {
 }
 
 impl HeapDomain {
-    /// The unit for an entry state. The calls of a function get one for each combination of declared
+    /// The unit for an entry state. The calls of a function get one for each combination of
     /// objects that they pass, so `grow(&line, &line_size)` and `grow(&name, &name_size)` stay apart.
     fn unit_of(&mut self, func: FuncId, entry: &State) -> Unit {
-        let objects =
-            entry.frame().iter().filter_map(|(_, value)| entry.object(value.object?).declared);
+        let (heap, size) = (&self.heap, self.heap.tables.sizes[func.index()]);
+        let passed = |&(param, value): &(VarId, Value)| {
+            if !heap.tables.manages_objects.contains(func.index()) {
+                let class = entry.object(value.object?).declared?;
+                return (!heap.class(class).is_fixed).then_some(Passed::Object(class, None));
+            }
+            if size <= MAX_NULL_CONTEXT_EDGES
+                && heap.tables.is_pointer[param.index()]
+                && entry.pointer_flags(&value).contains(Flags::ZERO)
+            {
+                return Some(Passed::Null(param));
+            }
+            let object = entry.object(value.object?);
+            let is_structure =
+                |&class: &Class| object.room.as_constant().is_some() && heap.is_ownable(class);
+            let class =
+                object.declared.or(heap.sets.only_class(object.targets).filter(is_structure))?;
+            let offset = object.before.plus(1, &value.form).and_then(|offset| offset.as_constant());
+            // One that breaks a relation would otherwise break those of the others too.
+            let is_member = |&offset: &i128| {
+                let place = Place::scalar(class, offset as i64, (heap.word.bits / 8).into());
+                heap.known_field(place).is_some_and(|field| !heap.field(field).relations.is_empty())
+            };
+            (!heap.class(class).is_fixed).then_some(Passed::Object(class, offset.filter(is_member)))
+        };
+        let is_parameter =
+            |entry: &&(VarId, Value)| heap.module().vars[entry.0.index()].scope != Scope::Global;
         let mut context =
-            Context::from_iter(objects.filter(|&class| !self.heap.class(class).is_fixed));
+            Context::from_iter(entry.frame().iter().filter(is_parameter).filter_map(passed));
         let known = self.by_function.entry(func).or_default();
-        let size = self.heap.tables.sizes[func.index()];
-        let is_temporary = |&class: &Class| {
+        let is_temporary = |&passed: &Passed| {
+            let Passed::Object(class, _) = passed else { return false };
             let object = self.heap.class(class).declared();
             let object = object.map(|object| &self.heap.module().objects[object.index()]);
             object.is_some_and(|object| object.scope != Scope::Global && object.visible.is_none())
@@ -398,22 +497,6 @@ impl HeapDomain {
         self.units.push(UnitData { func, ..UnitData::default() });
         self.heap.flags.push(UnitFlags::default());
     }
-
-    /// The effect of a call of `memmove`, whose loops would hide that it copies pointers.
-    pub(crate) fn memmove(&mut self, func: FuncId, state: &mut State) {
-        let (heap, function) = (&mut self.heap, &self.cfg.funcs()[func.index()]);
-        let [to, from, count] =
-            [0, 1, 2].map(|at| state.local(function.params[at]).expect("it is passed"));
-        let length = state.as_number(heap, count);
-        let length = state.exact(length, heap.word);
-        let blocks = [to, from].map(|pointer| {
-            let (object, pointer) = state.as_pointer(heap, pointer);
-            state.note_access(heap, object);
-            Block { object, offset: pointer.form, length }
-        });
-        state.copy(heap, blocks, 1, false);
-        *state.frame_mut() = Vec::from_iter(function.ret.map(|ret| (ret, to)));
-    }
 }
 
 impl Units<State> for HeapDomain {
@@ -421,27 +504,27 @@ impl Units<State> for HeapDomain {
         self.heap.tables.allocators.contains(&func)
     }
 
-    fn apply_model(&mut self, func: FuncId, entry: &mut State) -> bool {
-        let has_model = cfa::plain_name(&self.cfg.func(func).name) == "memmove";
-        if has_model {
-            self.memmove(func, entry);
-        }
-        has_model
+    fn apply_model(&mut self, func: FuncId, entry: &State) -> Option<Vec<State>> {
+        entry.after_model(&mut self.heap, func)
     }
 
     fn call(&mut self, edge: EdgeId, func: FuncId, state: &mut State, is_exclusive: bool) -> Unit {
         let next = Unit::new(self.units.len());
+        let current = self.heap.schedule.current;
+        let owner = self.units[current.index()].owner.unwrap_or(current);
         let unit = if is_exclusive {
-            *self.by_call.entry((edge, self.heap.schedule.current)).or_insert(next)
+            *self.by_call.entry((func, edge, owner)).or_insert(next)
         } else {
             self.unit_of(func, state)
         };
         if unit == next {
             self.add_unit(Some(func));
+            self.units[unit.index()].owner = is_exclusive.then_some(owner);
         }
         let (heap, data) = (&mut self.heap, &mut self.units[unit.index()]);
         heap.edge = edge;
         heap.schedule.read(&mut data.callers);
+        state.remember_saved_globals(heap, func);
         let mut new = state.exported(heap, data.uses.as_ref());
         heap.note_call(unit, &state.changes);
         let mut has_grown = false;
@@ -466,15 +549,24 @@ impl Units<State> for HeapDomain {
         unit
     }
 
-    fn returns(&mut self, unit: Unit, entry: State) -> Vec<State> {
+    fn returns(&mut self, unit: Unit, mut entry: State) -> Vec<State> {
         let (heap, data) = (&mut self.heap, &mut self.units[unit.index()]);
         heap.schedule.read(&mut data.callers);
         let own = heap.schedule.current.index();
         heap.flags[own].used = heap.flags[own].used.union(&heap.flags[unit.index()].used);
-        let mut states = Vec::new();
+        let (mut states, hidden) = (Vec::new(), entry.out_of_reach(heap));
+        let general = data.entry.as_ref().expect("it has been called");
+        for &(param, value) in general.frame() {
+            // The callee has got the permission, and may return it.
+            if value.object.is_some_and(|object| general.object(object).is_unowned)
+                && let Some(argument) = entry.local(param).and_then(|argument| argument.object)
+            {
+                entry.object_mut(argument).is_unowned = false;
+            }
+        }
         for exit in data.exits.values() {
             let mut caller = entry.clone();
-            caller.suffer(heap, &exit.changes);
+            caller.suffer(heap, &exit.changes, &hidden);
             let symbols = vec![None; exit.numbers.ranges.len()];
             let objects = vec![None; exit.objects.len()];
             if (Import { heap, caller: &mut caller, exit, symbols, objects }).run().is_ok() {
@@ -515,7 +607,9 @@ impl Units<State> for HeapDomain {
             return (None, State::empty(2));
         };
         state.unit = unit;
-        state.frames.push(state.frames[0].clone());
+        let is_parameter =
+            |entry: &(VarId, Value)| heap.module().vars[entry.0.index()].scope != Scope::Global;
+        state.frames.push(state.frames[0].iter().copied().filter(is_parameter).collect());
         (data.func, state)
     }
 
@@ -526,7 +620,7 @@ impl Units<State> for HeapDomain {
         for mut exit in exits {
             let Some(func) = func else { break };
             exit.prepare_exit(&mut self.heap, func);
-            let key = self.outcome(&exit);
+            let key = self.outcome(&exit, self.cfg.func(func).ret.is_none());
             let new = match joined.remove(&key) {
                 Some(mut known) => {
                     State::join(&mut self.heap, [&mut known, &mut exit], Purpose::Merge)

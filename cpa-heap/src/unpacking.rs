@@ -5,18 +5,18 @@
 //! the relations between those that are clean. The commit of a cell checks its relations against the other
 //! cells (Barnett, DeLine, Fähndrich, Leino and Schulte, 2004). A commit also guesses new relations.
 
+use cpa_heap_values::flags::{FieldId, Flags};
+use cpa_heap_values::hull::Values;
+use cpa_heap_values::targets::Place;
+use linear_forms::form::Form;
+use linear_forms::numbers::{HUGE, Infeasible};
 use numeric::Interval;
 use smallvec::SmallVec;
 
 use crate::cells::Places;
-use crate::flags::{FieldId, Flags};
-use crate::form::Form;
 use crate::heap::Heap;
-use crate::hull::Values;
-use crate::numbers::{HUGE, Infeasible};
-use crate::relations::{Bound, Bounds, MAX_EXCESS, RelationId, Template};
+use crate::relations::{Bound, Bounds, Compared, MAX_EXCESS, RelationId, Template};
 use crate::state::{Cell, ObjectIndex, Pending, State, Value};
-use crate::targets::Place;
 
 /// The most fields that one access unpacks.
 const MAX_UNPACKED: usize = 6;
@@ -63,7 +63,7 @@ impl Template {
     fn quantity_of(self, side: usize, values: &Values) -> Quantity {
         let (has_value, has_zero) =
             (values.flags.contains(Flags::VALUE), values.flags.contains(Flags::ZERO));
-        if side == 1 && self.element.is_some() {
+        if side == 1 && self.element().is_some() {
             let has_object = has_value && !values.hull.targets.is_empty();
             let form = has_object.then_some(Form::constant(values.hull.room));
             return Quantity { form, may_be_null: has_zero };
@@ -77,19 +77,22 @@ impl Template {
 
     /// The bounds for an object whose fields have any of these values.
     pub(crate) fn bounds_of(self, lesser: &Values, greater: &Values) -> Bounds {
+        if self.kind == Compared::Cursors {
+            return Bounds::of_cursors([lesser, greater]);
+        }
         let quantities = [self.quantity_of(0, lesser), self.quantity_of(1, greater)];
         State::empty(0).bounds_between(self, quantities)
     }
 
     fn excess(self, lesser: &Form, greater: &Form) -> Option<Form> {
-        lesser.times(self.element.unwrap_or(1))?.minus(greater)
+        lesser.times(self.element().unwrap_or(1))?.minus(greater)
     }
 }
 
 impl State {
     fn quantity(&mut self, template: Template, side: usize, value: Value) -> Quantity {
         let value = self.resolved(value);
-        if side == 0 || template.element.is_none() {
+        if side == 0 || template.element().is_none() {
             let number =
                 value.object.is_none().then(|| self.exact(value.form, template.types[side]));
             return Quantity { form: number, may_be_null: false };
@@ -106,7 +109,7 @@ impl State {
     /// The same for a check. A pointer in the place of a number counts as 0 if it may be null, since a
     /// later test may find it to be that.
     fn stored_quantity(&mut self, template: Template, side: usize, value: Value) -> Quantity {
-        let is_number = side == 0 || template.element.is_none();
+        let is_number = side == 0 || template.element().is_none();
         let may_be_null =
             value.object.is_some() && self.pointer_flags(&value).intersects(Flags::NO_OBJECT);
         let value = if is_number && may_be_null { Value::constant(0, value.ty) } else { value };
@@ -116,7 +119,7 @@ impl State {
     fn bounds_between(&self, template: Template, [lesser, greater]: [Quantity; 2]) -> Bounds {
         let Some(number) = lesser.form else { return Bounds::VACUOUS };
         let upper = |form: Option<Form>| match form {
-            Some(form) => Bound::at_most(self.numbers.upper(&form, 2, i128::MIN)),
+            Some(form) => Bound::at_most(self.numbers.greatest(&form)),
             None => Bound::Unbounded,
         };
         Bounds {
@@ -125,7 +128,7 @@ impl State {
         }
     }
 
-    fn cell_at(&self, location: Location) -> Option<usize> {
+    pub(crate) fn cell_at(&self, location: Location) -> Option<usize> {
         self.find_cell(location.object, &location.offset, location.bytes)
     }
 
@@ -153,27 +156,37 @@ impl State {
     }
 
     /// Commits the cells whose relations hold. A join would lose that a number is small wherever the
-    /// related pointer is null.
+    /// related pointer is null, or which member a tag selects.
     pub(crate) fn commit_consistent_cells(&mut self, heap: &mut Heap) {
         for at in 0..self.cells.len() {
             let cell = self.cells[at];
             if cell.is_dirty
                 && self.object(cell.object).pending.is_none()
-                && self.is_consistent(heap, &cell)
+                && (self.is_consistent(heap, &cell)
+                    || self.may_have_tag(heap, cell.object) && !self.is_dangling(&cell))
             {
                 self.commit(heap, at);
             }
         }
     }
 
+    /// Whether a cell holds a pointer that may dangle, and so is likely to be overwritten soon.
+    pub(crate) fn is_dangling(&self, cell: &Cell) -> bool {
+        cell.value.object.is_some_and(|object| self.object(object).flags.contains(Flags::DANGLING))
+    }
+
     /// Whether a cell is related to a pointer, and the state satisfies all its relations.
     fn is_consistent(&mut self, heap: &mut Heap, cell: &Cell) -> bool {
         let links = self.links(heap, cell.location());
-        links.iter().any(|link| link.template.element.is_some())
+        links.iter().any(|link| link.template.kind != Compared::Numbers)
             && links.iter().all(|link| {
                 let Some(other) = self.cell_at(link.other) else { return false };
                 let mut values = [cell.value, self.cells[other].value];
                 values.rotate_left(link.side);
+                if link.template.kind == Compared::Cursors {
+                    // Otherwise they are being moved to another object.
+                    return self.resolved(values[0]).object == self.resolved(values[1]).object;
+                }
                 let quantities =
                     [0, 1].map(|side| self.quantity(link.template, side, values[side]));
                 let excess = self.bounds_between(link.template, quantities).excess;
@@ -265,9 +278,9 @@ impl State {
         &Link { template, bounds, flags, .. }: &Link,
         locations: [Location; 2],
     ) -> Result<(), Infeasible> {
-        let mut is_checked = true;
+        let (mut is_checked, mut is_new) = (true, [false; 2]);
         for (side, location) in locations.into_iter().enumerate() {
-            let is_pointer = side == 1 && template.element.is_some();
+            let is_pointer = template.is_pointer(side);
             let pending = self.object(location.object).pending;
             let flags = match pending {
                 Some(pending) if pending.has_spilled => pending.flags | flags[side],
@@ -279,8 +292,17 @@ impl State {
             } else if self.cell_at(location).is_none() {
                 let cell = self.fetch(heap, location, template.types[side], is_pointer)?;
                 self.add_cell(heap, cell);
+                is_new[side] = true;
             }
             is_checked &= pending.is_none();
+        }
+        if template.kind == Compared::Cursors {
+            let is_checked = is_checked && !(flags[0] | flags[1]).contains(Flags::UNDEFINED);
+            return if is_checked {
+                self.assume_cursors(heap, bounds, locations, is_new)
+            } else {
+                Ok(())
+            };
         }
         let clean = |location| Some(self.cells[self.cell_at(location)?]).filter(|it| !it.is_dirty);
         let (true, [Some(lesser), Some(greater)]) = (is_checked, locations.map(clean)) else {
@@ -288,7 +310,7 @@ impl State {
         };
         let Some(number) = self.quantity(template, 0, lesser.value).form else { return Ok(()) };
         let pointer = self.resolved(greater.value);
-        if template.element.is_some() && !flags[1].contains(Flags::UNDEFINED) {
+        if template.element().is_some() && !flags[1].contains(Flags::UNDEFINED) {
             if self.pointer_flags(&pointer).intersects(ARBITRARY) {
                 return Ok(());
             }
@@ -376,15 +398,28 @@ impl State {
             let (side, template) = (relation.side_of(field), relation.template);
             let [own, other] = [side, 1 - side].map(|side| heap.field(relation.fields[side]).place);
             let location = self.partner(heap, cell.location(), own, other);
-            let mut quantities = [self.stored_quantity(template, side, cell.value); 2];
-            let partner = self.cell_at(location);
-            quantities[1 - side] = match (partner, self.object(location.object).pending) {
-                (Some(at), _) => self.stored_quantity(template, 1 - side, self.cells[at].value),
-                (None, pending) => {
-                    template.quantity_of(1 - side, &self.partner_values(heap, other, pending))
+            let (partner, pending) = (self.cell_at(location), self.object(location.object).pending);
+            let bounds = match (template.kind, partner.map(|at| self.cells[at].value)) {
+                (Compared::Cursors, Some(value)) => {
+                    let mut pointers = [cell.value, value];
+                    pointers.rotate_left(side);
+                    self.bounds_of_cursors(heap, pointers)
+                }
+                (Compared::Cursors, None) => {
+                    let own = self.abstracted(heap, &cell.value);
+                    Bounds::of_cursors([&own, &self.partner_values(heap, other, pending)])
+                }
+                (_, value) => {
+                    let mut quantities = [self.stored_quantity(template, side, cell.value); 2];
+                    quantities[1 - side] = match value {
+                        Some(value) => self.stored_quantity(template, 1 - side, value),
+                        None => template
+                            .quantity_of(1 - side, &self.partner_values(heap, other, pending)),
+                    };
+                    self.bounds_between(template, quantities)
                 }
             };
-            heap.weaken(id, self.bounds_between(template, quantities));
+            heap.weaken(id, bounds);
             if let Some(at) = partner.filter(|&at| self.cells[at].is_dirty) {
                 self.commit(heap, at);
             }
@@ -440,6 +475,9 @@ impl State {
         place: Place,
     ) -> Option<Template> {
         let (number, types) = (lesser.value.form, [lesser.value.ty, greater.value.ty]);
+        if self.is_likely_cursor([lesser, greater]) {
+            return Some(Template { types, kind: Compared::Cursors });
+        }
         if lesser.value.object.is_some() || number.as_constant().is_some() || types[0].bits < 16 {
             return None;
         }
@@ -451,29 +489,32 @@ impl State {
                     && lesser.object == greater.object
                     && step % number.constant == 0
                 {
-                    return Some(Template { types, element: Some(step / -number.constant) });
+                    return Some(Template {
+                        types,
+                        kind: Compared::Capacity(step / -number.constant),
+                    });
                 }
                 let room = self.object(object).room.minus(&greater.value.form)?;
                 let unit = greater.value.form.content().max(room.content());
                 let known = heap.known_field(place).map(|field| heap.relations_of(field));
-                let known = known.and_then(|ids| heap.relation(*ids.first()?).template.element);
+                let known = known.and_then(|ids| heap.relation(*ids.first()?).template.element());
                 let element = known.unwrap_or((unit / number.content()).max(1));
-                (Template { types, element: Some(element) }, room)
+                (Template { types, kind: Compared::Capacity(element) }, room)
             }
             None => {
                 let field = heap.known_field(place)?;
                 let is_capacity = |&id: &RelationId| {
                     let relation = heap.relation(id);
-                    relation.fields[0] == field && relation.template.element.is_some()
+                    relation.fields[0] == field && relation.template.element().is_some()
                 };
                 heap.relations_of(field).iter().find(|id| is_capacity(id))?;
-                (Template { types, element: None }, greater.value.form)
+                (Template { types, kind: Compared::Numbers }, greater.value.form)
             }
             Some(_) => return None,
         };
-        let apart = self.numbers.interval(&number).high * template.element.unwrap_or(1)
+        let apart = self.numbers.interval(&number).high * template.element().unwrap_or(1)
             - self.numbers.interval(&limit).low;
-        let excess = self.numbers.upper(&template.excess(&number, &limit)?, 2, i128::MIN);
+        let excess = self.numbers.greatest(&template.excess(&number, &limit)?);
         (excess < apart && (-MAX_EXCESS..=1).contains(&excess)).then_some(template)
     }
 }

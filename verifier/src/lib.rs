@@ -64,7 +64,7 @@ mod task;
 mod undefined;
 mod vacuity;
 
-pub use algo_absint::{Alarm, Cause as AlarmCause, SelfCheck, Tested};
+pub use algo_absint::{Alarm, CallStatus, Cause as AlarmCause, SelfCheck, Tested};
 pub use cfa_interp::{Need, PossibleViolation};
 pub use config::Config;
 pub use error::Error;

@@ -197,14 +197,19 @@ impl Run<'_> {
         }
 
         let alarm = |check: &&Check| {
-            let mut reached = check.targets.iter().filter(|target| reaches(target));
-            let found = reached.find_map(|target| result.alarms.get(target));
             let cause = if matches!(check.kind, CheckKind::Fault(_)) {
                 AlarmCause::NotAnalysed
             } else {
                 AlarmCause::Reachable
             };
-            (check.id, found.cloned().unwrap_or(Alarm::new(cause)))
+            let reached = check.targets.iter().filter(|target| reaches(target));
+            let alarms = Vec::from_iter(reached.map(|target| result.alarms.get(target)));
+            let unexplained = Alarm::new(cause);
+            let first = alarms.iter().flatten().next().copied().unwrap_or(&unexplained).clone();
+            (
+                check.id,
+                alarms.iter().fold(first, |all, alarm| all.with(alarm.unwrap_or(&unexplained))),
+            )
         };
         self.passes.alarms = open.iter().map(alarm).collect();
         let all = self.decisions.outcomes.len();

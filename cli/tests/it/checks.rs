@@ -144,3 +144,20 @@ fn a_run_can_stop_at_the_first_violation() {
     assert_eq!(printed.matches("error[").count(), 1, "{printed}");
     assert!(printed.contains("the run stopped at the violation of another check"), "{printed}");
 }
+
+#[test]
+fn check_in_a_small_function_has_a_status_for_each_call() {
+    let text = "int input(void); int small[4], large[40];
+        static int at(const int *table, unsigned i) { return table[i]; }
+        int main(void) {
+          unsigned i = 0;
+          for (unsigned long n = 0; n < 1ul << 40; n++) i = (i * 5 + input()) & 31;
+          int first = at(large, i);
+          int second = at(small, i & 3);
+          return first ^ second ^ at(small, i);
+        }";
+    let printed = verify_text(text, &["--json", "--timelimit", "3s"]).0;
+    let calls = &printed.parse::<Value>().unwrap()["checks"][0]["calls"];
+    assert_eq!(column(calls, "line"), json!([6, 7, 8]));
+    assert_eq!(column(calls, "status"), json!(["proved", "proved", "unknown"]));
+}

@@ -32,9 +32,9 @@ pub trait Units<S> {
     /// for different callers are told apart.
     fn is_allocator(&self, func: FuncId) -> bool;
 
-    /// May turn an entry state of a library model into one that includes all its exit states. Returns
-    /// whether it has.
-    fn apply_model(&mut self, func: FuncId, entry: &mut S) -> bool;
+    /// States that include all exit states of a library model, if the domain has a summary of it, and
+    /// none of its checks can fail in an entry state.
+    fn apply_model(&mut self, func: FuncId, entry: &S) -> Option<Vec<S>>;
 
     /// Makes the unit for the call on an edge cover an entry state. If it `is_exclusive`, no other edge
     /// has that unit.

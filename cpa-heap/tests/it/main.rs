@@ -16,7 +16,8 @@ use cpa_heap::HeapDomain;
 const PRELUDE: &str = "typedef unsigned long size_t, uintptr_t; int nondet_int(void); \
     void *malloc(size_t), *calloc(size_t, size_t), *realloc(void *, size_t), free(void *), exit(int), \
     *memset(void *, int, size_t), *memcpy(void *, const void *, size_t), \
-    *memmove(void *, const void *, size_t); size_t strlen(const char *);";
+    *memmove(void *, const void *, size_t); size_t strlen(const char *); \
+    char *strcpy(char *, const char *);";
 
 /// Small functions are inlined with the first of these, and none with the second.
 const PRECISIONS: [Precision; 2] = [UNITS, Precision { inlined: 0, ..UNITS }];

@@ -205,3 +205,101 @@ fn variable_arguments() {
         int main(void) { int x = 0; get(1, &x); return get(@, 7); }";
     check(text, "0", "1");
 }
+
+#[test]
+fn node_that_is_unlinked_before_it_is_freed() {
+    let text = "struct node { struct node *next; int key; } *list;
+        void insert(int key) {
+          struct node *node = malloc(sizeof *node);
+          if (!node) exit(1);
+          node->key = key; node->next = list; list = node;
+        }
+        void delete(int key) {
+          for (struct node **link = &list; *link; link = &(*link)->next) {
+            struct node *node = *link;
+            if (node->key == key) { @ free(node); return; }
+          }
+        }
+        int main(void) {
+          while (nondet_int()) { if (nondet_int()) insert(nondet_int()); else delete(nondet_int()); }
+        }";
+    check(text, "*link = node->next;", "");
+}
+
+#[test]
+fn second_pointer_to_a_node_is_borrowed() {
+    let text = "struct node { struct node *next; int key; } *list, *recent;
+        int main(void) {
+          while (nondet_int()) {
+            struct node *node = list;
+            if (nondet_int()) {
+              if (!(node = calloc(1, sizeof *node))) return 1;
+              node->next = list; list = node;
+            } else if (nondet_int()) recent = list;
+            else if (node) { list = node->next; free(node); }
+          }
+          return @ ? @->key : 0;
+        }";
+    check(text, "list", "recent");
+}
+
+#[test]
+fn tagged_union() {
+    let text = "struct value { struct value *next; int is_text; union { long number; char *text; } as; } *values;
+        void add(int is_text) {
+          struct value *value = malloc(sizeof *value);
+          char *text = calloc(4, 1);
+          if (!value || !text) exit(1);
+          value->is_text = is_text;
+          if (is_text) value->as.text = text; else value->as.number = nondet_int();
+          value->next = values; values = value;
+        }
+        int main(void) {
+          while (nondet_int()) { if (nondet_int()) add(1); else add(0); }
+          for (struct value *at = values; at; at = at->next) if (@at->is_text) at->as.text[3] = 0;
+        }";
+    check(text, "", "!");
+}
+
+#[test]
+fn cursor_between_two_bounds() {
+    let text = "struct stack { int *start, *top, *end; };
+        void push(struct stack *stack) {
+          while (nondet_int()) if (stack->top != stack->end) *stack->top++ = 1;
+        }
+        int pop(struct stack *stack) {
+          int all = 0;
+          while (nondet_int() && stack->top != stack->start) all ^= *--stack->top;
+          return all;
+        }
+        int main(void) {
+          struct stack stack;
+          int capacity = 1 + (nondet_int() & 255);
+          if (!(stack.start = calloc(capacity, sizeof(int)))) return 1;
+          stack.top = stack.start; stack.end = stack.start + @;
+          while (nondet_int()) { if (nondet_int()) push(&stack); else pop(&stack); }
+        }";
+    check(text, "capacity", "capacity + 1");
+}
+
+#[test]
+fn copy_into_an_object_of_the_length_of_a_string() {
+    let text = "int sprintf(char *, const char *, ...);
+        int main(int argc, char **argv) {
+          for (int i = 0; i < argc; i++) {
+            char *copy = malloc(strlen(argv[i]) + 1), *backup = malloc(strlen(argv[i]) + @);
+            if (!copy || !backup) return 1;
+            strcpy(copy, argv[i]);
+            sprintf(backup, \"%s.bak\", copy);
+          }
+        }";
+    check(text, "5", "4");
+}
+
+#[test]
+fn function_of_the_program_has_no_summary_of_the_library() {
+    let text = "char table[4];
+        size_t strlen(const char *text) { size_t n = 0; while (text[n]) n++; return n + 4; }
+        int main(void) { return table[strlen(\"\")]; }";
+    assert!(!open_lines(text, UNITS).is_empty());
+}

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The result of each check.
 
-use cfa::{Category, Fault};
+use cfa::{Category, Fault, Location};
 use cpa_core::{CheckId, CheckKind};
 
 use crate::source::Excerpt;
@@ -35,10 +35,46 @@ pub struct Doubt {
     pub known: Option<String>,
     /// The store, call or release at which abstract interpretation has lost what it needs.
     pub origin: Option<Excerpt>,
+    /// If it lies in a small function and is proved for some of its calls, all those calls.
+    pub calls: Vec<Call>,
     /// An execution that violates it if unmodelled values are as it [needs](Violation::needs) them.
     pub possible: Option<Box<Violation>>,
     /// Whether the cause lies in the check itself. Otherwise another operation keeps it open.
     pub is_own: bool,
+}
+
+/// A call of the function that has an open check.
+#[derive(Clone, Debug)]
+pub struct Call {
+    /// Where it is.
+    pub location: Location,
+    /// Whether no execution violates the check during it.
+    pub is_proved: bool,
+}
+
+impl Call {
+    /// For which of some calls a check is open, as in "open for the call at a.c:7, proved for 2 others".
+    pub fn summary(calls: &[Self]) -> Option<String> {
+        let (proved, open): (Vec<_>, Vec<_>) = calls.iter().partition(|call| call.is_proved);
+        let mut places = Vec::from_iter(
+            open.iter().map(|call| format!("{}:{}", call.location.file, call.location.line)),
+        );
+        places.dedup();
+        let which = match &places[..] {
+            _ if proved.is_empty() => return None,
+            [only] if open.len() == 1 => format!("the call at {only}"),
+            [first, second, _, _, ..] => {
+                format!("{} calls, at {first}, {second} and elsewhere", open.len())
+            }
+            _ => format!("the calls at {}", places.join(", ")),
+        };
+        let others = if proved.len() == 1 {
+            "1 other".to_owned()
+        } else {
+            format!("{} others", proved.len())
+        };
+        Some(format!("open for {which}, proved for {others}"))
+    }
 }
 
 /// What is known about a check.

@@ -5,7 +5,7 @@ use cfa::Location;
 use serde::{Serialize, Serializer};
 use serde_json::{Map, Value, json};
 
-use crate::checks::{CheckResult, Doubt};
+use crate::checks::{Call, CheckResult, Doubt};
 use crate::coverage::{Goal, GoalStatus};
 use crate::needs::Condition;
 use crate::review::{CauseGroup, Origin, Review};
@@ -87,13 +87,21 @@ struct DoubtEntry<'a> {
     cause: &'a str,
     known: Option<&'a str>,
     origin: Option<Value>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    calls: Vec<Value>,
 }
 
 impl<'a> DoubtEntry<'a> {
     fn of(check: &'a CheckResult) -> Option<Self> {
-        let Doubt { cause, reason, known, origin, .. } = check.doubt()?;
+        let Doubt { cause, reason, known, origin, calls, .. } = check.doubt()?;
         let origin = origin.as_ref().map(|origin| place(&origin.location));
-        Some(Self { reason, cause: cause.name, known: known.as_deref(), origin })
+        let entry = |call: &Call| {
+            let mut entry = place(&call.location);
+            entry["status"] = if call.is_proved { "proved" } else { "unknown" }.into();
+            entry
+        };
+        let calls = calls.iter().map(entry).collect();
+        Some(Self { reason, cause: cause.name, known: known.as_deref(), origin, calls })
     }
 }
 

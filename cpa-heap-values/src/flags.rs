@@ -9,7 +9,7 @@ use std::sync::Arc;
 bitflags::bitflags! {
     /// What a field or a pointer may hold.
     #[derive(Clone, Copy, PartialEq, Eq, Hash, Default, Debug)]
-    pub(crate) struct Flags: u8 {
+    pub struct Flags: u8 {
         /// Zero, or a null pointer.
         const ZERO = 1;
         /// For a field, one of the other values that its invariant lists.
@@ -27,7 +27,9 @@ bitflags::bitflags! {
         /// A pointer to an object that is not the latest of a class which counts as single.
         const SUPERSEDED = 1 << 7;
 
+        /// A pointer whose objects the invariant does not list.
         const WILD = Self::NUMBER.bits() | Self::FOREIGN.bits();
+        /// A pointer that may have none of the listed objects.
         const NO_OBJECT = Self::ZERO.bits() | Self::UNDEFINED.bits() | Self::WILD.bits();
         /// Each write sets one of these.
         const WRITTEN = Self::NO_OBJECT.bits() | Self::VALUE.bits();
@@ -37,31 +39,38 @@ bitflags::bitflags! {
 /// The flags of the pseudo-field that describes a class as a whole.
 impl Flags {
     /// One of its objects has been allocated.
-    pub(crate) const ALLOCATED: Self = Self::VALUE;
+    pub const ALLOCATED: Self = Self::VALUE;
     /// It is single, and has a live object that is no longer pending.
-    pub(crate) const SETTLED: Self = Self::ZERO;
+    pub const SETTLED: Self = Self::ZERO;
     /// The lifetime of one of its objects has ended.
-    pub(crate) const RELEASED: Self = Self::DANGLING;
+    pub const RELEASED: Self = Self::DANGLING;
     /// A new object has superseded one that may have been live.
-    pub(crate) const RENEWED: Self = Self::SUPERSEDED;
+    pub const RENEWED: Self = Self::SUPERSEDED;
     /// A zero byte in one of its objects has been overwritten.
-    pub(crate) const OVERWRITTEN: Self = Self::UNTERMINATED;
-    /// It is a [text](crate::heap::Heap::is_text) that may have no zero byte.
-    pub(crate) const NO_TERMINATOR: Self = Self::UNDEFINED;
+    pub const OVERWRITTEN: Self = Self::UNTERMINATED;
+    /// A zero byte may have been written to one of its objects.
+    pub const SHORTENED: Self = Self::NUMBER;
+    /// A zero byte in one of its objects may have been overwritten, but then a later one is left.
+    pub const EXTENDED: Self = Self::FOREIGN;
+    /// It is a declared array of characters that may have no zero byte.
+    pub const NO_TERMINATOR: Self = Self::UNDEFINED;
     /// What a write does that may hit any zero byte.
-    pub(crate) const CLOBBERED: Self = Self::OVERWRITTEN.union(Self::NO_TERMINATOR);
+    pub const CLOBBERED: Self = Self::OVERWRITTEN.union(Self::NO_TERMINATOR);
 }
 
 /// A set of bytes at the same offsets in all objects of a class, or the state of the class itself.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
-pub(crate) struct FieldId(pub(crate) u32);
+pub struct FieldId(pub u32);
 
 impl FieldId {
-    pub(crate) fn index(self) -> usize {
+    /// Its position in tables of all fields.
+    #[inline]
+    pub fn index(self) -> usize {
         self.0 as usize
     }
 
     /// Its word in a [`FlagVector`], and the position of its byte there.
+    #[inline]
     fn position(self) -> (usize, u32) {
         (self.index() / 8, self.0 % 8 * 8)
     }
@@ -69,29 +78,36 @@ impl FieldId {
 
 /// Flags for each field. It has no trailing zeros, and is copied on write.
 #[derive(Clone, PartialEq, Eq, Default, Debug)]
-pub(crate) struct FlagVector(Arc<Vec<u64>>);
+pub struct FlagVector(Arc<Vec<u64>>);
 
 impl FlagVector {
+    #[inline]
     fn word(&self, index: usize) -> u64 {
         self.0.get(index).copied().unwrap_or(0)
     }
 
+    #[inline]
     fn from_words(length: usize, word: impl Fn(usize) -> u64) -> Self {
         let mut words = Vec::from_iter((0..length).map(word));
         trim(&mut words);
         Self(words.into())
     }
 
-    pub(crate) fn is_empty(&self) -> bool {
+    /// Whether no field has a flag.
+    #[inline]
+    pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
-    pub(crate) fn get(&self, field: FieldId) -> Flags {
+    /// The flags of one field.
+    #[inline]
+    pub fn get(&self, field: FieldId) -> Flags {
         let (word, shift) = field.position();
         Flags::from_bits_retain((self.word(word) >> shift) as u8)
     }
 
-    pub(crate) fn set(&mut self, field: FieldId, flags: Flags) {
+    /// Replaces the flags of a field.
+    pub fn set(&mut self, field: FieldId, flags: Flags) {
         let ((word, shift), old) = (field.position(), self.get(field));
         if old != flags {
             let words = Arc::make_mut(&mut self.0);
@@ -101,17 +117,22 @@ impl FlagVector {
         }
     }
 
-    pub(crate) fn add(&mut self, field: FieldId, flags: Flags) {
+    /// Adds to the flags of a field.
+    #[inline]
+    pub fn add(&mut self, field: FieldId, flags: Flags) {
         self.set(field, self.get(field) | flags);
     }
 
-    pub(crate) fn is_subset(&self, other: &Self) -> bool {
+    /// Whether `other` has each of these flags.
+    #[inline]
+    pub fn is_subset(&self, other: &Self) -> bool {
         Arc::ptr_eq(&self.0, &other.0)
             || self.0.len() <= other.0.len()
                 && self.0.iter().zip(other.0.iter()).all(|(ours, theirs)| ours & !theirs == 0)
     }
 
-    pub(crate) fn union(&self, other: &Self) -> Self {
+    /// The flags that either has.
+    pub fn union(&self, other: &Self) -> Self {
         if other.is_subset(self) {
             self.clone()
         } else if self.is_subset(other) {
@@ -122,14 +143,18 @@ impl FlagVector {
         }
     }
 
-    pub(crate) fn intersection(&self, other: &Self) -> Self {
+    /// The flags that both have.
+    #[inline]
+    pub fn intersection(&self, other: &Self) -> Self {
         if self.is_subset(other) {
             return self.clone();
         }
         Self::from_words(self.0.len(), |index| self.word(index) & other.word(index))
     }
 
-    pub(crate) fn difference(&self, other: &Self) -> Self {
+    /// These flags without those of `other`.
+    #[inline]
+    pub fn difference(&self, other: &Self) -> Self {
         if other.is_empty() {
             return self.clone();
         }
@@ -137,7 +162,8 @@ impl FlagVector {
     }
 
     /// Whether this has a flag within `mask` that `other` lacks.
-    pub(crate) fn exceeds_within(&self, other: &Self, mask: &Self) -> bool {
+    #[inline]
+    pub fn exceeds_within(&self, other: &Self, mask: &Self) -> bool {
         let mut words = self.0.iter().zip(mask.0.iter()).enumerate();
         words.any(|(index, (ours, mask))| ours & mask & !other.word(index) != 0)
     }
@@ -151,45 +177,55 @@ fn trim(words: &mut Vec<u64>) {
 
 /// How the flags have changed since the entry of a function.
 #[derive(Clone, PartialEq, Eq, Default, Debug)]
-pub(crate) struct Changes {
+pub struct Changes {
     /// The flags that may have been set since.
-    pub(crate) set: FlagVector,
+    pub set: FlagVector,
     /// The flags whose values at the entry no longer count.
-    pub(crate) cleared: FlagVector,
+    pub cleared: FlagVector,
 }
 
 impl Changes {
     /// The flags of a field, given all flags at the entry.
-    pub(crate) fn get(&self, field: FieldId, entry: &FlagVector) -> Flags {
+    #[inline]
+    pub fn get(&self, field: FieldId, entry: &FlagVector) -> Flags {
         self.set.get(field) | (entry.get(field) - self.cleared.get(field))
     }
 
     /// The same for all fields.
-    pub(crate) fn applied_to(&self, entry: &FlagVector) -> FlagVector {
+    #[inline]
+    pub fn applied_to(&self, entry: &FlagVector) -> FlagVector {
         entry.difference(&self.cleared).union(&self.set)
     }
 
-    pub(crate) fn add(&mut self, field: FieldId, flags: Flags) {
+    /// A weak update: the field may have these flags as well.
+    #[inline]
+    pub fn add(&mut self, field: FieldId, flags: Flags) {
         self.set.add(field, flags);
     }
 
-    pub(crate) fn remove(&mut self, field: FieldId, flags: Flags) {
+    /// The field no longer has these flags, whatever it had at the entry.
+    #[inline]
+    pub fn remove(&mut self, field: FieldId, flags: Flags) {
         self.set.set(field, self.set.get(field) - flags);
         self.cleared.add(field, flags);
     }
 
     /// A strong update.
-    pub(crate) fn assign(&mut self, field: FieldId, flags: Flags) {
+    #[inline]
+    pub fn assign(&mut self, field: FieldId, flags: Flags) {
         self.set.set(field, flags);
         self.cleared.set(field, Flags::all());
     }
 
-    pub(crate) fn join(&self, other: &Self) -> Self {
+    /// The changes of either of two paths.
+    #[inline]
+    pub fn join(&self, other: &Self) -> Self {
         Self { set: self.set.union(&other.set), cleared: self.cleared.intersection(&other.cleared) }
     }
 
     /// These changes, followed by `later` ones.
-    pub(crate) fn then(&self, later: &Self) -> Self {
+    #[inline]
+    pub fn then(&self, later: &Self) -> Self {
         Self { set: later.applied_to(&self.set), cleared: self.cleared.union(&later.cleared) }
     }
 }

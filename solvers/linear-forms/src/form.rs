@@ -8,46 +8,57 @@ use num_integer::{div_ceil, gcd};
 
 /// A name for an integer. It is an index into the table of one state, and means nothing in another.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
-pub(crate) struct Symbol(pub(crate) u32);
+pub struct Symbol(pub u32);
 
 impl Symbol {
-    pub(crate) fn index(self) -> usize {
+    /// Its position in that table.
+    #[inline]
+    pub fn index(self) -> usize {
         self.0 as usize
     }
 }
 
 const CAPACITY: usize = 4;
 /// With symbols of at most 2^91, these limits keep every evaluation within `i128`.
-pub(crate) const MAX_COEFFICIENT: i128 = 1 << 24;
+pub const MAX_COEFFICIENT: i128 = 1 << 24;
 const MAX_CONSTANT: i128 = 1 << 118;
 
 /// A sum of up to four multiples of symbols, and a constant.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) struct Form {
+pub struct Form {
     /// In ascending order of the symbols, padded with zero coefficients.
     terms: [(Symbol, i32); CAPACITY],
-    pub(crate) constant: i128,
+    /// The summand that has no symbol.
+    pub constant: i128,
 }
 
 impl Form {
-    pub(crate) const ZERO: Self = Self::constant(0);
+    /// The number 0.
+    pub const ZERO: Self = Self::constant(0);
 
-    pub(crate) const fn constant(constant: i128) -> Self {
+    /// A form without symbols.
+    #[inline]
+    pub const fn constant(constant: i128) -> Self {
         Self { terms: [(Symbol(0), 0); CAPACITY], constant }
     }
 
-    pub(crate) fn symbol(symbol: Symbol) -> Self {
+    /// The form `1 * symbol`.
+    #[inline]
+    pub fn symbol(symbol: Symbol) -> Self {
         Self::term(symbol, 1)
     }
 
-    pub(crate) fn term(symbol: Symbol, coefficient: i32) -> Self {
+    /// The form `coefficient * symbol`.
+    #[inline]
+    pub fn term(symbol: Symbol, coefficient: i32) -> Self {
         let mut form = Self::ZERO;
         form.terms[0] = (symbol, coefficient);
         form
     }
 
+    /// The symbols with their non-zero coefficients, in ascending order.
     #[inline]
-    pub(crate) fn terms(&self) -> &[(Symbol, i32)] {
+    pub fn terms(&self) -> &[(Symbol, i32)] {
         let mut length = 0;
         while length < CAPACITY && self.terms[length].1 != 0 {
             length += 1;
@@ -55,31 +66,36 @@ impl Form {
         &self.terms[..length]
     }
 
+    /// The value, if the form has no symbols.
     #[inline]
-    pub(crate) fn as_constant(&self) -> Option<i128> {
+    pub fn as_constant(&self) -> Option<i128> {
         (self.terms[0].1 == 0).then_some(self.constant)
     }
 
     /// The symbol and its coefficient, if there is exactly one.
     #[inline]
-    pub(crate) fn as_term(&self) -> Option<(Symbol, i32)> {
+    pub fn as_term(&self) -> Option<(Symbol, i32)> {
         (self.terms[0].1 != 0 && self.terms[1].1 == 0).then_some(self.terms[0])
     }
 
     /// The symbol, if the form is nothing else.
-    pub(crate) fn as_symbol(&self) -> Option<Symbol> {
+    #[inline]
+    pub fn as_symbol(&self) -> Option<Symbol> {
         match self.as_term() {
             Some((symbol, 1)) if self.constant == 0 => Some(symbol),
             _ => None,
         }
     }
 
-    pub(crate) fn has_same_terms(&self, other: &Self) -> bool {
+    /// Whether the two differ by a constant.
+    #[inline]
+    pub fn has_same_terms(&self, other: &Self) -> bool {
         self.terms == other.terms
     }
 
     /// `self + factor * other`; `None` if that has too many terms or too large numbers.
-    pub(crate) fn plus(&self, factor: i128, other: &Self) -> Option<Self> {
+    #[inline]
+    pub fn plus(&self, factor: i128, other: &Self) -> Option<Self> {
         let product = match factor {
             1 => other.constant,
             -1 => -other.constant,
@@ -124,31 +140,41 @@ impl Form {
         }
     }
 
-    pub(crate) fn minus(&self, other: &Self) -> Option<Self> {
+    /// `self - other`; `None` as for [`Self::plus`].
+    #[inline]
+    pub fn minus(&self, other: &Self) -> Option<Self> {
         self.plus(-1, other)
     }
 
-    pub(crate) fn times(&self, factor: i128) -> Option<Self> {
+    /// `factor * self`; `None` as for [`Self::plus`].
+    #[inline]
+    pub fn times(&self, factor: i128) -> Option<Self> {
         if factor == 1 { Some(*self) } else { Self::ZERO.plus(factor, self) }
     }
 
-    pub(crate) fn negated(&self) -> Self {
+    /// `-self`.
+    #[inline]
+    pub fn negated(&self) -> Self {
         let [a, b, c, d] = self.terms;
         let terms = [(a.0, -a.1), (b.0, -b.1), (c.0, -c.1), (d.0, -d.1)];
         Self { terms, constant: -self.constant }
     }
 
-    pub(crate) fn shifted(&self, by: i128) -> Self {
+    /// `self + by`.
+    #[inline]
+    pub fn shifted(&self, by: i128) -> Self {
         Self { constant: self.constant + by, ..*self }
     }
 
     /// The form without its constant.
-    pub(crate) fn linear(&self) -> Self {
+    #[inline]
+    pub fn linear(&self) -> Self {
         Self { constant: 0, ..*self }
     }
 
     /// The greatest common divisor of the coefficients; 0 for a constant.
-    pub(crate) fn content(&self) -> i128 {
+    #[inline]
+    pub fn content(&self) -> i128 {
         match self.terms[0].1 {
             0 => 0,
             1 | -1 => 1,
@@ -157,7 +183,7 @@ impl Form {
     }
 
     /// The quotient, if all numbers are multiples of the non-zero `divisor`.
-    pub(crate) fn divided(&self, divisor: i128) -> Option<Self> {
+    pub fn divided(&self, divisor: i128) -> Option<Self> {
         if divisor == 1 {
             return Some(*self);
         }
@@ -169,7 +195,7 @@ impl Form {
     }
 
     /// The form with coprime coefficients that is at most 0 exactly if this one is.
-    pub(crate) fn normalised(&self) -> Self {
+    pub fn normalised(&self) -> Self {
         match self.content() {
             0 | 1 => *self,
             content => {
@@ -180,7 +206,8 @@ impl Form {
     }
 
     /// Replaces each symbol by a form; `None` if one has none, or if the result is too large.
-    pub(crate) fn substituted(&self, mut of: impl FnMut(Symbol) -> Option<Self>) -> Option<Self> {
+    #[inline]
+    pub fn substituted(&self, mut of: impl FnMut(Symbol) -> Option<Self>) -> Option<Self> {
         let mut sum = Self::constant(self.constant);
         for &(symbol, coefficient) in self.terms() {
             sum = sum.plus(coefficient.into(), &of(symbol)?)?;
@@ -191,6 +218,7 @@ impl Form {
 
 impl Hash for Form {
     /// Most forms have at most one term and a small constant.
+    #[inline]
     fn hash<H: Hasher>(&self, state: &mut H) {
         let (symbol, coefficient) = self.terms[0];
         state.write_u64(u64::from(symbol.0) << 32 | u64::from(coefficient as u32));
@@ -199,6 +227,7 @@ impl Hash for Form {
 }
 
 impl fmt::Debug for Form {
+    #[inline]
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         for (symbol, coefficient) in self.terms() {
             write!(f, "{coefficient:+}*s{} ", symbol.0)?;

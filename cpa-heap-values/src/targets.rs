@@ -9,7 +9,7 @@ use numeric::Interval;
 use rustc_hash::{FxBuildHasher, FxHashMap};
 
 /// An offset beyond all objects.
-pub(crate) const END: i64 = 1 << 62;
+pub const END: i64 = 1 << 62;
 /// The most offsets in one class that a set tells apart.
 const MAX_OFFSETS: usize = 16;
 /// Constant offsets that are closer than this are taken for the steps of a cursor, not for members.
@@ -17,42 +17,51 @@ const MIN_DISTANCE: i128 = 4;
 
 /// A declared object, or all objects of an allocation site.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
-pub(crate) struct Class(pub(crate) u32);
+pub struct Class(pub u32);
 
 impl Class {
     /// One object whose fields are the global variables. The declared objects follow it.
-    pub(crate) const GLOBALS: Self = Self(0);
+    pub const GLOBALS: Self = Self(0);
 
-    pub(crate) fn declared(object: cfa::ObjectId) -> Self {
+    /// The class of a declared object.
+    #[inline]
+    pub fn declared(object: cfa::ObjectId) -> Self {
         Self(object.index() as u32 + 1)
     }
 
-    pub(crate) fn index(self) -> usize {
+    /// Its position in tables of all classes.
+    #[inline]
+    pub fn index(self) -> usize {
         self.0 as usize
     }
 }
 
 /// The numbers of an interval that are congruent to `phase` modulo `stride`.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
-pub(crate) struct Offsets {
-    pub(crate) range: Interval,
+pub struct Offsets {
+    /// In bytes. Finite bounds are members.
+    pub range: Interval,
     /// 0 for a constant.
-    pub(crate) stride: i128,
+    pub stride: i128,
     /// The constant, or else less than the stride.
-    pub(crate) phase: i128,
+    pub phase: i128,
 }
 
 impl Offsets {
-    pub(crate) fn constant(offset: i128) -> Self {
+    /// One offset.
+    #[inline]
+    pub fn constant(offset: i128) -> Self {
         Self { range: Interval::constant(offset), stride: 0, phase: offset }
     }
 
-    pub(crate) fn as_constant(self) -> Option<i128> {
+    /// The offset, if there is only one.
+    #[inline]
+    pub fn as_constant(self) -> Option<i128> {
         (self.stride == 0).then_some(self.phase)
     }
 
     /// `None` if there is no such number. Bounds beyond all objects become infinite.
-    pub(crate) fn new(range: Interval, stride: i128, phase: i128) -> Option<Self> {
+    pub fn new(range: Interval, stride: i128, phase: i128) -> Option<Self> {
         if stride == 0 {
             return range.contains(phase).then(|| Self::constant(phase));
         }
@@ -71,73 +80,94 @@ impl Offsets {
         }
     }
 
-    pub(crate) fn plus(self, other: Self) -> Self {
+    /// The sums of one of these and one of `other`.
+    #[inline]
+    pub fn plus(self, other: Self) -> Self {
         let (range, stride) = (self.range + other.range, gcd(self.stride, other.stride));
         Self::new(range, stride, self.phase + other.phase).unwrap_or(self)
     }
 
-    pub(crate) fn negated(self) -> Self {
+    /// These with the opposite sign.
+    #[inline]
+    pub fn negated(self) -> Self {
         Self::new(-self.range, self.stride, -self.phase).unwrap_or(self)
     }
 
-    pub(crate) fn within(self, range: Interval) -> Option<Self> {
+    /// Those that lie in `range`; `None` if there are none.
+    #[inline]
+    pub fn within(self, range: Interval) -> Option<Self> {
         if self.range.leq(range) {
             return Some(self);
         }
         Self::new(self.range.meet(range).non_empty()?, self.stride, self.phase)
     }
 
-    pub(crate) fn join(self, other: Self) -> Self {
+    /// The least set of this shape that includes both.
+    #[inline]
+    pub fn join(self, other: Self) -> Self {
         let stride = gcd(gcd(self.stride, other.stride), self.phase - other.phase);
         Self::new(self.range.join(other.range), stride, self.phase).unwrap_or(self)
     }
 
-    pub(crate) fn includes(self, other: Self) -> bool {
+    /// Whether each of `other` is among these.
+    #[inline]
+    pub fn includes(self, other: Self) -> bool {
         self == other || self.stride != 0 && self.join(other) == self
     }
 }
 
 /// The bytes that an access may have in the objects of a class.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
-pub(crate) struct Place {
-    pub(crate) class: Class,
-    /// The offsets of the first and of the last element.
-    pub(crate) first: i64,
-    pub(crate) last: i64,
+pub struct Place {
+    /// The class whose objects have the bytes.
+    pub class: Class,
+    /// The offset of the first element.
+    pub first: i64,
+    /// The offset of the last element.
+    pub last: i64,
     /// The distance between elements; 0 if there is only one.
-    pub(crate) stride: i64,
+    pub stride: i64,
     /// The size of an element.
-    pub(crate) bytes: i64,
+    pub bytes: i64,
 }
 
 impl Place {
-    pub(crate) fn scalar(class: Class, offset: i64, bytes: i64) -> Self {
+    /// One element of `bytes` bytes.
+    #[inline]
+    pub fn scalar(class: Class, offset: i64, bytes: i64) -> Self {
         Self { class, first: offset, last: offset, stride: 0, bytes }
     }
 
     /// The elements at those of some offsets that are not negative, if there are any.
-    pub(crate) fn at(class: Class, offsets: Offsets, bytes: i64) -> Option<Self> {
+    #[inline]
+    pub fn at(class: Class, offsets: Offsets, bytes: i64) -> Option<Self> {
         let Offsets { range, stride, .. } =
             offsets.within(Interval::new(0, i128::from(END) - 1))?;
         let (first, last) = (range.low as i64, range.high as i64);
         Some(Self { class, first, last, stride: stride.min(END.into()) as i64, bytes })
     }
 
-    pub(crate) fn offsets(self) -> Offsets {
+    /// The offsets of the elements.
+    #[inline]
+    pub fn offsets(self) -> Offsets {
         let range = Interval::new(self.first.into(), self.last.into());
         Offsets::new(range, self.stride.into(), self.first.into()).expect("it has an element")
     }
 
-    pub(crate) fn is_scalar(self) -> bool {
+    /// Whether there is only one element.
+    #[inline]
+    pub fn is_scalar(self) -> bool {
         self.stride == 0
     }
 
     /// The offset after the last element.
-    pub(crate) fn end(self) -> i64 {
+    #[inline]
+    pub fn end(self) -> i64 {
         self.last.saturating_add(self.bytes)
     }
 
-    pub(crate) fn overlaps(self, other: Self) -> bool {
+    /// Whether the two may have a byte in common.
+    pub fn overlaps(self, other: Self) -> bool {
         if self.class != other.class || self.end() <= other.first || other.end() <= self.first {
             return false;
         }
@@ -150,7 +180,7 @@ impl Place {
     }
 
     /// Whether any two elements of both that overlap are the same bytes.
-    pub(crate) fn is_aligned_with(self, other: Self) -> bool {
+    pub fn is_aligned_with(self, other: Self) -> bool {
         let (period, distance) = (gcd(self.stride, other.stride), self.first - other.first);
         self.bytes == other.bytes
             && if period == 0 {
@@ -163,25 +193,30 @@ impl Place {
 
 /// Where a pointer may point within the objects of a class.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
-pub(crate) struct Target {
-    pub(crate) class: Class,
-    pub(crate) offsets: Offsets,
+pub struct Target {
+    /// The class of the object.
+    pub class: Class,
+    /// The distances from the start of the object.
+    pub offsets: Offsets,
 }
 
 /// The number of a set of targets in [`TargetSets`].
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Default, Debug)]
-pub(crate) struct TargetSet(u32);
+pub struct TargetSet(u32);
 
 impl TargetSet {
-    pub(crate) const EMPTY: Self = Self(0);
+    /// The set without targets.
+    pub const EMPTY: Self = Self(0);
 
-    pub(crate) fn is_empty(self) -> bool {
+    /// Whether it has no targets.
+    #[inline]
+    pub fn is_empty(self) -> bool {
         self == Self::EMPTY
     }
 }
 
 /// All sets of targets, each stored once.
-pub(crate) struct TargetSets {
+pub struct TargetSets {
     /// Each is sorted.
     sets: IndexSet<Arc<[Target]>, FxBuildHasher>,
     /// For each, a Bloom filter of its classes and the hull of its offsets.
@@ -191,6 +226,7 @@ pub(crate) struct TargetSets {
 }
 
 impl Default for TargetSets {
+    #[inline]
     fn default() -> Self {
         let (sets, digests, unions, moves) = Default::default();
         let mut all = Self { sets, digests, unions, moves };
@@ -200,17 +236,20 @@ impl Default for TargetSets {
 }
 
 impl TargetSets {
-    pub(crate) fn get(&self, set: TargetSet) -> &Arc<[Target]> {
+    /// The targets of a set, sorted by class and offset.
+    #[inline]
+    pub fn get(&self, set: TargetSet) -> &Arc<[Target]> {
         &self.sets[set.0 as usize]
     }
 
     /// The hull of the offsets of a set that is not empty.
-    pub(crate) fn offsets(&self, set: TargetSet) -> Offsets {
+    #[inline]
+    pub fn offsets(&self, set: TargetSet) -> Offsets {
         self.digests[set.0 as usize].1
     }
 
     /// A set that includes some targets.
-    pub(crate) fn of(&mut self, mut targets: Vec<Target>) -> TargetSet {
+    pub fn of(&mut self, mut targets: Vec<Target>) -> TargetSet {
         targets.sort_unstable();
         let mut merged = Vec::with_capacity(targets.len());
         for group in targets.chunk_by(|one, other| one.class == other.class) {
@@ -226,7 +265,9 @@ impl TargetSets {
         TargetSet(self.sets.insert_full(merged.into()).0 as u32)
     }
 
-    pub(crate) fn single(&mut self, class: Class, offset: i128) -> TargetSet {
+    /// The set of one offset in one class.
+    #[inline]
+    pub fn single(&mut self, class: Class, offset: i128) -> TargetSet {
         let target = Target { class, offsets: Offsets::constant(offset) };
         match self.sets.get_index_of(&[target][..]) {
             Some(index) => TargetSet(index as u32),
@@ -234,7 +275,8 @@ impl TargetSets {
         }
     }
 
-    pub(crate) fn union(&mut self, one: TargetSet, other: TargetSet) -> TargetSet {
+    /// A set that includes both.
+    pub fn union(&mut self, one: TargetSet, other: TargetSet) -> TargetSet {
         if one == other || other.is_empty() {
             return one;
         }
@@ -256,7 +298,7 @@ impl TargetSets {
     }
 
     /// A union in which the bounds that `new` has moved are given up.
-    pub(crate) fn widen(&mut self, old: TargetSet, new: TargetSet) -> TargetSet {
+    pub fn widen(&mut self, old: TargetSet, new: TargetSet) -> TargetSet {
         let union = self.union(old, new);
         if union == old {
             return old;
@@ -282,7 +324,7 @@ impl TargetSets {
     }
 
     /// The targets after an addition of some bytes.
-    pub(crate) fn moved(&mut self, set: TargetSet, bytes: Offsets) -> TargetSet {
+    pub fn moved(&mut self, set: TargetSet, bytes: Offsets) -> TargetSet {
         if bytes == Offsets::constant(0) || set.is_empty() {
             return set;
         }
@@ -296,7 +338,7 @@ impl TargetSets {
     }
 
     /// Restricts or removes each target.
-    pub(crate) fn restricted(
+    pub fn restricted(
         &mut self,
         set: TargetSet,
         restrict: impl Fn(Target) -> Option<Target>,
@@ -307,18 +349,22 @@ impl TargetSets {
         self.of(self.get(set).iter().copied().filter_map(restrict).collect())
     }
 
-    pub(crate) fn has_class(&self, set: TargetSet, class: Class) -> bool {
+    /// Whether a set has a target in a class.
+    #[inline]
+    pub fn has_class(&self, set: TargetSet, class: Class) -> bool {
         self.get(set).binary_search_by_key(&class, |target| target.class).is_ok()
     }
 
     /// Whether two sets have a class in common.
-    pub(crate) fn intersect(&self, one: TargetSet, other: TargetSet) -> bool {
+    #[inline]
+    pub fn intersect(&self, one: TargetSet, other: TargetSet) -> bool {
         self.digests[one.0 as usize].0 & self.digests[other.0 as usize].0 != 0
             && (one == other || self.get(one).iter().any(|it| self.has_class(other, it.class)))
     }
 
     /// The class of a set that has only one.
-    pub(crate) fn only_class(&self, set: TargetSet) -> Option<Class> {
+    #[inline]
+    pub fn only_class(&self, set: TargetSet) -> Option<Class> {
         let targets = self.get(set);
         let class = targets.first()?.class;
         (targets.last()?.class == class).then_some(class)

@@ -11,32 +11,36 @@ use numeric::Interval;
 use crate::form::{Form, Symbol};
 
 /// The most inequalities of a state.
-pub(crate) const MAX_RELATIONS: usize = 32;
+pub const MAX_RELATIONS: usize = 32;
 /// The most consequences that are added with an inequality.
 const MAX_CHAINS: usize = 2;
 /// No symbol is greater. It stands in for the size of the object of a null pointer.
-pub(crate) const HUGE: i128 = 1 << 90;
+pub const HUGE: i128 = 1 << 90;
+/// No execution without undefined behaviour moves a pointer by so many elements.
+pub const FAR: i128 = 1 << 66;
 
 /// No execution has the state.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Infeasible;
+pub struct Infeasible;
 
 /// A set of integers.
 #[derive(Clone, Copy, Debug)]
-pub(crate) struct Range {
-    pub(crate) interval: Interval,
+pub struct Range {
+    /// The least and the greatest of them.
+    pub interval: Interval,
     /// The nearest bounds that comparisons have suggested, to which a widening goes first (Simon and King,
     /// *Widening Polyhedra with Landmarks*, 2006). They have no meaning.
-    pub(crate) landmarks: Interval,
+    pub landmarks: Interval,
     /// Those of the lowest 64 bits that may be 1.
-    pub(crate) mask: u64,
-    pub(crate) excludes_zero: bool,
+    pub mask: u64,
+    /// Whether 0 is not among them, although the interval may contain it.
+    pub excludes_zero: bool,
     /// How often conditions have been about it. A loop that tests it may have it in its invariant.
-    pub(crate) tests: u32,
+    pub tests: u32,
     /// For reports: the store that has given a field this range.
-    pub(crate) store: Option<EdgeId>,
+    pub store: Option<EdgeId>,
     /// For reports: whether it is bounded only because an earlier access is taken to be valid.
-    pub(crate) is_assumed: bool,
+    pub is_assumed: bool,
 }
 
 impl PartialEq for Range {
@@ -58,7 +62,8 @@ fn mask_of(interval: Interval) -> u64 {
 }
 
 impl Range {
-    pub(crate) fn new(interval: Interval) -> Self {
+    /// All numbers of an interval.
+    pub fn new(interval: Interval) -> Self {
         Self {
             interval,
             landmarks: Interval::TOP,
@@ -70,7 +75,8 @@ impl Range {
         }
     }
 
-    pub(crate) fn join(&self, other: &Self) -> Self {
+    /// The least range that includes both.
+    pub fn join(&self, other: &Self) -> Self {
         // The side that reaches farther says how far the join may grow.
         let lowest = if other.interval.low <= self.interval.low { other } else { self };
         let highest = if other.interval.high >= self.interval.high { other } else { self };
@@ -86,7 +92,7 @@ impl Range {
     }
 
     /// An upper bound of both that moves an unstable bound to its landmark, or else to the end of `limits`.
-    pub(crate) fn widen(&self, new: &Self, limits: Interval, uses_landmarks: bool) -> Self {
+    pub fn widen(&self, new: &Self, limits: Interval, uses_landmarks: bool) -> Self {
         let mut result = self.join(new);
         let marks = if uses_landmarks { new.landmarks } else { Interval::TOP };
         if new.interval.high > self.interval.high {
@@ -118,7 +124,7 @@ impl Range {
     }
 
     /// The values that these have in a type.
-    pub(crate) fn wrapped(&self, ty: IntTy) -> Self {
+    pub fn wrapped(&self, ty: IntTy) -> Self {
         if self.interval.fits(ty) {
             return *self;
         }
@@ -140,15 +146,16 @@ impl Range {
 
 /// The constraints on the symbols of a state.
 #[derive(Clone, PartialEq, Default, Debug)]
-pub(crate) struct Numbers {
-    pub(crate) ranges: Vec<Range>,
+pub struct Numbers {
+    /// Indexed by the symbols.
+    pub ranges: Vec<Range>,
     /// Each is at most 0. The latest one comes last.
-    pub(crate) relations: Vec<Form>,
+    pub relations: Vec<Form>,
 }
 
 impl Numbers {
     /// Any number of a range.
-    pub(crate) fn any(&mut self, mut range: Range) -> Form {
+    pub fn any(&mut self, mut range: Range) -> Form {
         if let Some(value) = range.interval.as_constant() {
             return Form::constant(value);
         }
@@ -158,7 +165,8 @@ impl Numbers {
         Form::symbol(Symbol(self.ranges.len() as u32 - 1))
     }
 
-    pub(crate) fn any_in(&mut self, interval: Interval) -> Form {
+    /// Any number of an interval.
+    pub fn any_in(&mut self, interval: Interval) -> Form {
         self.any(Range::new(interval))
     }
 
@@ -174,7 +182,7 @@ impl Numbers {
 
     /// The bounds of a form by the ranges alone.
     #[inline]
-    pub(crate) fn interval(&self, form: &Form) -> Interval {
+    pub fn interval(&self, form: &Form) -> Interval {
         let (mut least, mut most) = (form.constant, form.constant);
         for &(symbol, coefficient) in form.terms() {
             let Interval { low, high } = self.ranges[symbol.index()].interval;
@@ -186,7 +194,7 @@ impl Numbers {
     }
 
     /// An upper bound by up to `steps` inequalities. The search ends once it is at most `enough`.
-    pub(crate) fn upper(&self, form: &Form, steps: u32, enough: i128) -> i128 {
+    pub fn upper(&self, form: &Form, steps: u32, enough: i128) -> i128 {
         let mut best = self.plain_upper(form);
         let terms = form.terms();
         if steps == 0 || terms.is_empty() {
@@ -208,8 +216,13 @@ impl Numbers {
         best
     }
 
+    /// The best upper bound of a form that can be found.
+    pub fn greatest(&self, form: &Form) -> i128 {
+        self.upper(form, 2, i128::MIN)
+    }
+
     /// The bounds of a symbol by its range and by each single inequality.
-    pub(crate) fn tightened(&self, symbol: Symbol) -> Interval {
+    pub fn tightened(&self, symbol: Symbol) -> Interval {
         let own = self.ranges[symbol.index()].interval;
         let mut bounds = own;
         for relation in &self.relations {
@@ -227,7 +240,7 @@ impl Numbers {
     }
 
     /// Some consequences of the inequalities that have one symbol which is not kept, without that symbol.
-    pub(crate) fn projected(&self, is_kept: impl Fn(Symbol) -> bool) -> Vec<Form> {
+    pub fn projected(&self, is_kept: impl Fn(Symbol) -> bool) -> Vec<Form> {
         let dropped = |form: &Form| {
             form.terms().iter().copied().filter(|it| !is_kept(it.0)).exactly_one().ok()
         };
@@ -250,18 +263,23 @@ impl Numbers {
         found
     }
 
+    /// Whether an inequality has a symbol.
+    pub fn is_related(&self, symbol: Symbol) -> bool {
+        self.relations.iter().flat_map(Form::terms).any(|term| term.0 == symbol)
+    }
+
     /// Whether a form is certainly at most 0.
-    pub(crate) fn entails(&self, form: &Form) -> bool {
+    pub fn entails(&self, form: &Form) -> bool {
         self.upper(form, 1, 0) <= 0 || self.upper(form, 2, 0) <= 0
     }
 
     /// Whether `less <= greater` is certain.
-    pub(crate) fn is_at_most(&self, less: &Form, greater: &Form) -> bool {
+    pub fn is_at_most(&self, less: &Form, greater: &Form) -> bool {
         less.minus(greater).is_some_and(|difference| self.entails(&difference))
     }
 
     /// The bounds of a form by the ranges and the inequalities.
-    pub(crate) fn bounds(&self, form: &Form) -> Interval {
+    pub fn bounds(&self, form: &Form) -> Interval {
         if let Some(value) = form.as_constant() {
             return Interval::constant(value);
         }
@@ -273,7 +291,7 @@ impl Numbers {
     }
 
     /// The same, but with the least effort that shows whether the form stays within `limits`.
-    pub(crate) fn bounds_within(&self, form: &Form, limits: Interval) -> Interval {
+    pub fn bounds_within(&self, form: &Form, limits: Interval) -> Interval {
         let plain = self.interval(form);
         if plain.leq(limits) {
             return plain;
@@ -284,7 +302,7 @@ impl Numbers {
     }
 
     /// All that is known about the value of a form, given its bounds.
-    pub(crate) fn range_with(&self, form: &Form, bounds: Interval) -> Range {
+    pub fn range_with(&self, form: &Form, bounds: Interval) -> Range {
         let mut range = Range::new(bounds);
         let zeros = form.content().trailing_zeros();
         if (1..64).contains(&zeros) {
@@ -305,21 +323,23 @@ impl Numbers {
     }
 
     /// The store from which the widest symbol of a form has its range.
-    pub(crate) fn store_of(&self, form: &Form) -> Option<EdgeId> {
+    pub fn store_of(&self, form: &Form) -> Option<EdgeId> {
         let ranges = form.terms().iter().map(|term| &self.ranges[term.0.index()]);
         ranges.max_by_key(|range| range.interval.high - range.interval.low)?.store
     }
 
-    pub(crate) fn is_assumed(&self, form: &Form) -> bool {
+    /// For reports: whether a symbol of a form is bounded only because an access is taken to be valid.
+    pub fn is_assumed(&self, form: &Form) -> bool {
         form.terms().iter().any(|term| self.ranges[term.0.index()].is_assumed)
     }
 
     /// Notes that a form has failed a check, after which it is taken to be in range.
-    pub(crate) fn note_failure(&mut self, form: &Form) {
+    pub fn note_failure(&mut self, form: &Form) {
         form.terms().iter().for_each(|term| self.ranges[term.0.index()].is_assumed = true);
     }
 
-    pub(crate) fn range(&self, form: &Form) -> Range {
+    /// The values that a form may have.
+    pub fn range(&self, form: &Form) -> Range {
         self.range_with(form, self.bounds(form))
     }
 
@@ -341,7 +361,7 @@ impl Numbers {
     }
 
     /// Whether a form is certainly not 0.
-    pub(crate) fn excludes_zero(&self, form: &Form) -> bool {
+    pub fn excludes_zero(&self, form: &Form) -> bool {
         match form.as_term() {
             Some((symbol, _))
                 if form.constant == 0 && self.ranges[symbol.index()].excludes_zero =>
@@ -353,7 +373,7 @@ impl Numbers {
     }
 
     /// The form without the symbols that have only one value.
-    pub(crate) fn folded(&self, form: &Form) -> Form {
+    pub fn folded(&self, form: &Form) -> Form {
         let value = |symbol: Symbol| self.ranges[symbol.index()].interval.as_constant();
         if form.terms().iter().all(|term| value(term.0).is_none()) {
             return *form;
@@ -363,7 +383,7 @@ impl Numbers {
     }
 
     /// Restricts the state to `form <= 0`.
-    pub(crate) fn assume(&mut self, form: &Form) -> Result<(), Infeasible> {
+    pub fn assume(&mut self, form: &Form) -> Result<(), Infeasible> {
         let form = self.folded(form).normalised();
         let least = -self.plain_upper(&form.negated());
         if least > 0 {
@@ -408,7 +428,7 @@ impl Numbers {
 
     /// The same, and adds its consequences with the latest inequalities between two symbols. So `length <=
     /// capacity` and `capacity <= size` leave both steps of a later proof for other inequalities.
-    pub(crate) fn assume_with_chains(&mut self, form: &Form) -> Result<(), Infeasible> {
+    pub fn assume_with_chains(&mut self, form: &Form) -> Result<(), Infeasible> {
         let opposite = form.negated();
         let chain = |known: &Form| {
             let (ours, theirs) = shared_term(opposite.terms(), known.terms())?;
@@ -429,18 +449,20 @@ impl Numbers {
     }
 
     /// Restricts the state to `less <= greater`, if that can be expressed.
-    pub(crate) fn assume_at_most(&mut self, less: &Form, greater: &Form) -> Result<(), Infeasible> {
+    pub fn assume_at_most(&mut self, less: &Form, greater: &Form) -> Result<(), Infeasible> {
         less.minus(greater).map_or(Ok(()), |difference| self.assume(&difference))
     }
 
-    pub(crate) fn assume_within(&mut self, form: &Form, range: Interval) -> Result<(), Infeasible> {
+    /// Restricts the state to the values of a form that lie in `range`.
+    pub fn assume_within(&mut self, form: &Form, range: Interval) -> Result<(), Infeasible> {
         if let Some(high) = range.upper() {
             self.assume(&form.shifted(-high))?;
         }
         range.lower().map_or(Ok(()), |low| self.assume(&form.negated().shifted(low)))
     }
 
-    pub(crate) fn assume_nonzero(&mut self, form: &Form) -> Result<(), Infeasible> {
+    /// Restricts the state to `form != 0`, as far as that can be expressed.
+    pub fn assume_nonzero(&mut self, form: &Form) -> Result<(), Infeasible> {
         if self.entails(form) {
             return self.assume(&form.shifted(1));
         }
@@ -456,7 +478,7 @@ impl Numbers {
     }
 
     /// Adds a fact that always holds. Ignoring a contradiction only loses precision.
-    pub(crate) fn learn(&mut self, form: Option<Form>, range: Interval) {
+    pub fn learn(&mut self, form: Option<Form>, range: Interval) {
         let Some(form) = form else { return };
         let known = self.interval(&form);
         // Otherwise the fact would count as a landmark.

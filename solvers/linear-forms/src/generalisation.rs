@@ -12,9 +12,7 @@ use rustc_hash::{FxBuildHasher, FxHashMap};
 use smallvec::SmallVec;
 
 use crate::form::{Form, MAX_COEFFICIENT, Symbol};
-use crate::join::{Purpose, Witness};
-use crate::numbers::{HUGE, MAX_RELATIONS, Numbers, Range};
-use crate::state::FAR;
+use crate::numbers::{FAR, HUGE, MAX_RELATIONS, Numbers, Range};
 
 /// The widenings after which landmarks are ignored, and after which inequalities are given up.
 const LAST_LANDMARKS: u32 = 4;
@@ -29,6 +27,54 @@ const MAX_SLACK: i128 = 1 << 12;
 /// The most by which an inequality is taken to change in each iteration.
 const MAX_STEP: i128 = 64;
 
+/// What a join is for.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Purpose {
+    /// Two paths meet.
+    Merge,
+    /// The first state is a candidate for a loop head, and the result of so many earlier widenings.
+    Widen(u32),
+    /// The first state is that of earlier calls of a function, or earlier returns. It is widened after
+    /// so many earlier widenings, or else joined.
+    Interface(Option<u32>),
+    /// The result is to be compared with the first state. That is of an interface if this is set.
+    Inclusion(bool),
+}
+
+impl Purpose {
+    /// How many widenings have preceded this one; `None` if it is a plain join.
+    pub fn widenings(self) -> Option<u32> {
+        match self {
+            Self::Widen(earlier) => earlier.checked_sub(1),
+            Self::Interface(earlier) => earlier,
+            Self::Merge | Self::Inclusion(_) => None,
+        }
+    }
+
+    /// Whether the states are those of the entry or the exit of a function.
+    pub fn is_interface(self) -> bool {
+        matches!(self, Self::Interface(_) | Self::Inclusion(true))
+    }
+}
+
+/// The value that stands in for a form on a side where that means nothing.
+#[derive(Clone, Copy)]
+pub enum Witness {
+    /// Its least value on the other side.
+    Least,
+    /// So much less than the greatest number. Lower bounds then hold for it, and no upper ones are kept.
+    Huge(i128),
+}
+
+/// Forms over the new symbols that are worth a look, though neither side may have an inequality for them.
+#[derive(Default)]
+pub struct Guesses {
+    /// Each is kept if it is at most 0.
+    pub inequalities: Vec<Form>,
+    /// The bounds of each are kept, if they are small.
+    pub differences: Vec<Form>,
+}
+
 struct Generalised {
     instances: [Form; 2],
     /// Its coefficient in the first form that has it.
@@ -39,7 +85,8 @@ struct Generalised {
     witnessed: Option<usize>,
 }
 
-pub(crate) struct Generalisation<'a> {
+/// A join in progress. The caller asks for a form for each pair of values, and then for the constraints.
+pub struct Generalisation<'a> {
     sides: [&'a Numbers; 2],
     purpose: Purpose,
     symbols: Vec<Generalised>,
@@ -50,7 +97,8 @@ pub(crate) struct Generalisation<'a> {
 const COUNTER: [Form; 2] = [Form::ZERO, Form::constant(1)];
 
 impl<'a> Generalisation<'a> {
-    pub(crate) fn new(sides: [&'a Numbers; 2], purpose: Purpose) -> Self {
+    /// Starts a join of two states with these constraints.
+    pub fn new(sides: [&'a Numbers; 2], purpose: Purpose) -> Self {
         Self {
             sides,
             purpose,
@@ -60,7 +108,7 @@ impl<'a> Generalisation<'a> {
     }
 
     /// A form for a distance in bytes, which at least one side has.
-    pub(crate) fn offset(&mut self, forms: [Option<Form>; 2]) -> Form {
+    pub fn offset(&mut self, forms: [Option<Form>; 2]) -> Form {
         let form = self.form(forms, Interval::new(-HUGE, HUGE), Witness::Least);
         if let Some((symbol, _)) = form.as_term() {
             let limits = &mut self.symbols[symbol.index()].limits;
@@ -70,19 +118,14 @@ impl<'a> Generalisation<'a> {
     }
 
     /// A form that is not related to any other.
-    pub(crate) fn any(&mut self, limits: Interval) -> Form {
+    pub fn any(&mut self, limits: Interval) -> Form {
         let instances = [limits.low, limits.high].map(Form::constant);
         self.symbols.push(Generalised { instances, scale: 0, limits, witnessed: None });
         Form::symbol(Symbol(self.symbols.len() as u32 - 1))
     }
 
     /// A form whose instances are the given ones, at least one of which is present. They lie within `limits`.
-    pub(crate) fn form(
-        &mut self,
-        forms: [Option<Form>; 2],
-        limits: Interval,
-        witness: Witness,
-    ) -> Form {
+    pub fn form(&mut self, forms: [Option<Form>; 2], limits: Interval, witness: Witness) -> Form {
         let (instances, scale, constant, witnessed) = match forms {
             [Some(a), Some(b)] if a == b && a.as_constant().is_some() => return a,
             [Some(a), Some(b)] => {
@@ -142,11 +185,11 @@ impl<'a> Generalisation<'a> {
         Form::term(symbol, scale as i32).shifted(constant)
     }
 
-    /// A form of the first side in terms of the new symbols so far, and its instance on the second side.
-    pub(crate) fn translated(&self, form: &Form) -> Option<(Form, Form)> {
-        let image = |symbol| (0..self.symbols.len()).find_map(|at| self.image(0, at, symbol));
+    /// A form of one side in terms of the new symbols so far, and its instance on the other side.
+    pub fn translated(&self, side: usize, form: &Form) -> Option<(Form, Form)> {
+        let image = |symbol| (0..self.symbols.len()).find_map(|at| self.image(side, at, symbol));
         let general = form.substituted(image)?;
-        Some((general, self.instance(1, &general)?))
+        Some((general, self.instance(1 - side, &general)?))
     }
 
     /// A symbol of one side in terms of the new symbol at a position, if its instance is only shifted.
@@ -160,12 +203,22 @@ impl<'a> Generalisation<'a> {
         }
     }
 
-    fn instance(&self, side: usize, form: &Form) -> Option<Form> {
+    /// What a form of the result is on one side.
+    pub fn instance(&self, side: usize, form: &Form) -> Option<Form> {
         form.substituted(|symbol| Some(self.symbols[symbol.index()].instances[side]))
     }
 
+    /// Whether a form of the result differs on the two sides by more than the names of its symbols.
+    pub fn has_moved(&self, form: &Form) -> bool {
+        let is_step = |&(symbol, _): &(Symbol, i32)| {
+            let [first, second] = &self.symbols[symbol.index()].instances;
+            first.as_symbol().is_none() || second.as_symbol().is_none()
+        };
+        form.terms().iter().any(is_step)
+    }
+
     /// The constraints of the result.
-    pub(crate) fn finish(self) -> Numbers {
+    pub fn finish(self, guesses: &Guesses) -> Numbers {
         let mut numbers =
             Numbers { ranges: Vec::with_capacity(self.symbols.len() + 16), relations: Vec::new() };
         let mut changed = Vec::new();
@@ -203,7 +256,7 @@ impl<'a> Generalisation<'a> {
             }
         }
         if self.purpose.widenings().is_none_or(|earlier| earlier < LAST_RELATIONS) {
-            self.relate(&mut numbers, &changed);
+            self.relate(&mut numbers, &changed, guesses);
         }
         numbers
     }
@@ -230,7 +283,7 @@ impl<'a> Generalisation<'a> {
     }
 
     /// Adds the inequalities that hold on both sides.
-    fn relate(&self, numbers: &mut Numbers, changed: &[usize]) {
+    fn relate(&self, numbers: &mut Numbers, changed: &[usize], guesses: &Guesses) {
         let only_keeps = match self.purpose {
             Purpose::Inclusion(_) => true,
             _ => self.purpose.widenings().is_some_and(|earlier| earlier >= LAST_LANDMARKS),
@@ -264,6 +317,25 @@ impl<'a> Generalisation<'a> {
                 for &other in &compared[..position] {
                     self.compare(numbers, [one, other], &tried);
                 }
+            }
+        }
+        for difference in guesses.differences.iter().map(|it| it.linear().normalised()) {
+            self.try_relation(numbers, difference, None, true);
+            self.try_relation(numbers, difference.negated(), None, true);
+        }
+        for guess in
+            guesses.inequalities.iter().map(Form::normalised).filter(|it| it.terms().len() > 1)
+        {
+            let holds = |side: usize| {
+                self.instance(side, &guess).is_some_and(|it| self.sides[side].entails(&it))
+            };
+            let is_widening = matches!(self.purpose, Purpose::Widen(_));
+            let is_known =
+                |known: &Form| known.has_same_terms(&guess) && known.constant >= guess.constant;
+            if (is_widening || !numbers.relations.iter().any(is_known)) && holds(0) && holds(1) {
+                // A tighter one may not survive the next widening.
+                numbers.relations.retain(|known| !known.has_same_terms(&guess));
+                numbers.relations.insert(0, guess);
             }
         }
         numbers.relations.truncate(MAX_RELATIONS);
@@ -406,6 +478,6 @@ mod tests {
         let counter = numbers.any_in(Interval::new(0, limits.high));
         let mut join = Generalisation::new([&numbers, &numbers], Purpose::Inclusion(false));
         join.form([Some(counter), Some(counter.shifted(1))], limits, Witness::Least);
-        assert_eq!(join.finish(), numbers);
+        assert_eq!(join.finish(&Guesses::default()), numbers);
     }
 }

@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: Apache-2.0
+//! A cheap relational domain of integers: each value is a short linear form over symbols, which have
+//! ranges and a few inequalities.
+//!
+//! ```
+//! use linear_forms::numbers::Numbers;
+//! use numeric::Interval;
+//!
+//! let mut numbers = Numbers::default();
+//! let [index, length] = [(); 2].map(|()| numbers.any_in(Interval::new(0, 100)));
+//! numbers.assume_at_most(&index.shifted(1), &length).expect("there is such an index");
+//! assert_eq!(numbers.bounds(&index), Interval::new(0, 99));
+//! assert!(numbers.is_at_most(&index, &length));
+//! ```
+
+pub mod form;
+pub mod generalisation;
+pub mod numbers;
