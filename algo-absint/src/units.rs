@@ -26,9 +26,8 @@ const ALLOCATOR_FACTOR: u64 = 8;
 const MAX_INLINED_MODEL: u64 = 60;
 /// A pass gives up after so many rounds.
 const MAX_ROUNDS: u32 = 2000;
-/// The most rounds in a row from which the costly units are left out.
-const MAX_PARTIAL_ROUNDS: u32 = 4;
-/// The part of the cost of all stale units that such a round may have.
+/// The costly units are left out of every other round, which may have this part of the cost of all stale
+/// units. So the cheap ones have settled when the costly ones read their results.
 const PARTIAL_SHARE: u64 = 5;
 
 /// The last analysis of a unit.
@@ -104,7 +103,7 @@ impl<D: Interpretable> Pass<'_, D> {
 
     /// Analyses units until none is stale.
     pub(crate) fn each_unit(&mut self, start: &Body) -> Result<(), Stop> {
-        let mut partial_rounds = 0;
+        let mut is_partial = false;
         for _ in 0..MAX_ROUNDS {
             let stale = self.units().stale();
             if stale.is_empty() {
@@ -114,11 +113,9 @@ impl<D: Interpretable> Pass<'_, D> {
             }
             let costly = self.rounds.costly(&stale);
             self.rounds.visited.clear();
-            if partial_rounds < MAX_PARTIAL_ROUNDS && costly.len() < stale.len() {
-                partial_rounds += 1;
+            is_partial = !is_partial && costly.len() < stale.len();
+            if is_partial {
                 self.rounds.visited.extend(costly);
-            } else {
-                partial_rounds = 0;
             }
             for unit in stale {
                 if !self.rounds.visited.contains(&unit) {

@@ -5,6 +5,8 @@
 //! *committed*: when other code may read it, or the state loses track of it. So the invariant need not
 //! hold while one object is being changed (Su, Navas, Gurfinkel and Garcia-Contreras, 2025).
 
+use std::cell::LazyCell;
+
 use cfa::{IntTy, Scope};
 use cpa_heap_values::flags::{FieldId, Flags};
 use cpa_heap_values::hull::Values;
@@ -34,13 +36,12 @@ impl State {
     ) -> Places {
         let data = self.object(object);
         let (delta, mut places) = (self.offsets(offset), Places::new());
-        let absolute = match data.before.as_constant() {
-            Some(_) => Interval::TOP,
-            None => {
-                data.before.plus(1, offset).map_or(Interval::TOP, |sum| self.numbers.bounds(&sum))
-            }
-        };
-        let mut rest = None;
+        // These are costly, and not needed for constant offsets.
+        let bounds = LazyCell::new(|| {
+            let sum = data.before.plus(1, offset).filter(|_| data.before.as_constant().is_none());
+            let absolute = sum.map_or(Interval::TOP, |sum| self.numbers.bounds(&sum));
+            (absolute, self.least_room(object, offset).max(bytes.into()))
+        });
         for index in 0..heap.sets.get(data.targets).len() {
             let target = heap.sets.get(data.targets)[index];
             if (target.offsets.stride, delta.stride) == (0, 0)
@@ -49,8 +50,7 @@ impl State {
                 places.push(Place::scalar(target.class, at, bytes));
                 continue;
             }
-            let rest =
-                *rest.get_or_insert_with(|| self.least_room(object, offset).max(bytes.into()));
+            let (absolute, rest) = *bounds;
             let inside = Interval::at_most(heap.size(target.class).high - rest);
             let offsets = target.offsets.plus(delta).within(inside.meet(absolute));
             places.extend(offsets.and_then(|offsets| Place::at(target.class, offsets, bytes)));

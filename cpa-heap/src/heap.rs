@@ -90,6 +90,7 @@ pub(crate) struct Heap {
     /// The field that has each place.
     known: FxHashMap<Place, FieldId>,
     fixed_values: FxHashMap<Place, Values>,
+    fixed_offsets: FxHashMap<(Place, u8), Option<Interval>>,
     pub(crate) fixed_lengths: FxHashMap<Class, Option<i128>>,
     /// The units that depend on all classes and all their fields.
     pub(crate) census_readers: Readers,
@@ -119,6 +120,7 @@ impl Heap {
             relations: Vec::new(),
             known: FxHashMap::default(),
             fixed_values: FxHashMap::default(),
+            fixed_offsets: FxHashMap::default(),
             fixed_lengths: FxHashMap::default(),
             census_readers: Readers::default(),
             exposure: Exposure::default(),
@@ -344,13 +346,19 @@ impl Heap {
     }
 
     /// The hull of those offsets of a place at which a class with fixed contents may have a byte.
-    pub(crate) fn offsets_of_byte(&self, place: Place, byte: u8) -> Option<Interval> {
+    pub(crate) fn offsets_of_byte(&mut self, place: Place, byte: u8) -> Option<Interval> {
+        if let Some(&known) = self.fixed_offsets.get(&(place, byte)) {
+            return known;
+        }
         let object = self.class(place.class).declared().expect("only declared objects are fixed");
         let initialisers = Initialisers { module: self.module(), contents: &self.tables.initial };
         let offsets = (place.first..=place.last).step_by(place.stride.max(1) as usize);
         let may_have =
             |&at: &i64| initialisers.number(object, at, 1).is_none_or(|it| it == byte.into());
-        offsets.filter(may_have).map(|at| Interval::constant(at.into())).reduce(Interval::join)
+        let found = offsets.filter(may_have).map(|at| Interval::constant(at.into()));
+        let hull = found.reduce(Interval::join);
+        self.fixed_offsets.insert((place, byte), hull);
+        hull
     }
 
     /// The fields that a write to a place may change.

@@ -25,8 +25,8 @@ const WIDENING_DELAY: u32 = 2;
 /// The most cells that are passed to a function, and back.
 const MAX_PASSED_CELLS: usize = 16;
 
-/// A function gets no further unit once its units have so many edges together.
-const MAX_CLONED_EDGES: usize = 1500;
+/// The most edges of all units of a function but one, which serves the other calls.
+const MAX_CLONED_EDGES: usize = 600;
 /// The same for a call that passes a temporary object, as one with variable arguments does. A join of
 /// those would lose their types.
 const MAX_VARIADIC_EDGES: usize = 40_000;
@@ -135,6 +135,8 @@ impl State {
             // After the first analysis of the callee, this call is analysed again. Until then, a cell
             // need not be committed that is about to be freed, or whose relations are broken for a moment.
             let used = match uses {
+                // It would be neither committed nor passed.
+                _ if !cell.is_dirty && cell.offset.as_constant().is_none() => false,
                 Some(uses) => self.is_among(heap, &cell, uses, Flags::all()),
                 None => {
                     !is_unowned
@@ -487,7 +489,7 @@ impl HeapDomain {
         };
         let has_temporary = context.iter().any(is_temporary);
         let most = if has_temporary { MAX_VARIADIC_EDGES } else { MAX_CLONED_EDGES };
-        if !known.contains_key(&context) && known.len() * size > most {
+        if !known.contains_key(&context) && (known.len() + 1) * size > most {
             context.clear();
         }
         *known.entry(context).or_insert(Unit::new(self.units.len()))
