@@ -166,7 +166,7 @@ const MAX_CASES: usize = 4;
 type Test<D> = fn(&SelfCheck, &Cx, &Claims<'_, D>) -> Result<(), Stop>;
 
 /// The part of the remaining time after which a companion gives way to the other passes.
-const COMPANION_SHARE: f64 = 0.85;
+const COMPANION_SHARE: f64 = 0.95;
 
 /// An analysis in another domain, which adds to the findings of an [`Analyser`].
 pub(crate) trait Companion {
