@@ -83,9 +83,12 @@ impl State {
         let how = Write { is_strong, source, store: cell.provenance.cause, cause, tags: None };
         self.guess_relations(heap, &cell, &places);
         self.guess_tag(heap, &cell, &places, &values);
-        for place in places {
+        for &place in &places {
             let tags = self.commit_to_variants(heap, &cell, place);
             self.write(heap, &cell, place, &values, Write { tags, ..how });
+        }
+        for place in places {
+            self.commit_tag(heap, &cell, place);
         }
     }
 

@@ -267,8 +267,15 @@ fn reconcile(heap: &mut Heap, sides: &mut [&mut State; 2], pairs: &[[Side; 2]], 
             if let [Some(one), Some(other)] = found.positions
                 && sides[0].cells[one].is_dirty != sides[1].cells[other].is_dirty
             {
-                sides[0].make_dirty(heap, one);
-                sides[1].make_dirty(heap, other);
+                let (side, at) = if sides[0].cells[one].is_dirty { (0, one) } else { (1, other) };
+                if sides[side].is_tag(heap, at) {
+                    // The commit of a joined tag would mix the variants of both sides.
+                    sides[side].commit(heap, at);
+                    has_changed = true;
+                } else {
+                    sides[0].make_dirty(heap, one);
+                    sides[1].make_dirty(heap, other);
+                }
             }
         }
         is_first = false;

@@ -252,10 +252,15 @@ impl State {
             return Some(self.retag(heap, tag, cell, place));
         }
         let at = self.tag_cell(heap, cell.location(), place)?;
-        if self.cells[at].is_dirty {
+        Some(self.range_of_tag(&self.cells[at]))
+    }
+
+    /// Commits the tag of a member that has just been committed to the variants for its new value.
+    pub(crate) fn commit_tag(&mut self, heap: &mut Heap, member: &Cell, place: Place) {
+        let tag = self.tag_cell(heap, member.location(), place);
+        if let Some(at) = tag.filter(|&at| self.cells[at].is_dirty) {
             self.commit(heap, at);
         }
-        Some(self.range_of_tag(&self.cells[at]))
     }
 
     /// Adds what the members hold to the variants for the new value of their tag, and returns that.
@@ -265,16 +270,26 @@ impl State {
             let member = heap.field(field).place;
             let Some(distance) = tag.distance(member) else { continue };
             let offset = cell.offset.shifted((-distance).into());
-            // A clean cell may have the value in another form than its field, as a number that was loaded
-            // as a pointer has. The variants must have the form of the field, which they restrict.
-            let found = self.find_cell(cell.object, &offset, member.bytes);
-            let values = match found.filter(|&at| self.cells[at].is_dirty) {
-                Some(at) => self.abstracted(heap, &self.cells[at].value.clone()),
+            let values = match self.find_cell(cell.object, &offset, member.bytes) {
+                Some(at) => self.values_for_variant(heap, self.cells[at], member),
                 None => self.values_at(heap, member).0,
             };
             heap.extend_variants(field, tags, &values);
         }
         tags
+    }
+
+    /// The values of a cell in the form in which the field at a place has them, since a variant can only
+    /// restrict those. A clean cell may have another form, as a number has that was loaded as a pointer.
+    fn values_for_variant(&mut self, heap: &mut Heap, cell: Cell, place: Place) -> Values {
+        let own = self.abstracted(heap, &cell.value);
+        if cell.is_dirty {
+            return own;
+        }
+        let all = self.values_at(heap, place).0;
+        let is_included = all.flags.contains(own.flags - UNTRACKED)
+            && all.hull.join(&own.hull, &mut heap.sets) == all.hull;
+        if is_included { own } else { all }
     }
 
     /// The values that the tags in a new object have.
@@ -344,6 +359,16 @@ impl State {
                 heap.propose_tag(tag);
             }
         }
+    }
+
+    /// Whether the cell at a position may be the tag of its object.
+    pub(crate) fn is_tag(&self, heap: &mut Heap, at: usize) -> bool {
+        let cell = &self.cells[at];
+        self.may_have_tag(heap, cell.object)
+            && self
+                .places_of(heap, cell)
+                .into_iter()
+                .any(|place| heap.class(place.class).tag.is_some_and(|tag| tag.includes(place)))
     }
 
     /// Whether an object may be of a class that has a tag.

@@ -303,3 +303,39 @@ fn function_of_the_program_has_no_summary_of_the_library() {
         int main(void) { return table[strlen(\"\")]; }";
     assert!(!open_lines(text, UNITS).is_empty());
 }
+
+#[test]
+fn tag_that_is_written_after_its_member() {
+    let text = "struct slot { int is_text; union { long number; char *text; } as; } slots[8];
+        void clear(struct slot *slot) { if (slot->is_text) free(slot->as.text); @ }
+        int main(void) {
+          while (nondet_int()) {
+            struct slot *slot = &slots[nondet_int() & 7];
+            if (nondet_int()) { clear(slot); slot->is_text = (slot->as.text = malloc(4)) != 0; }
+            else if (nondet_int()) { clear(slot); slot->as.number = nondet_int(); }
+            else if (slot->is_text) slot->as.text[3] = 1;
+          }
+        }";
+    check(text, "slot->is_text = 0;", "");
+}
+
+#[test]
+fn tagged_tree() {
+    let text = "struct node { int is_pair; union { unsigned leaf; struct { struct node *left, *right; }; }; };
+        struct node *parse(void) {
+          struct node *node = malloc(sizeof *node);
+          if (!node) exit(1);
+          node->is_pair = nondet_int() == '(';
+          if (!node->is_pair) { node->leaf = nondet_int(); return node; }
+          node->left = parse();
+          node->right = parse();
+          return node;
+        }
+        unsigned sum(const struct node *node) {
+          if (@node->is_pair) return node->leaf;
+          unsigned left = sum(node->left);
+          return left + sum(node->right);
+        }
+        int main(void) { return sum(parse()) & 1; }";
+    check(text, "!", "");
+}
