@@ -317,6 +317,8 @@ impl Membership<'_> {
             if let Some(instance) = instance.filter(|&it| self.execution.is_live(it))
                 && let [class] = self.classes_of(instance, object.targets)[..]
                 && object.pending.is_none()
+                // The flags of `argv` describe it as it is once the start-up code has filled it.
+                && !(object.is_private() && self.heap.class(class).is_vector)
                 && !(object.flags.contains(Flags::SUPERSEDED) && self.heap.class(class).is_renewed)
             {
                 self.fields_of(instance, class).map_err(|why| format!("in an object, {why}"))?;
