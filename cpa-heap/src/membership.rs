@@ -92,9 +92,15 @@ impl State {
                 .iter()
                 .any(|cell| heap.sets.has_class(other.object(cell.object).targets, class))
         };
+        // The contents of a new object may replace the flags of its class when it is settled.
+        let has_pending_object = |class| {
+            let mut pending = other.objects.iter().filter(|object| object.pending.is_some());
+            pending.any(|object| heap.sets.has_class(object.targets, class))
+        };
         let has_flags = |field: FieldId| {
             self.changes.set.get(field).contains(other.changes.set.get(field))
                 || has_cell(heap.field(field).place.class)
+                || has_pending_object(heap.field(field).place.class)
         };
         (0..heap.fields.len() as u32).map(FieldId).all(has_flags)
             && self.frames.iter().zip(&other.frames).all(includes)
