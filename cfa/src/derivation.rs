@@ -19,6 +19,15 @@ use crate::ids::{EdgeId, ExprId, NodeId, ObjectId};
 use crate::objects::{Module, PointerExpr};
 use crate::program::Program;
 
+/// The indices of the edges of an operand, and of those of all operands to its left.
+#[derive(Clone, Debug)]
+pub struct UnsequencedEdges {
+    /// They are evaluated first.
+    pub left: std::ops::Range<usize>,
+    /// A compiler may as well start with these.
+    pub right: std::ops::Range<usize>,
+}
+
 /// A module, and what has become of its nodes and edges in a program.
 #[derive(Clone, Debug)]
 pub struct Derivation {
@@ -32,6 +41,8 @@ pub struct Derivation {
     pub nodes: Vec<Option<NodeId>>,
     /// The guards of the program, each with the edge of the module that it checks.
     pub guards: Vec<(Guard, usize)>,
+    /// The edges of the module that evaluate two operands in an order that C leaves unspecified.
+    pub unsequenced: Vec<UnsequencedEdges>,
     /// For replay, the index in the module of each edge of the program that reads an input or allocates.
     pub input_edges: FxHashMap<EdgeId, usize>,
     /// The input of the passes, a `cfa_passes::Lowered`, if loop abstraction may run them again.

@@ -59,7 +59,7 @@ pub mod verify;
 
 pub use checks::{Category, Fault, Faults, Guard, Operands};
 pub use construct::Construct;
-pub use derivation::Derivation;
+pub use derivation::{Derivation, UnsequencedEdges};
 pub use eval::{Undefined, eval};
 pub use exprs::Exprs;
 pub use function_key::FunctionKey;

@@ -286,9 +286,17 @@ impl<T: Copy> Rewriter<T> {
                 guards.extend(edges.map(|&edge| (guard.clone(), edge)));
             }
         }
-        let (replay_graph, input_edges) = (module.graph.clone(), FxHashMap::default());
-        program.derivation =
-            Derivation { module, replay_graph, nodes, guards, input_edges, lowered: None }.into();
+        let derivation = Derivation {
+            replay_graph: module.graph.clone(),
+            module,
+            nodes,
+            guards,
+            // Statuses are reported for the original program.
+            unsequenced: Vec::new(),
+            input_edges: FxHashMap::default(),
+            lowered: None,
+        };
+        program.derivation = derivation.into();
         debug_assert_eq!(crate::verify::verify(&program), Ok(()));
         let tagged = finished.edge_map.iter().zip(tags).filter_map(|(&id, tag)| Some((id?, tag)));
         (program, tagged.collect())

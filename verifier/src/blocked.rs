@@ -2,7 +2,8 @@
 //! Proofs that an open check blocks: of code that is dead only because every execution that leads to
 //! it fails that check, and by searches that have not seen the effect of an access on the way.
 //! Dead code after a call of a skipped function is blocked too. What a search proves after a violation
-//! counts as dead code until an execution is found that gets there.
+//! counts as dead code until an execution is found that gets there. An open check also blocks those
+//! that it may hide in another operand of its expression.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
@@ -13,6 +14,7 @@ use cpa_core::{Check, CheckId, CheckKind, Cx, Outcome, Reason, Verdict};
 
 use crate::paths::{Labels, Paths};
 use crate::search::Run;
+use crate::unsequenced::hiding_checks;
 use crate::vacuity::goal_kind;
 use crate::{AlarmCause, Error, Until, Verifier};
 
@@ -56,6 +58,7 @@ impl<'a> Run<'a> {
             Some(feasible) => continuations(program, feasible, &open),
             None => Vec::new(),
         };
+        let hiding = hiding_checks(program, &proved, &open);
         let cut_off = paths.following_within(continuations, |node| !self.may_reach(node));
         let after_access = self.after_unknown_accesses(&paths, &open);
         let results = Vec::from_iter(self.facts.results::<PassResult>());
@@ -80,6 +83,8 @@ impl<'a> Run<'a> {
                         None
                     }
                 }
+            } else if let Some(other) = hiding.get(&check.id) {
+                Some(other.span)
             } else if interpreted.contains(&check.id)
                 || searched.is_empty() && check.tests.iter().any(|test| is_left(&test))
             {

@@ -62,6 +62,7 @@ pub mod schedule;
 mod search;
 mod task;
 mod undefined;
+mod unsequenced;
 mod vacuity;
 
 pub use algo_absint::{Alarm, CallStatus, Cause as AlarmCause, SelfCheck, Tested};

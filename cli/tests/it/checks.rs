@@ -161,3 +161,16 @@ fn check_in_a_small_function_has_a_status_for_each_call() {
     assert_eq!(column(calls, "line"), json!([6, 7, 8]));
     assert_eq!(column(calls, "status"), json!(["proved", "proved", "unknown"]));
 }
+
+/// gcc evaluates the last argument first, so AddressSanitizer reports line 7.
+#[test]
+fn an_open_check_blocks_those_of_later_operands() {
+    let text = "#include <stdlib.h>\nint sum(int a, int b) { return a ^ b; }\nint input(void);\n\
+        int main(void) {\n  int *p = calloc(2, sizeof *p); if (!p) return 0; if (input()) free(p);\n\
+          int s = sum(p[0],\n p[1]);\n  return s ^ p[1];\n}\n";
+    let printed = verify_text(text, &["--json"]).0.parse::<Value>().unwrap();
+    let checks = printed["checks"].as_array().unwrap().iter();
+    let lifetimes = Value::from_iter(checks.filter(|it| it["kind"] == "use-after-free").cloned());
+    assert_eq!(column(&lifetimes, "line"), json!([6, 7, 8]));
+    assert_eq!(column(&lifetimes, "status"), json!(["violated", "blocked", "proved"]));
+}

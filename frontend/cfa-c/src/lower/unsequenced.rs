@@ -48,17 +48,14 @@ impl Lower<'_> {
         value: &mut Val,
         range: Range,
     ) {
-        if self.follows_call(begin, middle)
+        if !self.before_start
+            && !self.at_file_scope()
+            && self.graph.has_call(begin.edge..middle)
             && let Val::Int(expr, ty) = value
             && self.exprs.vars(*expr).into_iter().any(|var| is_shared(&self.vars[var.index()]))
         {
             *expr = self.saved_as(*expr, ty, range);
         }
-    }
-
-    /// Whether the operands of a group before the edge `end` contain a call.
-    fn follows_call(&self, begin: OperandStart, end: usize) -> bool {
-        !self.before_start && !self.at_file_scope() && self.graph.has_call(begin.edge..end)
     }
 
     /// Records that only one of the evaluation orders of an expression is analysed. Returns the
@@ -86,7 +83,11 @@ impl Lower<'_> {
         {
             self.emit(op, range);
         }
-        if !self.follows_call(begin, between.right.end) {
+        if self.before_start || self.at_file_scope() {
+            return;
+        }
+        self.annotations.sequencing.note_edges(left_edges.clone(), between.right.clone());
+        if !self.graph.has_call(begin.edge..between.right.end) {
             return;
         }
         let left = Operand { saves: between.saves, ..self.operand(left_edges, between.node, left) };

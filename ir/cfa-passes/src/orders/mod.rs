@@ -39,6 +39,8 @@ pub const UNSPECIFIED_ORDER: &str = "unspecified order of evaluation";
 pub struct Sequencing {
     /// The operands, in the order in which their evaluation ends.
     pub pairs: Vec<Unsequenced>,
+    /// The edges of all such operands, also of those without calls.
+    pub(crate) edges: Vec<cfa::UnsequencedEdges>,
     /// The models of `qsort` and `bsearch` that are called, each with its variant for any order.
     pub sorts: Vec<(FuncId, FuncId)>,
     /// The functions that end the process, if what follows is checked.
@@ -55,6 +57,15 @@ pub struct Sequencing {
     pub(crate) dispatchers: Vec<FuncId>,
     /// The copies and fills that were expanded early.
     pub(crate) expanded: Expansions,
+}
+
+impl Sequencing {
+    /// Records the edges of an operand, and those of all operands to its left.
+    pub fn note_edges(&mut self, left: Range<usize>, right: Range<usize>) {
+        if !left.is_empty() && !right.is_empty() {
+            self.edges.push(cfa::UnsequencedEdges { left, right });
+        }
+    }
 }
 
 /// Two unsequenced evaluations, at least one of which contains a call.
