@@ -130,11 +130,15 @@ impl Run<'_> {
                     self.read_passes();
                     break;
                 }
-            } else if self.is_too_large(share) {
-                // Each search compiles the program again, so one long search is best.
-                self.fall_back(&cx.share(share.max(owed)), opening)?;
             } else {
-                self.search_rest(&cx.share(share))?;
+                // The passes beside a search use as much CPU time again.
+                let factor = if self.has_core_for_passes() { 2 } else { 1 };
+                if self.is_too_large(share) {
+                    // Each search compiles the program again, so one long search is best.
+                    self.fall_back(&cx.share(share.max(owed) * factor), opening)?;
+                } else {
+                    self.search_rest(&cx.share(share * factor))?;
+                }
             }
             let read = self.passes.latest.as_ref().map_or(0, |result| result.passes);
             if read >= opening.passes() || self.is_finished() {

@@ -131,10 +131,7 @@ pub(crate) struct Portfolio<'a, 'd> {
 
 impl<'a, 'd> Portfolio<'a, 'd> {
     pub(crate) fn new(run: &'a mut Run<'d>, problem: Problem, stages: Vec<Stage>) -> Self {
-        let cores = match run.verifier.config.cores {
-            0 => thread::available_parallelism().map_or(1, usize::from),
-            cores => cores as usize,
-        };
+        let (cores, stages) = (run.cores(), run.with_passes_beside(stages));
         let accounts = Account::of(&stages);
         let cancelled = Outcome::unknown(Reason::Stopped(Stop::Cancelled));
         Self {

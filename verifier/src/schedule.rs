@@ -87,6 +87,11 @@ impl Stage {
         Ok(Self { name: "abstract interpretation".into(), config, ..Self::default() })
     }
 
+    /// The same stage with a first time slice that has no end.
+    pub(crate) fn on_own_core(&self) -> Self {
+        Self { probe: Some(Duration::MAX), first_round: 0, ..self.clone() }
+    }
+
     /// The same stage without time slices.
     pub(crate) fn to_completion(&self) -> Self {
         Self { time_slice: None, ..self.clone() }

@@ -4,10 +4,12 @@
 //! Any other stage works on the slice of one search, and ends with it. The resident stage works on
 //! the whole program and on the facts of the run, so each portfolio takes it over from the one before.
 //! It waits after each pass of abstract interpretation until the scheduler has read the result.
+//! Given a second core, it goes on with the passes of the opening during a search.
 
 use std::ops::RangeInclusive;
 use std::sync::Arc;
 use std::sync::mpsc::{self, Receiver, Sender};
+use std::thread;
 
 use cpa_core::{Cx, Outcome, Reason, Stop};
 
@@ -63,6 +65,32 @@ impl Run<'_> {
         let problem = Problem::whole(cx, &self.decisions, self.facts.clone());
         self.handover.resident =
             Some(Runner { own_problem: Some(Arc::new(problem)), ..Runner::new(stage) });
+    }
+
+    /// The number of stages that may run at the same time.
+    pub(super) fn cores(&self) -> usize {
+        match self.verifier.config.cores {
+            0 => thread::available_parallelism().map_or(1, usize::from),
+            cores => cores as usize,
+        }
+    }
+
+    /// Whether the passes of the opening go on during a search, on a core of their own.
+    pub(crate) fn has_core_for_passes(&self) -> bool {
+        self.cores() > 1
+            && self.handover.resident.is_some()
+            && self.completed_passes() < self.passes.awaited
+    }
+
+    /// The stages of a search. If the resident one has a core of its own, it comes first.
+    pub(super) fn with_passes_beside(&self, mut stages: Vec<Stage>) -> Vec<Stage> {
+        if let Some(Runner { stage, .. }) = &self.handover.resident
+            && self.has_core_for_passes()
+        {
+            stages.retain(|other| other.name != stage.name);
+            stages.insert(0, stage.on_own_core());
+        }
+        stages
     }
 
     /// Runs the resident stage alone, until so many passes have ended or nothing is left to do.
