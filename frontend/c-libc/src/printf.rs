@@ -70,8 +70,10 @@ enum Conversion {
     WideText {
         most: Option<u64>,
     },
-    /// An unmodelled conversion.
-    Any,
+    /// An unmodelled conversion, with a bound on its number of characters if it has one.
+    Any {
+        longest: Option<u64>,
+    },
 }
 
 /// The padding of a field.
@@ -114,8 +116,16 @@ fn pieces(format: &[u8], is_wide: bool) -> Option<Vec<Directive>> {
             (b's', _) if length.is_empty() => Conversion::Text { most: precision },
             (b'c', _) if is_wide && length == b"l" => Conversion::WideCharacter,
             (b's', _) if is_wide && length == b"l" => Conversion::WideText { most: precision },
-            (b'd' | b'i' | b'u' | b'x' | b'X' | b'o' | b'p', _) => Conversion::Any,
-            (b'e' | b'f' | b'g' | b'a' | b'E' | b'F' | b'G' | b'A', _) => Conversion::Any,
+            (b'd' | b'i' | b'u' | b'x' | b'X' | b'o' | b'p', _) => {
+                // 64 bits have 22 octal digits. A sign and `0x` may precede them, and a locale adds more.
+                let digits = if matches!(conversion, b'x' | b'X' | b'p') { 16 } else { 22 };
+                let longest = digits.max(precision.unwrap_or(0)) + if plain { 2 } else { 3 };
+                let has_locale = flags.iter().any(|flag| b"'I".contains(flag));
+                Conversion::Any { longest: (!has_locale).then_some(longest.max(width)) }
+            }
+            (b'e' | b'f' | b'g' | b'a' | b'E' | b'F' | b'G' | b'A', _) => {
+                Conversion::Any { longest: None }
+            }
             _ => return None,
         };
         let fill = match (flags.contains(&b'-'), flags.contains(&b'0'), kind) {
@@ -137,7 +147,7 @@ fn is_universal(directive: &Directive) -> bool {
         Conversion::Text { most } => most.is_none_or(|most| most < 256),
         Conversion::Character | Conversion::WideCharacter | Conversion::WideText { .. } => true,
         // It may leave its argument to the next conversion.
-        Conversion::Any => false,
+        Conversion::Any { .. } => false,
     };
     has_kind && width < 256
 }
@@ -177,9 +187,9 @@ fn print_literal(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
         false => literal_format(call.ast, *args.get(at)?)?,
     };
     let pieces = interpreted(&format, is_wide, out.machine())?;
-    let is_exact = !pieces
-        .iter()
-        .any(|piece| matches!(piece, Directive::Argument(Argument { kind: Conversion::Any, .. })));
+    let is_exact = !pieces.iter().any(|piece| {
+        matches!(piece, Directive::Argument(Argument { kind: Conversion::Any { .. }, .. }))
+    });
     if args.len() < at + 1 + count_arguments(&pieces)
         || (to_stream && (call.usage == Usage::Discarded || !is_exact))
     {
@@ -397,7 +407,14 @@ fn print_argument(
         size_type.clone(),
     );
     let end = match printable(out, kind, &value) {
-        None => print(out, "__print_any", target, start.clone(), Vec::new()),
+        None => {
+            let longest = match kind {
+                Conversion::Any { longest: Some(longest) } => longest.into(),
+                _ => out.machine().size_type().max(),
+            };
+            let longest = out.constant(longest, size_type.clone());
+            print(out, "__print_any", target, start.clone(), vec![longest])
+        }
         Some(Printable::Number { amount, negative, name }) => {
             let fill = out.constant(
                 i128::from(if fill == Padding::Zeros { b'0' } else { b' ' }),
@@ -432,7 +449,7 @@ fn printable(out: &mut impl Caller, kind: Conversion, value: &Val) -> Option<Pri
     let storage = ty.storage(out.machine()).filter(|_| ty.format().is_none())?;
     let promoted = c_sema::types::promote(storage, out.machine());
     match kind {
-        Conversion::Any => None,
+        Conversion::Any { .. } => None,
         Conversion::Text { most } | Conversion::WideText { most } => {
             let is_narrow = matches!(kind, Conversion::Text { .. });
             let name = if is_narrow { "__print_text" } else { "__print_wide_text" };
@@ -543,7 +560,7 @@ mod tests {
             assert!(
                 matches!(
                     of(format).unwrap()[0],
-                    Directive::Argument(Argument { kind: Conversion::Any, .. })
+                    Directive::Argument(Argument { kind: Conversion::Any { .. }, .. })
                 ),
                 "{format}"
             );

@@ -80,7 +80,7 @@ pub(crate) fn scan(source: &str, unused: &[(u32, u32)]) -> Result<Prepass, Parse
         typedef_at: None,
         declaration: 0,
         closed: None,
-        declares_static_assert: false,
+        declared_keywords: FxHashSet::default(),
         at: 0,
         open: Vec::new(),
         before: [Token::Start; 2],
@@ -172,7 +172,8 @@ struct Scanner<'s> {
     declaration: usize,
     /// The bracket that was closed last.
     closed: Option<OpenBracket>,
-    declares_static_assert: bool,
+    /// The keywords of C23 that the program has declared as names.
+    declared_keywords: FxHashSet<Vec<u8>>,
     /// The stack of unclosed brackets.
     open: Vec<OpenBracket>,
     /// The lookbehind of three tokens, most recent first.

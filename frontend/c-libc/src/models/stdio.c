@@ -308,7 +308,7 @@ size_t __print_blanks_CHAR(CHAR *text, size_t size, size_t at, size_t width, siz
 }
 
 size_t __print_text_CHAR(CHAR *text, size_t size, size_t at, const char *from, size_t most, size_t width) {
-  if (__locale_effect(sizeof *text > 1)) return __print_any_CHAR(text, size, at);
+  if (__locale_effect(sizeof *text > 1)) return __print_any_CHAR(text, size, at, -1);
   if (width > 0) at = __print_blanks_CHAR(text, size, at, width, strnlen(from, most));
   for (size_t i = 0; i < most && from[i]; i++) {
     // It has no wide character, so the call fails as if the buffer were full.
@@ -354,10 +354,11 @@ size_t __print_hexadecimal_BYTES_CHAR(CHAR *text, size_t size, size_t at, uintBI
   return at;
 }
 
-// Over-approximates a conversion.
-size_t __print_any_CHAR(CHAR *text, size_t size, size_t at) {
+// Over-approximates a conversion of at most so many characters.
+size_t __print_any_CHAR(CHAR *text, size_t size, size_t at, size_t longest) {
   __clobber_errno();
-  while (__unmodelled_int()) at = __print_character_CHAR(text, size, at, __unmodelled_longlong());
+  for (size_t i = 0; i < longest && __unmodelled_int(); i++)
+    at = __print_character_CHAR(text, size, at, __unmodelled_longlong());
   return at;
 }
 

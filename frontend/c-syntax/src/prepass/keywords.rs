@@ -146,9 +146,17 @@ impl Scanner<'_> {
                     self.at = close;
                 }
             }
-            // Before C23, a program may declare this name.
-            b"static_assert" if !self.starts_declaration() || self.declares_static_assert => {
-                self.declares_static_assert = true
+            // Before C23, a program may declare these names.
+            word @ b"static_assert"
+                if !self.starts_declaration() || self.declared_keywords.contains(word) =>
+            {
+                self.declared_keywords.insert(word.to_vec());
+            }
+            word @ (b"constexpr" | b"thread_local")
+                if self.declared_keywords.contains(word) || self.ends_declarator(end) =>
+            {
+                self.declared_keywords.insert(word.to_vec());
+                self.base[start] = b'x';
             }
             // The declaration `int _[(condition, "message")];` may stand wherever an assertion may.
             b"_Static_assert" | b"static_assert" => {
@@ -181,6 +189,11 @@ impl Scanner<'_> {
         }
         self.push(Token::Word(start, end));
         Ok(())
+    }
+
+    /// Whether the word before `end` is followed by what may follow a declared name, but no specifier.
+    fn ends_declarator(&self, end: usize) -> bool {
+        self.src.get(self.next_token(end)).is_some_and(|next| b"=;,)(:".contains(next))
     }
 
     /// Removes the parentheses after `from` if they contain only words; returns whether it did.
