@@ -6,14 +6,15 @@ use std::sync::Arc;
 
 use cfa::{NodeId, Program, Span};
 use cfa_interp::Concretisation;
-use cpa_core::domain::{Cfg, Detail, Globals, Interpretable, Setting};
-use cpa_core::{Cx, Invariants, Stop};
+use cpa_core::domain::{Cfg, Detail, Globals, Interpretable, Parallel, Setting};
+use cpa_core::{Cx, Invariants, Stop, Workers};
 
 use itertools::Itertools;
 use rustc_hash::FxHashSet;
 
 use crate::blocks::{Body, Functions};
 use crate::findings::{Feasible, Findings, Log, Visit};
+use crate::forks::Forks;
 use crate::iterator::{Pass, Watched};
 use crate::self_check::{Claims, SelfCheck};
 
@@ -200,6 +201,7 @@ pub struct Analyser<D: Interpretable> {
     steps: u64,
     self_check: Option<Arc<SelfCheck>>,
     test: Test<D>,
+    forks: Option<Forks<D>>,
 }
 
 impl<D: Interpretable> Analyser<D> {
@@ -224,6 +226,7 @@ impl<D: Interpretable> Analyser<D> {
             steps: 0,
             self_check: None,
             test: SelfCheck::test_induction,
+            forks: None,
         }
     }
 
@@ -241,6 +244,16 @@ impl<D: Interpretable> Analyser<D> {
         D: Concretisation,
     {
         Self { test: SelfCheck::test, ..self }
+    }
+
+    /// Lets a modular pass analyse each function in a fork of the domain, and several at a time if there
+    /// are `workers`. Its results are the same with and without those.
+    #[must_use]
+    pub fn in_forks(self, workers: Option<Workers>) -> Self
+    where
+        D: Parallel,
+    {
+        Self { forks: Some(Forks::new(workers)), ..self }
     }
 
     /// What executions can do, by all passes so far.
@@ -413,7 +426,11 @@ impl<D: Interpretable> Analyser<D> {
         let result = if pass.domain.units().is_some() {
             pass.each_unit(&self.start)
         } else if is_modular {
-            pass.each_function(&self.start)
+            // A state means nothing outside of its fork.
+            let forks = self.forks.as_mut().filter(|_| watched.nodes.is_empty());
+            let result = pass.each_function(&self.start, forks);
+            self.forks.iter_mut().for_each(Forks::end);
+            result
         } else {
             pass.program(&self.start)
         };

@@ -2,8 +2,8 @@
 //! Functions as basic blocks in a weak topological order (Bourdoncle, *Efficient Chaotic Iteration
 //! Strategies with Widenings*, 1993), with their live variables.
 
-use std::cell::OnceCell;
 use std::ops::Range;
+use std::sync::OnceLock;
 
 use arrayvec::ArrayVec;
 use cfa::{EdgeId, FuncId, HavocOrigin, NodeId, ObjectOp, Op, Scope, Span, VarId};
@@ -60,7 +60,7 @@ pub(crate) struct Functions {
     /// The reachable edges that leave each node, and the number of those that enter it.
     leaving: Vec<ArrayVec<EdgeId, 2>>,
     entering: Vec<u32>,
-    bodies: Vec<OnceCell<Body>>,
+    bodies: Vec<OnceLock<Body>>,
     pub(crate) calls: CallGraph,
 }
 
@@ -74,7 +74,7 @@ impl Functions {
         }
         let operations = edges.iter().map(|&at| (cfg.func_of(cfg.edge(at).src), &cfg.edge(at).op));
         let calls = CallGraph::from_operations(cfg.funcs().len(), operations);
-        let bodies = cfg.funcs().iter().map(|_| OnceCell::new()).collect();
+        let bodies = cfg.funcs().iter().map(|_| OnceLock::new()).collect();
         Self { cfg, leaving, entering, bodies, calls }
     }
 

@@ -71,7 +71,7 @@ pub(crate) struct Summaries<D: Interpretable> {
     /// The first active function whose assumed summary the current analysis has used.
     first_assumed: Option<usize>,
     /// The estimated number of steps of each function.
-    costs: FxHashMap<FuncId, u64>,
+    pub(crate) costs: Arc<FxHashMap<FuncId, u64>>,
     count: usize,
 }
 
@@ -104,8 +104,17 @@ impl<D: Interpretable> Pass<'_, D> {
         }
         let cost = self
             .cost_of_body(func, |pass, callee| pass.is_inlined(callee).then(|| pass.cost(callee)));
-        self.summaries.costs.insert(func, cost);
+        Arc::make_mut(&mut self.summaries.costs).insert(func, cost);
         cost
+    }
+
+    /// The estimated numbers of steps of all functions that may be called.
+    pub(crate) fn all_costs(&mut self) -> Arc<FxHashMap<FuncId, u64>> {
+        let main = self.cfg.main();
+        if !self.summaries.costs.contains_key(&main) {
+            self.functions.calls.reachable([main]).into_iter().for_each(|func| _ = self.cost(func));
+        }
+        Arc::clone(&self.summaries.costs)
     }
 
     /// The estimated number of steps of a function, given those of each callee that is inlined.

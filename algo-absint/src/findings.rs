@@ -5,10 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use cfa::Derivation;
-use cfa::{EdgeId, Fault, FuncId, Module, NodeId, Op, Operands, Program, Span};
+use cfa::{EdgeId, Fault, FuncId, FunctionRole, Module, NodeId, Op, Operands, Program, Span};
 use cfa_analysis::Interference;
 use cpa_core::domain::{Alarms, Cause, Cfg, Interpretable, Known, Loss};
 use fixedbitset::FixedBitSet;
+use itertools::Itertools;
 use numeric::Interval;
 use rustc_hash::{FxHashMap, FxHashSet};
 
@@ -94,6 +95,9 @@ fn describe(known: Known, program: &Program, module: &Module) -> String {
     let count = |range: Interval| match range.as_constant() {
         Some(1) => "1 byte".to_owned(),
         Some(count) => format!("{count} bytes"),
+        None if range.high >= module.machine.largest_object().into() => {
+            format!("{} or more bytes", range.low.max(0))
+        }
         None => format!(
             "{} to {} bytes",
             range.low.max(0),
@@ -105,7 +109,7 @@ fn describe(known: Known, program: &Program, module: &Module) -> String {
         Known::Lost(loss, edge) => {
             let what = match loss {
                 Loss::Null => "may be null",
-                Loss::Uninitialised => "may be uninitialised",
+                Loss::Uninitialised => "may be uninitialised or derived from null",
                 Loss::Released => "may dangle",
                 Loss::Unknown => "is not known",
             };
@@ -119,9 +123,11 @@ fn describe(known: Known, program: &Program, module: &Module) -> String {
         Known::Index { index, length } => format!("index {}, length {}", is(index), is(length)),
         Known::Access { offset, bytes, size, object } => {
             let bytes = if bytes.high == 0 { String::new() } else { format!("{}, ", count(bytes)) };
+            let is_any = Interval::of_type(module.machine.size_type()).high / 2
+                <= offset.high.min(-offset.low);
             format!(
                 "offset {}, {bytes}{} of {}",
-                is(offset),
+                if is_any { "is not known".into() } else { is(offset) },
                 object.map_or("object".into(), |origin| origin.describe(program, module)),
                 count(size)
             )
@@ -243,7 +249,10 @@ impl<D: Interpretable> Log<D> {
             span: module.graph.edges[call.index()].span,
             is_proved: !fails(Some(call)),
         };
-        calls.iter().map(status).collect()
+        // The passes copy a call for each order of evaluation.
+        let failing_first = calls.iter().map(status).sorted_by_key(|call| call.is_proved);
+        let distinct = failing_first.unique_by(|call| call.span);
+        distinct.sorted_by_key(|call| (call.span.file, call.span.start)).collect()
     }
 
     /// Adds the logs of all summaries that were used, directly or not.
@@ -379,7 +388,14 @@ impl Findings {
         functions: &Functions,
         log: &Log<D>,
     ) -> BTreeSet<FuncId> {
-        &functions.calls.reachable(log.replaced.iter().copied()) | &Self::unchecked(functions, log)
+        // The handlers that may interrupt a summary are analysed.
+        let callees = |func| {
+            let all = functions.calls.callees(func).iter().copied();
+            all.filter(|&callee| functions.cfg.func(callee).role != FunctionRole::Dispatcher)
+        };
+        let mut unanalysed = Self::unchecked(functions, log);
+        unanalysed.extend(cfa::reachable(log.replaced.iter().copied(), callees));
+        unanalysed
     }
 
     /// Those of which it does not have the alarms either, since they may run within a skipped call.

@@ -38,12 +38,12 @@ pub(crate) struct Watched {
 
 /// One analysis of a program at one precision.
 pub(crate) struct Pass<'p, D: Interpretable> {
-    cx: &'p Cx,
+    pub(crate) cx: &'p Cx,
     pub(crate) domain: &'p mut D,
     globals: &'p mut Globals,
     pub(crate) cfg: &'p Cfg,
     pub(crate) functions: &'p Functions,
-    findings: &'p Findings,
+    pub(crate) findings: &'p Findings,
     pub(crate) precision: Precision,
     pub(crate) watched: &'p Watched,
     pub(crate) log: Log<D>,
@@ -53,7 +53,7 @@ pub(crate) struct Pass<'p, D: Interpretable> {
     pub(crate) rounds: Rounds<D>,
     /// The number of iterations from candidates, and of trial iterations, that are under way.
     pub(crate) iterations: usize,
-    transfers: u64,
+    pub(crate) transfers: u64,
     next_poll: u64,
     /// The step at which the analysis gives up.
     pub(crate) last_step: u64,
@@ -178,7 +178,7 @@ impl<'p, D: Interpretable> Pass<'p, D> {
     }
 
     /// Puts states at the start of a block, without the variables that are dead there.
-    fn arrive(
+    pub(crate) fn arrive(
         &self,
         body: &Body,
         position: Position,
@@ -361,7 +361,9 @@ impl<'p, D: Interpretable> Pass<'p, D> {
     ) -> Result<(), Stop> {
         // Jumps may enter it anywhere.
         self.sweep(body, blocks.start + 1..blocks.end, frontier)?;
-        let mut states = self.merge(frontier.remove(&blocks.start).unwrap_or_default());
+        let states = frontier.remove(&blocks.start).unwrap_or_default();
+        let states = self.summarise_loop(body, &blocks, states, frontier);
+        let mut states = self.merge(states);
         let last_step = self.steps() + self.precision.unrolling_steps;
         for count in 0..self.precision.unrolled {
             if states.is_empty() || self.steps() > last_step {

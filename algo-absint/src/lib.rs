@@ -24,7 +24,9 @@
 //! |---|---|
 //! | `blocks`, `iterator` | control flow and liveness; trace partitioning and unrolling |
 //! | `fixpoint`, `candidate` | loop invariants; when to join and when to widen |
-//! | `calls`, `modular` | inlining, summaries and recursion; the first pass |
+//! | `calls` | inlining, summaries and recursion |
+//! | `modular`, `forks` | the first pass; its functions on several threads |
+//! | `units` | the fixpoint of the heap pass |
 //! | `analyser`, `findings` | the passes, and the fixpoint of flow-insensitive unknowns; their results |
 //! | `self_check` | [`SelfCheck`], which tests each pass |
 //! | `engine` | [`AbstractInterpreter`], the analysis as a stage of a portfolio |
@@ -38,6 +40,7 @@ mod configurable;
 mod engine;
 mod findings;
 mod fixpoint;
+mod forks;
 mod iterator;
 mod memoization;
 mod modular;

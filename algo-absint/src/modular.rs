@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The modular pass: each function is analysed apart, for any memory and for the arguments of all its
-//! calls. Callers come first, so only recursive functions are analysed more than once.
+//! calls. Callers come first, so only recursive functions are analysed more than once. The functions at one
+//! level of the call graph are a *wave*, and can be analysed at the same time.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,6 +12,7 @@ use rustc_hash::FxHashMap;
 
 use crate::blocks::Body;
 use crate::findings::Log;
+use crate::forks::{Forks, Logs};
 use crate::iterator::Pass;
 
 /// The steps that the pass may take for a function, beyond some for each of its edges.
@@ -24,6 +26,12 @@ struct Root<D: Interpretable> {
     arguments: Option<D::Arguments>,
     analyses: u32,
     log: Log<D>,
+}
+
+/// One analysis of a function.
+pub(crate) struct Task<D: Interpretable> {
+    func: FuncId,
+    arguments: D::Arguments,
 }
 
 impl<D: Interpretable> Default for Root<D> {
@@ -48,42 +56,50 @@ impl<D: Interpretable> Pass<'_, D> {
     ///
     /// # Errors
     /// If the budget is exhausted. The log then holds the results for the completed functions.
-    pub(crate) fn each_function(&mut self, start: &Body) -> Result<(), Stop> {
-        let (cfg, ranks) = (self.cfg, self.ranks());
+    pub(crate) fn each_function(
+        &mut self,
+        start: &Body,
+        mut forks: Option<&mut Forks<D>>,
+    ) -> Result<(), Stop> {
+        let (cfg, levels) = (self.cfg, self.levels());
         let (mut roots, mut result) = (BTreeMap::<Option<FuncId>, Root<D>>::new(), Ok(()));
         // A call from a later function waits for the next round. `None` is the start of the program.
-        let mut open = BTreeSet::from([(0, 0, None)]);
+        let mut waves = BTreeMap::from([((0, 0), BTreeSet::from([None]))]);
         for func in self.domain.entered_from_outside() {
-            if let Some(&rank) = ranks.get(&func) {
+            if let Some(&level) = levels.get(&func) {
                 roots.entry(Some(func)).or_default().add(self.domain.any_arguments(func));
-                open.insert((0, rank, Some(func)));
+                waves.entry((0, level)).or_default().insert(Some(func));
             }
         }
-        while let Some((round, rank, func)) = open.pop_first() {
-            let root = roots.entry(func).or_default();
-            if !root.log.incomplete.is_empty() {
-                continue;
+        while let Some(((round, level), mut wave)) = waves.pop_first() {
+            wave.retain(|&func| roots.entry(func).or_default().log.incomplete.is_empty());
+            let task = |&func: &Option<FuncId>| {
+                Some(Task { func: func?, arguments: roots[&func].arguments.clone()? })
+            };
+            let logs: Logs<D> = match (&result, wave.iter().map(task).collect(), &mut forks) {
+                (Err(stop), ..) => wave.iter().map(|_| Err(Stop::clone(stop))).collect(),
+                (Ok(()), None, _) => vec![self.analyse_body(start, |pass| pass.program(start))],
+                (Ok(()), Some(tasks), Some(forks)) => forks.analyse(self, tasks),
+                (Ok(()), Some(tasks), None) => {
+                    tasks.iter().map(|it| self.analyse_task(it)).collect()
+                }
+            };
+            let mut calls = Vec::new();
+            for (func, own) in std::iter::zip(wave, logs) {
+                let mut log = own.unwrap_or_else(|stop| {
+                    if result.is_ok() && !matches!(stop, Stop::GaveUp(_)) {
+                        result = Err(stop);
+                    }
+                    self.incomplete(func.unwrap_or(cfg.main()))
+                });
+                calls.extend(std::mem::take(&mut log.calls));
+                let root = roots.entry(func).or_default();
+                (root.log, root.analyses) = (log, root.analyses + 1);
             }
-            let own = result
-                .clone()
-                .and_then(|()| self.analyse_root(start, func, root.arguments.as_ref()));
-            let mut log = std::mem::take(&mut self.log);
-            log.flatten();
-            log.skipped.retain(|&callee| cfg.is_model(callee));
-            if let Err(stop) = own {
-                log = self.incomplete(func.unwrap_or(cfg.main()));
-                result =
-                    result.and(if matches!(stop, Stop::GaveUp(_)) { Ok(()) } else { Err(stop) });
-            }
-            let calls = std::mem::take(&mut log.calls);
-            (root.log, root.analyses) = (log, root.analyses + 1);
             for (callee, arguments) in calls {
                 if roots.entry(Some(callee)).or_default().add(arguments) {
-                    open.insert((
-                        round + u32::from(ranks[&callee] <= rank),
-                        ranks[&callee],
-                        Some(callee),
-                    ));
+                    let next = (round + u32::from(levels[&callee] <= level), levels[&callee]);
+                    waves.entry(next).or_default().insert(Some(callee));
                 }
             }
         }
@@ -91,8 +107,8 @@ impl<D: Interpretable> Pass<'_, D> {
         result
     }
 
-    /// The positions of the functions in a reverse post-order of the call graph, from 1 on.
-    fn ranks(&self) -> FxHashMap<FuncId, usize> {
+    /// For each function, the most calls on a way to it that closes no cycle, from 1 for the entry on.
+    fn levels(&self) -> FxHashMap<FuncId, usize> {
         let (main, mut order) = (self.cfg.main(), Vec::new());
         let (mut path, mut seen) = (vec![(main, 0)], BTreeSet::from([main]));
         while let Some((func, next)) = path.pop() {
@@ -103,22 +119,41 @@ impl<D: Interpretable> Pass<'_, D> {
             path.push((func, next + 1));
             path.extend(seen.insert(callee).then_some((callee, 0)));
         }
-        order.into_iter().rev().zip(1..).collect()
+        let mut levels = FxHashMap::from_iter([(main, 1)]);
+        for func in order.into_iter().rev() {
+            seen.remove(&func);
+            let deeper = levels[&func] + 1;
+            for &callee in self.functions.calls.callees(func).iter().filter(|it| seen.contains(it))
+            {
+                let level = levels.entry(callee).or_default();
+                *level = deeper.max(*level);
+            }
+        }
+        levels
     }
 
-    fn analyse_root(
+    pub(crate) fn analyse_task(&mut self, task: &Task<D>) -> Result<Log<D>, Stop> {
+        let body = self.functions.body(task.func);
+        self.analyse_body(body, |pass| {
+            let state = pass.domain.root(task.func, &task.arguments);
+            pass.run(body, 0, vec![state]).map(drop)
+        })
+    }
+
+    /// The log of an analysis of a body, within the steps that are allowed for that.
+    fn analyse_body(
         &mut self,
-        start: &Body,
-        root: Option<FuncId>,
-        arguments: Option<&D::Arguments>,
-    ) -> Result<(), Stop> {
-        let body = root.map_or(start, |func| self.functions.body(func));
+        body: &Body,
+        analyse: impl FnOnce(&mut Self) -> Result<(), Stop>,
+    ) -> Result<Log<D>, Stop> {
         let edges: usize = body.blocks.iter().map(|block| block.edges.len() + 1).sum();
         self.last_step =
             self.steps() + (STEPS_PER_FUNCTION + STEPS_PER_EDGE * edges as u64).min(MAX_STEPS);
-        let Some((func, arguments)) = root.zip(arguments) else { return self.program(start) };
-        let state = self.domain.root(func, arguments);
-        self.run(body, 0, vec![state]).map(drop)
+        let result = analyse(self);
+        let mut log = std::mem::take(&mut self.log);
+        log.flatten();
+        log.skipped.retain(|&callee| self.cfg.is_model(callee));
+        result.map(|()| log)
     }
 
     /// The log for a function that was not analysed: it calls the user's functions with any arguments,

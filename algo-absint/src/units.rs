@@ -5,16 +5,17 @@
 //! A stale callee is analysed when its call is reached, but at most once in each round. So the results
 //! of a round are at hand where they are needed, and growth from several sources is taken in at once.
 
+use std::ops::Range;
+
 use cfa::{EdgeId, FuncId, NodeId, Op};
 use cpa_core::domain::{Interpretable, Level, Unit, Units};
 use cpa_core::{PartitionKey, Stop};
-use itertools::Itertools;
 use rustc_hash::{FxHashMap, FxHashSet};
 
-use crate::blocks::Body;
+use crate::blocks::{Block, Body, Position};
 use crate::findings::Log;
 use crate::fixpoint::Seeds;
-use crate::iterator::Pass;
+use crate::iterator::{Frontier, Pass};
 
 /// A callee is not analysed within the analyses of more units.
 const MAX_NESTING: usize = 40;
@@ -26,16 +27,6 @@ const ALLOCATOR_FACTOR: u64 = 8;
 const MAX_INLINED_MODEL: u64 = 60;
 /// A pass gives up after so many rounds.
 const MAX_ROUNDS: u32 = 2000;
-/// The costly units are left out of every other round, which may have this part of the cost of all stale
-/// units. So the cheap ones have settled when the costly ones read their results.
-const PARTIAL_SHARE: u64 = 5;
-
-/// The last analysis of a unit.
-struct Analysis<D: Interpretable> {
-    log: Log<D>,
-    /// Its steps, without those of the units that were analysed within it.
-    steps: u64,
-}
 
 /// An analysis of a unit that is under way.
 struct Active {
@@ -58,34 +49,23 @@ pub(crate) struct LoopSite {
 
 /// The progress of such a pass.
 pub(crate) struct Rounds<D: Interpretable> {
-    last: FxHashMap<Unit, Analysis<D>>,
+    /// The log of the last analysis of each unit.
+    last: FxHashMap<Unit, Log<D>>,
     /// For the unit of a library model, the user's call of it, to which its alarms belong.
     sites: FxHashMap<Unit, EdgeId>,
-    /// The units whose analysis has begun in this round, or that are left out of it.
+    /// The units whose analysis has begun in this round.
     visited: FxHashSet<Unit>,
     active: Vec<Active>,
     /// A unit is analysed for ever larger states, so its loops need not start from nothing again.
     pub(crate) seeds: FxHashMap<LoopSite, Seeds<D>>,
-    /// The steps of all analyses that have ended.
-    completed: u64,
     /// The estimated number of steps of each function, without those of the functions that it calls.
     costs: FxHashMap<FuncId, u64>,
 }
 
 impl<D: Interpretable> Default for Rounds<D> {
     fn default() -> Self {
-        let (last, sites, visited, active, seeds, completed, costs) = Default::default();
-        Self { last, sites, visited, active, seeds, completed, costs }
-    }
-}
-
-impl<D: Interpretable> Rounds<D> {
-    /// The costliest of some units: all but those that make up a small part of their cost.
-    fn costly(&self, units: &[Unit]) -> Vec<Unit> {
-        let cost = |unit: &Unit| self.last.get(unit).map_or(0, |last| last.steps);
-        let mut left = units.iter().map(cost).sum::<u64>() / PARTIAL_SHARE;
-        let is_cheap = |unit: &Unit| left.checked_sub(cost(unit)).map(|rest| left = rest).is_some();
-        units.iter().copied().sorted_by_key(cost).skip_while(is_cheap).collect()
+        let (last, sites, visited, active, seeds, costs) = Default::default();
+        Self { last, sites, visited, active, seeds, costs }
     }
 }
 
@@ -101,22 +81,48 @@ impl<D: Interpretable> Pass<'_, D> {
         Some(LoopSite { unit, calls: self.calls.clone(), head, key, refinements })
     }
 
+    /// Moves those states at the head of a loop to its exit for which the domain has a summary of it, and
+    /// returns the others.
+    pub(crate) fn summarise_loop(
+        &mut self,
+        body: &Body,
+        blocks: &Range<Position>,
+        mut states: Vec<D::State>,
+        frontier: &mut Frontier<D>,
+    ) -> Vec<D::State> {
+        let own = &body.blocks[blocks.clone()];
+        // A summary has no states within the loop.
+        let is_watched = |block: &Block| {
+            let mut nodes = self.functions.straight_line(block.node).take(block.edges.len() + 1);
+            nodes.any(|node| self.watched.nodes.contains(&node))
+        };
+        if !self.watched.nodes.is_empty() && own.iter().any(is_watched) {
+            return states;
+        }
+        let (Some(units), mut exits) = (self.domain.units(), Vec::new()) else { return states };
+        let count = states.len();
+        states.retain(|state| {
+            units.apply_loop(own[0].node, state).map(|it| exits.extend(it)).is_none()
+        });
+        if states.len() < count {
+            own.iter().for_each(|block| self.log.reach(block.node, block.edges.len()));
+            let mut successors = own.iter().flat_map(|block| &block.successors);
+            let &exit = successors.find(|it| !blocks.contains(it)).expect("the loop has an exit");
+            self.arrive(body, exit, exits, frontier);
+        }
+        states
+    }
+
     /// Analyses units until none is stale.
     pub(crate) fn each_unit(&mut self, start: &Body) -> Result<(), Stop> {
-        let mut is_partial = false;
         for _ in 0..MAX_ROUNDS {
             let stale = self.units().stale();
             if stale.is_empty() {
                 let last = std::mem::take(&mut self.rounds.last);
-                last.values().for_each(|analysis| self.log.add(&analysis.log));
+                last.values().for_each(|log| self.log.add(log));
                 return Ok(());
             }
-            let costly = self.rounds.costly(&stale);
             self.rounds.visited.clear();
-            is_partial = !is_partial && costly.len() < stale.len();
-            if is_partial {
-                self.rounds.visited.extend(costly);
-            }
             for unit in stale {
                 if !self.rounds.visited.contains(&unit) {
                     self.analyse_unit(unit, Some(start))?;
@@ -136,16 +142,13 @@ impl<D: Interpretable> Pass<'_, D> {
             .expect("no call starts the program");
         let calls = Vec::from_iter(self.rounds.sites.get(&unit).copied());
         let outer = (std::mem::take(&mut self.log), std::mem::replace(&mut self.calls, calls));
-        let before = self.steps() - self.rounds.completed;
         let refinements = self.units().refinements();
         self.rounds.active.push(Active { unit, func: body.func, refinements });
         let exits = self.run(body, 0, vec![state])?;
-        let steps = self.steps() - self.rounds.completed - before;
-        self.rounds.completed += steps;
         self.rounds.active.pop();
         self.units().end(unit, exits);
         let log = std::mem::replace(&mut self.log, outer.0);
-        self.rounds.last.insert(unit, Analysis { log, steps });
+        self.rounds.last.insert(unit, log);
         self.calls = outer.1;
         Ok(())
     }
@@ -203,18 +206,20 @@ impl<D: Interpretable> Pass<'_, D> {
         let is_in_user =
             |edge: &EdgeId| !self.cfg.is_model(self.cfg.func_of(self.cfg.edge(*edge).src));
         let site = self.calls.iter().copied().rfind(is_in_user).filter(|_| is_model);
-        let unit = self.units().call(site.unwrap_or(call), func, &mut entry, site.is_some());
-        if let Some(site) = site {
-            self.rounds.sites.insert(unit, site);
-        } else if is_model {
+        if is_model && site.is_none() {
             self.log.skipped.insert(func);
         }
-        if self.units().is_stale(unit)
-            && !self.rounds.visited.contains(&unit)
-            && self.rounds.active.len() < MAX_NESTING
-        {
+        loop {
+            // After an analysis of the callee, more may be known about what it needs of the state.
+            let unit = self.units().call(site.unwrap_or(call), func, &mut entry, site.is_some());
+            self.rounds.sites.extend(site.map(|site| (unit, site)));
+            if !self.units().is_stale(unit)
+                || self.rounds.visited.contains(&unit)
+                || self.rounds.active.len() >= MAX_NESTING
+            {
+                return Ok(self.units().returns(unit, entry));
+            }
             self.analyse_unit(unit, None)?;
         }
-        Ok(self.units().returns(unit, entry))
     }
 }

@@ -126,7 +126,10 @@ impl Results<'_> {
             }
             Some(Dump::Arg) => (self.views().dump, "abstract states"),
             Some(Dump::Predicates) => (self.views().predicates, "predicates"),
-            Some(Dump::Invariants) => (invariants(summary), "invariants"),
+            Some(Dump::Invariants) => {
+                let none = || "No invariants were found in the time of this run.".to_owned();
+                return invariants(summary).unwrap_or_else(none);
+            }
         };
         text.unwrap_or_else(|| format!("There are no {name}."))
     }

@@ -171,6 +171,17 @@ impl Budget for Share {
     }
 }
 
+/// The means to do a part of an analysis on further threads.
+#[derive(Clone)]
+pub struct Workers {
+    /// How many may run at the same time.
+    pub count: usize,
+    /// The stack size of each, in bytes.
+    pub stack_size: usize,
+    /// Called on such a thread: a budget that charges it to the run and measures its own time.
+    pub budget: Arc<dyn Fn() -> Box<dyn Budget> + Send + Sync>,
+}
+
 type Listener = Box<dyn FnMut(&Progress)>;
 
 /// The context of a run.

@@ -10,8 +10,8 @@
 //! | [`Cfg`], [`Env`] | the code that is analysed; what a transfer may use besides its state |
 //! | [`Query`], [`Product`] | questions between domains; two domains that ask each other |
 //! | [`Unknown`], [`Globals`] | flow-insensitive facts that any domain reads and extends |
-//! | [`Passes`], [`Candidates`], [`Summaries`], [`Modular`] | the abilities for the iterator |
-//! | [`Units`] | for a domain that keeps the states at the entries and exits of functions itself |
+//! | [`Passes`], [`Candidates`], [`Summaries`], [`Modular`], [`Parallel`] | the abilities for the iterator |
+//! | [`Units`], [`Schedule`] | for a domain that keeps the states at the entries and exits of functions itself; which of them it must analyse again |
 //! | [`DomainCpa`], [`DomainReducer`] | a domain under CPA++ and BAM |
 //! | [`Resumable`] | what those algorithms need from a domain for modules |
 
@@ -22,6 +22,7 @@ mod cfg;
 mod globals;
 mod product;
 mod query;
+mod schedule;
 mod simple;
 mod units;
 
@@ -30,8 +31,8 @@ use std::fmt::Debug;
 use cfa::{EdgeId, FuncId, Step, VarId};
 
 pub use self::abilities::{
-    CallKey, Candidates, Detail, Interpretable, Modular, Passes, Resumable, Round, Setting,
-    Summaries,
+    CallKey, Candidates, Detail, Interpretable, Modular, Parallel, Passes, Resumable, Round,
+    Setting, Summaries,
 };
 pub use self::adapter::{DomainCpa, DomainReducer, Reached};
 pub use self::alarms::{Alarms, Cause, Known, Loss, Origin};
@@ -39,6 +40,7 @@ pub use self::cfg::{Cfg, operands};
 pub use self::globals::{Globals, Lattice, Unknown};
 pub use self::product::Product;
 pub use self::query::{Bounds, Query, Question};
+pub use self::schedule::{Readers, Schedule};
 pub use self::simple::Simple;
 pub use self::units::{Unit, Units};
 use crate::PartitionKey;

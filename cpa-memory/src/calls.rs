@@ -3,7 +3,7 @@
 
 use cfa::{ExprId, FuncId, VarId};
 use cfa_analysis::Damage;
-use cpa_core::domain::{CallKey, Domain, Env, Modular, Resumable, Summaries};
+use cpa_core::domain::{CallKey, Domain, Env, Modular, Parallel, Resumable, Summaries};
 
 use crate::MemoryDomain;
 use crate::candidate::{Candidate, MAX_COMPARISONS};
@@ -317,5 +317,24 @@ impl Modular for MemoryDomain {
     fn entered_from_outside(&self) -> Vec<FuncId> {
         let functions = self.context.tables.interference.concurrent();
         functions.filter(|&func| !self.cfg().is_model(func)).collect()
+    }
+}
+
+impl Parallel for MemoryDomain {
+    fn fork(&self) -> Self {
+        let hints = self.context.hints.borrow().clone();
+        let mut context = self.context.renewed(self.context.setting, hints);
+        context.constants = self.context.constants.clone();
+        Self::with_context(self.cfg().clone(), context)
+    }
+
+    fn adopt(&mut self, fork: &Self, arguments: &mut Arguments) {
+        for pointer in arguments.0.iter_mut().flatten().filter_map(|hull| hull.pointer.as_mut()) {
+            let targets = &mut pointer.pointee.targets;
+            if !targets.is_all {
+                let adopted = |&object| self.context.adopted(&fork.context, object);
+                *targets = targets.objects().iter().map(adopted).collect();
+            }
+        }
     }
 }

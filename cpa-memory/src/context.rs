@@ -144,7 +144,7 @@ pub(crate) struct Context {
     pub(crate) footprint: RefCell<Footprint>,
     pub(crate) hints: RefCell<Hints>,
     /// The contents of read-only objects, which states omit.
-    pub(crate) constants: OnceCell<FxHashMap<Object, Arc<Contents>>>,
+    pub(crate) constants: OnceCell<Arc<FxHashMap<Object, Arc<Contents>>>>,
     /// The results of reads of those at variable offsets.
     pub(crate) constant_hulls: RefCell<FxHashMap<(Object, Places), Option<Hull>>>,
     /// A placeholder for contents that are being changed.
@@ -183,6 +183,16 @@ impl Context {
     pub(crate) fn renewed(&self, setting: Setting, hints: Hints) -> Self {
         let new = Self::new(Arc::clone(&self.ir), Arc::clone(&self.tables), self.checks_accesses);
         Self { setting, hints: hints.into(), ..new }
+    }
+
+    /// The object here for one of a fork of this context.
+    pub(crate) fn adopted(&self, fork: &Self, object: Object) -> Object {
+        let Some(index) = fork.site_index(object) else { return object };
+        let hints = fork.hints.borrow();
+        let (site, &kind) = hints.sites.get_index(index).expect("the site exists");
+        let owner = site.owner.map(|(owner, offset)| (self.adopted(fork, owner), offset));
+        let age = (object.index() - self.module().objects.len()) % 2;
+        Object::new(self.recent(Site { owner, ..site.clone() }, kind).index() + age)
     }
 
     pub(crate) fn module(&self) -> &Module {

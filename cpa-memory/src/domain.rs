@@ -44,7 +44,7 @@ impl MemoryDomain {
         Self::with_context(Cfg::Module(Arc::clone(ir)), context)
     }
 
-    fn with_context(cfg: Cfg, context: Context) -> Self {
+    pub(crate) fn with_context(cfg: Cfg, context: Context) -> Self {
         let detail = context.setting.detail;
         let is_used = |selector: &Selector| {
             detail >= if selector.is_condition { Detail::Conditions } else { Detail::Modes }
@@ -168,7 +168,7 @@ impl Passes for MemoryDomain {
         let constants =
             state.memory.iter().filter(|entry| is_fixed(entry.0, &entry.1)).cloned().collect();
         state.memory.retain(|object, contents| !is_fixed(object, contents));
-        self.context.constants.get_or_init(|| constants);
+        self.context.constants.get_or_init(|| Arc::new(constants));
     }
 
     fn work(&self) -> u64 {

@@ -31,10 +31,10 @@ struct Matching<'s> {
 
 /// What becomes of a fact about symbols that the variables and cells do not determine.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Doubt {
+pub(crate) enum Doubt {
     /// Values are guessed, and the fact must hold for them.
     Guess,
-    /// It is taken to hold.
+    /// It is taken to hold. That may accept too much, but does not fail by a bad guess.
     Accept,
 }
 
@@ -55,19 +55,8 @@ impl State {
         self.matches(context, specific, first_own, footprint, Doubt::Guess)
     }
 
-    /// Whether `specific`, whose symbols have one value each, lacks no fact of this state for
-    /// certain. Unlike [`State::includes`], it may accept too much, but does not fail by a bad guess.
-    pub(crate) fn may_include(
-        &self,
-        context: &Context,
-        specific: &mut Self,
-        first_own: Symbol,
-        footprint: Option<&Footprint>,
-    ) -> bool {
-        self.matches(context, specific, first_own, footprint, Doubt::Accept).is_some()
-    }
-
-    fn matches(
+    /// The same, with a choice for the facts that are not determined.
+    pub(crate) fn matches(
         &self,
         context: &Context,
         specific: &mut Self,

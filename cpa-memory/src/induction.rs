@@ -6,6 +6,7 @@ use numeric::Interval;
 use crate::constraints::Constraints;
 use crate::context::{Context, Footprint};
 use crate::form::{Form, Symbol};
+use crate::inclusion::Doubt;
 use crate::state::State;
 
 /// The solutions of a state's constraints that are tried if its inclusion is not evident.
@@ -25,12 +26,8 @@ pub(crate) fn is_included(
     }
     let mut solutions = (0..SAMPLES).filter_map(|seed| solution(specific, seed));
     solutions.all(|constraints| {
-        general.may_include(
-            context,
-            &mut State { constraints, ..specific.clone() },
-            first_own,
-            footprint,
-        )
+        let sample = &mut State { constraints, ..specific.clone() };
+        general.matches(context, sample, first_own, footprint, Doubt::Accept).is_some()
     })
 }
 

@@ -9,7 +9,9 @@ use std::sync::Arc;
 
 use cfa::eval::binary_value;
 use cfa::{EdgeId, IntTy, ObjectId};
-use cfa_interp::{Concrete, Concretisation, Creator, Execution, Instance, Mismatch, Pointing};
+use cfa_interp::{
+    Concrete, Concretisation, Creator, Execution, Instance, Mismatch, Pointing, require,
+};
 use numeric::Interval;
 use rustc_hash::{FxHashMap, FxHashSet};
 
@@ -24,10 +26,6 @@ use crate::value::{Base, Flags, Hull, Object, Pointee, Value};
 
 /// The most cells that are compared for one object, and the most bytes or elements for one fact.
 const MAX_ELEMENTS: usize = 64;
-
-fn require(holds: bool, otherwise: impl FnOnce() -> Mismatch) -> Result<(), Mismatch> {
-    if holds { Ok(()) } else { Err(otherwise()) }
-}
 
 /// A form that is congruent to a number modulo `2^bits`.
 #[derive(Clone, Copy)]

@@ -33,6 +33,7 @@
 //! | `run`, `search` | [`Verifier`]; groups of checks and their slices |
 //! | `decisions` | the outcome of each check; proofs that hold only up to an unwinding bound |
 //! | `blocked`, `paths`, `undefined` | dead code that only a failing check cuts off; what may follow a location, or a call of a function without a body |
+//! | `unsequenced` | checks that an open one in another operand of their expression may hide |
 //! | `opening` | the turns in which abstract interpretation proves most checks at once; the time that they leave to the search |
 //! | `inspection` | its self-check, and its states at a line |
 //! | `portfolio` | time slicing of stages, one thread each |

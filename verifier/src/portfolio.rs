@@ -283,7 +283,7 @@ impl<'a, 'd> Portfolio<'a, 'd> {
 
     fn start_slice(&mut self, index: usize) -> Result<(), Error> {
         let stack = stack_size(self.runners.len());
-        let has_spare_core = self.cores > 1 && self.runners.len() == 1;
+        let cores = if self.runners.len() == 1 { self.cores } else { 1 };
         let (runner, account) = (&mut self.runners[index], &mut self.accounts[index]);
         account.start_slice();
         if let Some(thread) = &runner.thread {
@@ -300,7 +300,7 @@ impl<'a, 'd> Portfolio<'a, 'd> {
             let worker = Worker {
                 is_resident: runner.is_resident(),
                 wanted,
-                has_spare_core,
+                cores,
                 stage: runner.stage.clone(),
                 problem: Arc::clone(runner.own_problem.as_ref().unwrap_or(&self.problem)),
                 verifier: self.run.verifier.clone(),

@@ -30,7 +30,7 @@ pub struct Task {
     pub(crate) observer: Arc<dyn Observer>,
     /// Remarks for the user, shared with nested tasks.
     pub(crate) notes: Rc<RefCell<Vec<String>>>,
-    /// A core for the invariant generator of k-induction.
+    /// Cores for the invariant generator of k-induction, or for the modular pass of abstract interpretation.
     pub(crate) spare_core: Option<SpareCore>,
     pub(crate) self_check: Option<Arc<SelfCheck>>,
     pub(crate) wanted: Wanted,

@@ -64,6 +64,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("cpa-interval", &["numeric", "cfa", "cfa-analysis", "cpa-core", "cfa-interp"]),
     ("linear-forms", &["numeric", "cfa"]),
     ("cpa-heap-values", &["numeric", "cfa", "linear-forms"]),
+    ("cpa-heap-tables", &["cfa", "cfa-analysis", "cpa-heap-values"]),
     (
         "cpa-heap",
         &[
@@ -74,6 +75,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "cfa-interp",
             "linear-forms",
             "cpa-heap-values",
+            "cpa-heap-tables",
         ],
     ),
     ("cpa-memory", &["numeric", "cfa", "cfa-analysis", "cpa-core", "cfa-interp"]),

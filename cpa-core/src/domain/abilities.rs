@@ -343,3 +343,13 @@ pub trait Modular: Domain {
         Vec::new()
     }
 }
+
+/// A modular analysis of several functions at the same time, each on a thread with a domain of its own.
+pub trait Parallel: Modular<State: Send + Sync, Arguments: Send + Sync> + Send {
+    /// A domain for the same pass, in which the arguments that this one knows mean the same.
+    #[must_use]
+    fn fork(&self) -> Self;
+
+    /// Restates arguments that a fork has found, so that they mean the same in this domain.
+    fn adopt(&mut self, fork: &Self, arguments: &mut Self::Arguments);
+}

@@ -5,7 +5,7 @@
 //! read. The domain keeps those, and any other unknowns that it needs. A unit is *stale* if something has
 //! grown that its last analysis has read. Once none is, those analyses cover all executions.
 
-use cfa::{EdgeId, FuncId, Program, Span};
+use cfa::{EdgeId, FuncId, NodeId, Program, Span};
 
 /// The number of a unit.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Debug)]
@@ -35,6 +35,10 @@ pub trait Units<S> {
     /// States that include all exit states of a library model, if the domain has a summary of it, and
     /// none of its checks can fail in an entry state.
     fn apply_model(&mut self, func: FuncId, entry: &S) -> Option<Vec<S>>;
+
+    /// States that include all in which the loop with a head is left, if the domain has a summary of it,
+    /// and none of its checks can fail after an entry state. Such a loop has one exit.
+    fn apply_loop(&mut self, head: NodeId, entry: &S) -> Option<Vec<S>>;
 
     /// Makes the unit for the call on an edge cover an entry state. If it `is_exclusive`, no other edge
     /// has that unit.

@@ -15,7 +15,7 @@ use std::thread::{self, JoinHandle};
 use std::time::Duration;
 
 use cfa::{NodeId, Program};
-use cpa_core::{Budget, CancelToken, Cx, Statistics, Stop};
+use cpa_core::{CancelToken, Cx, Statistics, Stop, Workers};
 
 use self::rounds::{Refinement, Round};
 
@@ -27,10 +27,8 @@ const WAIT_INTERVAL: Duration = Duration::from_millis(5);
 /// The means to run the analysis on another thread.
 #[derive(Clone)]
 pub struct SpareCore {
-    /// The stack size of the thread, in bytes.
-    pub stack_size: usize,
-    /// Called on the thread: a budget that charges it to the run and measures its own time.
-    pub budget: Arc<dyn Fn() -> Box<dyn Budget> + Send + Sync>,
+    /// It needs one of these.
+    pub workers: Workers,
     /// Cancelled as soon as the analysis has a proof, to interrupt the induction.
     pub on_proof: CancelToken,
 }
@@ -112,11 +110,12 @@ impl DataFlow {
     pub fn run_on(&mut self, core: SpareCore) {
         let Some(producer) = self.producer.take() else { return };
         let (cancel, (handover, received)) = (CancelToken::new(), mpsc::channel::<Producer>());
-        let builder = thread::Builder::new().name("invariants".into()).stack_size(core.stack_size);
+        let builder =
+            thread::Builder::new().name("invariants".into()).stack_size(core.workers.stack_size);
         let cancelled = cancel.clone();
         let work = move || {
             let Ok(mut producer) = received.recv() else { return };
-            let cx = Cx::new((core.budget)(), cancelled);
+            let cx = Cx::new((core.workers.budget)(), cancelled);
             while producer.advance(&cx) == Ok(true) {}
             if producer.proof.get().is_some() {
                 core.on_proof.cancel();

@@ -8,6 +8,14 @@ use crate::Execution;
 /// The fact of an abstract state that an execution contradicts, as a phrase.
 pub type Mismatch = String;
 
+/// Tests one fact.
+///
+/// # Errors
+/// The phrase for that fact, unless it holds.
+pub fn require(holds: bool, otherwise: impl FnOnce() -> Mismatch) -> Result<(), Mismatch> {
+    if holds { Ok(()) } else { Err(otherwise()) }
+}
+
 /// A domain whose states can be compared with executions, which the self-check needs.
 pub trait Concretisation: Domain {
     /// Tests that the current state of an execution is one of those that `state` stands for.

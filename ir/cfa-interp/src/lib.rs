@@ -52,7 +52,7 @@ use cfa::ir::IntTy;
 use thiserror::Error;
 
 pub use compile::Code;
-pub use concretisation::{Concretisation, Mismatch};
+pub use concretisation::{Concretisation, Mismatch, require};
 pub use coverage::Coverage;
 pub use dependence::{Dependence, Need, PossibleViolation};
 pub use interpreter::Interpreter;

@@ -128,6 +128,10 @@ impl<'a> Generalisation<'a> {
     pub fn form(&mut self, forms: [Option<Form>; 2], limits: Interval, witness: Witness) -> Form {
         let (instances, scale, constant, witnessed) = match forms {
             [Some(a), Some(b)] if a == b && a.as_constant().is_some() => return a,
+            // This is the most frequent case of the next one, and needs no divisions.
+            [Some(a), Some(b)] if a.as_term().is_some_and(|term| term.1 == 1) => {
+                ([a.linear(), b.shifted(-a.constant)], 1, a.constant, None)
+            }
             [Some(a), Some(b)] => {
                 let first =
                     if a.as_constant().is_some() && b.as_constant().is_none() { b } else { a };
@@ -219,11 +223,18 @@ impl<'a> Generalisation<'a> {
 
     /// The constraints of the result.
     pub fn finish(self, guesses: &Guesses) -> Numbers {
-        let mut numbers =
-            Numbers { ranges: Vec::with_capacity(self.symbols.len() + 16), relations: Vec::new() };
-        let mut changed = Vec::new();
+        let mut numbers = Numbers {
+            ranges: Vec::with_capacity(self.symbols.len() + 16),
+            relations: Vec::with_capacity(16),
+        };
+        let mut changed = Vec::with_capacity(self.symbols.len());
+        // The inequalities may be about symbols that the join drops. A state that must be reproduced or
+        // widened stays as it is.
+        let ours = (self.purpose == Purpose::Merge).then(|| self.sides[0].tightened());
+        let theirs = self.sides[1].tightened();
         for (at, symbol) in self.symbols.iter().enumerate() {
-            let [a, b] = [0, 1].map(|side| self.range(side, &symbol.instances[side]));
+            let a = self.range(0, &symbol.instances[0], ours.as_deref());
+            let b = self.range(1, &symbol.instances[1], Some(&theirs));
             let limits = symbol.limits.meet(Interval::new(-HUGE, HUGE));
             let mut range = match self.purpose.widenings() {
                 // A symbol that has had no meaning so far has not grown.
@@ -261,15 +272,14 @@ impl<'a> Generalisation<'a> {
         numbers
     }
 
-    fn range(&self, side: usize, form: &Form) -> Range {
+    /// The values of a form on one side, whose symbols may have `tightened` bounds.
+    fn range(&self, side: usize, form: &Form, tightened: Option<&[Interval]>) -> Range {
         let numbers = self.sides[side];
         match form.as_symbol() {
             Some(symbol) => {
                 let mut own = numbers.ranges[symbol.index()];
-                // The inequalities may be about symbols that the join drops. A state that must be
-                // reproduced or widened stays as it is.
-                if side == 1 || self.purpose == Purpose::Merge {
-                    own.interval = numbers.tightened(symbol);
+                if let Some(bounds) = tightened.and_then(|all| all[symbol.index()].non_empty()) {
+                    own.interval = bounds;
                 }
                 Range {
                     excludes_zero: own.excludes_zero || !own.interval.contains(0),
@@ -288,12 +298,12 @@ impl<'a> Generalisation<'a> {
             Purpose::Inclusion(_) => true,
             _ => self.purpose.widenings().is_some_and(|earlier| earlier >= LAST_LANDMARKS),
         };
-        let mut candidates = Vec::new();
+        let mut candidates = Vec::with_capacity(MAX_RELATIONS);
         for side in 0..if only_keeps { 1 } else { 2 } {
             self.inherit(side, only_keeps, &mut candidates);
         }
         let may_weaken = self.purpose.widenings().is_none() && !only_keeps;
-        let mut tried: Vec<Form> = Vec::new();
+        let mut tried: Vec<Form> = Vec::with_capacity(candidates.len());
         for (side, candidate) in candidates {
             // An inequality that has not held would come back with ever larger constants.
             let is_unstable =

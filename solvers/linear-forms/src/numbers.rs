@@ -5,7 +5,7 @@
 
 use cfa::{EdgeId, IntTy};
 use itertools::Itertools;
-use num_integer::{div_ceil, div_floor, gcd};
+use num_integer::{div_floor, gcd};
 use numeric::Interval;
 
 use crate::form::{Form, Symbol};
@@ -117,7 +117,7 @@ impl Range {
         // The bits of a counter would grow one by one.
         let is_counting =
             result.mask != self.mask && result.mask & result.mask.wrapping_add(1) == 0;
-        if is_counting || !uses_landmarks && result.mask != self.mask {
+        if is_counting || !uses_landmarks && result != *self {
             result.mask = mask_of(result.interval);
         }
         result
@@ -205,7 +205,7 @@ impl Numbers {
                 break;
             }
             let Some((ours, theirs)) = shared_term(terms, relation.terms()) else { continue };
-            let divisor = gcd(ours, theirs);
+            let divisor = if ours == theirs { ours } else { gcd(ours, theirs) };
             let (scale, factor) = (i128::from(theirs / divisor), i128::from(ours / divisor));
             let Some(rest) = form.times(scale).and_then(|form| form.plus(-factor, relation)) else {
                 continue;
@@ -221,22 +221,24 @@ impl Numbers {
         self.upper(form, 2, i128::MIN)
     }
 
-    /// The bounds of a symbol by its range and by each single inequality.
-    pub fn tightened(&self, symbol: Symbol) -> Interval {
-        let own = self.ranges[symbol.index()].interval;
-        let mut bounds = own;
+    /// The bounds of each symbol by its range and by each single inequality. They may be empty if the
+    /// state is infeasible.
+    pub fn tightened(&self) -> Vec<Interval> {
+        let mut all = Vec::from_iter(self.ranges.iter().map(|range| range.interval));
         for relation in &self.relations {
-            let Some(term) = relation.terms().iter().find(|term| term.0 == symbol) else {
-                continue;
-            };
-            let (slack, coefficient) = (-self.interval(relation).low, i128::from(term.1));
-            if coefficient > 0 {
-                bounds.high = bounds.high.min(own.low + div_floor(slack, coefficient));
-            } else {
-                bounds.low = bounds.low.max(own.high + div_ceil(slack, coefficient));
+            let slack = -self.interval(relation).low;
+            for &(symbol, coefficient) in relation.terms() {
+                let (own, bounds) =
+                    (self.ranges[symbol.index()].interval, &mut all[symbol.index()]);
+                let steps = quotient(slack, coefficient.abs());
+                if coefficient > 0 {
+                    bounds.high = bounds.high.min(own.low + steps);
+                } else {
+                    bounds.low = bounds.low.max(own.high - steps);
+                }
             }
         }
-        bounds.non_empty().unwrap_or(own)
+        all
     }
 
     /// Some consequences of the inequalities that have one symbol which is not kept, without that symbol.
@@ -357,7 +359,18 @@ impl Numbers {
             has_landmark |= is_valid;
             sum += i128::from(coefficient.abs()) * if is_valid { landmark } else { bound };
         }
-        if has_landmark { sum } else { Interval::TOP.high }
+        let own = if has_landmark { sum } else { Interval::TOP.high };
+        self.tested_bound(form).map_or(own, |bound| bound.min(own))
+    }
+
+    /// The bound that a condition has put on a sum, as `used + size <= 4096` does.
+    fn tested_bound(&self, form: &Form) -> Option<i128> {
+        if form.terms().len() < 2 {
+            return None;
+        }
+        let unit = form.linear().normalised();
+        let relation = self.relations.iter().find(|relation| relation.has_same_terms(&unit))?;
+        form.constant.checked_sub(relation.constant.checked_mul(form.content())?)
     }
 
     /// Whether a form is certainly not 0.
@@ -397,15 +410,15 @@ impl Numbers {
             let Range { interval, landmarks, excludes_zero, tests, .. } =
                 &mut self.ranges[symbol.index()];
             *tests = tests.wrapping_add(1);
-            let coefficient = i128::from(coefficient);
+            let steps = quotient(-least, coefficient.abs());
             if coefficient > 0 {
-                let bound = interval.low + div_floor(-least, coefficient);
+                let bound = interval.low + steps;
                 interval.high = interval.high.min(bound);
                 if bound < landmarks.high || landmarks.high < interval.high {
                     landmarks.high = bound;
                 }
             } else {
-                let bound = interval.high + div_ceil(-least, coefficient);
+                let bound = interval.high - steps;
                 interval.low = interval.low.max(bound);
                 if bound > landmarks.low || landmarks.low > interval.low {
                     landmarks.low = bound;
@@ -495,6 +508,12 @@ impl Numbers {
             }
         }
     }
+}
+
+/// The quotient by a positive number, rounded down. A division of 128 bits is slow, and most are by 1.
+#[inline]
+fn quotient(dividend: i128, divisor: i32) -> i128 {
+    if divisor == 1 { dividend } else { div_floor(dividend, divisor.into()) }
 }
 
 /// The absolute coefficients of the first symbol that has the same sign in both lists.

@@ -5,7 +5,7 @@
 use std::cell::Cell;
 use std::ops::ControlFlow;
 use std::panic::{self, AssertUnwindSafe};
-use std::sync::atomic::{AtomicBool, AtomicU8, Ordering::Relaxed};
+use std::sync::atomic::{AtomicBool, AtomicU8, AtomicU64, Ordering::Relaxed};
 use std::sync::mpsc::Sender;
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
@@ -14,7 +14,7 @@ use algo_absint::Wanted;
 use cfa::Program;
 use cpa_core::{
     Budget, CancelToken, Convergence, Counterexample, Cx, Engine, Invariants, Outcome, Progress,
-    Reason, Stop, Verdict,
+    Reason, Stop, Verdict, Workers,
 };
 use invgen::SpareCore;
 use smt::solver::ThreadClock;
@@ -27,6 +27,9 @@ use crate::{Error, StageReport, Task, Verifier};
 
 /// Minimum wall time between two readings of the CPU clock, each of which is a system call.
 const POLL_INTERVAL: Duration = Duration::from_micros(500);
+
+/// The most further threads of a stage. Each has an arena of the allocator.
+const MAX_WORKERS: usize = 16;
 
 /// The signals of a thread, which identify it, and what has happened in it.
 pub(super) type Message = (Arc<Signals>, Event);
@@ -64,6 +67,8 @@ impl Event {
 pub(super) struct Signals {
     pub(super) cancel: CancelToken,
     clock: OnceLock<Option<ThreadClock>>,
+    /// The CPU time of the work that further threads have completed for it.
+    helper_nanos: AtomicU64,
     convergence: AtomicU8,
     /// See [`Engine::is_incremental`].
     pub(super) is_incremental: AtomicBool,
@@ -74,7 +79,12 @@ pub(super) struct Signals {
 impl Signals {
     /// The CPU time of the stage; `None` if its thread has ended or the system has no such clock.
     pub(super) fn cpu_time(&self) -> Option<Duration> {
-        self.clock.get().map_or(Some(Duration::ZERO), |clock| clock.as_ref()?.now())
+        let own = self.clock.get().map_or(Some(Duration::ZERO), |clock| clock.as_ref()?.now())?;
+        Some(own + self.helper_time())
+    }
+
+    fn helper_time(&self) -> Duration {
+        Duration::from_nanos(self.helper_nanos.load(Relaxed))
     }
 
     /// The latest convergence that the engine has reported.
@@ -88,8 +98,8 @@ impl Signals {
 pub(super) struct Worker {
     pub(super) is_resident: bool,
     pub(super) wanted: Wanted,
-    /// Whether it is the only stage, on more than one core.
-    pub(super) has_spare_core: bool,
+    /// How many threads it may run at the same time. That is 1 unless it is the only stage.
+    pub(super) cores: usize,
     pub(super) stage: Stage,
     pub(super) problem: Arc<Problem>,
     pub(super) verifier: Verifier,
@@ -110,6 +120,7 @@ impl Worker {
             signals: Arc::clone(&self.signals),
             gate: Arc::clone(&self.gate),
             next_poll: Cell::new(Instant::now()),
+            helps_since: None,
         };
         let mut cx = Cx::new(Box::new(budget), self.signals.cancel.clone());
         let mut engine = None;
@@ -131,25 +142,29 @@ impl Worker {
         if self.stage.config.loop_abstraction { original } else { program }
     }
 
-    /// A second thread for the engine, which may end the stage with a proof. Hence there is none for
+    /// Further threads for the engine, which may end the stage with a proof. Hence there are none for
     /// loop abstraction, whose inner analyses do not decide the stage.
     fn spare_core(&self) -> Option<SpareCore> {
         let Stage { config, time_slice, .. } = &self.stage;
-        if !self.has_spare_core || time_slice.is_some() || config.loop_abstraction {
+        let runs_alone = self.cores > 1 && (time_slice.is_none() || self.is_resident);
+        if !runs_alone || config.loop_abstraction {
             return None;
         }
-        let meter = Arc::clone(&self.meter);
+        let (meter, signals) = (Arc::clone(&self.meter), Arc::clone(&self.signals));
         let budget = move || -> Box<dyn Budget> {
             Box::new(StageBudget {
                 run: meter.attach(),
                 limit: None,
-                signals: Arc::default(),
+                signals: Arc::clone(&signals),
                 gate: Arc::default(),
                 next_poll: Cell::new(Instant::now()),
+                helps_since: Some(thread_time()),
             })
         };
-        let on_proof = self.signals.cancel.clone();
-        Some(SpareCore { stack_size: stack_size(2), budget: Arc::new(budget), on_proof })
+        let count = self.cores.min(MAX_WORKERS);
+        let workers =
+            Workers { count, stack_size: stack_size(count + 1), budget: Arc::new(budget) };
+        Some(SpareCore { workers, on_proof: self.signals.cancel.clone() })
     }
 
     /// An engine for the targets that are open now.
@@ -215,7 +230,7 @@ impl Worker {
             notes: task.notes.take(),
             statistics: engine.statistics(),
             convergence: self.signals.convergence(),
-            cpu_time: thread_time(),
+            cpu_time: thread_time() + self.signals.helper_time(),
         };
         Ok((report, invariants))
     }
@@ -270,6 +285,17 @@ struct StageBudget {
     signals: Arc<Signals>,
     gate: Arc<Gate>,
     next_poll: Cell<Instant>,
+    /// On a further thread of the stage, the CPU time at which that has begun to work for it.
+    helps_since: Option<Duration>,
+}
+
+impl Drop for StageBudget {
+    fn drop(&mut self) {
+        if let Some(since) = self.helps_since {
+            let nanos = thread_time().saturating_sub(since).as_nanos() as u64;
+            self.signals.helper_nanos.fetch_add(nanos, Relaxed);
+        }
+    }
 }
 
 impl StageBudget {

@@ -1,0 +1,223 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The contents of static objects at the start of the program.
+
+use std::collections::BTreeMap;
+
+use cfa::{IntTy, Module, ObjectId, ObjectOp, Op, Scope};
+use fixedbitset::FixedBitSet;
+use rustc_hash::{FxHashMap, FxHashSet};
+
+use crate::flags::Flags;
+use crate::hull::{Hull, Values};
+use crate::targets::{Class, Place, TargetSets};
+
+/// What a static initialiser stores.
+#[derive(Clone, Copy, Debug)]
+enum Scalar {
+    Number(i128),
+    Address(ObjectId, i64),
+}
+
+/// The contents of a static object at the start of the program.
+#[derive(Default, Debug)]
+pub struct InitialContents {
+    /// By offset, each with its size in bytes. They do not overlap.
+    scalars: BTreeMap<i64, (i64, Scalar)>,
+    /// Whether all other bytes are zero.
+    is_zeroed: bool,
+    /// Whether later initialisers write to it as well.
+    is_continued: bool,
+}
+
+/// A view of the first contents of all static objects.
+pub struct Initialisers<'a> {
+    /// The module that declares the objects.
+    pub module: &'a Module,
+    /// The contents of those objects that have an initialiser.
+    pub contents: &'a FxHashMap<ObjectId, InitialContents>,
+}
+
+impl Initialisers<'_> {
+    /// Whether an object is constant, and its contents are known.
+    pub fn is_fixed(&self, object: ObjectId) -> bool {
+        let declared = &self.module.objects[object.index()];
+        let is_complete = self.contents.get(&object).is_some_and(|contents| !contents.is_continued);
+        declared.constant && (declared.table.is_some() || is_complete)
+    }
+
+    /// Whether such an object has a last byte, and that is zero.
+    pub fn is_fixed_string(&self, object: ObjectId) -> bool {
+        let size = self.module.objects[object.index()].size as i64;
+        size > 0 && self.is_fixed(object) && self.number(object, size - 1, 1) == Some(0)
+    }
+
+    /// The offset of the first zero byte of an object, if the bytes up to it are known.
+    pub fn length(&self, object: ObjectId) -> Option<i128> {
+        for offset in 0..self.module.objects[object.index()].size as i64 {
+            if self.number(object, offset, 1)? == 0 {
+                return Some(offset.into());
+            }
+        }
+        None
+    }
+
+    /// The unsigned number that some bytes make up, unless one is part of an address or unknown.
+    pub fn number(&self, object: ObjectId, offset: i64, bytes: i64) -> Option<i128> {
+        if let Some(table) = &self.module.objects[object.index()].table {
+            return table.read(offset as u64, IntTy { bits: 8 * bytes as u32, signed: false });
+        }
+        let (contents, mut sum) = (self.contents.get(&object)?, 0);
+        for at in (offset..offset + bytes).rev() {
+            let byte = match contents.scalars.range(..=at).next_back() {
+                Some((&start, &(length, scalar))) if at < start + length => match scalar {
+                    Scalar::Number(number) => number >> (8 * (at - start)) & 0xff,
+                    Scalar::Address(..) => return None,
+                },
+                _ if contents.is_zeroed => 0,
+                _ => return None,
+            };
+            sum = sum << 8 | byte;
+        }
+        Some(sum)
+    }
+
+    fn address(&self, object: ObjectId, offset: i64, sets: &mut TargetSets) -> Values {
+        let size = self.module.objects[object.index()].size;
+        let is_string = self.is_fixed_string(object) && offset < size as i64;
+        let targets = sets.single(Class::declared(object), offset.into());
+        Values {
+            flags: if is_string { Flags::VALUE } else { Flags::VALUE | Flags::UNTERMINATED },
+            hull: Hull { targets, room: i128::from(size) - i128::from(offset), ..Hull::EMPTY },
+        }
+    }
+
+    fn element(&self, object: ObjectId, offset: i64, bytes: i64, sets: &mut TargetSets) -> Values {
+        let signed = IntTy { bits: 8 * bytes as u32, signed: true };
+        if let Some(table) = &self.module.objects[object.index()].table {
+            let scalar = table.scalars(offset as u64..(offset + bytes) as u64).next();
+            if let Some((_, _, value)) = scalar.filter(|scalar| scalar.1.bits == signed.bits) {
+                return Values::constant(value);
+            }
+        }
+        let scalars = self.contents.get(&object).map(|contents| &contents.scalars);
+        match scalars.and_then(|scalars| scalars.get(&offset)) {
+            Some(&(length, Scalar::Number(value))) if length == bytes => {
+                return Values::constant(value);
+            }
+            Some(&(length, Scalar::Address(to, at))) if length == bytes => {
+                return self.address(to, at, sets);
+            }
+            _ => {}
+        }
+        if let Some(value) = self.number(object, offset, bytes) {
+            return Values::constant(signed.wrap(value));
+        }
+        let is_complete = self.contents.get(&object).is_some_and(|contents| contents.is_zeroed);
+        let mut values = Values::only(if is_complete { Flags::NUMBER } else { Flags::WILD });
+        for (_, (_, scalar)) in
+            scalars.into_iter().flat_map(|it| it.range(offset - 7..offset + bytes))
+        {
+            if let &Scalar::Address(to, at) = scalar {
+                let fragments = self.address(to, at, sets).fragmented(sets);
+                values = values.join(&fragments, sets);
+            }
+        }
+        values
+    }
+
+    /// The first values at a place in a static object.
+    pub fn values(&self, object: ObjectId, place: Place, sets: &mut TargetSets) -> Values {
+        let declared = &self.module.objects[object.index()];
+        let mut last = place.last.min(declared.size as i64 - place.bytes);
+        let mut values = Values::NONE;
+        if declared.table.is_none() {
+            let Some(contents) = self.contents.get(&object) else {
+                return Values::only(Flags::WILD);
+            };
+            // The rest of a large array need not be visited.
+            let end = contents.scalars.last_key_value().map_or(0, |(at, (bytes, _))| at + bytes);
+            last = last.min(end.max(place.first).saturating_add(place.stride));
+        }
+        let is_inside = |&offset: &i64| offset + place.bytes <= declared.size as i64;
+        for offset in (Place { last, ..place }).elements().take_while(is_inside) {
+            let element = self.element(object, offset, place.bytes, sets);
+            values = values.join(&element, sets);
+        }
+        values
+    }
+}
+
+/// The contents of the objects whose initialisers are constants. Their edges are added to `redundant`.
+pub fn initial_contents(
+    module: &Module,
+    redundant: &mut FixedBitSet,
+) -> FxHashMap<ObjectId, InitialContents> {
+    let (exprs, leaving) = (&module.exprs, module.graph.leaving());
+    let entry = module.funcs[module.main.index()].body.map(|body| body.entry);
+    let mut found = FxHashMap::<ObjectId, (InitialContents, Vec<usize>)>::default();
+    let (mut node, mut irregular) = (module.start, FxHashSet::default());
+    while let &[at] = leaving.of(node.index())
+        && Some(node) != entry
+    {
+        let edge = &module.graph.edges[at as usize];
+        node = edge.dst;
+        let (addr, bytes, value) = match (&edge.op, edge.op.as_object()) {
+            (&Op::Store { addr, value, .. }, _) => {
+                let address = exprs.as_address(value).map(|(to, at)| Scalar::Address(to, at));
+                let bytes = i128::from(exprs.ty(value).bits / 8);
+                (addr, Some(bytes), exprs.as_const(value).map(Scalar::Number).or(address))
+            }
+            (&Op::Zero { addr, size, .. }, _) => (addr, exprs.as_const(size), None),
+            (_, Some(&(ObjectOp::Copy { to, .. } | ObjectOp::Fill { to, .. }))) => (to, None, None),
+            (Op::Skip | Op::Assign { .. } | Op::Havoc { .. } | Op::Alloc { .. }, _) => continue,
+            (_, Some(ObjectOp::StorageLive(_) | ObjectOp::StorageDead(_))) => continue,
+            // The library sets itself up.
+            (Op::Call { callee, args, .. }, _) if args.is_empty() && module.is_model(*callee) => {
+                continue;
+            }
+            _ => break,
+        };
+        let Some((object, offset)) = exprs.as_address(addr) else { break };
+        let (contents, edges) = found.entry(object).or_default();
+        edges.push(at as usize);
+        let size = i128::from(module.objects[object.index()].size);
+        match (bytes, value) {
+            (Some(bytes), Some(value)) if is_vacant(contents, offset, bytes as i64) => {
+                contents.scalars.insert(offset, (bytes as i64, value));
+            }
+            (Some(bytes), None)
+                if matches!(edge.op, Op::Zero { .. })
+                    && (offset, bytes) == (0, size)
+                    && contents.scalars.is_empty() =>
+            {
+                contents.is_zeroed = true;
+            }
+            _ => _ = irregular.insert(object),
+        }
+    }
+    found.retain(|object, _| {
+        !irregular.contains(object) && module.objects[object.index()].scope == Scope::Global
+    });
+    let mut contents = FxHashMap::default();
+    for (object, (initial, edges)) in found {
+        redundant.extend(edges);
+        contents.insert(object, initial);
+    }
+    for at in module.startup_edges().into_iter().filter(|&at| !redundant.contains(at)) {
+        let op = &module.graph.edges[at].op;
+        if let (&(Op::Store { addr, .. } | Op::Zero { addr, .. }), _)
+        | (_, Some(&(ObjectOp::Copy { to: addr, .. } | ObjectOp::Fill { to: addr, .. }))) =
+            (op, op.as_object())
+            && let Some(initial) =
+                exprs.as_address(addr).and_then(|(object, _)| contents.get_mut(&object))
+        {
+            initial.is_continued = true;
+        }
+    }
+    contents
+}
+
+fn is_vacant(contents: &InitialContents, offset: i64, bytes: i64) -> bool {
+    let last = contents.scalars.range(..offset + bytes).next_back();
+    last.is_none_or(|(&start, &(length, _))| start + length <= offset)
+}

@@ -1,0 +1,21 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The sets of values that the heap domain keeps for fields and pointers. They have no symbols, and so
+//! mean the same in all states.
+//!
+//! ```
+//! use cpa_heap_values::targets::{Class, Offsets, TargetSets};
+//!
+//! let mut sets = TargetSets::default();
+//! let start = sets.single(Class(7), 0);
+//! let member = sets.moved(start, Offsets::constant(16));
+//! let either = sets.union(start, member);
+//! assert_eq!(sets.only_class(either), Some(Class(7)));
+//! assert_eq!(sets.offsets(either).stride, 16);
+//! ```
+
+pub mod flags;
+pub mod hull;
+pub mod initialisers;
+pub mod tags;
+pub mod targets;
+pub mod templates;

@@ -1,0 +1,440 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Classes of objects, the places within them, and sets of what pointers point to.
+
+use std::sync::Arc;
+
+use indexmap::IndexSet;
+use num_integer::gcd;
+use numeric::Interval;
+use rustc_hash::{FxBuildHasher, FxHashMap};
+
+/// An offset beyond all objects.
+pub const END: i64 = 1 << 62;
+/// The most offsets in one class that a set tells apart.
+const MAX_OFFSETS: usize = 16;
+/// Constant offsets that are closer than this are taken for the steps of a cursor, not for members.
+const MIN_DISTANCE: i128 = 4;
+
+/// A declared object, or all objects of an allocation site.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub struct Class(pub u32);
+
+impl Class {
+    /// One object whose fields are the global variables. The declared objects follow it.
+    pub const GLOBALS: Self = Self(0);
+
+    /// The class of a declared object.
+    #[inline]
+    pub fn declared(object: cfa::ObjectId) -> Self {
+        Self(object.index() as u32 + 1)
+    }
+
+    /// Its position in tables of all classes.
+    #[inline]
+    pub fn index(self) -> usize {
+        self.0 as usize
+    }
+}
+
+/// The numbers of an interval that are congruent to `phase` modulo `stride`.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub struct Offsets {
+    /// In bytes. Finite bounds are members.
+    pub range: Interval,
+    /// 0 for a constant.
+    pub stride: i128,
+    /// The constant, or else less than the stride.
+    pub phase: i128,
+}
+
+impl Offsets {
+    /// One offset.
+    #[inline]
+    pub fn constant(offset: i128) -> Self {
+        Self { range: Interval::constant(offset), stride: 0, phase: offset }
+    }
+
+    /// The offset, if there is only one.
+    #[inline]
+    pub fn as_constant(self) -> Option<i128> {
+        (self.stride == 0).then_some(self.phase)
+    }
+
+    /// `None` if there is no such number. Bounds beyond all objects become infinite.
+    pub fn new(range: Interval, stride: i128, phase: i128) -> Option<Self> {
+        if stride == 0 {
+            return range.contains(phase).then(|| Self::constant(phase));
+        }
+        let (end, mut range) = (i128::from(END), range);
+        range.low = match range.low.min(end) {
+            low if low < -end => Interval::TOP.low,
+            low => low + (phase - low).rem_euclid(stride),
+        };
+        range.high = match range.high.max(-end) {
+            high if high >= end => Interval::TOP.high,
+            high => high - (high - phase).rem_euclid(stride),
+        };
+        match range.non_empty()?.as_constant() {
+            Some(offset) => Some(Self::constant(offset)),
+            None => Some(Self { range, stride, phase: phase.rem_euclid(stride) }),
+        }
+    }
+
+    /// The sums of one of these and one of `other`.
+    #[inline]
+    pub fn plus(self, other: Self) -> Self {
+        let (range, stride) = (self.range + other.range, gcd(self.stride, other.stride));
+        Self::new(range, stride, self.phase + other.phase).unwrap_or(self)
+    }
+
+    /// These with the opposite sign.
+    #[inline]
+    pub fn negated(self) -> Self {
+        Self::new(-self.range, self.stride, -self.phase).unwrap_or(self)
+    }
+
+    /// Those that lie in `range`; `None` if there are none.
+    #[inline]
+    pub fn within(self, range: Interval) -> Option<Self> {
+        if self.range.leq(range) {
+            return Some(self);
+        }
+        Self::new(self.range.meet(range).non_empty()?, self.stride, self.phase)
+    }
+
+    /// The least set of this shape that includes both.
+    #[inline]
+    pub fn join(self, other: Self) -> Self {
+        let stride = gcd(gcd(self.stride, other.stride), self.phase - other.phase);
+        Self::new(self.range.join(other.range), stride, self.phase).unwrap_or(self)
+    }
+
+    /// Whether each of `other` is among these.
+    #[inline]
+    pub fn includes(self, other: Self) -> bool {
+        self == other || self.stride != 0 && self.join(other) == self
+    }
+}
+
+/// The bytes that an access may have in the objects of a class.
+///
+/// With `struct { char *text; short marks[4]; } table[3]`, the place of `table[i].marks[j]` has the offsets
+/// 8, 24 and 40, and at each of them a run of 4 elements of 2 bytes.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub struct Place {
+    /// The class whose objects have the bytes.
+    pub class: Class,
+    /// The offset of the first run.
+    pub first: i64,
+    /// The offset of the last run.
+    pub last: i64,
+    /// The distance between runs; 0 if there is only one.
+    pub stride: i64,
+    /// The size of an element.
+    pub bytes: i64,
+    /// The number of adjacent elements in a run. If that is not 1, there are several runs with gaps between
+    /// them, and the stride is a multiple of the size of an element.
+    pub run: i64,
+}
+
+impl Place {
+    /// One element of `bytes` bytes.
+    #[inline]
+    pub fn scalar(class: Class, offset: i64, bytes: i64) -> Self {
+        Self { class, first: offset, last: offset, stride: 0, bytes, run: 1 }
+    }
+
+    /// The elements at those of some offsets that are not negative, if there are any.
+    #[inline]
+    pub fn at(class: Class, offsets: Offsets, bytes: i64) -> Option<Self> {
+        let Offsets { range, stride, .. } =
+            offsets.within(Interval::new(0, i128::from(END) - 1))?;
+        let (first, last) = (range.low as i64, range.high as i64);
+        Some(Self { class, first, last, stride: stride.min(END.into()) as i64, bytes, run: 1 })
+    }
+
+    /// A place that includes the runs at some offsets, without the elements at negative offsets.
+    pub fn of_runs(class: Class, starts: Offsets, bytes: i64, run: i64) -> Option<Self> {
+        let (size, span) = (i128::from(bytes), i128::from(bytes) * i128::from(run));
+        if starts.range.low >= 0 && starts.stride > span && starts.stride % size == 0 {
+            return Self::at(class, starts, bytes).and_then(|place| match place.is_scalar() {
+                true => Self::of_runs(class, place.starts(), bytes, run),
+                false => Some(Self { run, ..place }),
+            });
+        }
+        Self::at(class, starts.plus(Offsets::new(Interval::new(0, span - size), size, 0)?), bytes)
+    }
+
+    /// The same place of several elements, continued as far as any object goes.
+    #[must_use]
+    pub fn without_end(self) -> Self {
+        Self { last: self.last + (END - 1 - self.last) / self.stride * self.stride, ..self }
+    }
+
+    /// The offsets of the runs.
+    #[inline]
+    pub fn starts(self) -> Offsets {
+        let range = Interval::new(self.first.into(), self.last.into());
+        Offsets::new(range, self.stride.into(), self.first.into()).expect("it has an element")
+    }
+
+    /// The bytes of a run.
+    #[inline]
+    fn span(self) -> i64 {
+        self.bytes * self.run
+    }
+
+    /// The greatest number of which all distances between elements are multiples.
+    #[inline]
+    pub fn period(self) -> i64 {
+        if self.run == 1 { self.stride } else { self.bytes }
+    }
+
+    /// The offset of each element, in ascending order.
+    pub fn elements(self) -> impl Iterator<Item = i64> {
+        let starts = (self.first..=self.last).step_by(self.stride.max(1) as usize);
+        starts.flat_map(move |start| (0..self.run).map(move |index| start + index * self.bytes))
+    }
+
+    /// Whether there is only one element.
+    #[inline]
+    pub fn is_scalar(self) -> bool {
+        self.stride == 0
+    }
+
+    /// The offset after the last element.
+    #[inline]
+    pub fn end(self) -> i64 {
+        self.last.saturating_add(self.span())
+    }
+
+    /// Whether the two may have a byte in common.
+    pub fn overlaps(self, other: Self) -> bool {
+        if self.class != other.class || self.end() <= other.first || other.end() <= self.first {
+            return false;
+        }
+        let period = gcd(self.stride, other.stride);
+        if period == 0 {
+            return true;
+        }
+        let phase = (self.first - other.first).rem_euclid(period);
+        phase < other.span() || period - phase < self.span()
+    }
+
+    /// Whether any two elements of both that overlap are the same bytes.
+    pub fn is_aligned_with(self, other: Self) -> bool {
+        let (period, distance) = (gcd(self.period(), other.period()), self.first - other.first);
+        self.bytes == other.bytes
+            && if period == 0 {
+                distance == 0
+            } else {
+                period >= self.bytes && distance % period == 0
+            }
+    }
+}
+
+/// Where a pointer may point within the objects of a class.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub struct Target {
+    /// The class of the object.
+    pub class: Class,
+    /// The distances from the start of the object.
+    pub offsets: Offsets,
+}
+
+/// The number of a set of targets in [`TargetSets`].
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Default, Debug)]
+pub struct TargetSet(u32);
+
+impl TargetSet {
+    /// The set without targets.
+    pub const EMPTY: Self = Self(0);
+
+    /// Whether it has no targets.
+    #[inline]
+    pub fn is_empty(self) -> bool {
+        self == Self::EMPTY
+    }
+}
+
+/// All sets of targets, each stored once.
+pub struct TargetSets {
+    /// Each is sorted.
+    sets: IndexSet<Arc<[Target]>, FxBuildHasher>,
+    /// For each, a Bloom filter of its classes and the hull of its offsets.
+    digests: Vec<(u64, Offsets)>,
+    unions: FxHashMap<[TargetSet; 2], TargetSet>,
+    moves: FxHashMap<(TargetSet, Offsets), TargetSet>,
+}
+
+impl Default for TargetSets {
+    #[inline]
+    fn default() -> Self {
+        let (sets, digests, unions, moves) = Default::default();
+        let mut all = Self { sets, digests, unions, moves };
+        all.of(Vec::new());
+        all
+    }
+}
+
+impl TargetSets {
+    /// The targets of a set, sorted by class and offset.
+    #[inline]
+    pub fn get(&self, set: TargetSet) -> &Arc<[Target]> {
+        &self.sets[set.0 as usize]
+    }
+
+    /// The hull of the offsets of a set that is not empty.
+    #[inline]
+    pub fn offsets(&self, set: TargetSet) -> Offsets {
+        self.digests[set.0 as usize].1
+    }
+
+    /// A set that includes some targets.
+    pub fn of(&mut self, mut targets: Vec<Target>) -> TargetSet {
+        targets.sort_unstable();
+        let mut merged = Vec::with_capacity(targets.len());
+        for group in targets.chunk_by(|one, other| one.class == other.class) {
+            let class = group[0].class;
+            merged.extend(merge(group).into_iter().map(|offsets| Target { class, offsets }));
+        }
+        if let Some(index) = self.sets.get_index_of(&merged[..]) {
+            return TargetSet(index as u32);
+        }
+        let classes = merged.iter().fold(0, |bits, target| bits | 1 << (target.class.0 % 64));
+        let hull = merged.iter().map(|target| target.offsets).reduce(Offsets::join);
+        self.digests.push((classes, hull.unwrap_or(Offsets::constant(0))));
+        TargetSet(self.sets.insert_full(merged.into()).0 as u32)
+    }
+
+    /// The set of one offset in one class.
+    #[inline]
+    pub fn single(&mut self, class: Class, offset: i128) -> TargetSet {
+        let target = Target { class, offsets: Offsets::constant(offset) };
+        match self.sets.get_index_of(&[target][..]) {
+            Some(index) => TargetSet(index as u32),
+            None => self.of(vec![target]),
+        }
+    }
+
+    /// A set that includes both.
+    pub fn union(&mut self, one: TargetSet, other: TargetSet) -> TargetSet {
+        if one == other || other.is_empty() {
+            return one;
+        }
+        if one.is_empty() {
+            return other;
+        }
+        if let Some(&known) = self.unions.get(&[one, other]) {
+            return known;
+        }
+        let mut targets = self.get(one).to_vec();
+        let is_new = |new: &&Target| {
+            let covers = |old: &Target| old.class == new.class && old.offsets.includes(new.offsets);
+            !self.get(one).iter().any(covers)
+        };
+        targets.extend(self.get(other).iter().filter(is_new));
+        let union = if targets.len() == self.get(one).len() { one } else { self.of(targets) };
+        self.unions.insert([one, other], union);
+        union
+    }
+
+    /// A union in which the bounds that `new` has moved are given up.
+    pub fn widen(&mut self, old: TargetSet, new: TargetSet) -> TargetSet {
+        let union = self.union(old, new);
+        if union == old {
+            return old;
+        }
+        let mut targets = self.get(union).to_vec();
+        for target in targets.iter_mut().filter(|target| target.offsets.stride != 0) {
+            let Offsets { mut range, stride, phase } = target.offsets;
+            let earlier = self.get(old).iter().filter(|earlier| {
+                earlier.class == target.class && target.offsets.includes(earlier.offsets)
+            });
+            let Some(before) = earlier.map(|it| it.offsets.range).reduce(Interval::join) else {
+                continue;
+            };
+            if range.high > before.high {
+                range.high = Interval::TOP.high;
+            }
+            if range.low < before.low {
+                range.low = if range.low >= 0 { 0 } else { Interval::TOP.low };
+            }
+            target.offsets = Offsets::new(range, stride, phase).unwrap_or(target.offsets);
+        }
+        self.of(targets)
+    }
+
+    /// The targets after an addition of some bytes.
+    pub fn moved(&mut self, set: TargetSet, bytes: Offsets) -> TargetSet {
+        if bytes == Offsets::constant(0) || set.is_empty() {
+            return set;
+        }
+        if let Some(&known) = self.moves.get(&(set, bytes)) {
+            return known;
+        }
+        let moved = |target: &Target| Target { offsets: target.offsets.plus(bytes), ..*target };
+        let result = self.of(self.get(set).iter().map(moved).collect());
+        self.moves.insert((set, bytes), result);
+        result
+    }
+
+    /// Restricts or removes each target.
+    pub fn restricted(
+        &mut self,
+        set: TargetSet,
+        restrict: impl Fn(Target) -> Option<Target>,
+    ) -> TargetSet {
+        if self.get(set).iter().all(|&target| restrict(target) == Some(target)) {
+            return set;
+        }
+        self.of(self.get(set).iter().copied().filter_map(restrict).collect())
+    }
+
+    /// Whether a set has a target in a class.
+    #[inline]
+    pub fn has_class(&self, set: TargetSet, class: Class) -> bool {
+        self.get(set).binary_search_by_key(&class, |target| target.class).is_ok()
+    }
+
+    /// Whether two sets have a class in common.
+    #[inline]
+    pub fn intersect(&self, one: TargetSet, other: TargetSet) -> bool {
+        self.digests[one.0 as usize].0 & self.digests[other.0 as usize].0 != 0
+            && (one == other || self.get(one).iter().any(|it| self.has_class(other, it.class)))
+    }
+
+    /// The class of a set that has only one.
+    #[inline]
+    pub fn only_class(&self, set: TargetSet) -> Option<Class> {
+        let targets = self.get(set);
+        let class = targets.first()?.class;
+        (targets.last()?.class == class).then_some(class)
+    }
+}
+
+/// Few offsets that include those of the targets of one class. Members stay apart, and so do the
+/// members of the elements of an array.
+fn merge(group: &[Target]) -> Vec<Offsets> {
+    let belong_together = |one: Offsets, other: Offsets| {
+        let gap = (other.range - one.range).abs().low;
+        let stride = one.join(other).stride;
+        match (one.stride, other.stride) {
+            (0, 0) => gap < MIN_DISTANCE,
+            _ => gap <= stride && (stride == one.stride || stride == other.stride),
+        }
+    };
+    let mut merged: Vec<Offsets> = Vec::new();
+    for target in group {
+        let mut new = target.offsets;
+        while let Some(at) = merged.iter().position(|&old| belong_together(old, new)) {
+            new = merged.remove(at).join(new);
+        }
+        merged.push(new);
+    }
+    if merged.len() > MAX_OFFSETS {
+        merged = Vec::from_iter(merged.into_iter().reduce(Offsets::join));
+    }
+    merged.sort_unstable();
+    merged
+}

@@ -1,0 +1,164 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Templates for relations between two fields (Sankaranarayanan, Sipma and Manna, 2005), and their bounds.
+//!
+//! `8 * capacity <= room(items)` is [`Compared::Capacity`] with elements of 8 bytes and an excess of at most 0.
+
+use cfa::IntTy;
+use linear_forms::form::Form;
+
+use crate::flags::{FieldId, Flags};
+use crate::hull::Values;
+
+/// A relation says nothing once its bound is greater.
+pub const MAX_EXCESS: i128 = 1 << 12;
+/// After so many growths a bound goes to 0, and then it is given up.
+const MAX_GROWTHS: u32 = 4;
+
+/// What a relation compares.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Template {
+    /// The types of the lesser field and of the greater one.
+    pub types: [IntTy; 2],
+    /// What they hold.
+    pub kind: Compared,
+}
+
+/// What the two fields of a relation hold.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Compared {
+    /// Two numbers.
+    Numbers,
+    /// A number of elements of this size in bytes, and a pointer that has room for them.
+    Capacity(i128),
+    /// Two pointers into one object.
+    Cursors,
+}
+
+impl Template {
+    /// The size of the elements, if the lesser field counts some.
+    pub fn element(self) -> Option<i128> {
+        match self.kind {
+            Compared::Capacity(element) => Some(element),
+            Compared::Numbers | Compared::Cursors => None,
+        }
+    }
+
+    /// By how much one quantity exceeds the other, or `None` if that is no short linear form.
+    pub fn excess(self, lesser: &Form, greater: &Form) -> Option<Form> {
+        lesser.times(self.element().unwrap_or(1))?.minus(greater)
+    }
+
+    /// Whether the field on a side, of which 0 is the lesser one, is a pointer.
+    pub fn is_pointer(self, side: usize) -> bool {
+        match self.kind {
+            Compared::Numbers => false,
+            Compared::Capacity(_) => side == 1,
+            Compared::Cursors => true,
+        }
+    }
+}
+
+/// An upper bound of a quantity in all objects.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub enum Bound {
+    /// No object has the quantity so far.
+    Vacuous,
+    /// It is never greater than this.
+    AtMost(i128),
+    /// It may be of any size.
+    Unbounded,
+}
+
+/// What is known about two fields.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Bounds {
+    /// By how much the lesser field exceeds the greater one, or its elements the room of the pointer.
+    pub excess: Bound,
+    /// The number, if the pointer is null. For two pointers it is vacuous if they are only null together.
+    pub if_null: Bound,
+}
+
+impl Bound {
+    /// A bound, which is given up beyond [`MAX_EXCESS`].
+    pub fn at_most(most: i128) -> Self {
+        if most > MAX_EXCESS { Self::Unbounded } else { Self::AtMost(most) }
+    }
+
+    fn widened(self) -> Self {
+        match self {
+            Self::Vacuous => self,
+            Self::AtMost(..=0) => Self::AtMost(0),
+            _ => Self::Unbounded,
+        }
+    }
+}
+
+impl Bounds {
+    /// Those of no object.
+    pub const VACUOUS: Self = Self { excess: Bound::Vacuous, if_null: Bound::Vacuous };
+
+    /// Those of two pointers that have any of some values.
+    pub fn of_cursors(values: [&Values; 2]) -> Self {
+        let may_be_null = values.map(|values| values.flags.contains(Flags::ZERO));
+        let may_point = values.map(|values| values.flags.contains(Flags::VALUE));
+        let unbounded_if =
+            |is_possible| if is_possible { Bound::Unbounded } else { Bound::Vacuous };
+        Self {
+            excess: unbounded_if(may_point[0] && may_point[1]),
+            if_null: unbounded_if(may_be_null[0] && may_point[1] || may_be_null[1] && may_point[0]),
+        }
+    }
+
+    /// Those of the objects of both.
+    pub fn join(self, other: Self) -> Self {
+        Self { excess: self.excess.max(other.excess), if_null: self.if_null.max(other.if_null) }
+    }
+}
+
+/// A relation between two scalar fields, of one class or of two declared objects.
+#[derive(Clone, Copy, Debug)]
+pub struct Relation {
+    /// The lesser and the greater one.
+    pub fields: [FieldId; 2],
+    /// What it compares.
+    pub template: Template,
+    /// What holds in all objects so far.
+    pub bounds: Bounds,
+    growths: u32,
+}
+
+impl Relation {
+    /// A relation that no object has so far.
+    pub fn new(fields: [FieldId; 2], template: Template) -> Self {
+        Self { fields, template, bounds: Bounds::VACUOUS, growths: 0 }
+    }
+
+    /// Makes the bounds include those of an object, with widening. Returns whether they have grown.
+    pub fn weaken(&mut self, new: Bounds) -> bool {
+        let (old, mut grown) = (self.bounds, self.bounds.join(new));
+        if grown == old {
+            return false;
+        }
+        self.growths += 1;
+        if self.growths > MAX_GROWTHS {
+            for (old, grown) in [(old.excess, &mut grown.excess), (old.if_null, &mut grown.if_null)]
+            {
+                if old != *grown && old != Bound::Vacuous {
+                    *grown = grown.widened();
+                }
+            }
+        }
+        self.bounds = grown;
+        true
+    }
+
+    /// Whether it says nothing.
+    pub fn is_given_up(&self) -> bool {
+        self.bounds.excess == Bound::Unbounded
+    }
+
+    /// The position of one of its fields.
+    pub fn side_of(&self, field: FieldId) -> usize {
+        usize::from(self.fields[1] == field)
+    }
+}

@@ -1,0 +1,335 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Classes of objects, and the unknowns that describe one as a whole: its sizes, whether it is single, and
+//! where its strings end.
+
+use cfa::{AllocKind, EdgeId, Module, ObjectId, Op, Scope};
+use cpa_core::domain::{Origin, Readers, Unit};
+use cpa_heap_tables::Tables;
+use cpa_heap_values::flags::FieldId;
+use cpa_heap_values::initialisers::Initialisers;
+use cpa_heap_values::tags::Tag;
+use cpa_heap_values::targets::{Class, END, Place};
+use numeric::Interval;
+
+use crate::heap::{Heap, LAST_LANDMARKS};
+
+/// How the objects of a class are created.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Kind {
+    Declared,
+    Stack,
+    Heap,
+    Stream,
+    /// Storage of the environment or the C library, which that may take back.
+    Library,
+    /// A block of an arena.
+    Block,
+}
+
+pub(crate) struct ClassData {
+    pub(crate) kind: Kind,
+    /// `None` for the global variables.
+    pub(crate) origin: Option<Origin>,
+    /// The edge that allocates its objects.
+    pub(crate) allocation: Option<EdgeId>,
+    /// The classes of the pools or arenas of which its objects are parts.
+    pub(crate) wholes: Vec<Class>,
+    /// The addresses of its objects are multiples of this.
+    pub(crate) alignment: i128,
+    pub(crate) is_read_only: bool,
+    /// Whether it is `argv`. The flags of its fields leave out the null pointer at its end.
+    pub(crate) is_vector: bool,
+    /// Whether its contents are those of its initialiser for good. It then has no fields.
+    pub(crate) is_fixed: bool,
+    /// The sizes of its objects in bytes; empty until one is allocated.
+    size: Interval,
+    size_updates: u32,
+    /// Whether one of its objects may be accessed after the allocation of another.
+    is_many: bool,
+    /// Whether one of its objects may be allocated while another is live.
+    pub(crate) is_renewed: bool,
+    /// The least offset of a zero byte that is relied on to end a string.
+    first_terminator: i64,
+    readers: Readers,
+    pub(crate) fields: Vec<FieldId>,
+    pub(crate) field_readers: Readers,
+    pub(crate) extent_readers: Readers,
+    /// The fields that may point to it.
+    pub(crate) holders: Vec<FieldId>,
+    pub(crate) holder_readers: Readers,
+    pub(crate) status: Option<FieldId>,
+    pub(crate) is_exposed: bool,
+    /// Whether one of its fields has a relation, or it has a tag.
+    pub(crate) has_relations: bool,
+    pub(crate) tag: Option<Tag>,
+}
+
+/// What tells the classes of allocated objects apart.
+#[derive(Clone, PartialEq, Eq, Hash)]
+pub(crate) struct Site {
+    /// The edge that allocates.
+    pub(crate) edge: EdgeId,
+    /// The unit that has got there, and its active calls from the innermost on.
+    pub(crate) unit: Unit,
+    pub(crate) calls: Vec<EdgeId>,
+}
+
+impl Site {
+    /// The site for all objects of an edge.
+    pub(crate) fn of(edge: EdgeId) -> Self {
+        Self { edge, unit: Unit::START, calls: Vec::new() }
+    }
+}
+
+impl ClassData {
+    fn new(kind: Kind, origin: Option<Origin>, size: Interval) -> Self {
+        Self {
+            kind,
+            origin,
+            allocation: None,
+            wholes: Vec::new(),
+            alignment: 1,
+            is_read_only: false,
+            is_vector: false,
+            is_fixed: false,
+            size,
+            size_updates: 0,
+            is_many: false,
+            is_renewed: false,
+            first_terminator: END,
+            readers: Readers::default(),
+            fields: Vec::new(),
+            field_readers: Readers::default(),
+            extent_readers: Readers::default(),
+            holders: Vec::new(),
+            holder_readers: Readers::default(),
+            status: None,
+            is_exposed: false,
+            has_relations: false,
+            tag: None,
+        }
+    }
+
+    /// The sizes of its objects so far, for a message.
+    pub(crate) fn known_size(&self) -> Interval {
+        self.size
+    }
+
+    pub(crate) fn declared(&self) -> Option<ObjectId> {
+        match self.origin {
+            Some(Origin::Declared(object)) => Some(object),
+            _ => None,
+        }
+    }
+}
+
+/// The class of the global variables, followed by one for each declared object.
+pub(crate) fn declared_classes(module: &Module, tables: &Tables) -> Vec<ClassData> {
+    let initialisers = Initialisers { module, contents: &tables.initial };
+    let mut classes = vec![ClassData::new(Kind::Declared, None, Interval::constant(END.into()))];
+    for (index, object) in module.objects.iter().enumerate() {
+        let id = ObjectId::new(index);
+        let is_stream = module.standard_streams.contains(&id);
+        let kind = if is_stream { Kind::Stream } else { Kind::Declared };
+        let size = Interval::constant(object.size.into());
+        classes.push(ClassData {
+            alignment: object.align.into(),
+            is_read_only: object.constant,
+            is_fixed: initialisers.is_fixed(id),
+            ..ClassData::new(kind, Some(Origin::Declared(id)), size)
+        });
+    }
+    classes
+}
+
+/// The most calls that tell the objects of one allocation edge apart.
+const MAX_WRAPPERS: usize = 6;
+/// A size that is not constant is likely to grow again, and counts as so many updates.
+const VARIABLE_SIZE_WEIGHT: u32 = 3;
+const NO_SIZE: Interval = Interval::new(1, 0);
+
+impl Heap {
+    /// Whether the objects of a class are on the stack.
+    pub(crate) fn is_local(&self, class: Class) -> bool {
+        let object =
+            self.class(class).declared().map(|object| &self.module().objects[object.index()]);
+        self.class(class).kind == Kind::Stack
+            || object.is_some_and(|object| object.scope != Scope::Global)
+    }
+
+    pub(crate) fn is_fixed_string(&self, class: Class) -> bool {
+        let initialisers = Initialisers { module: self.module(), contents: &self.tables.initial };
+        self.class(class).declared().is_some_and(|object| initialisers.is_fixed_string(object))
+    }
+
+    /// The offset of the first zero byte in a string that cannot change.
+    pub(crate) fn length_of_fixed_string(&mut self, class: Class) -> Option<i128> {
+        if !self.is_fixed_string(class) {
+            return None;
+        }
+        let initialisers = Initialisers { module: &self.ir.module, contents: &self.tables.initial };
+        let object = self.class(class).declared()?;
+        *self.fixed_lengths.entry(class).or_insert_with(|| initialisers.length(object))
+    }
+
+    /// Whether a class is a declared array of characters that may change. Its status says whether it
+    /// holds a string.
+    pub(crate) fn is_text(&self, class: Class) -> bool {
+        let data = self.class(class);
+        let object = data.declared().map(|object| &self.module().objects[object.index()]);
+        !data.is_fixed && object.is_some_and(|object| object.align == 1 && object.size > 1)
+    }
+
+    /// Whether the last byte of a declared object is zero at the start of the program.
+    pub(crate) fn starts_terminated(&self, class: Class) -> bool {
+        let initialisers = Initialisers { module: self.module(), contents: &self.tables.initial };
+        let object = self.class(class).declared().expect("it is declared");
+        let size = self.module().objects[object.index()].size as i64;
+        initialisers.number(object, size - 1, 1) == Some(0)
+    }
+
+    /// The site of the current edge, within some active calls.
+    pub(crate) fn site(&self, calls: &[EdgeId]) -> Site {
+        let calls = calls.iter().copied().rev().take(MAX_WRAPPERS).collect();
+        Site { unit: self.schedule.current, calls, ..Site::of(self.edge) }
+    }
+
+    fn add_class(&mut self, data: ClassData) -> Class {
+        self.classes.push(data);
+        self.schedule.wake(&mut self.census_readers);
+        Class(self.classes.len() as u32 - 1)
+    }
+
+    /// A new class for the aligned part of a static pool. It counts as declared, with the pool's name.
+    pub(crate) fn add_aligned_class(&mut self, pool: Class, size: i128, alignment: i128) -> Class {
+        let data =
+            ClassData::new(Kind::Declared, self.class(pool).origin, Interval::constant(size));
+        self.add_class(ClassData { alignment, ..data })
+    }
+
+    /// The class of the blocks that the current edge carves from an arena, within some active calls.
+    pub(crate) fn class_of_blocks(&mut self, calls: &[EdgeId]) -> Class {
+        let class = self.class_of_site(self.site(calls), AllocKind::Heap);
+        let data = &mut self.classes[class.index()];
+        (data.kind, data.alignment) = (Kind::Block, 1);
+        class
+    }
+
+    /// The class of the objects of a site.
+    pub(crate) fn class_of_site(&mut self, site: Site, how: AllocKind) -> Class {
+        if let Some(&class) = self.sites.get(&site) {
+            return class;
+        }
+        let module = self.module();
+        let kind = match how {
+            _ if Some(module.func_of(site.edge.index())) == module.stream_allocator => Kind::Stream,
+            AllocKind::Heap => Kind::Heap,
+            AllocKind::Stack | AllocKind::VariableLength => Kind::Stack,
+            _ => Kind::Library,
+        };
+        let returns_pointer = |call: &&EdgeId| match module.graph.edges[call.index()].op {
+            Op::Call { callee, .. } => module.funcs[callee.index()]
+                .ret
+                .is_some_and(|ret| self.tables.is_pointer[ret.index()]),
+            _ => false,
+        };
+        // The user knows the object by the call of the outermost wrapper.
+        let wrapper = site.calls.iter().take_while(returns_pointer).last();
+        let origin = Origin::Allocated(wrapper.copied().unwrap_or(site.edge));
+        let is_read_only = how == AllocKind::ReadOnly;
+        let class = self.add_class(ClassData {
+            allocation: Some(site.edge),
+            alignment: if kind == Kind::Heap { (self.word.bits / 8).into() } else { 1 },
+            is_read_only,
+            is_vector: how == AllocKind::Arguments,
+            ..ClassData::new(kind, Some(origin), NO_SIZE)
+        });
+        self.sites.insert(site, class);
+        class
+    }
+
+    /// The sizes of the objects of a class.
+    pub(crate) fn size(&mut self, class: Class) -> Interval {
+        let data = &mut self.classes[class.index()];
+        if matches!(data.origin, Some(Origin::Allocated(_))) {
+            self.schedule.read(&mut data.readers);
+        }
+        data.size
+    }
+
+    pub(crate) fn add_size(&mut self, class: Class, new: Interval) {
+        let largest = i128::from(self.module().machine.largest_object());
+        let (most, data) = (self.word.max(), &mut self.classes[class.index()]);
+        if data.size.is_empty() {
+            data.size = new;
+        } else if new.leq(data.size) {
+            return;
+        } else if data.size_updates < LAST_LANDMARKS {
+            data.size = data.size.join(new);
+        } else {
+            let low = if new.low < data.size.low { new.low.min(1) } else { data.size.low };
+            // The limits of `int`, and of the allocations that succeed, bound many sizes.
+            let limits = [i32::MAX.into(), largest].into_iter().filter(|&it| it >= new.high);
+            let high = if new.high > data.size.high {
+                limits.min().unwrap_or(most)
+            } else {
+                data.size.high
+            };
+            data.size = Interval::new(low, high);
+        }
+        data.size_updates += if new.as_constant().is_some() { 1 } else { VARIABLE_SIZE_WEIGHT };
+        self.schedule.wake(&mut data.readers);
+    }
+
+    /// Whether only the latest object of a class is ever accessed (Balakrishnan and Reps, 2006). Its flags
+    /// then say nothing about the others.
+    pub(crate) fn is_single(&mut self, class: Class) -> bool {
+        let data = &mut self.classes[class.index()];
+        if !data.is_many && matches!(data.origin, Some(Origin::Allocated(_))) {
+            self.schedule.read(&mut data.readers);
+        }
+        !data.is_many
+    }
+
+    pub(crate) fn note_renewal(&mut self, class: Class) {
+        let data = &mut self.classes[class.index()];
+        if !std::mem::replace(&mut data.is_renewed, true) {
+            self.schedule.wake(&mut data.readers);
+        }
+    }
+
+    pub(crate) fn note_many(&mut self, class: Class) {
+        let data = &mut self.classes[class.index()];
+        if !std::mem::replace(&mut data.is_many, true) {
+            self.schedule.wake(&mut data.readers);
+        }
+    }
+
+    /// Whether a write may hit a zero byte that ends a string.
+    pub(crate) fn may_hit_terminator(&mut self, place: Place) -> bool {
+        let data = &mut self.classes[place.class.index()];
+        self.schedule.read(&mut data.readers);
+        data.first_terminator < place.end()
+    }
+
+    /// Whether a zero byte in an object of a class is relied on.
+    pub(crate) fn has_strings(&mut self, class: Class) -> bool {
+        self.may_hit_terminator(Place::scalar(class, END - 1, 1))
+    }
+
+    /// Whether all writes to a class are noted in its status.
+    pub(crate) fn is_relied_on_as_string(&self, class: Class) -> bool {
+        self.class(class).first_terminator == 0
+    }
+
+    /// Notes that a zero byte at this offset, or a later one, is relied on.
+    pub(crate) fn note_terminator(&mut self, class: Class, offset: i128) {
+        let data = &mut self.classes[class.index()];
+        let offset = offset.clamp(0, (END - 1).into()) as i64;
+        if offset < data.first_terminator && !data.is_fixed {
+            let is_stepping = data.first_terminator - offset < 4;
+            data.first_terminator = if is_stepping { 0 } else { offset };
+            self.schedule.wake(&mut data.readers);
+        }
+    }
+}

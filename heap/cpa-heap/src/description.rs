@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The relations between fields, and the variants of tagged unions, as conditions in C, for a reviewer.
+
+use cfa::{Op, Program, Span};
+use cpa_heap_values::flags::{FieldId, Flags};
+use cpa_heap_values::tags::Variant;
+use cpa_heap_values::targets::{Class, Place};
+use cpa_heap_values::templates::{Bound, Compared, Relation};
+use itertools::Itertools;
+use numeric::Interval;
+
+use crate::heap::{Field, Heap};
+
+impl Heap {
+    /// Notes that the current edge may tell the name of the member at a place.
+    pub(crate) fn note_name(&mut self, place: Place) {
+        let edge = &self.module().graph.edges[self.edge.index()];
+        let span = matches!(edge.op, Op::Load { .. }).then_some(edge.span);
+        if let Some(field) = self.known_field(place).filter(|_| self.edge == self.users_edge) {
+            let data = &mut self.fields[field.index()];
+            data.read_at = data.read_at.or(span);
+        }
+    }
+
+    /// The name of a variable, or else the member as a load spells it.
+    fn name(&self, program: &Program, field: FieldId) -> Option<String> {
+        let data = self.field(field);
+        let name = match data.read_at {
+            _ if data.place.class == Class::GLOBALS => {
+                &self.module().vars[Self::variable_at(data.place.first).index()].name
+            }
+            Some(span) => program.text(span).trim(),
+            None => return None,
+        };
+        let is_in_name = |c: char| c.is_alphanumeric() || c == '_';
+        let name = name.trim_end_matches(['+', '-', ' ']).rsplit(|c| !is_in_name(c)).next()?;
+        (!name.is_empty()).then(|| name.to_owned())
+    }
+
+    fn describe(&self, program: &Program, relation: &Relation) -> Option<(Span, String)> {
+        let Bound::AtMost(excess) = relation.bounds.excess else { return None };
+        let [lesser, greater] = relation.fields.map(|field| self.name(program, field));
+        let (lesser, greater) = (lesser?, greater?);
+        let slack = match excess {
+            0 => String::new(),
+            ..0 => format!(" - {}", -excess),
+            _ => format!(" + {excess}"),
+        };
+        let condition = match relation.template.kind {
+            Compared::Cursors if excess != 0 => {
+                format!("!{lesser} || !{greater} || (char *){lesser} <= (char *){greater}{slack}")
+            }
+            Compared::Cursors if relation.bounds.if_null != Bound::Vacuous => {
+                format!("!{lesser} || !{greater} || {lesser} <= {greater}")
+            }
+            Compared::Numbers | Compared::Cursors => format!("{lesser} <= {greater}{slack}"),
+            Compared::Capacity(element) => {
+                let bytes =
+                    if element == 1 { lesser.clone() } else { format!("{element} * {lesser}") };
+                let fits = format!("{bytes} <= __builtin_dynamic_object_size({greater}, 0){slack}");
+                match relation.bounds.if_null {
+                    Bound::Vacuous => fits,
+                    Bound::AtMost(most) => format!("{greater} ? {fits} : {lesser} <= {most}"),
+                    Bound::Unbounded => format!("!{greater} || {fits}"),
+                }
+            }
+        };
+        Some(self.located(program, relation.fields, condition))
+    }
+
+    /// The conditions under which a member of a tagged union is a pointer to a live object.
+    fn describe_variants(&self, program: &Program, field: FieldId) -> Vec<(Span, String)> {
+        let Field { place, hull, variants, .. } = self.field(field);
+        let class = self.class(place.class);
+        let is_tag =
+            |&other: &FieldId| class.tag.is_some_and(|tag| tag.includes(self.field(other).place));
+        let named = |other: FieldId| Some((other, self.name(program, other)?));
+        let (Some((tag, tag_name)), Some(member)) = (
+            class.fields.iter().copied().filter(is_tag).find_map(named),
+            self.name(program, field),
+        ) else {
+            return Vec::new();
+        };
+        let is_pointer =
+            |variant: &Variant| Flags::VALUE.contains(variant.flags) && !variant.has_numbers;
+        let selects_pointer = |&value: &i128| {
+            self.variant(field, Interval::constant(value))
+                .is_some_and(|mut all| all.all(is_pointer))
+        };
+        let values = variants.iter().filter(|variant| !variant.classes.is_empty());
+        let values =
+            values.filter_map(|variant| variant.tags.as_constant()).filter(selects_pointer);
+        let condition = |value| {
+            format!(
+                "{tag_name} != {value} || {} <= __builtin_dynamic_object_size({member}, 0)",
+                hull.room
+            )
+        };
+        values.map(|value| self.located(program, [field, tag], condition(value))).collect()
+    }
+
+    /// A condition on two fields, with the objects that have them and a place where one is read.
+    fn located(
+        &self,
+        program: &Program,
+        fields: [FieldId; 2],
+        condition: String,
+    ) -> (Span, String) {
+        let span = fields.iter().find_map(|&field| self.field(field).read_at);
+        let class = self.class(self.field(fields[0]).place.class);
+        let holder = class.origin.filter(|_| class.declared().is_none());
+        let text = match holder {
+            Some(origin) => {
+                format!("in each {}: {condition}", origin.describe(program, self.module()))
+            }
+            None => condition,
+        };
+        (span.unwrap_or(self.module().funcs[self.module().main.index()].span), text)
+    }
+
+    /// The relations that hold, each with a place where one of its fields is read.
+    pub(crate) fn invariants(&self, program: &Program) -> Vec<(Span, String)> {
+        let described = self.relations.iter().filter_map(|it| self.describe(program, it));
+        let fields = (0..self.fields.len() as u32).map(FieldId);
+        let described =
+            described.chain(fields.flat_map(|field| self.describe_variants(program, field)));
+        described.unique_by(|(_, text)| text.clone()).collect()
+    }
+}

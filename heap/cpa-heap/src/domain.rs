@@ -1,0 +1,340 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The domain value, its lattice operations and its passes.
+
+use std::sync::Arc;
+
+use cfa::{Derivation, EdgeId, Fault, FuncId, Op, Program, Step, VarId};
+use cpa_core::PartitionKey;
+use cpa_core::domain::{Cfg, Domain, Env, Level, Passes, Setting, Simple, Unit, Units};
+use cpa_heap_tables::Tables;
+use cpa_heap_values::flags::Flags;
+use linear_forms::form::Form;
+use linear_forms::generalisation::Purpose;
+use linear_forms::numbers::Infeasible;
+use rustc_hash::FxHashMap;
+
+use crate::heap::Heap;
+use crate::state::{Cell, Frame, State, Value};
+use crate::transfer::Transfer;
+use crate::units::{Context, UnitData};
+
+/// The domain relies on an execution ending at each of these.
+const REQUIRED_CHECKS: [Fault; 9] = [
+    Fault::NullDereference,
+    Fault::InvalidPointer,
+    Fault::OutOfBoundsRead,
+    Fault::OutOfBoundsWrite,
+    Fault::UseAfterFree,
+    Fault::UseAfterScope,
+    Fault::WriteToConstant,
+    Fault::InvalidFree,
+    Fault::DoubleFree,
+];
+/// A state with more symbols or objects is cleared of its garbage.
+const MAX_GARBAGE: usize = 250;
+/// Few loops need so many widenings.
+const LATE_WIDENING: u32 = 6;
+/// After so many, an invariant has only variables.
+const LAST_CELLS: u32 = 24;
+
+/// The domain for one module. Its states are meaningful only with it, and within one pass.
+pub struct HeapDomain {
+    pub(crate) cfg: Cfg,
+    pub(crate) heap: Heap,
+    pub(crate) units: Vec<UnitData>,
+    pub(crate) by_function: FxHashMap<FuncId, FxHashMap<Context, Unit>>,
+    /// The units of library models, by the user's call that leads there and the unit that has it.
+    pub(crate) by_call: FxHashMap<(FuncId, EdgeId, Unit), Unit>,
+    /// The units whose analysis is suspended, each with the edge of its call.
+    pub(crate) active: Vec<(Unit, EdgeId)>,
+}
+
+impl HeapDomain {
+    /// The domain for the module of a program; `None` unless its memory accesses are checked.
+    pub fn of(program: &Program) -> Option<Self> {
+        if !REQUIRED_CHECKS.iter().all(|fault| program.options.faults.contains(fault)) {
+            return None;
+        }
+        Some(Self::empty(Arc::clone(&program.derivation), Arc::new(Tables::new(program))))
+    }
+
+    /// The domain before a pass, with the start of the program as its only unit.
+    fn empty(ir: Arc<Derivation>, tables: Arc<Tables>) -> Self {
+        let mut domain = Self {
+            cfg: Cfg::Module(Arc::clone(&ir)),
+            heap: Heap::new(ir, tables),
+            units: Vec::new(),
+            by_function: FxHashMap::default(),
+            by_call: FxHashMap::default(),
+            active: Vec::new(),
+        };
+        domain.add_unit(None);
+        domain.heap.schedule.stale.grow_and_insert(Unit::START.index());
+        domain
+    }
+
+    /// How a function ends in a state: by a jump or not, and with what kind of result. One that `is_void`
+    /// may store its error code in an `int` of its caller.
+    pub(crate) fn outcome(&self, state: &State, is_void: bool) -> u64 {
+        let heap = &self.heap;
+        let key = heap.statuses_among(&state.changes.set);
+        let is_result = |entry: &&(VarId, Value)| match heap.module().vars[entry.0.index()].scope {
+            cfa::Scope::Local(func) => heap.module().funcs[func.index()].ret == Some(entry.0),
+            cfa::Scope::Global => false,
+        };
+        let result = state.frame().iter().find(is_result).map(|entry| state.resolved(entry.1));
+        let is_code = |cell: &&Cell| {
+            let object = state.object(cell.object);
+            cell.value.bytes() == 4
+                && object.room == Form::constant(4)
+                && heap.sets.get(object.targets).iter().all(|target| heap.is_local(target.class))
+        };
+        let result =
+            if is_void { state.cells.iter().rfind(is_code).map(|cell| cell.value) } else { result };
+        let kind = match result.and_then(|result| result.as_constant()) {
+            _ if key != 0 => 0,
+            Some(0) => 1,
+            Some(..0) => 2,
+            _ => 0,
+        };
+        key << 2 | kind
+    }
+
+    fn move_to(&mut self, edge: EdgeId, env: &Env<'_>) {
+        let module = self.heap.module();
+        let is_users = |edge: &EdgeId| !module.is_model(module.func_of(edge.index()));
+        let users_edge = env.calls.iter().copied().chain([edge]).rfind(is_users);
+        (self.heap.edge, self.heap.users_edge) = (edge, users_edge.unwrap_or(edge));
+    }
+
+    fn enter(
+        &mut self,
+        mut state: State,
+        func: FuncId,
+        args: &[cfa::ExprId],
+    ) -> Result<State, Infeasible> {
+        let mut frame = Frame::with_capacity(args.len());
+        for (&param, &arg) in self.cfg.func(func).params.iter().zip(args) {
+            frame.push((
+                param,
+                Value { ty: self.cfg.var(param).ty, ..state.evaluate(&mut self.heap, arg)? },
+            ));
+        }
+        frame.sort_unstable_by_key(|entry| entry.0);
+        state.frames.push(frame);
+        state.claim = None;
+        Ok(state)
+    }
+
+    fn leave(
+        &mut self,
+        mut state: State,
+        func: FuncId,
+        result: Option<VarId>,
+    ) -> Result<State, Infeasible> {
+        let value = self.cfg.func(func).ret.and_then(|ret| state.local(ret));
+        state.frames.pop();
+        state.claim = None;
+        if let Some(result) = result {
+            let value = value.unwrap_or_else(|| state.uninitialised(&self.heap, result));
+            state.assign(&mut self.heap, result, value)?;
+        }
+        Ok(state)
+    }
+}
+
+impl Domain for HeapDomain {
+    const NAME: &str = "heap";
+    type State = State;
+
+    fn cfg(&self) -> &Cfg {
+        &self.cfg
+    }
+
+    /// No state says nothing about the heap, so a pass that asks for one proves nothing.
+    fn top(&mut self) -> State {
+        self.heap.has_given_up = true;
+        State::empty(2)
+    }
+
+    fn post(&mut self, env: &mut Env<'_>, mut state: State, step: Step, next: &mut Vec<State>) {
+        let (ir, edge) = (Arc::clone(&self.heap.ir), step.edge());
+        self.move_to(edge, env);
+        if state.objects.len() > 2 * MAX_GARBAGE && edge.index() % MAX_GARBAGE == 0 {
+            // One block may initialise a large table of addresses.
+            self.collect_garbage(&mut state, true);
+        }
+        match (step, &ir.module.graph.edges[edge.index()].op) {
+            (Step::Edge(_), _) if self.heap.tables.redundant.contains(edge.index()) => {
+                next.push(state)
+            }
+            (Step::Edge(_), op) => {
+                _ = Transfer { heap: &mut self.heap, env, next }.transfer(op, state)
+            }
+            (Step::Enter(_), Op::Call { callee, args, .. }) => {
+                next.extend(self.enter(state, *callee, args))
+            }
+            (Step::Leave(_), &Op::Call { callee, result, .. }) => {
+                next.extend(self.leave(state, callee, result))
+            }
+            _ => unreachable!("only calls are entered and left"),
+        }
+    }
+
+    fn branch(
+        &mut self,
+        env: &mut Env<'_>,
+        mut state: State,
+        edges @ [edge, _]: [EdgeId; 2],
+        next: &mut [Vec<State>; 2],
+    ) {
+        let Op::Assume { cond, .. } = self.cfg.edge(edge).op else {
+            unreachable!("only assumptions branch")
+        };
+        self.move_to(edge, env);
+        let heap = &mut self.heap;
+        let sides = match state.truth(heap, cond) {
+            Err(Infeasible) => return,
+            Ok(Some(truth)) => [Some((truth, state)), None],
+            Ok(None) => [Some((false, state.clone())), Some((true, state))],
+        };
+        for (truth, mut state) in sides.into_iter().flatten() {
+            let is_selection = heap.tables.selections.contains(&edges[usize::from(truth)]);
+            if is_selection && state.assume_callee(heap, cond).is_err() {
+                continue;
+            }
+            if state.assume(heap, cond, truth).is_ok() {
+                next[usize::from(truth)].push(state);
+            }
+        }
+    }
+
+    fn leq(&mut self, lesser: &State, greater: &State) -> bool {
+        !greater.evidently_lacks(lesser)
+            && greater.includes(&mut self.heap, &mut lesser.clone(), false)
+    }
+
+    fn join(&mut self, mut one: State, mut other: State) -> State {
+        State::join(&mut self.heap, [&mut one, &mut other], Purpose::Merge)
+    }
+
+    fn widen(&mut self, mut old: State, mut new: State, earlier: u32) -> State {
+        if earlier >= LAST_CELLS {
+            old.evict_cells(&mut self.heap, |_, _, _| true);
+        }
+        if earlier == 0 {
+            old.adopt_texts(&mut self.heap, &new);
+        }
+        let mut widened =
+            State::join(&mut self.heap, [&mut old, &mut new], Purpose::Widen(earlier));
+        if earlier < LATE_WIDENING {
+            return widened;
+        }
+        // Inclusion is the equality with a join, so the state must be in the form that this produces.
+        State::join(&mut self.heap, [&mut widened, &mut new], Purpose::Inclusion(false))
+    }
+
+    fn key(&self, state: &State, level: Level) -> PartitionKey {
+        let (heap, mut features) = (&self.heap, smallvec::SmallVec::<[(VarId, bool); 8]>::new());
+        for &(var, value) in state.frame() {
+            let is_relevant = level < Level::Modes && heap.module().vars[var.index()].temporary
+                || level == Level::Flags && heap.tables.is_pointer[var.index()]
+                // The tail of a list is null only while its head is, also at the head of a loop.
+                || heap.tables.list_heads.contains(&var);
+            let value = state.resolved(value);
+            match (value.object, value.as_constant()) {
+                _ if !is_relevant => {}
+                (Some(object), _) if !state.object(object).flags.contains(Flags::ZERO) => {
+                    features.push((var, true))
+                }
+                (None, Some(constant)) => features.push((var, constant != 0)),
+                _ => {}
+            }
+        }
+        // `isspace(*p)` must tell its caller that `*p` is no terminator.
+        let is_zero_character = |cell: &Cell| {
+            let value = cell.value;
+            value.ty.bits == 8
+                && value.object.is_none()
+                && state.numbers.folded(&value.form) == Form::ZERO
+        };
+        let has_read_zero = state.frames.len() > 2
+            && heap.module().is_model(heap.module().func_of(heap.edge.index()))
+            && state.cells.last().is_some_and(|cell| !cell.is_dirty && is_zero_character(cell));
+        // A signal may arrive between the store of a result and its test.
+        let stored = state.cells.last().filter(|cell| cell.is_dirty && level == Level::Flags);
+        let has_stored_null = stored.is_some_and(|cell| {
+            cell.value.ty.bits == heap.word.bits && cell.value.as_constant() == Some(0)
+        });
+        // In `if (slot->is_text) free(slot->text); slot->is_text = 0;` the join must wait for the store.
+        let is_freed_member = |cell: &Cell| {
+            cell.is_dirty && state.is_dangling(cell) && state.may_have_tag(heap, cell.object)
+        };
+        let has_freed_member = level == Level::Flags && state.cells.iter().any(is_freed_member);
+        let func = heap.module().func_of(heap.users_edge.index());
+        let is_void = state.frames.len() > 2 && heap.module().funcs[func.index()].ret.is_none();
+        PartitionKey::of((
+            self.outcome(state, is_void),
+            features,
+            has_read_zero,
+            has_stored_null,
+            has_freed_member,
+        ))
+    }
+
+    fn forget_dead(&self, state: &mut State, _: FuncId, live: &[VarId]) {
+        state.frame_mut().retain(|entry| live.binary_search(&entry.0).is_ok());
+    }
+}
+
+impl Simple for HeapDomain {
+    fn leave_body(&mut self, func: FuncId, state: &mut State) {
+        state.end_locals(&mut self.heap, func);
+    }
+
+    fn may_subsume(&mut self, general: &State, specific: &State) -> bool {
+        general.may_include(&self.heap, specific)
+    }
+
+    fn collect_garbage(&mut self, state: &mut State, is_forced: bool) {
+        if is_forced {
+            state.evict_library_cells(&mut self.heap);
+            // Otherwise what a widening adds to such a cell would count as written.
+            state.commit_cells(&mut self.heap, |state, heap, cell| {
+                cell.value.as_constant().is_some()
+                    && state.object(cell.object).declared.is_some()
+                    && !state.may_have_relations(heap, cell.object)
+            });
+            // An invariant can only relate a cursor to a terminator that is there before the loop.
+            for object in Vec::from_iter(state.frame().iter().filter_map(|entry| entry.1.object)) {
+                state.terminator(&mut self.heap, object);
+            }
+        }
+        if is_forced || state.numbers.ranges.len().max(state.objects.len()) > MAX_GARBAGE {
+            *state =
+                std::mem::replace(state, State::empty(0)).collected(&mut self.heap, Purpose::Merge);
+        }
+    }
+}
+
+impl Passes for HeapDomain {
+    fn new(program: &Arc<Program>, cfg: &Cfg) -> Option<Self> {
+        Self::of(program).filter(|_| matches!(cfg, Cfg::Module(_)))
+    }
+
+    fn begin_pass(&mut self, _: Setting) {
+        *self = Self::empty(Arc::clone(&self.heap.ir), Arc::clone(&self.heap.tables));
+    }
+
+    fn is_valid(&self) -> bool {
+        !self.heap.has_given_up
+    }
+
+    fn decides(&self, fault: Fault) -> bool {
+        !matches!(fault, Fault::MemoryLeak | Fault::UnfreedMemory | Fault::UninitializedRead)
+    }
+
+    fn units(&mut self) -> Option<&mut dyn Units<State>> {
+        Some(self)
+    }
+}

@@ -1,0 +1,119 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Which objects a number or a foreign pointer may be the address of.
+
+use std::sync::Arc;
+
+use cfa_analysis::Damage;
+use cpa_core::domain::{Origin, Readers};
+use cpa_heap_values::flags::Flags;
+use cpa_heap_values::targets::{Class, Offsets, Place, TargetSet};
+use numeric::Interval;
+
+use crate::heap::Heap;
+
+/// The objects whose addresses a number may be (the model PNVI-ae of ISO/IEC TS 6010).
+#[derive(Default)]
+pub(crate) struct Exposure {
+    pub(crate) is_total: bool,
+    /// Whether a load through a number has happened, which exposes what exposed objects point to.
+    pub(crate) is_transitive: bool,
+    pub(crate) classes: Vec<Class>,
+    pub(crate) readers: Readers,
+}
+
+impl Heap {
+    /// Lets numbers be the addresses of the objects of some classes.
+    pub(crate) fn expose(&mut self, targets: TargetSet) {
+        for target in Arc::clone(self.sets.get(targets)).iter() {
+            self.expose_class(target.class);
+        }
+    }
+
+    /// The same for one class. Arithmetic leads from one part of an object to all others.
+    pub(crate) fn expose_class(&mut self, class: Class) {
+        if std::mem::replace(&mut self.classes[class.index()].is_exposed, true) {
+            return;
+        }
+        self.exposure.classes.push(class);
+        self.schedule.wake(&mut self.exposure.readers);
+        if self.exposure.is_transitive {
+            self.expose_targets_of(class);
+        }
+        for relative in self.parts_of(class).into_iter().chain(self.class(class).wholes.clone()) {
+            self.expose_class(relative);
+        }
+    }
+
+    pub(crate) fn is_exposed(&mut self, class: Class) -> bool {
+        self.schedule.read(&mut self.exposure.readers);
+        self.exposure.is_total || self.class(class).is_exposed
+    }
+
+    pub(crate) fn expose_all(&mut self) {
+        if !std::mem::replace(&mut self.exposure.is_total, true) {
+            self.schedule.wake(&mut self.exposure.readers);
+        }
+    }
+
+    /// Notes a load through a number, whose result may be any pointer that an exposed object holds.
+    pub(crate) fn expose_transitively(&mut self) {
+        if !self.exposure.is_total && !std::mem::replace(&mut self.exposure.is_transitive, true) {
+            self.exposure
+                .classes
+                .clone()
+                .into_iter()
+                .for_each(|class| self.expose_targets_of(class));
+        }
+    }
+
+    /// Exposes what the objects of a class point to.
+    fn expose_targets_of(&mut self, class: Class) {
+        let all = Offsets::new(Interval::NATURAL, 1, 0).and_then(|all| Place::at(class, all, 1));
+        let place = all.expect("there are such offsets");
+        let hull = if self.class(class).is_fixed {
+            self.fixed_values(place).hull
+        } else {
+            let field = self.field_at(place);
+            self.field(field).hull
+        };
+        self.expose(hull.fragments);
+    }
+
+    /// Notes a read through a pointer with some wild flags, which uses all fields that it may reach.
+    pub(crate) fn note_wild_read(&mut self, wild: Flags) {
+        if wild.is_empty() {
+            return;
+        }
+        if wild.contains(Flags::NUMBER) {
+            self.expose_transitively();
+        }
+        for class in self.reachable_by(wild) {
+            self.abandon_around(class);
+            self.fields_of(class).into_iter().for_each(|field| self.note_use(field));
+        }
+    }
+
+    /// The classes that a pointer with some wild flags may have besides its targets.
+    pub(crate) fn reachable_by(&mut self, flags: Flags) -> Vec<Class> {
+        self.schedule.read(&mut self.exposure.readers);
+        if flags.contains(Flags::FOREIGN) || self.exposure.is_total {
+            self.changed_by(Damage::Pointer)
+        } else {
+            self.exposure.classes.clone()
+        }
+    }
+
+    /// The classes of the objects that some damage may change.
+    pub(crate) fn changed_by(&mut self, damage: Damage) -> Vec<Class> {
+        self.schedule.read(&mut self.census_readers);
+        let is_changed = |class: &Class| match self.class(*class).origin {
+            _ if self.class(*class).is_fixed => false,
+            Some(Origin::Declared(object)) => {
+                self.tables.interference.changes_object(damage, object)
+            }
+            Some(Origin::Allocated(_)) => true,
+            None => false,
+        };
+        (0..self.classes.len() as u32).map(Class).filter(is_changed).collect()
+    }
+}

@@ -1,0 +1,499 @@
+// SPDX-License-Identifier: Apache-2.0
+//! What all states share: the classes of objects, their fields, and the invariant of each field.
+//!
+//! These are the flow-insensitive unknowns of a side-effecting constraint system (Apinis, Seidl and
+//! Vojdani, 2012). Each knows the units that have read it, and makes them stale when it grows.
+
+use std::sync::Arc;
+
+use cfa::{Derivation, EdgeId, IntTy, Module, ObjectId, Scope, Span, VarId};
+use cpa_core::domain::{Origin, Readers, Schedule, Unit};
+use cpa_heap_tables::Tables;
+use cpa_heap_values::flags::{FieldId, FlagVector, Flags};
+use cpa_heap_values::hull::{Hull, Values};
+use cpa_heap_values::initialisers::Initialisers;
+use cpa_heap_values::tags::Variant;
+use cpa_heap_values::targets::{Class, Place, TargetSets};
+use cpa_heap_values::templates::Relation;
+use numeric::Interval;
+use rustc_hash::FxHashMap;
+
+use crate::classes::{ClassData, Kind, Site, declared_classes};
+use crate::entries::UnitFlags;
+use crate::exposure::Exposure;
+use crate::parts::Divisions;
+use crate::relations::RelationId;
+
+/// The distance between the fields of [`Class::GLOBALS`].
+const VARIABLE_STRIDE: i64 = 16;
+/// Copies add no further fields to a class that has so many.
+const MANY_FIELDS: usize = 48;
+/// After so many extensions of a bound, it goes to infinity and no longer to a landmark.
+pub(crate) const LAST_LANDMARKS: u32 = 8;
+/// The weight of the growths by one edge from which an invariant is widened; see [`Source::weight`].
+const WIDENING_WEIGHT: u32 = 16;
+/// The weight from which that widening ignores landmarks.
+const FINAL_WEIGHT: u32 = 32;
+
+/// Where the values come from that are written to a field.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) enum Source {
+    Constant,
+    /// They are read from a field, and not changed.
+    Copy,
+    Computed,
+}
+
+impl Source {
+    /// How strongly a growth by such values suggests that more will follow.
+    fn weight(self) -> u32 {
+        match self {
+            Self::Constant => 1,
+            Self::Copy => 4,
+            Self::Computed => 8,
+        }
+    }
+}
+
+pub(crate) struct Field {
+    /// Its `bytes` are 0 for the status of a class.
+    pub(crate) place: Place,
+    pub(crate) hull: Hull,
+    /// The weight of its growths by each edge.
+    growths: FxHashMap<EdgeId, u32>,
+    extensions: u32,
+    readers: Readers,
+    /// The fields that share bytes with it, itself included.
+    overlapping: Vec<FieldId>,
+    overlap_readers: Readers,
+    /// Whether the program may write to it after its initialiser.
+    pub(crate) is_written: bool,
+    pub(crate) relations: Vec<RelationId>,
+    /// Whether it may point to an object that another field owns.
+    pub(crate) is_borrowing: bool,
+    pub(crate) ownership_readers: Readers,
+    /// Empty unless its class has a tag.
+    pub(crate) variants: Vec<Variant>,
+    /// An expression of the user that reads it, if its class has relations.
+    pub(crate) read_at: Option<Span>,
+    /// For each flag, the first edge that has set it.
+    causes: [Option<EdgeId>; 8],
+}
+
+pub(crate) struct Heap {
+    pub(crate) ir: Arc<Derivation>,
+    pub(crate) tables: Arc<Tables>,
+    /// The type of pointers and sizes.
+    pub(crate) word: IntTy,
+    pub(crate) sets: TargetSets,
+    pub(crate) classes: Vec<ClassData>,
+    pub(crate) sites: FxHashMap<Site, Class>,
+    pub(crate) fields: Vec<Field>,
+    pub(crate) relations: Vec<Relation>,
+    /// The field that has each place.
+    known: FxHashMap<Place, FieldId>,
+    fixed_values: FxHashMap<Place, Values>,
+    fixed_offsets: FxHashMap<(Place, u8), Option<Interval>>,
+    pub(crate) fixed_lengths: FxHashMap<Class, Option<i128>>,
+    /// The units that depend on the set of all classes.
+    pub(crate) census_readers: Readers,
+    pub(crate) exposure: Exposure,
+    pub(crate) divisions: Divisions,
+    pub(crate) schedule: Schedule,
+    /// By the indices of the units.
+    pub(crate) flags: Vec<UnitFlags>,
+    /// The edge that is being analysed.
+    pub(crate) edge: EdgeId,
+    /// The same, or within a library model the user's call of it.
+    pub(crate) users_edge: EdgeId,
+    /// Whether a construct has been reached whose effects the domain does not cover.
+    pub(crate) has_given_up: bool,
+}
+
+impl Heap {
+    pub(crate) fn new(ir: Arc<Derivation>, tables: Arc<Tables>) -> Self {
+        let classes = declared_classes(&ir.module, &tables);
+        Self {
+            word: ir.module.machine.size_type(),
+            ir,
+            tables,
+            sets: TargetSets::default(),
+            classes,
+            sites: FxHashMap::default(),
+            fields: Vec::new(),
+            relations: Vec::new(),
+            known: FxHashMap::default(),
+            fixed_values: FxHashMap::default(),
+            fixed_offsets: FxHashMap::default(),
+            fixed_lengths: FxHashMap::default(),
+            census_readers: Readers::default(),
+            exposure: Exposure::default(),
+            divisions: Divisions::default(),
+            schedule: Schedule::default(),
+            flags: Vec::new(),
+            edge: EdgeId::new(0),
+            users_edge: EdgeId::new(0),
+            has_given_up: false,
+        }
+    }
+
+    pub(crate) fn module(&self) -> &Module {
+        &self.ir.module
+    }
+
+    pub(crate) fn signed_word(&self) -> IntTy {
+        IntTy { signed: true, ..self.word }
+    }
+
+    pub(crate) fn class(&self, class: Class) -> &ClassData {
+        &self.classes[class.index()]
+    }
+
+    pub(crate) fn field(&self, field: FieldId) -> &Field {
+        &self.fields[field.index()]
+    }
+
+    pub(crate) fn offset_of_variable(var: VarId) -> i64 {
+        var.index() as i64 * VARIABLE_STRIDE
+    }
+
+    pub(crate) fn variable_at(offset: i64) -> VarId {
+        VarId::new((offset / VARIABLE_STRIDE) as usize)
+    }
+
+    /// A bit for each of the [`Tables::statuses`] that some flags give a value other than zero.
+    pub(crate) fn statuses_among(&self, flags: &FlagVector) -> u64 {
+        let is_set = |&var: &VarId| {
+            let bytes = (self.module().vars[var.index()].ty.bits / 8).into();
+            let place = Place::scalar(Class::GLOBALS, Self::offset_of_variable(var), bytes);
+            self.known_field(place).is_some_and(|field| flags.get(field).contains(Flags::VALUE))
+        };
+        self.tables
+            .statuses
+            .iter()
+            .fold(0, |bits, var| bits.rotate_left(1) | u64::from(is_set(var)))
+    }
+
+    /// All fields of a class.
+    pub(crate) fn fields_of(&mut self, class: Class) -> Vec<FieldId> {
+        let data = &mut self.classes[class.index()];
+        self.schedule.read(&mut data.field_readers);
+        data.fields.clone()
+    }
+
+    /// The same for a caller that depends on how far the arrays among them extend.
+    pub(crate) fn fields_with_extents(&mut self, class: Class) -> Vec<FieldId> {
+        self.schedule.read(&mut self.classes[class.index()].extent_readers);
+        self.fields_of(class)
+    }
+
+    /// The fields that may point to an object of a class.
+    pub(crate) fn holders(&mut self, class: Class) -> Vec<FieldId> {
+        let data = &mut self.classes[class.index()];
+        self.schedule.read(&mut data.holder_readers);
+        data.holders.clone()
+    }
+
+    fn new_field(&mut self, place: Place) -> FieldId {
+        self.fields.push(Field {
+            place,
+            hull: Hull::EMPTY,
+            growths: FxHashMap::default(),
+            extensions: 0,
+            readers: Readers::default(),
+            overlapping: Vec::new(),
+            overlap_readers: Readers::default(),
+            is_written: false,
+            relations: Vec::new(),
+            is_borrowing: false,
+            variants: Vec::new(),
+            ownership_readers: Readers::default(),
+            read_at: None,
+            causes: [None; 8],
+        });
+        FieldId(self.fields.len() as u32 - 1)
+    }
+
+    /// A new field without bytes, whose flags say something about a class.
+    pub(crate) fn pseudo_field(&mut self, class: Class) -> FieldId {
+        self.new_field(Place::scalar(class, 0, 0))
+    }
+
+    /// The pseudo-field that describes a class as a whole.
+    pub(crate) fn status(&mut self, class: Class) -> FieldId {
+        if let Some(field) = self.class(class).status {
+            return field;
+        }
+        let field = self.pseudo_field(class);
+        self.classes[class.index()].status = Some(field);
+        if self.is_text(class) && !self.starts_terminated(class) {
+            let mut flags = FlagVector::default();
+            flags.set(field, Flags::NO_TERMINATOR);
+            self.extend_entry(Unit::START, flags);
+        }
+        field
+    }
+
+    /// The same, if the class has one.
+    pub(crate) fn known_status(&self, class: Class) -> Option<FieldId> {
+        self.class(class).status
+    }
+
+    /// The field for a place, if there is one already.
+    pub(crate) fn known_field(&self, place: Place) -> Option<FieldId> {
+        self.known.get(&place).copied()
+    }
+
+    /// Whether a place would be one more field in a class that has many.
+    pub(crate) fn is_crowded(&self, place: Place) -> bool {
+        self.class(place.class).fields.len() >= MANY_FIELDS && self.known_field(place).is_none()
+    }
+
+    /// A field that has all elements of a place. An array grows if the place overlaps it.
+    pub(crate) fn field_at(&mut self, place: Place) -> FieldId {
+        if let Some(field) = self.known_field(place) {
+            return field;
+        }
+        let (wanted, place) = (place, self.open_ended(place));
+        let is_same_array = |field: &FieldId| {
+            let other = self.field(*field).place;
+            (other.stride, other.bytes, other.run) == (place.stride, place.bytes, place.run)
+                && !place.is_scalar()
+                && (other.first - place.first) % place.stride == 0
+                && other.overlaps(place)
+        };
+        let field = match self.class(place.class).fields.iter().copied().find(is_same_array) {
+            Some(field) => {
+                let array = &mut self.fields[field.index()];
+                let (old, mut new) = (array.place, place);
+                if old.first <= new.first && new.last <= old.last {
+                    self.known.insert(wanted, field);
+                    return field;
+                }
+                array.extensions += 1;
+                let is_widened = array.extensions > LAST_LANDMARKS;
+                if is_widened && new.last > old.last {
+                    new = new.without_end();
+                }
+                if is_widened && new.first < old.first {
+                    new.first %= new.stride;
+                }
+                (array.place.first, array.place.last) =
+                    (old.first.min(new.first), old.last.max(new.last));
+                field
+            }
+            None => {
+                let field = self.new_field(place);
+                let data = &mut self.classes[place.class.index()];
+                data.fields.push(field);
+                self.schedule.wake(&mut data.field_readers);
+                field
+            }
+        };
+        self.known.insert(wanted, field);
+        self.announce(field);
+        field
+    }
+
+    /// An array that reaches the end of the largest object of a class so far will do so in larger ones.
+    fn open_ended(&self, place: Place) -> Place {
+        let size = self.class(place.class).known_size();
+        let is_last = i128::from(place.end()) + i128::from(place.stride) > size.high;
+        if !place.is_scalar() && size.low < size.high && is_last {
+            place.without_end()
+        } else {
+            place
+        }
+    }
+
+    /// Makes the units stale that have written to the bytes of a new or extended field.
+    fn announce(&mut self, field: FieldId) {
+        let place = self.field(field).place;
+        for other in self.class(place.class).fields.clone() {
+            if !self.field(other).place.overlaps(place) {
+                continue;
+            }
+            for (one, added) in [(field, other), (other, field)] {
+                let data = &mut self.fields[one.index()];
+                if !data.overlapping.contains(&added) {
+                    data.overlapping.push(added);
+                }
+                self.schedule.wake(&mut data.overlap_readers);
+            }
+        }
+        self.schedule.wake(&mut self.classes[place.class.index()].extent_readers);
+        self.initialise(field);
+    }
+
+    /// Makes the units stale that have read the invariant of a field.
+    pub(crate) fn wake_readers(&mut self, field: FieldId) {
+        self.schedule.wake(&mut self.fields[field.index()].readers);
+    }
+
+    /// Makes the units stale that have written to a field.
+    pub(crate) fn wake_writers(&mut self, field: FieldId) {
+        for other in self.field(field).overlapping.clone() {
+            self.schedule.wake(&mut self.fields[other.index()].overlap_readers);
+        }
+        let class = self.field(field).place.class;
+        self.schedule.wake(&mut self.classes[class.index()].field_readers);
+    }
+
+    /// Makes the units stale that have accessed a field of a class, or changed its flags.
+    pub(crate) fn wake_users(&mut self, class: Class) {
+        for (unit, flags) in self.flags.iter().enumerate() {
+            if self.class(class).fields.iter().any(|&field| !flags.used.get(field).is_empty()) {
+                self.schedule.stale.grow_and_insert(unit);
+            }
+        }
+        self.schedule.stale.grow_and_insert(self.schedule.current.index());
+    }
+
+    /// The values that a field has at the start of the program, if its object exists then.
+    pub(crate) fn first_values(&mut self, field: FieldId) -> Option<Values> {
+        let place = self.field(field).place;
+        match self.class(place.class).origin {
+            _ if place.bytes == 0 => None,
+            Some(Origin::Allocated(_)) => None,
+            Some(Origin::Declared(object))
+                if self.module().objects[object.index()].scope == Scope::Global =>
+            {
+                Some(self.initial_values(object, place))
+            }
+            _ => Some(Values::only(Flags::UNDEFINED)),
+        }
+    }
+
+    fn initialise(&mut self, field: FieldId) {
+        let Some(values) = self.first_values(field) else { return };
+        self.extend(field, &values.hull, Source::Constant, self.edge);
+        self.initialise_variants(field);
+        let mut flags = FlagVector::default();
+        flags.set(field, values.flags);
+        self.extend_entry(Unit::START, flags);
+    }
+
+    pub(crate) fn initial_values(&mut self, object: ObjectId, place: Place) -> Values {
+        let initialisers = Initialisers { module: &self.ir.module, contents: &self.tables.initial };
+        initialisers.values(object, place, &mut self.sets)
+    }
+
+    /// The first values at a place in a static object. It keeps them if its contents are fixed.
+    pub(crate) fn fixed_values(&mut self, place: Place) -> Values {
+        if let Some(&values) = self.fixed_values.get(&place) {
+            return values;
+        }
+        let object = self.class(place.class).declared().expect("only declared objects are fixed");
+        let values = self.initial_values(object, place);
+        self.fixed_values.insert(place, values);
+        values
+    }
+
+    /// The hull of those offsets of a place at which a class with fixed contents may have a byte.
+    pub(crate) fn offsets_of_byte(&mut self, place: Place, byte: u8) -> Option<Interval> {
+        if let Some(&known) = self.fixed_offsets.get(&(place, byte)) {
+            return known;
+        }
+        let object = self.class(place.class).declared().expect("only declared objects are fixed");
+        let initialisers = Initialisers { module: self.module(), contents: &self.tables.initial };
+        let may_have =
+            |&at: &i64| initialisers.number(object, at, 1).is_none_or(|it| it == byte.into());
+        let found = place.elements().filter(may_have).map(|at| Interval::constant(at.into()));
+        let hull = found.reduce(Interval::join);
+        self.fixed_offsets.insert((place, byte), hull);
+        hull
+    }
+
+    /// The fields that a write to a place may change.
+    pub(crate) fn fields_over(&mut self, place: Place) -> smallvec::SmallVec<[FieldId; 4]> {
+        let own = self.field_at(place);
+        self.schedule.read(&mut self.fields[own.index()].overlap_readers);
+        let overlapping = self.field(own).overlapping.iter().copied();
+        overlapping.filter(|&field| self.field(field).place.overlaps(place)).collect()
+    }
+
+    /// Notes that the current unit accesses a field.
+    pub(crate) fn note_use(&mut self, field: FieldId) {
+        self.flags[self.schedule.current.index()].used.set(field, Flags::all());
+    }
+
+    /// Whether a field is an array in a static table that the program never changes. Each range of that
+    /// then has the values of its own elements, which may leave out the null pointers in the last.
+    pub(crate) fn is_unchanged_table(&self, field: FieldId) -> bool {
+        let Field { place, is_written, .. } = *self.field(field);
+        let data = self.class(place.class);
+        !is_written
+            && place.stride > place.bytes
+            && data.kind == Kind::Declared
+            && data.declared().is_some()
+            && !self.is_local(place.class)
+    }
+
+    /// Notes that the program writes to a field.
+    pub(crate) fn note_write(&mut self, field: FieldId) {
+        if self.is_unchanged_table(field) {
+            self.wake_readers(field);
+        }
+        self.fields[field.index()].is_written = true;
+    }
+
+    /// The invariant of a field.
+    pub(crate) fn hull(&mut self, field: FieldId) -> Hull {
+        let data = &mut self.fields[field.index()];
+        self.schedule.read(&mut data.readers);
+        data.hull
+    }
+
+    /// Makes the invariant of a field include the values that an edge writes.
+    pub(crate) fn extend(&mut self, field: FieldId, new: &Hull, source: Source, edge: EdgeId) {
+        let data = &mut self.fields[field.index()];
+        let (old, mut grown) = (data.hull, data.hull.join(new, &mut self.sets));
+        if grown == old {
+            return;
+        }
+        let weight = data.growths.entry(edge).or_default();
+        *weight += source.weight();
+        if *weight >= WIDENING_WEIGHT {
+            grown = old.widen(new, data.place.bytes, *weight < FINAL_WEIGHT, &mut self.sets);
+        }
+        if let Some(range) = &mut grown.numbers {
+            (range.landmarks, range.tests, range.is_assumed) = (Interval::TOP, 0, false);
+            if old.numbers.is_none_or(|old| old.interval != range.interval) {
+                // A copy passes on the blame.
+                let copied =
+                    new.numbers.and_then(|new| new.store).filter(|_| source == Source::Copy);
+                range.store = copied.or(Some(edge));
+            }
+        }
+        data.hull = grown;
+        self.schedule.wake(&mut data.readers);
+        let class = data.place.class;
+        if grown.targets != old.targets {
+            for target in Arc::clone(self.sets.get(grown.targets)).iter() {
+                let held = &mut self.classes[target.class.index()];
+                if !held.holders.contains(&field) {
+                    held.holders.push(field);
+                }
+                self.schedule.wake(&mut held.holder_readers);
+            }
+        }
+        if self.exposure.is_transitive && self.class(class).is_exposed {
+            self.expose(grown.targets);
+            self.expose(grown.fragments);
+        }
+    }
+
+    /// Records the current edge as the cause of some flags of a field, unless they have one.
+    pub(crate) fn note_cause(&mut self, field: FieldId, flags: Flags, cause: Option<EdgeId>) {
+        let (causes, mut bits) = (&mut self.fields[field.index()].causes, flags.bits());
+        while bits != 0 {
+            causes[bits.trailing_zeros() as usize].get_or_insert(cause.unwrap_or(self.users_edge));
+            bits &= bits - 1;
+        }
+    }
+
+    /// The first edge that has set one flag of a field.
+    pub(crate) fn cause(&self, field: FieldId, flag: Flags) -> Option<EdgeId> {
+        *self.field(field).causes.get(flag.bits().trailing_zeros() as usize)?
+    }
+}

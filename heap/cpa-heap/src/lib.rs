@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+//! An abstract domain that infers an invariant for each field of each class of objects.
+//!
+//! A pointer that is loaded from memory gets its objects, its offset, its nullness and its lifetime from
+//! the invariant of its field, which all stores to that field extend. So this proves the access in `last`
+//! for any list that `push` has built:
+//!
+//! ```
+//! use std::sync::Arc;
+//!
+//! use algo_absint::{Analyser, UNITS};
+//! use cfa::{Category, Options, Property, Source};
+//!
+//! let text = "void *malloc(unsigned long); int more(void);
+//!     struct node { struct node *next; char *name; } *head;
+//!     void push(char *name) {
+//!       struct node *node = malloc(sizeof *node);
+//!       if (node) { node->next = head; node->name = name; head = node; }
+//!     }
+//!     int last(struct node *node) { while (node->next) node = node->next; return node->name[1]; }
+//!     int main(void) { while (more()) push(more() ? \"yes\" : \"no\"); return head && last(head); }";
+//! let property = Property::of(&Category::DEFAULT);
+//! let options = Options { faults: property.faults.clone(), ..Options::default() };
+//! let source = Source { name: "list.c".into(), text: text.into() };
+//! let program = Arc::new(cfa_c::load(&[source], &options)?);
+//!
+//! let domain = cpa_heap::HeapDomain::of(&program).expect("accesses are checked");
+//! let mut analyser = Analyser::with_domain(&program, domain);
+//! analyser.refine(&cpa_core::Cx::unlimited(), UNITS).expect("there is no limit");
+//! let feasible = analyser.feasible();
+//! assert!(!program.targets(&property).iter().any(|&node| feasible.reaches(&program, node)));
+//! # Ok::<(), cfa_c::LoadError>(())
+//! ```
+//!
+//! `SOUNDNESS.md` says what a state means, and what each shortcut relies on. The integers of a state are
+//! those of `linear-forms`; flags, points-to sets, templates and tags are those of `cpa-heap-values`. The
+//! static properties of the module are in `cpa-heap-tables`.
+//!
+//! | Modules | Contents |
+//! |---|---|
+//! | `domain` | the domain value |
+//! | `classes`, `heap` | the classes of objects; the invariants of all fields |
+//! | `exposure` | the objects that numbers may point to |
+//! | `state` | states |
+//! | `eval`, `conditions` | machine arithmetic and comparisons |
+//! | `cells`, `commits`, `blocks`, `strings`, `sentinels`, `lifetimes` | loads and stores; how stores reach the invariants; copies and fills; the ends of strings and of tables; allocation and release |
+//! | `variants` | tagged unions |
+//! | `parts` | pools and arenas |
+//! | `ownership` | the fields that hold the only pointers to their objects |
+//! | `relations`, `unpacking`, `cursors`, `description` | invariants between two fields; how states guess, assume and check them; their text |
+//! | `checks`, `transfer`, `library` | alarms; edges; summaries of string functions |
+//! | `join` | anti-unification |
+//! | `units`, `entries` | the entry and exit states of functions; the flags at their entries |
+//! | `membership` | for the self-check: the meaning of states |
+
+mod blocks;
+mod cells;
+mod checks;
+mod classes;
+mod commits;
+mod conditions;
+mod cursors;
+mod description;
+mod domain;
+mod entries;
+mod eval;
+mod exposure;
+mod heap;
+mod join;
+mod library;
+mod lifetimes;
+mod membership;
+mod ownership;
+mod parts;
+mod relations;
+mod sentinels;
+mod state;
+mod strings;
+mod transfer;
+mod units;
+mod unpacking;
+mod variants;
+
+pub use domain::HeapDomain;
+pub use state::State;

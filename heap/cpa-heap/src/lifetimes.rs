@@ -1,0 +1,338 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Allocation, the ends of lifetimes, and what code that is not analysed may change.
+//!
+//! `free` marks each pointer and each field that may refer to the object. A later store to such a field
+//! in the only object of its class removes the mark, so `free(s->text); s->text = new;` loses nothing.
+
+use std::sync::Arc;
+
+use cfa::{AllocKind, FuncId, ObjectId, Op};
+use cfa_analysis::Damage;
+use cpa_heap_values::flags::{FieldId, Flags};
+use cpa_heap_values::hull::Values;
+use cpa_heap_values::targets::{Class, TargetSet};
+use linear_forms::form::Form;
+use numeric::Interval;
+
+use crate::classes::{Kind, Site};
+use crate::commits::Write;
+use crate::heap::Heap;
+use crate::state::{Object, ObjectIndex, Pending, Sharing, State, Value};
+
+impl State {
+    /// A pointer to a new object of a class, whose bytes have some flags.
+    pub(crate) fn allocate(
+        &mut self,
+        heap: &mut Heap,
+        class: Class,
+        size: Form,
+        flags: Flags,
+    ) -> Value {
+        heap.add_size(class, self.numbers.bounds(&size).meet(Interval::of_type(heap.word)));
+        let status = heap.status(class);
+        self.changes.add(status, Flags::ALLOCATED);
+        let object = self.add_object(Object {
+            targets: heap.sets.single(class, 0),
+            room: size,
+            sharing: Sharing::Private,
+            is_unowned: true,
+            pending: Some(Pending { flags, has_spilled: false }),
+            ..Object::without_targets(Flags::empty(), Some(heap.users_edge))
+        });
+        Value::pointer(object, Form::ZERO, heap.word)
+    }
+
+    /// Makes the object at `index`, which has been pending, the latest of a single class. Marks what may
+    /// refer to the earlier ones.
+    pub(crate) fn supersede(&mut self, heap: &mut Heap, class: Class, index: ObjectIndex) {
+        let status = heap.status(class);
+        let has_earlier = self.flags_of(heap, status).contains(Flags::SETTLED);
+        self.changes.add(status, Flags::SETTLED);
+        if !has_earlier {
+            return;
+        }
+        heap.note_renewal(class);
+        self.changes.add(status, Flags::RENEWED);
+        for holder in heap.holders(class) {
+            self.taint_holder(heap, holder, Flags::SUPERSEDED, Sharing::Shared);
+        }
+        for other in self.indices().filter(|&other| other != index) {
+            let object = self.object_mut(other);
+            if object.pending.is_none() && heap.sets.has_class(object.targets, class) {
+                object.flags |= Flags::SUPERSEDED;
+            }
+        }
+    }
+
+    /// Settles a pending object that is about to be written to its fields, if its class is single.
+    pub(crate) fn settle_if_single(&mut self, heap: &mut Heap, index: ObjectIndex) {
+        let Object { pending, targets, .. } = *self.object(index);
+        if pending.is_some()
+            && Arc::clone(heap.sets.get(targets)).iter().any(|it| heap.is_single(it.class))
+        {
+            self.settle(heap, index);
+        }
+    }
+
+    /// Notes that the contents of an object are accessed. If it may be superseded, its class is not single.
+    pub(crate) fn note_access(&mut self, heap: &mut Heap, index: ObjectIndex) {
+        let object = self.object_mut(index);
+        if object.flags.contains(Flags::SUPERSEDED) {
+            object.flags -= Flags::SUPERSEDED;
+            for target in Arc::clone(heap.sets.get(object.targets)).iter() {
+                if heap.is_single(target.class) && heap.class(target.class).is_renewed {
+                    heap.note_many(target.class);
+                }
+            }
+        }
+    }
+
+    /// Gives all fields of the only object of a class the same flags.
+    fn reset(&mut self, heap: &mut Heap, class: Class, flags: Flags) {
+        for field in heap.fields_of(class) {
+            self.update(
+                heap,
+                field,
+                &Values::only(flags),
+                Write { is_strong: true, tags: Some(Interval::TOP), ..Write::WEAK },
+            );
+            self.check_write(heap, field, &Values::only(flags), None, |_| true);
+        }
+    }
+
+    /// Makes the contents of a declared object indeterminate.
+    pub(crate) fn declare(&mut self, heap: &mut Heap, object: ObjectId) {
+        let class = Class::declared(object);
+        for index in self.indices() {
+            if self.object(index).declared == Some(class) {
+                self.cells.retain(|cell| cell.object != index);
+            } else if heap.sets.has_class(self.object(index).targets, class) {
+                self.evict_cells(heap, |_, _, cell| cell.object == index);
+            } else {
+                continue;
+            }
+            self.object_mut(index).terminator = None;
+        }
+        let status = heap.status(class);
+        self.changes.add(status, Flags::CLOBBERED);
+        for holder in heap.holders(class) {
+            self.taint_holder(heap, holder, Flags::UNTERMINATED, Sharing::Shared);
+        }
+        self.reset_cursors(heap, None, class);
+        self.reset(heap, class, Flags::UNDEFINED);
+    }
+
+    /// Adds a flag to a field that may point to an object with this `sharing`.
+    pub(crate) fn taint_holder(
+        &mut self,
+        heap: &mut Heap,
+        field: FieldId,
+        flag: Flags,
+        sharing: Sharing,
+    ) {
+        if flag != Flags::DANGLING && self.changes.set.get(field).contains(flag) {
+            return;
+        }
+        let mut flags = self.flags_of(heap, field);
+        if sharing > Sharing::Shared {
+            // What it has held at the entry is older than the object.
+            flags = self.changes.set.get(field);
+        }
+        if flags.contains(Flags::VALUE) {
+            heap.note_cause(field, flag, None);
+            if flag == Flags::DANGLING {
+                heap.note_variant(field, &Values::only(flag), Some(Interval::TOP));
+            }
+            self.changes.add(field, flag);
+        }
+    }
+
+    /// Marks what may refer to an object of a class whose lifetime ends. If that is unowned, `others` are
+    /// objects of the state that it is not.
+    fn mark_dangling(
+        &mut self,
+        heap: &mut Heap,
+        class: Class,
+        sharing: Sharing,
+        others: Option<&[ObjectIndex]>,
+    ) {
+        let others = others.filter(|_| heap.is_ownable(class));
+        if sharing == Sharing::Shared {
+            let status = heap.status(class);
+            heap.note_use(status);
+            heap.note_cause(status, Flags::RELEASED, None);
+            self.changes.add(status, Flags::RELEASED);
+        }
+        for holder in heap.holders(class) {
+            if others.is_none() || !heap.is_owning(holder) {
+                self.taint_holder(heap, holder, Flags::DANGLING, sharing);
+            }
+        }
+        for index in self.indices() {
+            let is_older = sharing > Sharing::Shared && self.is_argument(index);
+            let object = self.object_mut(index);
+            let is_other = others.is_some_and(|others| others.contains(&index));
+            if (!object.is_private() || heap.class(class).kind == Kind::Block)
+                && !is_older
+                && !is_other
+                && heap.sets.has_class(object.targets, class)
+            {
+                object.taint(Flags::DANGLING, Some(heap.users_edge));
+            }
+        }
+    }
+
+    /// Ends the lifetime of the object of an anchor, if it has one of a kind that `is_released`.
+    pub(crate) fn release(
+        &mut self,
+        heap: &mut Heap,
+        index: ObjectIndex,
+        is_released: fn(Kind) -> bool,
+    ) {
+        self.abandon_parts(heap, index);
+        let object = *self.object(index);
+        let mut classes = Vec::from_iter(heap.sets.get(object.targets).iter().map(|it| it.class));
+        classes.dedup();
+        let is_certain = !object.flags.intersects(Flags::WILD | Flags::DANGLING)
+            && classes.iter().all(|&class| is_released(heap.class(class).kind));
+        let others = self.acquire(heap, index).then(|| {
+            Vec::from_iter(self.indices().filter(|&other| self.is_apart_from(heap, other, index)))
+        });
+        if is_certain {
+            for at in 0..self.cells.len() {
+                if self.cells[at].object == index {
+                    self.make_dirty(heap, at);
+                }
+            }
+            if self.is_certain(heap, index) {
+                let status = heap.status(classes[0]);
+                heap.note_use(status);
+                self.changes.remove(status, Flags::SETTLED);
+                // No object is left that the flags would have to describe.
+                self.reset(heap, classes[0], Flags::empty());
+                self.release_blocks(heap, classes[0]);
+            }
+            self.cells.retain(|cell| cell.object != index);
+            let data = self.object_mut(index);
+            data.pending =
+                data.pending.map(|_| Pending { flags: Flags::UNDEFINED, has_spilled: true });
+        }
+        if object.flags.intersects(Flags::WILD) {
+            classes.extend(heap.reachable_by(object.flags));
+        }
+        classes.retain(|&class| is_released(heap.class(class).kind));
+        if !classes.is_empty() {
+            self.object_mut(index).taint(Flags::DANGLING, Some(heap.users_edge));
+        }
+        for part in Vec::from_iter(classes.iter().flat_map(|&class| heap.parts_of(class))) {
+            self.mark_dangling(heap, part, Sharing::Shared, None);
+        }
+        if !object.is_private() {
+            // A number may be the address of an older object.
+            let sharing =
+                if object.flags.intersects(Flags::WILD) { Sharing::Shared } else { object.sharing };
+            classes
+                .into_iter()
+                .for_each(|class| self.mark_dangling(heap, class, sharing, others.as_deref()));
+        }
+    }
+
+    /// Ends the lifetimes of the objects of a function on the stack.
+    pub(crate) fn end_locals(&mut self, heap: &mut Heap, func: FuncId) {
+        let tables = Arc::clone(&heap.tables);
+        for &object in &tables.locals[func.index()] {
+            self.declare(heap, object);
+        }
+        for &edge in &tables.stack_sites[func.index()] {
+            let Op::Alloc { kind, .. } = heap.module().graph.edges[edge.index()].op else {
+                unreachable!("it allocates")
+            };
+            debug_assert!(matches!(kind, AllocKind::Stack | AllocKind::VariableLength));
+            let class = heap.class_of_site(Site::of(edge), kind);
+            let status = heap.status(class);
+            if !self.changes.set.get(status).contains(Flags::ALLOCATED) {
+                continue;
+            }
+            for index in self.indices() {
+                let object = self.object(index);
+                if object.sharing > Sharing::Shared && heap.sets.has_class(object.targets, class) {
+                    if heap.sets.only_class(object.targets).is_some() {
+                        self.cells.retain(|cell| cell.object != index);
+                    }
+                    self.object_mut(index).taint(Flags::DANGLING, Some(heap.users_edge));
+                }
+            }
+            self.mark_dangling(heap, class, Sharing::Young, None);
+            // Those of the callers, if the function is recursive, still exist.
+            self.changes
+                .set
+                .set(status, self.changes.set.get(status) - Flags::ALLOCATED - Flags::SETTLED);
+        }
+    }
+
+    /// The effect of a write through a pointer with some wild flags.
+    pub(crate) fn clobber_exposed(&mut self, heap: &mut Heap, wild: Flags) {
+        let classes = heap.reachable_by(wild);
+        let flags = if wild.contains(Flags::FOREIGN) { Flags::WILD } else { Flags::NUMBER };
+        if wild.contains(Flags::FOREIGN) {
+            heap.expose_all();
+        }
+        self.clobber(heap, &classes, flags, |_, _| true);
+    }
+
+    /// The effect of a call of code that is not analysed.
+    pub(crate) fn pass_call(&mut self, heap: &mut Heap, damage: Damage, closes_streams: bool) {
+        self.indices().for_each(|index| self.publish(heap, index));
+        heap.expose_all();
+        let mut classes = heap.changed_by(damage);
+        classes.push(Class::GLOBALS);
+        self.clobber(heap, &classes, Flags::WILD, |heap, field| {
+            let place = heap.field(field).place;
+            place.class != Class::GLOBALS
+                || heap.tables.interference.changes_variable(damage, Heap::variable_at(place.first))
+        });
+        for class in classes {
+            let data = heap.class(class);
+            let is_spared =
+                data.kind == Kind::Stream && data.declared().is_some() && !closes_streams;
+            if !matches!(data.kind, Kind::Declared | Kind::Stack) && !is_spared {
+                self.mark_dangling(heap, class, Sharing::Shared, None);
+            }
+        }
+    }
+
+    /// Lets the selected fields of some classes hold anything.
+    fn clobber(
+        &mut self,
+        heap: &mut Heap,
+        classes: &[Class],
+        flags: Flags,
+        is_selected: impl Fn(&Heap, FieldId) -> bool,
+    ) {
+        let mut is_hit = vec![false; heap.classes.len()];
+        for &class in classes {
+            is_hit[class.index()] = !heap.class(class).is_fixed;
+        }
+        let hits = |heap: &Heap, set: TargetSet| {
+            heap.sets.get(set).iter().any(|it| is_hit[it.class.index()])
+        };
+        self.evict_cells(heap, |state, heap, cell| hits(heap, state.object(cell.object).targets));
+        for object in self.objects.iter_mut().filter(|object| hits(heap, object.targets)) {
+            object.terminator = None;
+        }
+        for &class in classes.iter().filter(|class| is_hit[class.index()]) {
+            heap.abandon_around(class);
+            self.reset_cursors(heap, None, class);
+            for field in heap.fields_of(class) {
+                if is_selected(heap, field) {
+                    self.update(heap, field, &Values::only(flags), Write::WEAK);
+                }
+            }
+            let status = heap.status(class);
+            self.changes.add(status, Flags::CLOBBERED);
+            for holder in heap.holders(class) {
+                self.taint_holder(heap, holder, Flags::UNTERMINATED, Sharing::Shared);
+            }
+        }
+    }
+}

@@ -1,0 +1,434 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Pools and arenas: *parts* of an object that count as objects of their own.
+//!
+//! ```c
+//! struct block *first = (struct block *)((uintptr_t)pool + 3 & ~3);   // the aligned part of `pool`
+//! void *block = arena + used; used += size; return block;             // a part for each caller
+//! ```
+//!
+//! As bytes of the *whole*, their members would overlap at unknown offsets. The blocks of an arena are
+//! disjoint because its *cursor*, here `used`, only advances. A division into parts is optimistic. It is
+//! *abandoned* when the program may tell the difference, and all units then run again without it.
+
+use std::sync::Arc;
+
+use cfa::{EdgeId, IntTy};
+use cpa_core::domain::Readers;
+use cpa_heap_values::flags::{FieldId, Flags};
+use cpa_heap_values::hull::{Hull, Values};
+use cpa_heap_values::targets::{Class, END, Offsets, Place, Target};
+use indexmap::IndexMap;
+use itertools::Itertools;
+use linear_forms::form::Form;
+use numeric::Interval;
+use rustc_hash::{FxBuildHasher, FxHashMap};
+
+use crate::classes::Kind;
+use crate::heap::Heap;
+use crate::state::{ObjectIndex, State, Value};
+use crate::unpacking::Location;
+
+/// How the objects of a class are divided.
+#[derive(Clone, Copy)]
+pub(crate) enum Division {
+    /// Its part starts at the last multiple of the part's alignment up to this offset.
+    Aligned {
+        part: Class,
+        offset: i128,
+    },
+    Carved(Arena),
+    Abandoned,
+}
+
+/// A class from whose objects an allocator carves blocks.
+#[derive(Clone, Copy)]
+pub(crate) struct Arena {
+    /// All blocks of an object lie below the one instance of this field that belongs to it.
+    cursor: FieldId,
+    /// The offset from which the cursor counts; `None` if it is a pointer.
+    base: Option<i128>,
+    /// The offsets of the bytes of all blocks.
+    extent: Interval,
+    /// A pseudo-field that is [`Flags::ALLOCATED`] while there may be a block.
+    status: FieldId,
+}
+
+/// The divisions, by the classes of the wholes. Most programs have none.
+#[derive(Default)]
+pub(crate) struct Divisions {
+    pub(crate) of: IndexMap<Class, Division, FxBuildHasher>,
+    /// The [`Arena::status`] of each class that has been considered for an arena.
+    statuses: FxHashMap<Class, FieldId>,
+    /// The units that depend on the extent of an arena.
+    readers: Readers,
+}
+
+/// The bytes that a cursor has just passed, and of which no block has been made yet.
+#[derive(Clone, Copy, PartialEq, Debug)]
+pub(crate) struct Claim {
+    cursor: Location,
+    /// The values of the cursor before and after its store. Numbers are exact.
+    values: [Value; 2],
+}
+
+impl Heap {
+    fn divide(&mut self, whole: Class, division: Division) {
+        self.divisions.of.insert(whole, division);
+        self.schedule.stale.insert_range(..);
+    }
+
+    fn abandon(&mut self, whole: Class) {
+        if !matches!(self.divisions.of.get(&whole), None | Some(Division::Abandoned)) {
+            self.divide(whole, Division::Abandoned);
+        }
+    }
+
+    /// Notes that the objects of a class may be accessed without a pointer to them. That could reach a
+    /// block which counts as private.
+    pub(crate) fn abandon_around(&mut self, class: Class) {
+        for whole in self.class(class).wholes.clone().into_iter().chain([class]) {
+            self.abandon(whole);
+        }
+    }
+
+    /// The classes of the parts of the objects of a class.
+    pub(crate) fn parts_of(&self, whole: Class) -> Vec<Class> {
+        if !self.divisions.of.contains_key(&whole) {
+            return Vec::new();
+        }
+        let classes = (0..self.classes.len() as u32).map(Class);
+        classes.filter(|&class| self.class(class).wholes.contains(&whole)).collect()
+    }
+
+    /// Notes that the objects of a class may be parts of those of another.
+    fn add_whole(&mut self, part: Class, whole: Class) {
+        if self.class(part).wholes.contains(&whole) {
+            return;
+        }
+        self.classes[part.index()].wholes.push(whole);
+        self.schedule.stale.insert_range(..);
+        if self.class(whole).is_exposed || self.class(part).is_exposed {
+            self.expose_class(part);
+            self.expose_class(whole);
+        }
+    }
+
+    /// The arena that a class would be with a block of some extent, unless it cannot have that cursor.
+    fn arena_with(
+        &mut self,
+        whole: Class,
+        cursor: Place,
+        base: Option<i128>,
+        extent: Interval,
+    ) -> Option<Arena> {
+        let cursor = self.field_at(cursor);
+        match self.divisions.of.get(&whole) {
+            Some(&Division::Carved(known)) if (known.cursor, known.base) == (cursor, base) => {
+                Some(Arena { extent: known.extent.join(extent), ..known })
+            }
+            None if self.is_static(whole) || self.class(whole).kind == Kind::Heap => {
+                Some(Arena { cursor, base, extent, status: self.status_of_blocks(whole) })
+            }
+            _ => None,
+        }
+    }
+
+    fn status_of_blocks(&mut self, whole: Class) -> FieldId {
+        if let Some(&status) = self.divisions.statuses.get(&whole) {
+            return status;
+        }
+        let status = self.pseudo_field(whole);
+        self.divisions.statuses.insert(whole, status);
+        status
+    }
+
+    fn note_arena(&mut self, whole: Class, arena: Arena) {
+        match self.divisions.of.get_mut(&whole) {
+            Some(Division::Carved(known)) if known.extent == arena.extent => {}
+            Some(Division::Carved(known)) => {
+                *known = arena;
+                self.schedule.wake(&mut self.divisions.readers);
+            }
+            _ => self.divide(whole, Division::Carved(arena)),
+        }
+    }
+
+    fn is_static(&self, class: Class) -> bool {
+        let data = self.class(class);
+        data.kind == Kind::Declared && !data.is_read_only && !self.is_local(class)
+    }
+
+    /// The part of a static pool to which an address in it is rounded down, unless that cannot have one.
+    fn aligned_part(
+        &mut self,
+        Target { class, offsets }: Target,
+        alignment: i128,
+    ) -> Option<Class> {
+        let (offset, size) = (offsets.as_constant()?, self.size(class).low);
+        match self.divisions.of.get(&class) {
+            Some(&Division::Aligned { part, offset: known }) => {
+                return (known == offset && self.class(part).alignment == alignment)
+                    .then_some(part);
+            }
+            Some(_) => return None,
+            None => {}
+        }
+        let is_pool = self.is_static(class) && self.class(class).wholes.is_empty();
+        if !is_pool || !(alignment - 1..size).contains(&offset) {
+            return None;
+        }
+        let bytes = Place::at(class, Offsets::new(Interval::new(0, size - 1), 1, 0)?, 1)?;
+        if self.fixed_values(bytes).flags != Flags::ZERO {
+            return None;
+        }
+        let part = self.add_aligned_class(class, size - offset, alignment);
+        self.divide(class, Division::Aligned { part, offset });
+        self.add_whole(part, class);
+        Some(part)
+    }
+}
+
+impl State {
+    /// Whether an object may be a part, or have parts. Another one may then be at the same address.
+    pub(crate) fn is_divided(&self, heap: &Heap, object: ObjectIndex) -> bool {
+        let is_divided = |target: &Target| {
+            !heap.class(target.class).wholes.is_empty()
+                || !matches!(heap.divisions.of.get(&target.class), None | Some(Division::Abandoned))
+        };
+        !heap.divisions.of.is_empty()
+            && heap.sets.get(self.object(object).targets).iter().any(is_divided)
+    }
+
+    /// Notes that the program may rely on the whole, if an object is a part of one.
+    pub(crate) fn abandon_parts(&self, heap: &mut Heap, object: ObjectIndex) {
+        if self.is_divided(heap, object) {
+            for target in Arc::clone(heap.sets.get(self.object(object).targets)).iter() {
+                for whole in heap.class(target.class).wholes.clone() {
+                    heap.abandon(whole);
+                }
+            }
+        }
+    }
+
+    /// Notes an access of a range, which may hit a part if the object is a whole.
+    pub(crate) fn access_whole(
+        &self,
+        heap: &mut Heap,
+        object: ObjectIndex,
+        (offset, bytes): (&Form, &Form),
+    ) {
+        if !self.is_divided(heap, object) {
+            return;
+        }
+        heap.schedule.read(&mut heap.divisions.readers);
+        let length = Interval::new(0, self.numbers.bounds(bytes).high.max(1) - 1);
+        let starts = self.targets_at(heap, object, offset);
+        for target in Arc::clone(heap.sets.get(starts)).iter() {
+            let may_hit_part = match heap.divisions.of.get(&target.class) {
+                Some(&Division::Carved(arena)) => {
+                    !(target.offsets.range + length).meet(arena.extent).is_empty()
+                        && self.has_blocks(heap, arena)
+                }
+                _ => true,
+            };
+            if may_hit_part {
+                heap.abandon(target.class);
+            }
+        }
+    }
+
+    fn has_blocks(&self, heap: &mut Heap, arena: Arena) -> bool {
+        self.flags_of(heap, arena.status).contains(Flags::ALLOCATED)
+    }
+
+    /// Notes that the only object of a class is released, and its blocks with it.
+    pub(crate) fn release_blocks(&mut self, heap: &mut Heap, whole: Class) {
+        if let Some(&Division::Carved(arena)) = heap.divisions.of.get(&whole) {
+            heap.note_use(arena.status);
+            self.changes.remove(arena.status, Flags::ALLOCATED);
+        }
+    }
+
+    /// The pointer for an address whose low bits are cleared, if that stays in its object.
+    pub(crate) fn aligned_down(
+        &mut self,
+        heap: &mut Heap,
+        pointer: Value,
+        alignment: i128,
+    ) -> Option<Value> {
+        let index = pointer.object?;
+        let object = *self.object(index);
+        if object.flags.intersects(Flags::NO_OBJECT)
+            || !self.starts_within(index, &pointer.form)
+            || !self.is_near(heap, &pointer)
+        {
+            return None;
+        }
+        if !self.has_class(heap, index, |class| class.alignment < alignment) {
+            let offset = object.before.plus(1, &pointer.form)?;
+            let rounded = self.rounded_down(offset, alignment)?;
+            return Some(self.displaced(pointer, rounded.minus(&offset)?));
+        }
+        let targets = self.targets_at(heap, index, &pointer.form);
+        let mut hull = Hull::EMPTY;
+        for &target in Arc::clone(heap.sets.get(targets)).iter() {
+            let part = heap.aligned_part(target, alignment)?;
+            let start = heap.sets.single(part, 0);
+            hull.targets = heap.sets.union(hull.targets, start);
+            hull.room = hull.room.min(heap.size(part).low);
+        }
+        let values = Values { flags: Flags::VALUE | Flags::UNTERMINATED, hull };
+        self.instance(heap, values, pointer.ty, true).ok()
+    }
+
+    /// Notes a write to some places of an object, or of any, that may move the cursor of an arena back.
+    /// It does not if it replaces just the cursor, and the arena `is_spared`.
+    pub(crate) fn overwrite_cursors(
+        &mut self,
+        heap: &mut Heap,
+        holder: Option<ObjectIndex>,
+        places: &[Place],
+        is_spared: impl Fn(Arena) -> bool,
+    ) {
+        self.claim = None;
+        for at in 0..heap.divisions.of.len() {
+            let Some((&whole, &Division::Carved(arena))) = heap.divisions.of.get_index(at) else {
+                continue;
+            };
+            let cursor = heap.field(arena.cursor).place;
+            // An object that has blocks is not private.
+            let is_new =
+                cursor.class == whole && holder.is_some_and(|it| self.object(it).is_private());
+            let disturbs =
+                |&place: &Place| place.overlaps(cursor) && !(place == cursor && is_spared(arena));
+            if places.iter().any(disturbs) && !is_new && self.has_blocks(heap, arena) {
+                heap.abandon(whole);
+            }
+        }
+    }
+
+    /// The same for all bytes of the objects of a class.
+    pub(crate) fn reset_cursors(
+        &mut self,
+        heap: &mut Heap,
+        holder: Option<ObjectIndex>,
+        class: Class,
+    ) {
+        self.overwrite_cursors(heap, holder, &[Place::scalar(class, 0, END)], |_| false);
+    }
+
+    /// Notes a store that replaces the value `old`, and returns its claim if it is that of an allocator.
+    pub(crate) fn move_cursor(
+        &mut self,
+        heap: &mut Heap,
+        (cursor, places): (Location, &[Place]),
+        (old, new): (Option<Value>, Value),
+    ) -> Option<Claim> {
+        let is_bump = heap.tables.bump_allocators.bumps.contains(&heap.edge);
+        if !is_bump && heap.divisions.of.is_empty() {
+            return None;
+        }
+        let old = old.filter(|_| self.object(cursor.object).flags.is_empty());
+        let advance = old.and_then(|old| self.advance([old, new]));
+        let is_elsewhere = self.resolved(new).as_constant() == Some(0)
+            || new.object.is_some_and(|object| self.object(object).is_private());
+        self.overwrite_cursors(heap, Some(cursor.object), places, |arena| {
+            advance.is_some() || arena.base.is_none() && is_elsewhere
+        });
+        Some(Claim { cursor, values: advance.filter(|_| is_bump)? })
+    }
+
+    /// Two values of a cursor, if the second is certainly not less.
+    fn advance(&mut self, values: [Value; 2]) -> Option<[Value; 2]> {
+        let [old, new] = values.map(|value| match value.object {
+            Some(_) => value,
+            None => {
+                Value { form: self.exact(value.form, IntTy { signed: false, ..value.ty }), ..value }
+            }
+        });
+        let has_position =
+            old.object.is_none_or(|object| !self.object(object).flags.intersects(Flags::NO_OBJECT));
+        (old.object == new.object && has_position && self.numbers.is_at_most(&old.form, &new.form))
+            .then_some([old, new])
+    }
+
+    /// Makes a block of the claim, if a result of the allocator points into that. `calls` are active.
+    pub(crate) fn carve(&mut self, heap: &mut Heap, calls: &[EdgeId]) {
+        let Some(claim) = self.claim else { return };
+        for (var, pointer) in self.frame().clone() {
+            if heap.tables.bump_allocators.results.contains(&var)
+                && let Some(block) = self.block_at(heap, claim, pointer, calls)
+            {
+                self.claim = None;
+                let equal = self.frame_mut().iter_mut().filter(|entry| entry.1 == pointer);
+                return equal.for_each(|entry| entry.1 = Value { ty: pointer.ty, ..block });
+            }
+        }
+    }
+
+    /// A new block from a pointer to the end of a claim, if the pointer lies within that.
+    fn block_at(
+        &mut self,
+        heap: &mut Heap,
+        Claim { cursor, values: [old, new] }: Claim,
+        pointer: Value,
+        calls: &[EdgeId],
+    ) -> Option<Value> {
+        let object = self.live_object(heap, pointer)?;
+        let targets = heap.sets.get(self.object(object).targets);
+        let wholes = Vec::from_iter(targets.iter().map(|target| target.class).dedup());
+        let offset = self.object(object).before.plus(1, &pointer.form)?;
+        // The start of the block, in the terms of the cursor.
+        let (start, base) = match (old.object, heap.divisions.of.get(&wholes[0])) {
+            (Some(own), _) => (Some(pointer.form).filter(|_| own == object)?, None),
+            (None, Some(&Division::Carved(Arena { base, .. }))) => (offset.shifted(-base?), base),
+            (None, _) => {
+                let base = self.numbers.bounds(&offset.minus(&old.form)?).low;
+                (offset.minus(&Form::constant(base))?, Some(base))
+            }
+        };
+        let size = new.form.minus(&start).filter(|&size| size != Form::ZERO)?;
+        if !self.numbers.is_at_most(&old.form, &start)
+            || !self.numbers.is_at_most(&start, &new.form)
+            || !self.is_inside(heap, object, &pointer.form, &size)
+        {
+            return None;
+        }
+        self.publish(heap, object);
+        self.publish(heap, cursor.object);
+        self.commit_cells(heap, |state, heap, cell| {
+            cell.location() != cursor && state.may_alias(heap, cell.object, object)
+        });
+        // An object must have only one instance of the cursor, and a number must count in only one object.
+        let is_paired = cursor.object == object
+            || self.is_certain(heap, cursor.object)
+                && (base.is_none() || self.is_certain(heap, object));
+        if !is_paired {
+            return None;
+        }
+        let last = self.numbers.bounds(&offset.plus(1, &size)?).high - 1;
+        let extent = Interval::new(self.numbers.bounds(&offset).low.max(0), last).non_empty()?;
+        let (mut arenas, mut contents) = (Vec::new(), Flags::empty());
+        for &whole in &wholes {
+            let mut places = self.places(heap, cursor.object, &cursor.offset, cursor.bytes);
+            places.retain(|place| cursor.object != object || place.class == whole);
+            let place = places.into_iter().exactly_one().ok().filter(|place| place.is_scalar())?;
+            let arena = heap.arena_with(whole, place, base, extent)?;
+            let bytes = Place::at(whole, Offsets::new(arena.extent, 1, 0)?, 1)?;
+            contents |= self.values_at(heap, bytes).0.flags;
+            arenas.push(Some(arena).filter(|_| !bytes.overlaps(place))?);
+        }
+        if !(Flags::ZERO | Flags::UNDEFINED).contains(contents) {
+            // It is rather a buffer that is read piece by piece.
+            return None;
+        }
+        let class = heap.class_of_blocks(calls);
+        for (whole, arena) in wholes.into_iter().zip(arenas) {
+            heap.note_arena(whole, arena);
+            heap.add_whole(class, whole);
+            heap.note_use(arena.status);
+            self.changes.add(arena.status, Flags::ALLOCATED);
+        }
+        Some(self.allocate(heap, class, size, contents))
+    }
+}

@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Object invariants between two fields: `8 * capacity <= room(items)` and `length <= capacity`.
+//!
+//! Each is a [`Template`] whose bound is an unknown of the fixpoint.
+//! It holds for each object in which both fields are initialised and neither has a dirty cell. This module
+//! has the unknowns; `unpacking` guesses, assumes and checks them.
+
+use cpa_heap_values::flags::FieldId;
+use cpa_heap_values::targets::Place;
+use cpa_heap_values::templates::{Bounds, Relation, Template};
+use itertools::Itertools;
+
+use crate::heap::Heap;
+use crate::unpacking::bounds_of;
+
+/// The most relations of one field, with those that have been given up.
+const MAX_PER_FIELD: usize = 8;
+
+/// The number of a relation. Later ones are greater.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default, Debug)]
+pub(crate) struct RelationId(pub(crate) u32);
+
+impl Heap {
+    pub(crate) fn relation(&self, id: RelationId) -> Relation {
+        self.relations[id.0 as usize]
+    }
+
+    pub(crate) fn next_relation(&self) -> RelationId {
+        RelationId(self.relations.len() as u32)
+    }
+
+    /// Whether a field has a relation. The current unit runs again if it gets one.
+    pub(crate) fn has_relations(&mut self, field: FieldId) -> bool {
+        self.hull(field);
+        !self.field(field).relations.is_empty()
+    }
+
+    /// The relations of a field that have not been given up.
+    pub(crate) fn relations_of(&self, field: FieldId) -> smallvec::SmallVec<[RelationId; 4]> {
+        let all = self.field(field).relations.iter().copied();
+        all.filter(|&id| !self.relation(id).is_given_up()).collect()
+    }
+
+    /// Adds a relation unless it is known. All units that write its fields must then run again.
+    pub(crate) fn propose(&mut self, fields: [FieldId; 2], template: Template) {
+        let is_same = |&id: &RelationId| {
+            let known = self.relation(id);
+            known.fields == fields && known.template.kind == template.kind
+        };
+        let known = fields.map(|field| &self.field(field).relations);
+        if known.iter().any(|known| known.len() >= MAX_PER_FIELD) || known[0].iter().any(is_same) {
+            return;
+        }
+        let id = self.next_relation();
+        self.relations.push(Relation::new(fields, template));
+        for field in fields {
+            self.fields[field.index()].relations.push(id);
+            let class = self.field(field).place.class;
+            self.classes[class.index()].has_relations = true;
+            self.wake_writers(field);
+            self.wake_readers(field);
+        }
+        if let [Some(lesser), Some(greater)] = fields.map(|field| self.first_values(field)) {
+            self.weaken(id, bounds_of(template, &lesser, &greater));
+        }
+    }
+
+    /// Proposes the relations within one object that any of some scalar places has for all of them. The
+    /// same code accesses them, and can keep a relation only if it may assume it.
+    pub(crate) fn share_relations(&mut self, places: &[Place]) {
+        for (&model, &place) in places.iter().cartesian_product(places).filter(|(a, b)| a != b) {
+            for id in self.known_field(model).map(|it| self.relations_of(it)).unwrap_or_default() {
+                let Relation { fields, template, .. } = self.relation(id);
+                let old = fields.map(|field| self.field(field).place);
+                let moved = |old: Place| old.first + place.first - model.first;
+                if old[0].class == old[1].class
+                    && old.iter().all(|&old| moved(old) >= 0)
+                    && !self.class(place.class).is_fixed
+                {
+                    let new = old.map(|old| Place::scalar(place.class, moved(old), old.bytes));
+                    let fields = new.map(|new| self.field_at(new));
+                    self.propose(fields, template);
+                }
+            }
+        }
+    }
+
+    /// Makes the bounds of a relation include those of an object.
+    pub(crate) fn weaken(&mut self, id: RelationId, new: Bounds) {
+        let relation = &mut self.relations[id.0 as usize];
+        if !relation.weaken(new) {
+            return;
+        }
+        for field in relation.fields {
+            self.wake_readers(field);
+        }
+    }
+}

@@ -1,0 +1,672 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Functions as units of the fixpoint: their entry states, their exit states, and calls.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use cfa::{EdgeId, FuncId, NodeId, Program, Scope, Span, VarId};
+use cpa_core::domain::{Readers, Unit, Units};
+use cpa_heap_values::flags::{Changes, FlagVector, Flags};
+use cpa_heap_values::targets::{Class, Place};
+use linear_forms::form::{Form, Symbol};
+use linear_forms::generalisation::Purpose;
+use linear_forms::numbers::Infeasible;
+use numeric::Interval;
+use rustc_hash::FxHashMap;
+
+use crate::HeapDomain;
+use crate::classes::Kind;
+use crate::entries::UnitFlags;
+use crate::heap::Heap;
+use crate::state::{Cell, Frame, Object, ObjectIndex, Sharing, State, Value};
+
+/// How often one call makes an entry state grow before that is widened. The same for an exit state.
+const WIDENING_DELAY: u32 = 2;
+/// The most cells that are passed to a function, and back.
+const MAX_PASSED_CELLS: usize = 16;
+
+/// The most edges of all units of a function but one, which serves the other calls.
+const MAX_CLONED_EDGES: usize = 600;
+/// The same for a call that passes a temporary object, as one with variable arguments does. A join of
+/// those would lose their types.
+const MAX_VARIADIC_EDGES: usize = 40_000;
+/// The most edges of a function whose calls are told apart by null pointers.
+const MAX_NULL_CONTEXT_EDGES: usize = 100;
+
+/// What tells the calls of a function apart about one argument.
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+pub(crate) enum Passed {
+    /// A declared object that may change, or an allocated structure of one class; and for a member of
+    /// one, its offset.
+    Object(Class, Option<i128>),
+    /// A pointer that may be null, for this parameter.
+    Null(VarId),
+}
+
+pub(crate) type Context = smallvec::SmallVec<[Passed; 4]>;
+
+/// What the fixpoint has found about a function.
+#[derive(Default)]
+pub(crate) struct UnitData {
+    /// `None` for the start of the program.
+    func: Option<FuncId>,
+    /// For a library model, the unit of the user's function whose call it serves.
+    owner: Option<Unit>,
+    /// It has one frame, for the parameters, and no changes.
+    entry: Option<State>,
+    /// How often each call has made it grow.
+    growths: FxHashMap<EdgeId, u32>,
+    /// By the way in which they end. Their frames hold the arguments and the result.
+    exits: BTreeMap<u64, State>,
+    exit_growths: u32,
+    /// The fields that it has used, as its callers know them. `None` before its first analysis.
+    uses: Option<FlagVector>,
+    callers: Readers,
+}
+
+impl State {
+    /// Whether a cell lies in one of some fields.
+    fn is_among(&self, heap: &mut Heap, cell: &Cell, fields: &FlagVector, flags: Flags) -> bool {
+        self.places_of(heap, cell).into_iter().any(|place| {
+            !heap.class(place.class).is_fixed
+                && heap
+                    .fields_over(place)
+                    .into_iter()
+                    .any(|field| fields.get(field).intersects(flags))
+        })
+    }
+
+    /// Whether a cell is that of a global variable whose value at the entry is remembered.
+    pub(crate) fn is_remembered(&self, cell: &Cell) -> bool {
+        let is_its_own = |var| cell.offset == Form::constant(Heap::offset_of_variable(var).into());
+        self.object(cell.object).declared == Some(Class::GLOBALS)
+            && self.frames[0].iter().any(|entry| is_its_own(entry.0))
+    }
+
+    /// Removes the oldest cells, which must be clean, and all at variable offsets.
+    fn keep_latest_cells(&mut self) {
+        let mut cells = std::mem::take(&mut self.cells);
+        cells.sort_by_key(|cell| self.is_remembered(cell));
+        self.cells = cells;
+        self.cells.retain(|cell| cell.is_dirty || cell.offset.as_constant().is_some());
+        let mut surplus = self
+            .cells
+            .iter()
+            .filter(|cell| !cell.is_dirty)
+            .count()
+            .saturating_sub(MAX_PASSED_CELLS);
+        self.cells.retain(|cell| {
+            let is_removed = surplus > 0 && !cell.is_dirty;
+            surplus -= usize::from(is_removed);
+            !is_removed
+        });
+    }
+
+    /// Adds the global variables that a function may restore to its arguments, so that its exit states
+    /// can say that they have their earlier values.
+    fn remember_saved_globals(&mut self, heap: &mut Heap, func: FuncId) {
+        for var in heap.tables.restored.get(&func).cloned().unwrap_or_default() {
+            if let Ok(value) = self.read(heap, var) {
+                self.set_local(var, value);
+            }
+        }
+    }
+
+    /// Makes all that a function may see of this entry state visible to it, and returns that part.
+    fn exported(&mut self, heap: &mut Heap, uses: Option<&FlagVector>) -> Self {
+        for object in Vec::from_iter(self.frame().iter().filter_map(|entry| entry.1.object)) {
+            self.publish(heap, object);
+            self.terminator(heap, object);
+        }
+        for (param, value) in self.frame().clone() {
+            if let Some(object) = value.object.filter(|_| heap.tables.is_released.contains(&param))
+            {
+                self.acquire(heap, object);
+            }
+        }
+        self.evict_library_cells(heap);
+        let mut is_used = vec![None; self.cells.len()];
+        let mut hidden = self.out_of_reach(heap);
+        while let Some(at) = (0..self.cells.len())
+            .find(|&at| is_used[at].is_none() && !hidden.contains(&self.cells[at].object))
+        {
+            let cell = self.cells[at];
+            let is_unowned = cell.value.object.is_some_and(|it| self.object(it).is_unowned);
+            // After the first analysis of the callee, this call is analysed again. Until then, a cell
+            // need not be committed that is about to be freed, or whose relations are broken for a moment.
+            let used = match uses {
+                // It would be neither committed nor passed.
+                _ if !cell.is_dirty && cell.offset.as_constant().is_none() => false,
+                Some(uses) => self.is_among(heap, &cell, uses, Flags::all()),
+                None => {
+                    !is_unowned
+                        || self.frame().iter().all(|entry| entry.1.object != cell.value.object)
+                }
+            };
+            is_used[at] = Some(used);
+            if used && (uses.is_some() || !self.may_have_relations(heap, cell.object)) {
+                self.write_back(heap, at);
+                if cell.is_dirty && !hidden.is_empty() {
+                    hidden = self.out_of_reach(heap);
+                }
+            }
+        }
+        let mut cells = Vec::new();
+        for (cell, _) in self.cells.iter().zip(is_used).filter(|(_, used)| *used == Some(true)) {
+            let mut objects = [cell.object].into_iter().chain(cell.value.object);
+            let hides_nothing =
+                objects.all(|object| hidden.iter().all(|&it| self.is_apart_from(heap, object, it)));
+            // The callee would not know of a dirty cell that stays here.
+            if hides_nothing
+                && (cell.is_dirty
+                    || cell.value.object.is_none()
+                    || !self.may_be_covered(heap, cell))
+            {
+                cells.push(Cell { is_dirty: false, ..*cell });
+            }
+        }
+        let mut entry = Self {
+            frames: vec![self.frame().clone()],
+            objects: self.objects.clone(),
+            cells,
+            numbers: self.numbers.clone(),
+            ..Self::empty(0)
+        };
+        entry.keep_latest_cells();
+        for (index, object) in self.indices().zip(&mut entry.objects) {
+            (object.sharing, object.pending) = (Sharing::Shared, None);
+            object.is_unowned &= self.frame().iter().any(|entry| entry.1.object == Some(index));
+        }
+        entry
+    }
+
+    /// Reduces a state at the end of a function to what its callers get.
+    fn prepare_exit(&mut self, heap: &mut Heap, func: FuncId) {
+        let ret = heap.module().funcs[func.index()].ret;
+        self.frame_mut().retain(|entry| Some(entry.0) == ret);
+        let mut is_done = vec![false; self.cells.len()];
+        while let Some(at) = (0..self.cells.len())
+            .find(|&at| !is_done[at] && !self.object(self.cells[at].object).is_private())
+        {
+            is_done[at] = true;
+            self.write_back(heap, at);
+        }
+        self.evict_library_cells(heap);
+        self.keep_latest_cells();
+    }
+
+    /// Applies the changes that a callee has made to the flags, and to the objects and cells here that are
+    /// not hidden from it.
+    fn suffer(&mut self, heap: &mut Heap, changes: &Changes, hidden: &[ObjectIndex]) {
+        self.changes = self.changes.then(changes);
+        if changes.set.is_empty() {
+            return;
+        }
+        let mut at = 0;
+        while let Some(cell) = self.cells.get(at) {
+            if !hidden.contains(&cell.object)
+                && self.is_among(heap, cell, &changes.set, Flags::WRITTEN)
+            {
+                self.cells.remove(at);
+            } else {
+                at += 1;
+            }
+        }
+        for index in self.indices() {
+            let (object, mut all) = (self.object_mut(index), Flags::empty());
+            for target in heap.sets.get(object.targets).iter() {
+                let Some(status) = heap.known_status(target.class) else { continue };
+                let flags = changes.set.get(status);
+                if flags.contains(Flags::RENEWED) && object.pending.is_none() {
+                    object.flags |= Flags::SUPERSEDED;
+                }
+                // A block ends with its arena, even if the callee cannot reach it.
+                let is_block = heap.class(target.class).kind == Kind::Block;
+                if flags.contains(Flags::RELEASED) && (is_block || !hidden.contains(&index)) {
+                    object.taint(Flags::DANGLING, heap.cause(status, Flags::RELEASED));
+                }
+                if !hidden.contains(&index) {
+                    all |= flags;
+                }
+            }
+            self.disturb_terminator(index, all);
+        }
+    }
+}
+
+/// The instantiation of an exit state in the state of a caller.
+struct Import<'a> {
+    heap: &'a mut Heap,
+    caller: &'a mut State,
+    exit: &'a State,
+    symbols: Vec<Option<Form>>,
+    /// For each object, that of the caller, and the distance from the anchor of that to its own.
+    objects: Vec<Option<(ObjectIndex, Form)>>,
+}
+
+impl Import<'_> {
+    fn form(&mut self, form: &Form) -> Form {
+        for &(symbol, _) in form.terms() {
+            if self.symbols[symbol.index()].is_none() {
+                let range = self.exit.numbers.ranges[symbol.index()];
+                self.symbols[symbol.index()] = Some(self.caller.numbers.any(range));
+            }
+        }
+        let known = form.substituted(|symbol| self.symbols[symbol.index()]);
+        known.unwrap_or_else(|| self.caller.numbers.any_in(self.exit.numbers.interval(form)))
+    }
+
+    /// Notes that a form of the exit state equals one of the caller.
+    fn equate(&mut self, own: &Form, theirs: &Form) -> Result<(), Infeasible> {
+        if let Some((symbol, coefficient)) = own.as_term()
+            && self.symbols[symbol.index()].is_none()
+            && let Some(value) = theirs.shifted(-own.constant).divided(coefficient.into())
+        {
+            self.symbols[symbol.index()] = Some(value);
+            return self.restrict(symbol, &value);
+        }
+        let difference = self.form(own).minus(theirs);
+        difference
+            .map_or(Ok(()), |it| self.caller.numbers.assume_within(&it, Interval::constant(0)))
+    }
+
+    /// Restricts the value of a symbol to its range.
+    fn restrict(&mut self, symbol: Symbol, value: &Form) -> Result<(), Infeasible> {
+        let (range, numbers) = (self.exit.numbers.ranges[symbol.index()], &mut self.caller.numbers);
+        let known = numbers.interval(value);
+        if known.low < range.interval.low {
+            numbers.assume(&value.negated().shifted(range.interval.low))?;
+        }
+        if known.high > range.interval.high {
+            numbers.assume(&value.shifted(-range.interval.high))?;
+        }
+        if range.excludes_zero && !numbers.excludes_zero(value) {
+            numbers.assume_nonzero(value)?;
+        }
+        Ok(())
+    }
+
+    /// Notes that a value of the exit state is an argument of the caller.
+    fn bind(&mut self, own: Value, argument: Value) -> Result<(), Infeasible> {
+        let argument = self.caller.resolved(argument);
+        let (Some(index), Some(theirs)) = (own.object, argument.object) else {
+            return match (own.object, argument.object) {
+                (None, None) => {
+                    let value = self.caller.exact(argument.form, own.ty);
+                    self.equate(&own.form, &value)
+                }
+                (None, Some(_)) if own.as_constant() == Some(0) => {
+                    self.caller.assume_null(argument)
+                }
+                (Some(_), None) if argument.as_constant() == Some(0) => {
+                    let may_be_null = self.exit.pointer_flags(&own).intersects(Flags::NO_OBJECT);
+                    if may_be_null { Ok(()) } else { Err(Infeasible) }
+                }
+                _ => Ok(()),
+            };
+        };
+        let data = *self.exit.object(index);
+        let is_plain =
+            !own.is_displaced && !argument.is_displaced || !data.flags.intersects(Flags::NO_OBJECT);
+        if self.objects[index.index()].is_some() || !is_plain || data.flags.intersects(Flags::WILD)
+        {
+            return Ok(());
+        }
+        let object = self.caller.object_mut(theirs);
+        if object.flags.intersects(Flags::WILD) {
+            return Ok(());
+        }
+        if !data.flags.contains(Flags::UNDEFINED) {
+            object.flags &= data.flags;
+        }
+        let object = *object;
+        if object.targets.is_empty() || data.targets.is_empty() {
+            return if object.flags.is_empty() && object.targets.is_empty() {
+                Err(Infeasible)
+            } else {
+                Ok(())
+            };
+        }
+        let Some(shift) = argument.form.minus(&self.form(&own.form)) else { return Ok(()) };
+        self.objects[index.index()] = Some((theirs, shift));
+        self.caller.object_mut(theirs).is_unowned |= data.is_unowned;
+        if data.flags.intersects(Flags::NO_OBJECT) {
+            return Ok(());
+        }
+        if let (Some(before), Some(room)) =
+            (object.before.plus(1, &shift), object.room.minus(&shift))
+        {
+            self.equate(&data.before, &before)?;
+            self.equate(&data.room, &room)?;
+        }
+        Ok(())
+    }
+
+    /// Gives an object of the caller the terminator that it has in the exit state.
+    fn adopt_terminator(&mut self, index: ObjectIndex) -> Result<(), Infeasible> {
+        let Some((theirs, shift)) = self.objects[index.index()] else { return Ok(()) };
+        let data = self.exit.object(index);
+        let (Some(end), known) = (data.terminator, self.caller.object(theirs).terminator) else {
+            return Ok(());
+        };
+        let has_object = !data.flags.intersects(Flags::NO_OBJECT);
+        if let Some(length) = known.and_then(|known| known.minus(&shift))
+            && has_object
+            && data.is_first_zero
+            && self.caller.precedes_first_zero(theirs, &shift)
+        {
+            return self.equate(&end, &length);
+        }
+        if (known.is_none() || has_object && data.declared.is_none())
+            && let Some(end) = self.form(&end).plus(1, &shift)
+        {
+            let object = self.caller.object_mut(theirs);
+            object.terminator = Some(end);
+            object.is_first_zero = data.is_first_zero && shift == Form::ZERO;
+        }
+        Ok(())
+    }
+
+    fn object(&mut self, index: ObjectIndex) -> (ObjectIndex, Form) {
+        if let Some(known) = self.objects[index.index()] {
+            return known;
+        }
+        let data = *self.exit.object(index);
+        let new = match data.declared {
+            Some(class) => self.caller.declared(self.heap, class),
+            None => {
+                let (before, room) = (self.form(&data.before), self.form(&data.room));
+                let terminator = data.terminator.map(|end| self.form(&end));
+                self.caller.add_object(Object { before, room, terminator, ..data })
+            }
+        };
+        self.objects[index.index()] = Some((new, Form::ZERO));
+        (new, Form::ZERO)
+    }
+
+    fn value(&mut self, value: Value) -> Value {
+        let form = self.form(&value.form);
+        let Some(index) = value.object else { return Value { form, ..value } };
+        let (object, shift) = self.object(index);
+        let is_displaced = value.is_displaced;
+        Value {
+            is_displaced,
+            ..self.caller.displaced(Value::pointer(object, shift, value.ty), form)
+        }
+    }
+
+    /// Adds the facts of the exit state to the caller, whose last frame holds the arguments. That then
+    /// holds the result.
+    fn run(mut self) -> Result<(), Infeasible> {
+        let exit = self.exit;
+        for &(var, own) in &exit.frames[0] {
+            if let Some(argument) = self.caller.local(var) {
+                self.bind(own, argument)?;
+            }
+        }
+        for index in exit.indices() {
+            if exit.object(index).declared.is_some() && exit.object(index).terminator.is_some() {
+                self.object(index);
+            }
+            self.adopt_terminator(index)?;
+        }
+        let result: Frame =
+            exit.frames[1].iter().map(|&(var, value)| (var, self.value(value))).collect();
+        *self.caller.frame_mut() = result;
+        for cell in &exit.cells {
+            let (object, shift) = self.object(cell.object);
+            let Some(offset) = self.form(&cell.offset).plus(1, &shift) else { continue };
+            let value = self.value(cell.value);
+            let data = self.caller.object(object);
+            let exists =
+                !data.flags.intersects(Flags::NO_OBJECT | Flags::DANGLING) && !data.is_conditional;
+            match self
+                .caller
+                .find_cell(object, &offset, value.bytes())
+                .map(|at| self.caller.cells[at].value)
+            {
+                None => self.caller.cells.push(Cell { object, offset, value, ..*cell }),
+                Some(known) if exists && known.object.is_none() && value.object.is_none() => {
+                    let (known, value) = (
+                        self.caller.exact(known.form, value.ty),
+                        self.caller.exact(value.form, value.ty),
+                    );
+                    let range = self.caller.numbers.interval(&value);
+                    self.caller.numbers.assume_within(&known, range)?;
+                }
+                Some(_) => {}
+            }
+        }
+        for relation in &exit.numbers.relations {
+            if let Some(relation) = relation.substituted(|symbol| self.symbols[symbol.index()]) {
+                self.caller.numbers.assume(&relation)?;
+            }
+        }
+        Ok(())
+    }
+}
+
+impl HeapDomain {
+    /// The unit for an entry state. The calls of a function get one for each combination of
+    /// objects that they pass, so `grow(&line, &line_size)` and `grow(&name, &name_size)` stay apart.
+    fn unit_of(&mut self, func: FuncId, entry: &State) -> Unit {
+        let (heap, size) = (&self.heap, self.heap.tables.sizes[func.index()]);
+        let passed = |&(param, value): &(VarId, Value)| {
+            if !heap.tables.manages_objects.contains(func.index()) {
+                let class = entry.object(value.object?).declared?;
+                return (!heap.class(class).is_fixed).then_some(Passed::Object(class, None));
+            }
+            if size <= MAX_NULL_CONTEXT_EDGES
+                && heap.tables.is_pointer[param.index()]
+                && entry.pointer_flags(&value).contains(Flags::ZERO)
+            {
+                return Some(Passed::Null(param));
+            }
+            let object = entry.object(value.object?);
+            let is_structure =
+                |&class: &Class| object.room.as_constant().is_some() && heap.is_ownable(class);
+            let class =
+                object.declared.or(heap.sets.only_class(object.targets).filter(is_structure))?;
+            let offset = object.before.plus(1, &value.form).and_then(|offset| offset.as_constant());
+            // One that breaks a relation would otherwise break those of the others too.
+            let is_member = |&offset: &i128| {
+                let place = Place::scalar(class, offset as i64, (heap.word.bits / 8).into());
+                heap.known_field(place).is_some_and(|field| !heap.field(field).relations.is_empty())
+            };
+            (!heap.class(class).is_fixed).then_some(Passed::Object(class, offset.filter(is_member)))
+        };
+        let is_parameter =
+            |entry: &&(VarId, Value)| heap.module().vars[entry.0.index()].scope != Scope::Global;
+        let mut context =
+            Context::from_iter(entry.frame().iter().filter(is_parameter).filter_map(passed));
+        let known = self.by_function.entry(func).or_default();
+        let is_temporary = |&passed: &Passed| {
+            let Passed::Object(class, _) = passed else { return false };
+            let object = self.heap.class(class).declared();
+            let object = object.map(|object| &self.heap.module().objects[object.index()]);
+            object.is_some_and(|object| object.scope != Scope::Global && object.visible.is_none())
+        };
+        let has_temporary = context.iter().any(is_temporary);
+        let most = if has_temporary { MAX_VARIADIC_EDGES } else { MAX_CLONED_EDGES };
+        if !known.contains_key(&context) && (known.len() + 1) * size > most {
+            context.clear();
+        }
+        *known.entry(context).or_insert(Unit::new(self.units.len()))
+    }
+
+    /// The flags that a unit may have set when it returns. The current one runs again if they grow.
+    pub(crate) fn flags_set_by(&mut self, unit: Unit) -> FlagVector {
+        let data = &mut self.units[unit.index()];
+        self.heap.schedule.read(&mut data.callers);
+        data.exits.values().fold(FlagVector::default(), |all, exit| all.union(&exit.changes.set))
+    }
+
+    pub(crate) fn add_unit(&mut self, func: Option<FuncId>) {
+        self.units.push(UnitData { func, ..UnitData::default() });
+        self.heap.flags.push(UnitFlags::default());
+        self.heap.schedule.add_unit();
+    }
+}
+
+impl Units<State> for HeapDomain {
+    fn is_allocator(&self, func: FuncId) -> bool {
+        self.heap.tables.allocators.contains(&func)
+    }
+
+    fn apply_model(&mut self, func: FuncId, entry: &State) -> Option<Vec<State>> {
+        self.exits_of_model(func, entry)
+    }
+
+    fn apply_loop(&mut self, head: NodeId, entry: &State) -> Option<Vec<State>> {
+        let &scan = self.heap.tables.scans.get(&head)?;
+        self.exits_of_scan(scan, entry)
+    }
+
+    fn call(&mut self, edge: EdgeId, func: FuncId, state: &mut State, is_exclusive: bool) -> Unit {
+        let next = Unit::new(self.units.len());
+        let current = self.heap.schedule.current;
+        let owner = self.units[current.index()].owner.unwrap_or(current);
+        let unit = if is_exclusive {
+            *self.by_call.entry((func, edge, owner)).or_insert(next)
+        } else {
+            self.unit_of(func, state)
+        };
+        if unit == next {
+            self.add_unit(Some(func));
+            self.units[unit.index()].owner = is_exclusive.then_some(owner);
+        }
+        let (heap, data) = (&mut self.heap, &mut self.units[unit.index()]);
+        heap.edge = edge;
+        state.remember_saved_globals(heap, func);
+        let mut new = state.exported(heap, data.uses.as_ref());
+        heap.note_call(unit, &state.changes);
+        let mut has_grown = false;
+        match &mut data.entry {
+            None => {
+                data.entry = Some(new.collected(heap, Purpose::Interface(None)));
+                has_grown = true;
+            }
+            Some(entry) if entry.includes(heap, &mut new, true) => {}
+            Some(entry) => {
+                let growths = data.growths.entry(edge).or_default();
+                let purpose = Purpose::Interface(growths.checked_sub(WIDENING_DELAY));
+                let joined = State::join(heap, [&mut entry.clone(), &mut new], purpose);
+                *growths += 1;
+                has_grown |= joined != *entry;
+                *entry = joined;
+            }
+        }
+        if has_grown {
+            heap.schedule.stale.grow_and_insert(unit.index());
+        }
+        unit
+    }
+
+    fn returns(&mut self, unit: Unit, mut entry: State) -> Vec<State> {
+        let (heap, data) = (&mut self.heap, &mut self.units[unit.index()]);
+        heap.schedule.read(&mut data.callers);
+        let own = heap.schedule.current.index();
+        heap.flags[own].used = heap.flags[own].used.union(&heap.flags[unit.index()].used);
+        let (mut states, hidden) = (Vec::new(), entry.out_of_reach(heap));
+        let general = data.entry.as_ref().expect("it has been called");
+        for &(param, value) in general.frame() {
+            // The callee has got the permission, and may return it.
+            if value.object.is_some_and(|object| general.object(object).is_unowned)
+                && let Some(argument) = entry.local(param).and_then(|argument| argument.object)
+            {
+                entry.object_mut(argument).is_unowned = false;
+            }
+        }
+        for exit in data.exits.values() {
+            let mut caller = entry.clone();
+            caller.suffer(heap, &exit.changes, &hidden);
+            let symbols = vec![None; exit.numbers.ranges.len()];
+            let objects = vec![None; exit.objects.len()];
+            if (Import { heap, caller: &mut caller, exit, symbols, objects }).run().is_ok() {
+                states.push(caller);
+            }
+        }
+        states
+    }
+
+    fn invariants(&self, program: &Program) -> Vec<(Span, String)> {
+        self.heap.invariants(program)
+    }
+
+    fn refinements(&self) -> usize {
+        self.heap.relations.len()
+    }
+
+    fn is_stale(&self, unit: Unit) -> bool {
+        self.heap.schedule.stale.contains(unit.index())
+    }
+
+    fn stale(&self) -> Vec<Unit> {
+        let is_called =
+            |unit: &Unit| *unit == Unit::START || self.units[unit.index()].entry.is_some();
+        let stale = self.heap.schedule.stale.ones().map(Unit::new).filter(is_called);
+        if self.heap.has_given_up { Vec::new() } else { stale.collect() }
+    }
+
+    fn begin(&mut self, unit: Unit) -> (Option<FuncId>, State) {
+        let heap = &mut self.heap;
+        heap.flags[unit.index()].calls.clear();
+        heap.flags[unit.index()].read = FlagVector::default();
+        heap.flags[unit.index()].first_new_relation = heap.next_relation();
+        self.active.push((heap.schedule.begin(unit), heap.edge));
+        let data = &self.units[unit.index()];
+        let Some(mut state) = data.entry.clone() else {
+            return (None, State::empty(2));
+        };
+        state.unit = unit;
+        let is_parameter =
+            |entry: &(VarId, Value)| heap.module().vars[entry.0.index()].scope != Scope::Global;
+        state.frames.push(state.frames[0].iter().copied().filter(is_parameter).collect());
+        (data.func, state)
+    }
+
+    fn end(&mut self, unit: Unit, exits: Vec<State>) {
+        let tables = Arc::clone(&self.heap.tables);
+        let mut joined = BTreeMap::<u64, State>::new();
+        let func = self.units[unit.index()].func;
+        for mut exit in exits {
+            let Some(func) = func else { break };
+            exit.prepare_exit(&mut self.heap, func);
+            let key = self.outcome(&exit, self.cfg.func(func).ret.is_none());
+            let new = match joined.remove(&key) {
+                Some(mut known) => {
+                    State::join(&mut self.heap, [&mut known, &mut exit], Purpose::Merge)
+                }
+                None => exit,
+            };
+            joined.insert(key, new);
+        }
+        let (heap, data) = (&mut self.heap, &mut self.units[unit.index()]);
+        let mut exits = BTreeMap::from_iter(
+            joined.into_iter().map(|(key, exit)| (key, exit.collected(heap, Purpose::Merge))),
+        );
+        let is_recursive = func.is_some_and(|func| tables.calls.is_recursive(func));
+        if is_recursive {
+            // These states depend on themselves, so they must only grow.
+            let purpose = Purpose::Widen(data.exit_growths.saturating_sub(WIDENING_DELAY));
+            for (&key, old) in &data.exits {
+                let grown = match exits.get_mut(&key) {
+                    Some(new) => match old.includes(heap, new, false) {
+                        true => old.clone(),
+                        false => State::join(heap, [&mut old.clone(), new], purpose),
+                    },
+                    None => old.clone(),
+                };
+                data.exit_growths +=
+                    u32::from(grown.numbers != old.numbers && grown.changes == old.changes);
+                exits.insert(key, grown);
+            }
+        }
+        let uses = Some(heap.flags[unit.index()].used.clone());
+        if exits != data.exits || uses != data.uses {
+            (data.exits, data.uses) = (exits, uses);
+            heap.schedule.wake(&mut data.callers);
+        }
+        (heap.schedule.current, heap.edge) = self.active.pop().expect("the unit was begun");
+    }
+}

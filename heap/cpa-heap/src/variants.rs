@@ -1,0 +1,325 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Tagged unions: what a field holds for each value of a *tag* in the same structure (Jhala, Majumdar and
+//! Xu, *State of the Union*, 2007).
+//!
+//! ```c
+//! if (slot->is_text) slot->as.text[3] = 0;   // `as.text` is a pointer wherever `is_text` is 1
+//! ```
+//!
+//! A class gets a tag when one of its fields turns out to hold both pointers and numbers. Each write then
+//! extends the *variants* of its fields for the values that the tag may have. A write of the tag moves
+//! what the other fields hold to the variants of its new value.
+
+use cfa::IntTy;
+use cpa_heap_values::flags::{FieldId, Flags};
+use cpa_heap_values::hull::{Hull, Values};
+use cpa_heap_values::tags::{Tag, Variant};
+use cpa_heap_values::targets::{Class, Offsets, Place, Target, TargetSet};
+use numeric::Interval;
+
+use crate::cells::Places;
+use crate::heap::Heap;
+use crate::state::{Cell, ObjectIndex, Pending, State};
+use crate::unpacking::Location;
+
+/// The most variants of a field. Further ones hold for all tags.
+const MAX_VARIANTS: usize = 32;
+/// A number that may be greater is not taken for a tag.
+const MAX_TAG: i128 = 1 << 10;
+/// The flags that writes to other objects set, and which no variant therefore excludes.
+const UNTRACKED: Flags = Flags::UNTERMINATED.union(Flags::SUPERSEDED);
+
+impl Heap {
+    /// Gives a class a tag. All units that access it must then run again.
+    fn propose_tag(&mut self, place: Place) {
+        let (class, mut place) = (place.class, place);
+        if !place.is_scalar() {
+            place = Place { first: place.first % place.stride, ..place.without_end() };
+        }
+        let data = &mut self.classes[class.index()];
+        (data.tag, data.has_relations) = (Some(Tag { place, unchecked: None }), true);
+        for field in self.class(class).fields.clone() {
+            self.wake_writers(field);
+            self.wake_readers(field);
+            self.initialise_variants(field);
+        }
+        self.wake_users(class);
+    }
+
+    /// Adds the values that a field has at the start of the program to its variants.
+    pub(crate) fn initialise_variants(&mut self, field: FieldId) {
+        let place = self.field(field).place;
+        let (Some(tag), Some(values)) = (self.class(place.class).tag, self.first_values(field))
+        else {
+            return;
+        };
+        let tags =
+            match self.class(place.class).declared().filter(|_| values.flags != Flags::UNDEFINED) {
+                Some(object) => tag.range_of(&self.initial_values(object, tag.place)),
+                None => None,
+            };
+        self.extend_variants(field, tags.unwrap_or(Interval::TOP), &values);
+    }
+
+    /// Notes a write of some values to a field. `tags` are the values of its tag; `None` says that the
+    /// writer has not looked at that, and may have overwritten it.
+    pub(crate) fn note_variant(&mut self, field: FieldId, values: &Values, tags: Option<Interval>) {
+        let place = self.field(field).place;
+        let Some(tag) = self.class(place.class).tag else { return };
+        if !place.overlaps(tag.place) {
+            return self.extend_variants(field, tags.unwrap_or(Interval::TOP), values);
+        }
+        if tags.is_some() {
+            return;
+        }
+        let is_whole = place.is_aligned_with(tag.place)
+            || values.flags == Flags::ZERO && place.bytes >= tag.place.bytes;
+        let new = if is_whole { tag.range_of(values) } else { Some(Interval::TOP) };
+        let unchecked = tag.unchecked.into_iter().chain(new).reduce(Interval::join);
+        if unchecked != tag.unchecked {
+            self.classes[place.class.index()].tag = Some(Tag { unchecked, ..tag });
+            self.class(place.class)
+                .fields
+                .clone()
+                .into_iter()
+                .for_each(|field| self.wake_readers(field));
+        }
+    }
+
+    pub(crate) fn extend_variants(&mut self, field: FieldId, mut tags: Interval, values: &Values) {
+        let variants = &self.fields[field.index()].variants;
+        if variants.len() >= MAX_VARIANTS && variants.iter().all(|variant| variant.tags != tags) {
+            tags = Interval::TOP;
+        }
+        let at_start = |target| Some(Target { offsets: Offsets::constant(0), ..target });
+        let has_value = values.flags.contains(Flags::VALUE);
+        let targets = if has_value { values.hull.targets } else { TargetSet::EMPTY };
+        let mut new = Variant {
+            tags,
+            flags: values.flags - UNTRACKED,
+            classes: self.sets.restricted(targets, at_start),
+            has_numbers: has_value && values.hull.numbers.is_some(),
+            has_fragments: !values.hull.fragments.is_empty(),
+        };
+        let variants = &mut self.fields[field.index()].variants;
+        match variants.iter_mut().find(|variant| variant.tags == tags) {
+            Some(old) => {
+                new.flags |= old.flags;
+                new.classes = self.sets.union(old.classes, new.classes);
+                new.has_numbers |= old.has_numbers;
+                new.has_fragments |= old.has_fragments;
+                if new == std::mem::replace(old, new) {
+                    return;
+                }
+            }
+            None => variants.push(new),
+        }
+        self.wake_readers(field);
+    }
+
+    /// Those of the values of a field that it may hold if its tag has some values.
+    pub(crate) fn variant(
+        &self,
+        field: FieldId,
+        tags: Interval,
+    ) -> Option<impl Iterator<Item = &Variant> + Clone> {
+        let may_hold = move |other: Interval| !tags.meet(other).is_empty();
+        let tag = self.class(self.field(field).place.class).tag?;
+        let variants =
+            self.field(field).variants.iter().filter(move |variant| may_hold(variant.tags));
+        (!tag.unchecked.is_some_and(may_hold)).then_some(variants)
+    }
+
+    /// Restricts the values of a field to those that it may hold if its tag has some values.
+    fn restrict_to_variant(&mut self, field: FieldId, tags: Interval, values: &mut Values) {
+        let Some(variants) = self.variant(field, tags) else { return };
+        let variants = Vec::from_iter(variants.copied());
+        let classes = variants.iter().flat_map(|variant| self.sets.get(variant.classes).iter());
+        let classes: Vec<Class> = classes.map(|target| target.class).collect();
+        values.flags &= variants.iter().fold(UNTRACKED, |flags, variant| flags | variant.flags);
+        let Hull { numbers, targets, fragments, .. } = &mut values.hull;
+        *targets = self.sets.restricted(*targets, |it| classes.contains(&it.class).then_some(it));
+        *numbers = numbers.filter(|_| variants.iter().any(|variant| variant.has_numbers));
+        if !variants.iter().any(|variant| variant.has_fragments) {
+            *fragments = TargetSet::EMPTY;
+        }
+    }
+}
+
+impl State {
+    /// The position of the cell that is the tag of a location, which is at a place.
+    fn tag_cell(&self, heap: &Heap, location: Location, place: Place) -> Option<usize> {
+        let tag = heap.class(place.class).tag?;
+        let offset = location.offset.shifted(tag.distance(place)?.into());
+        self.find_cell(location.object, &offset, tag.place.bytes)
+    }
+
+    fn range_of_tag(&self, cell: &Cell) -> Interval {
+        match cell.value.object {
+            Some(_) => Interval::TOP,
+            None => {
+                self.numbers.bounds(&cell.value.form).wrap(IntTy { signed: true, ..cell.value.ty })
+            }
+        }
+    }
+
+    /// Restricts the values that a location has in a field to the variants of its tag.
+    pub(crate) fn select_variant(
+        &self,
+        heap: &mut Heap,
+        location: Location,
+        place: Place,
+        field: FieldId,
+        values: &mut Values,
+    ) {
+        let tag = self.tag_cell(heap, location, place).map(|at| self.cells[at]);
+        let is_member = heap
+            .class(place.class)
+            .tag
+            .is_some_and(|tag| tag.distance(heap.field(field).place).is_some());
+        if let Some(tag) = tag.filter(|tag| !tag.is_dirty && is_member) {
+            heap.restrict_to_variant(field, self.range_of_tag(&tag), values);
+        }
+    }
+
+    /// Prepares the variants for the commit of a cell to a place. Returns the values of its tag, unless
+    /// it has none, or is a part of one.
+    pub(crate) fn commit_to_variants(
+        &mut self,
+        heap: &mut Heap,
+        cell: &Cell,
+        place: Place,
+    ) -> Option<Interval> {
+        let tag = heap.class(place.class).tag?;
+        if tag.includes(place) {
+            return Some(self.retag(heap, tag, cell, place));
+        }
+        let at = self.tag_cell(heap, cell.location(), place)?;
+        Some(self.range_of_tag(&self.cells[at]))
+    }
+
+    /// Commits the tag of a member that has just been committed to the variants for its new value.
+    pub(crate) fn commit_tag(&mut self, heap: &mut Heap, member: &Cell, place: Place) {
+        let tag = self.tag_cell(heap, member.location(), place);
+        if let Some(at) = tag.filter(|&at| self.cells[at].is_dirty) {
+            self.commit(heap, at);
+        }
+    }
+
+    /// Adds what the members hold to the variants for the new value of their tag, and returns that.
+    fn retag(&mut self, heap: &mut Heap, tag: Tag, cell: &Cell, place: Place) -> Interval {
+        let tags = self.range_of_tag(cell);
+        for field in heap.fields_with_extents(place.class) {
+            let member = heap.field(field).place;
+            let Some(distance) = tag.distance(member) else { continue };
+            let offset = cell.offset.shifted((-distance).into());
+            let values = match self.find_cell(cell.object, &offset, member.bytes) {
+                Some(at) => self.values_for_variant(heap, self.cells[at], member),
+                None => self.values_at(heap, member).0,
+            };
+            heap.extend_variants(field, tags, &values);
+        }
+        tags
+    }
+
+    /// The values of a cell in the form in which the field at a place has them, since a variant can only
+    /// restrict those. A clean cell may have another form, as a number has that was loaded as a pointer.
+    fn values_for_variant(&mut self, heap: &mut Heap, cell: Cell, place: Place) -> Values {
+        let own = self.abstracted(heap, &cell.value);
+        if cell.is_dirty {
+            return own;
+        }
+        let all = self.values_at(heap, place).0;
+        let is_included = all.flags.contains(own.flags - UNTRACKED)
+            && all.hull.join(&own.hull, &mut heap.sets) == all.hull;
+        if is_included { own } else { all }
+    }
+
+    /// The values that the tags in a new object have.
+    pub(crate) fn pending_tags(
+        &self,
+        heap: &mut Heap,
+        object: ObjectIndex,
+        class: Class,
+        pending: Pending,
+    ) -> Option<Interval> {
+        let tag = heap.class(class).tag?;
+        let own = self.cells.iter().filter(|cell| cell.object == object);
+        let (mut tags, mut is_covered) = (Vec::new(), false);
+        for cell in own {
+            let places = self.places_of(heap, cell);
+            for place in places.iter().filter(|place| place.overlaps(tag.place)) {
+                let is_whole = place.is_aligned_with(tag.place);
+                tags.push(if is_whole { self.range_of_tag(cell) } else { Interval::TOP });
+                is_covered |=
+                    is_whole && tag.place.is_scalar() && places.len() == 1 && place.is_scalar();
+            }
+        }
+        let flags = if pending.has_spilled { Flags::NUMBER } else { pending.flags };
+        tags.extend(tag.range_of(&Values::only(flags)).filter(|_| !is_covered));
+        tags.into_iter().reduce(Interval::join).or(Some(Interval::TOP))
+    }
+
+    /// Gives a class a tag if the commit of a cell mixes pointers and numbers in a field, and a small
+    /// number next to it is known.
+    pub(crate) fn guess_tag(&self, heap: &mut Heap, cell: &Cell, places: &Places, values: &Values) {
+        let is_pointer = !values.hull.targets.is_empty();
+        if values.flags == Flags::ZERO || !is_pointer && values.hull.numbers.is_none() {
+            return;
+        }
+        for &place in places {
+            let data = heap.class(place.class);
+            if data.tag.is_some()
+                || data.is_fixed
+                || place.class == Class::GLOBALS
+                || place.bytes == 1
+                || place.run > 1
+            {
+                continue;
+            }
+            let holds_other_kind = |&field: &FieldId| {
+                let (other, hull) = (heap.field(field).place, heap.field(field).hull);
+                other.overlaps(place)
+                    && other.stride == place.stride
+                    && if is_pointer { hull.numbers.is_some() } else { !hull.targets.is_empty() }
+            };
+            if !data.fields.iter().any(holds_other_kind) {
+                continue;
+            }
+            let as_tag = |other: &Cell| {
+                let distance =
+                    i64::try_from(other.offset.minus(&cell.offset)?.as_constant()?).ok()?;
+                let is_small = self.range_of_tag(other).leq(Interval::new(-1, MAX_TAG));
+                let first = place.first.checked_add(distance).filter(|&first| first >= 0)?;
+                let tag = Place { first, last: first, bytes: other.value.bytes(), ..place };
+                let is_beside = place.is_scalar()
+                    || first / place.stride == place.first / place.stride
+                        && first % place.stride + tag.bytes <= place.stride;
+                let is_apart = distance >= place.bytes || distance + tag.bytes <= 0;
+                (other.object == cell.object && is_small && tag.bytes <= 4 && is_beside && is_apart)
+                    .then_some(tag)
+            };
+            if let Some(tag) = self.cells.iter().filter_map(as_tag).min_by_key(|tag| tag.first) {
+                heap.propose_tag(tag);
+            }
+        }
+    }
+
+    /// Whether the cell at a position may be the tag of its object.
+    pub(crate) fn is_tag(&self, heap: &mut Heap, at: usize) -> bool {
+        let cell = &self.cells[at];
+        self.may_have_tag(heap, cell.object)
+            && self
+                .places_of(heap, cell)
+                .into_iter()
+                .any(|place| heap.class(place.class).tag.is_some_and(|tag| tag.includes(place)))
+    }
+
+    /// Whether an object may be of a class that has a tag.
+    pub(crate) fn may_have_tag(&self, heap: &Heap, object: ObjectIndex) -> bool {
+        heap.sets
+            .get(self.object(object).targets)
+            .iter()
+            .any(|it| heap.class(it.class).tag.is_some())
+    }
+}
