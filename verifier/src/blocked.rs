@@ -76,7 +76,9 @@ impl<'a> Run<'a> {
                 let direct = check.tests.iter().find_map(|&test| cut_off.of(test));
                 match (direct, earlier) {
                     (Some(failing), _) => Some(failing.span),
-                    (None, Some(blocker)) if blocker.cause == Cause::Undecided => None,
+                    (None, Some(blocker)) if blocker.cause == Cause::Undecided => {
+                        hiding.get(&check.id).map(|other| other.span)
+                    }
                     (None, Some(blocker)) => Some(blocker.span),
                     (None, None) => {
                         self.unreachable.insert(check.id);

@@ -3,42 +3,89 @@
 //!
 //! All analyses evaluate operands from left to right, and go on as if a check had held. So if `p` may
 //! dangle in `f(p->a, p->b)`, they leave the first access open and prove the second. But the order is
-//! unspecified (C11 6.5), and gcc starts with the second.
+//! unspecified (C11 6.5), and gcc starts with the second. The same holds for the checks of `g` in
+//! `f(p->a, g(p))`.
 
+use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, HashMap};
 
-use cfa::{NodeId, Op, Program};
+use cfa::{FuncId, FunctionRole, NodeId, Op, Program, Span};
+use cfa_analysis::CallGraph;
 use cpa_core::{Check, CheckId};
 use itertools::Itertools;
 
-/// For each of the `proved` checks that has one, an `open` check in an operand to its left.
+/// The edges of a module that are calls, by their places in the source. The passes may have copied a
+/// call, or have replaced one through a pointer by several.
+type Calls = HashMap<Span, Vec<usize>>;
+
+/// For each of the `proved` checks that has one, an `open` check in an operand to its left, or to the
+/// left of a call that leads to it.
 pub(crate) fn hiding_checks<'c>(
     program: &Program,
     proved: &[&'c Check],
     open: &[&'c Check],
 ) -> BTreeMap<CheckId, &'c Check> {
-    let [proved, open] = [proved, open].map(|checks| fatal_checks_by_edge(program, checks));
-    let mut found = BTreeMap::new();
+    let module = &program.derivation.module;
+    let edges = &module.graph.edges;
+    // A handler may as well run before all operands.
+    let callee = |at: usize| match edges[at].op {
+        Op::Call { callee, .. } => {
+            Some(callee).filter(|it| module.funcs[it.index()].role != FunctionRole::Dispatcher)
+        }
+        _ => None,
+    };
+    let call_edges = (0..edges.len()).filter(|&at| callee(at).is_some());
+    let calls: Calls = call_edges.clone().map(|at| (edges[at].span, at)).into_group_map();
+    let [fatal, open] = [proved, open].map(|checks| fatal_checks_by_edge(program, &calls, checks));
+    let (mut found, mut called) = (BTreeMap::new(), Vec::new());
     for operands in &program.derivation.unsequenced {
         let Some((_, earlier)) = open.range(operands.left.clone()).next() else { continue };
-        let later = proved.range(operands.right.clone()).flat_map(|(_, checks)| checks);
+        let later = fatal.range(operands.right.clone()).flat_map(|(_, checks)| checks);
         found.extend(later.map(|check| (check.id, earlier[0])));
+        let own = edges[operands.right.clone()].iter().filter_map(|edge| calls.get(&edge.span));
+        called.extend(own.flatten().filter_map(|&at| Some((callee(at)?, earlier[0]))));
+    }
+    let pairs = call_edges.filter_map(|at| Some((module.func_of(at), callee(at)?)));
+    let hidden = hidden_functions(&CallGraph::from_calls(module.funcs.len(), pairs), called);
+    let guarded = fatal
+        .range(..edges.len())
+        .flat_map(|(&at, checks)| checks.iter().map(move |&check| (module.func_of(at), check)));
+    let tested = proved
+        .iter()
+        .flat_map(|&check| check.tests.iter().map(move |&test| (program.node(test).func, check)));
+    for (func, check) in guarded.chain(tested).filter(|&(func, _)| !module.is_model(func)) {
+        if let Some(&earlier) = hidden.get(&func) {
+            found.entry(check.id).or_insert(earlier);
+        }
     }
     found
+}
+
+/// The functions that some calls lead to, each with the open check to the left of one such call.
+fn hidden_functions<'c>(
+    graph: &CallGraph,
+    mut waiting: Vec<(FuncId, &'c Check)>,
+) -> BTreeMap<FuncId, &'c Check> {
+    let mut hidden = BTreeMap::new();
+    while let Some((func, earlier)) = waiting.pop() {
+        if let Entry::Vacant(entry) = hidden.entry(func) {
+            entry.insert(earlier);
+            waiting.extend(graph.callees(func).iter().map(|&callee| (callee, earlier)));
+        }
+    }
+    hidden
 }
 
 /// Those of some checks that end an execution, by the edges of the module that they guard. The edge
 /// for a check in a library model is the user's call.
 fn fatal_checks_by_edge<'c>(
     program: &Program,
+    calls: &Calls,
     checks: &[&'c Check],
 ) -> BTreeMap<usize, Vec<&'c Check>> {
     let ir = &program.derivation;
     let targets = checks.iter().flat_map(|&check| check.targets.iter().map(move |&it| (it, check)));
     let by_target: HashMap<NodeId, &Check> = targets.collect();
-    let edges = ir.module.graph.edges.iter().enumerate();
-    let calls = edges.filter(|(_, edge)| matches!(edge.op, Op::Call { .. }));
-    let calls = calls.map(|(at, edge)| (edge.span, at)).into_group_map();
     let mut found = BTreeMap::<usize, Vec<&Check>>::new();
     for (guard, edge) in ir.guards.iter().filter(|(guard, _)| guard.is_fatal) {
         let Some(&check) = guard.target.and_then(|target| by_target.get(&target)) else { continue };

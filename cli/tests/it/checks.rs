@@ -174,3 +174,16 @@ fn an_open_check_blocks_those_of_later_operands() {
     assert_eq!(column(&lifetimes, "line"), json!([6, 7, 8]));
     assert_eq!(column(&lifetimes, "status"), json!(["violated", "blocked", "proved"]));
 }
+
+#[test]
+fn an_open_check_blocks_those_of_functions_that_later_operands_call() {
+    let text = "#include <stdlib.h>\nint input(void);\nint last(int *p) { return p[1]; }\n\
+        int outer(int *p) { return last(p); }\nint after(int *p) { return p[1]; }\n\
+        int main(void) {\n  int *p = calloc(2, sizeof *p); if (!p) return 0; if (input()) free(p);\n\
+          int s = p[0] ^ outer(p);\n  return s ^ after(p);\n}\n";
+    let printed = verify_text(text, &["--json"]).0.parse::<Value>().unwrap();
+    let checks = printed["checks"].as_array().unwrap().iter();
+    let lifetimes = Value::from_iter(checks.filter(|it| it["kind"] == "use-after-free").cloned());
+    assert_eq!(column(&lifetimes, "line"), json!([3, 5, 8]));
+    assert_eq!(column(&lifetimes, "status"), json!(["blocked", "proved", "violated"]));
+}
