@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use cfa::{NodeId, Program, Span};
 use cfa_interp::Concretisation;
-use cpa_core::domain::{Cfg, Detail, Globals, Interpretable, Parallel, Setting};
+use cpa_core::domain::{Cfg, Detail, Globals, Interpretable, Parallel, Setting, Unit};
 use cpa_core::{Cx, Invariants, Stop, Workers};
 
 use itertools::Itertools;
@@ -17,6 +17,7 @@ use crate::findings::{Feasible, Findings, Log, Visit};
 use crate::forks::Forks;
 use crate::iterator::{Pass, Watched};
 use crate::self_check::{Claims, SelfCheck};
+use crate::units::Rounds;
 
 /// How nested loops get their invariants.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -93,6 +94,8 @@ pub const UNITS: Precision = Precision {
 /// The same in about half the time, with a few percent more alarms.
 pub const COARSE_UNITS: Precision =
     Precision { detail: Detail::Coarse, inlined: 20, reused_loop: 50, ..UNITS };
+/// The precision for a unit that has an open check after those.
+pub(crate) const OPEN_UNITS: Precision = Precision { paths: 2, partitions: 8, ..UNITS };
 /// A cheap pass over the whole program with all kinds of facts, and a base for other precisions.
 pub const WHOLE: Precision =
     Precision { is_modular: false, inlined: 400, contexts: 4, partitions: 4, ..MODULAR };
@@ -179,9 +182,11 @@ pub struct Analyser<D: Interpretable> {
     domain: D,
     /// The flow-insensitive unknowns, as the last pass over the whole program has left them.
     globals: Globals,
-    pub(crate) functions: Functions,
+    pub(crate) functions: Arc<Functions>,
     /// The blocks of the entry function, after those that initialise the program.
-    start: Body,
+    start: Arc<Body>,
+    /// The fixpoint of the last pass, if the domain has units.
+    pub(crate) rounds: Option<Rounds<D>>,
     pub(crate) findings: Findings,
     steps: u64,
     self_check: Option<Arc<SelfCheck>>,
@@ -203,11 +208,12 @@ impl<D: Interpretable> Analyser<D> {
         let functions = Functions::new(domain.cfg().clone());
         Self {
             program: Arc::clone(program),
-            start: functions.blocks_from(functions.cfg.start()),
+            start: Arc::new(functions.blocks_from(functions.cfg.start())),
+            rounds: None,
             findings: Findings::new(&functions.cfg),
             domain,
             globals: Globals::default(),
-            functions,
+            functions: Arc::new(functions),
             steps: 0,
             self_check: None,
             test: SelfCheck::test_induction,
@@ -239,6 +245,27 @@ impl<D: Interpretable> Analyser<D> {
         D: Parallel,
     {
         Self { forks: Some(Forks::new(workers)), ..self }
+    }
+
+    /// A copy of an analyser whose last pass has found a fixpoint of units, in which some of those are
+    /// [analysed again](Self::resume) with another precision.
+    pub(crate) fn reopened(&self, units: &[Unit], precision: Precision) -> Self
+    where
+        D: Clone,
+    {
+        Self {
+            program: Arc::clone(&self.program),
+            domain: self.domain.clone(),
+            globals: Globals::default(),
+            functions: Arc::clone(&self.functions),
+            start: Arc::clone(&self.start),
+            rounds: self.rounds.as_ref().map(|rounds| rounds.reopened(units, precision)),
+            findings: self.findings.clone(),
+            steps: 0,
+            self_check: self.self_check.clone(),
+            test: self.test,
+            forks: None,
+        }
     }
 
     /// What executions can do, by all passes so far.
@@ -370,7 +397,7 @@ impl<D: Interpretable> Analyser<D> {
         let mut findings = self.findings.clone();
         findings.add(&self.program, &self.functions, &self.domain, &log);
         if let Some(check) = &self.self_check {
-            let (domain, functions) = (&self.domain, &self.functions);
+            let (domain, functions) = (&self.domain, &*self.functions);
             let (invariants, log, findings) = (&invariants, &log, &findings);
             let (program, unanalysed) = (&*self.program, &unanalysed);
             (self.test)(
@@ -394,9 +421,20 @@ impl<D: Interpretable> Analyser<D> {
         precision: Precision,
         request: &Request,
     ) -> Result<Exports<D::State>, Stop> {
-        let watched = &self.watched(request);
         let Precision { detail, partitions, is_modular, .. } = precision;
         self.domain.begin_pass(Setting { detail, partitions, is_modular });
+        self.rounds = None;
+        self.resume(cx, precision, request)
+    }
+
+    /// The same from the current state of the domain and of the fixpoint of its units.
+    pub(crate) fn resume(
+        &mut self,
+        cx: &Cx,
+        precision: Precision,
+        request: &Request,
+    ) -> Result<Exports<D::State>, Stop> {
+        let (watched, is_modular) = (&self.watched(request), precision.is_modular);
         // A function that is not completed may extend any unknown.
         let globals = if is_modular { &mut Globals::untracked() } else { &mut self.globals };
         let mut pass = Pass::new(
@@ -409,7 +447,10 @@ impl<D: Interpretable> Analyser<D> {
             watched,
         );
         let result = if pass.domain.units().is_some() {
-            pass.each_unit(&self.start)
+            pass.rounds = self.rounds.take().unwrap_or_else(|| Rounds::new(precision));
+            let result = pass.each_unit(&self.start);
+            self.rounds = Some(std::mem::replace(&mut pass.rounds, Rounds::new(precision)));
+            result
         } else if is_modular {
             // A state means nothing outside of its fork.
             let forks = self.forks.as_mut().filter(|_| watched.nodes.is_empty());

@@ -1,13 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The passes of a second domain, which has [units](cpa_core::domain::Units).
 //!
-//! Such a pass proves nothing unless it ends. So a coarse one comes first, which decides nearly all that
-//! the precise one does, in half the time.
+//! A fixpoint of units proves nothing unless it ends. So a coarse one comes first, which decides nearly all
+//! that the precise one does, in half the time. Then the units that still have an open check are analysed
+//! again with more precision. They are divided into groups. Each group gets a copy of the precise fixpoint,
+//! and goes on until that is a fixpoint again. So the groups need nothing of each other: they run on all
+//! cores, and each that ends adds its proofs.
 
-use cpa_core::domain::Interpretable;
-use cpa_core::{Cx, Stop};
+use cpa_core::domain::{Interpretable, Unit};
+use cpa_core::{Cx, Stop, Workers};
 
+use crate::analyser::{OPEN_UNITS, Request};
 use crate::findings::Findings;
+use crate::forks::Threads;
 use crate::{Analyser, COARSE_UNITS, Precision, UNITS};
 
 /// The part of the remaining time after which a pass gives way to those of the first domain.
@@ -18,41 +23,124 @@ const TIME_SHARE: f64 = 0.95;
 /// states large.
 const COARSE_STEPS_PER_EDGE: u64 = 100;
 
+/// The number of groups of open units. It does not depend on the cores, and so neither do the results.
+const GROUPS: u64 = 8;
+/// A group may take so many times the steps that the last analyses of its units have taken, and these besides.
+const GROUP_EFFORT: u64 = 10;
+const MIN_GROUP_STEPS: u64 = 5_000;
+
 /// An analysis in another domain, which adds to the findings of an [`Analyser`].
 pub(crate) trait Companion {
     /// Runs passes until one has ended with a valid result. Returns whether there was one.
     fn add_to(&mut self, cx: &Cx, findings: &mut Findings) -> Result<bool, Stop>;
 }
 
-/// An analyser with the precisions that it has yet to try.
+/// An analyser with the passes that it has yet to try.
 pub(crate) struct UnitPasses<D: Interpretable> {
     analyser: Analyser<D>,
     precisions: std::array::IntoIter<Precision, 2>,
+    /// Whether the analyser has a valid fixpoint whose open units have not been analysed again.
+    has_fixpoint: bool,
+    workers: Option<Workers>,
 }
 
-impl<D: Interpretable> UnitPasses<D> {
-    pub(crate) fn new(analyser: Analyser<D>) -> Self {
-        let max_steps = COARSE_STEPS_PER_EDGE * analyser.program.edges.len() as u64;
-        let coarse = Precision { max_steps: max_steps.min(UNITS.max_steps), ..COARSE_UNITS };
-        Self { analyser, precisions: [coarse, UNITS].into_iter() }
+/// Some units that are analysed again in one copy of a fixpoint.
+#[derive(Default)]
+struct Group {
+    units: Vec<Unit>,
+    /// The steps of their last analyses.
+    steps: u64,
+}
+
+/// Divides units into groups of about equal steps. Neighbours, which often call each other, stay together.
+fn groups(units: Vec<(Unit, u64)>) -> Vec<Group> {
+    let total: u64 = units.iter().map(|&(_, steps)| steps).sum();
+    let mut groups: Vec<Group> = Vec::new();
+    for (unit, steps) in units {
+        if groups.last().is_none_or(|last| last.steps * GROUPS >= total) {
+            groups.push(Group::default());
+        }
+        let last = groups.last_mut().expect("there is one");
+        last.units.push(unit);
+        last.steps += steps;
+    }
+    groups
+}
+
+impl<D: Interpretable + Clone> Analyser<D>
+where
+    Self: Sync,
+{
+    /// After a valid pass of a domain with units, analyses those with open checks again, with more paths. A
+    /// group of them that does not end adds nothing. The results are the same with and without `workers`.
+    ///
+    /// # Errors
+    /// If the run is cancelled, or a self-check fails.
+    pub fn refine_open_units(&mut self, cx: &Cx, workers: Option<Workers>) -> Result<(), Stop> {
+        let Some(rounds) = &self.rounds else { return Ok(()) };
+        let refine = |cx: &Cx, group: Group| {
+            cx.check()?;
+            let mut copy = self.reopened(&group.units, OPEN_UNITS);
+            let limited =
+                Precision { max_steps: MIN_GROUP_STEPS + GROUP_EFFORT * group.steps, ..UNITS };
+            copy.resume(cx, limited, &Request::default())?;
+            Ok(copy.findings)
+        };
+        let groups = groups(rounds.open_units(&self.findings));
+        for result in Threads::new(workers).map(cx, groups, refine) {
+            match result {
+                Ok(findings) => self.findings.meet(&findings),
+                Err(Stop::GaveUp(_) | Stop::Timeout) => {}
+                Err(stop) => return Err(stop),
+            }
+        }
+        Ok(())
     }
 }
 
-impl<D: Interpretable> Companion for UnitPasses<D> {
-    fn add_to(&mut self, cx: &Cx, findings: &mut Findings) -> Result<bool, Stop> {
+impl<D: Interpretable + Clone> UnitPasses<D>
+where
+    Analyser<D>: Sync,
+{
+    pub(crate) fn new(analyser: Analyser<D>, workers: Option<Workers>) -> Self {
+        let max_steps = COARSE_STEPS_PER_EDGE * analyser.program.edges.len() as u64;
+        let coarse = Precision { max_steps: max_steps.min(UNITS.max_steps), ..COARSE_UNITS };
+        Self { analyser, precisions: [coarse, UNITS].into_iter(), has_fixpoint: false, workers }
+    }
+
+    /// Runs passes until one has ended with a valid result. Returns whether there was one.
+    fn next_result(&mut self, cx: &Cx) -> Result<bool, Stop> {
         let limited = cx.remaining().map(|time| cx.share(time.mul_f64(TIME_SHARE)));
+        let limited = limited.as_ref().unwrap_or(cx);
         for precision in &mut self.precisions {
-            std::mem::swap(&mut self.analyser.findings, findings);
-            let result = self.analyser.refine(limited.as_ref().unwrap_or(cx), precision);
-            std::mem::swap(&mut self.analyser.findings, findings);
-            match result {
-                Ok(()) if self.analyser.domain().is_valid() => return Ok(true),
+            self.has_fixpoint = false;
+            match self.analyser.refine(limited, precision) {
+                Ok(()) if self.analyser.domain().is_valid() => {
+                    self.has_fixpoint = true;
+                    return Ok(true);
+                }
                 // With more precision, what it has given up on may be unreachable.
                 Ok(()) | Err(Stop::GaveUp(_)) => {}
                 Err(Stop::Timeout) => cx.check()?,
                 Err(stop) => return Err(stop),
             }
         }
-        Ok(false)
+        if !std::mem::take(&mut self.has_fixpoint) {
+            return Ok(false);
+        }
+        self.analyser.refine_open_units(limited, self.workers.clone())?;
+        Ok(true)
+    }
+}
+
+impl<D: Interpretable + Clone> Companion for UnitPasses<D>
+where
+    Analyser<D>: Sync,
+{
+    fn add_to(&mut self, cx: &Cx, findings: &mut Findings) -> Result<bool, Stop> {
+        std::mem::swap(&mut self.analyser.findings, findings);
+        let result = self.next_result(cx);
+        std::mem::swap(&mut self.analyser.findings, findings);
+        result
     }
 }

@@ -9,6 +9,7 @@ use cfa::{NodeId, Op};
 use cpa_core::domain::Interpretable;
 use cpa_core::{
     Assurance, Cx, Engine, Facts, Invariants, Outcome, Progress, Reason, Statistics, Stop, Verdict,
+    Workers,
 };
 
 use crate::analyser::Request;
@@ -103,12 +104,17 @@ impl<D: Interpretable> AbstractInterpreter<D> {
 
     /// Lets an analyser of the same module, whose domain has [units](cpa_core::domain::Units), take the
     /// place of the coarse pass. That runs after all if there is no such analyser, or if it gives up.
+    /// Its results are the same with and without `workers`.
     #[must_use]
-    pub fn with_companion<C: Interpretable + 'static>(
+    pub fn with_companion<C: Interpretable + Clone + 'static>(
         self,
         make: impl FnOnce() -> Option<Analyser<C>> + 'static,
-    ) -> Self {
-        let boxed = || make().map(|analyser| Box::new(UnitPasses::new(analyser)) as _);
+        workers: Option<Workers>,
+    ) -> Self
+    where
+        Analyser<C>: Sync,
+    {
+        let boxed = || make().map(|analyser| Box::new(UnitPasses::new(analyser, workers)) as _);
         Self { make_companion: Some(Box::new(boxed)), ..self }
     }
 

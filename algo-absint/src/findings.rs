@@ -491,12 +491,14 @@ impl Findings {
         }
     }
 
-    /// The functions that have an obligation which is not proved.
-    pub(crate) fn functions_with_alarms(&self, cfg: &Cfg) -> FxHashSet<FuncId> {
-        let Cfg::Module(ir) = cfg else { return FxHashSet::default() };
-        let open = self.obligations.iter().filter(|(_, alarm)| alarm.is_some());
-        let edges = open.filter_map(|(open, _)| ir.module.graph.edges.get(open.edge.index()));
-        edges.map(|edge| ir.module.graph.func(edge.src)).collect()
+    /// Intersects with the findings of a copy that has gone through further passes.
+    pub(crate) fn meet(&mut self, other: &Self) {
+        self.reached &= &other.reached;
+        for (obligation, alarm) in &mut self.obligations {
+            if other.obligations[obligation].is_none() {
+                *alarm = None;
+            }
+        }
     }
 
     /// The alarms by the targets of their guards.

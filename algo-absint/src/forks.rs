@@ -13,8 +13,8 @@ use crate::findings::Log;
 use crate::iterator::Pass;
 use crate::modular::Task;
 
-/// The fewest functions in a wave for which threads are started.
-const MIN_TASKS: usize = 8;
+/// The fewest jobs for which threads are started.
+const MIN_JOBS: usize = 4;
 
 /// The log of each task, or why it has none.
 pub(crate) type Logs<D> = Vec<Result<Log<D>, Stop>>;
@@ -22,11 +22,46 @@ pub(crate) type Logs<D> = Vec<Result<Log<D>, Stop>>;
 /// The type of [`Forks::analyse_in_forks`], whose bounds not all domains meet.
 type Analyse<D> = fn(&mut Forks<D>, &mut Pass<'_, D>, Vec<Task<D>>) -> Logs<D>;
 
+/// The threads for jobs that do not depend on each other.
+pub(crate) struct Threads {
+    workers: Option<Workers>,
+    /// It is started when it is first needed.
+    pool: Option<ThreadPool>,
+}
+
+impl Threads {
+    /// Without `workers`, the calling thread does one job after the other.
+    pub(crate) fn new(workers: Option<Workers>) -> Self {
+        Self { workers, pool: None }
+    }
+
+    /// The results of some jobs, in their order.
+    pub(crate) fn map<J: Send, R: Send>(
+        &mut self,
+        cx: &Cx,
+        jobs: Vec<J>,
+        work: impl Fn(&Cx, J) -> R + Sync,
+    ) -> Vec<R> {
+        if let Some(workers) =
+            self.workers.as_ref().filter(|_| self.pool.is_none() && jobs.len() >= MIN_JOBS)
+        {
+            let builder = ThreadPoolBuilder::new().num_threads(workers.count);
+            self.pool = builder.stack_size(workers.stack_size).build().ok();
+        }
+        match self.pool.as_ref().zip(self.workers.as_ref()) {
+            Some((pool, workers)) if jobs.len() > 1 => {
+                let cancel = cx.cancel_token();
+                let on_worker = |job| work(&Cx::new((workers.budget)(), cancel.clone()), job);
+                pool.install(|| jobs.into_par_iter().with_max_len(1).map(on_worker).collect())
+            }
+            _ => jobs.into_iter().map(|job| work(cx, job)).collect(),
+        }
+    }
+}
+
 /// The means to analyse functions in forks of a domain.
 pub(crate) struct Forks<D: Interpretable> {
-    workers: Option<Workers>,
-    /// Started with the first large wave.
-    pool: Option<ThreadPool>,
+    threads: Threads,
     analyse: Analyse<D>,
 }
 
@@ -36,7 +71,7 @@ impl<D: Interpretable> Forks<D> {
     where
         D: Parallel,
     {
-        Self { workers, pool: None, analyse: Self::analyse_in_forks }
+        Self { threads: Threads::new(workers), analyse: Self::analyse_in_forks }
     }
 
     /// Analyses some functions, none of which needs the results of another.
@@ -46,19 +81,13 @@ impl<D: Interpretable> Forks<D> {
 
     /// Ends the threads.
     pub(crate) fn end(&mut self) {
-        self.pool = None;
+        self.threads.pool = None;
     }
 
     fn analyse_in_forks(&mut self, pass: &mut Pass<'_, D>, tasks: Vec<Task<D>>) -> Logs<D>
     where
         D: Parallel,
     {
-        if let Some(workers) =
-            self.workers.as_ref().filter(|_| self.pool.is_none() && tasks.len() >= MIN_TASKS)
-        {
-            let builder = ThreadPoolBuilder::new().num_threads(workers.count);
-            self.pool = builder.stack_size(workers.stack_size).build().ok();
-        }
         let costs = pass.all_costs();
         let Pass { cx, functions, findings, precision, watched, .. } = *pass;
         let analyse = |cx: &Cx, (task, mut fork): (Task<D>, D)| {
@@ -69,14 +98,7 @@ impl<D: Interpretable> Forks<D> {
             (own.analyse_task(&task), own.steps(), fork)
         };
         let jobs = Vec::from_iter(tasks.into_iter().map(|task| (task, pass.domain.fork())));
-        let results: Vec<_> = match self.pool.as_ref().zip(self.workers.as_ref()) {
-            Some((pool, workers)) if jobs.len() > 1 => {
-                let cancel = cx.cancel_token();
-                let on_worker = |job| analyse(&Cx::new((workers.budget)(), cancel.clone()), job);
-                pool.install(|| jobs.into_par_iter().with_max_len(1).map(on_worker).collect())
-            }
-            _ => jobs.into_iter().map(|job| analyse(cx, job)).collect(),
-        };
+        let results = self.threads.map(cx, jobs, analyse);
         let mut logs = Vec::new();
         for (mut log, steps, fork) in results {
             pass.transfers += steps;

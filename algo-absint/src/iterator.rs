@@ -82,7 +82,7 @@ impl<'p, D: Interpretable> Pass<'p, D> {
             log: Log::default(),
             calls: Vec::new(),
             summaries: Summaries::default(),
-            rounds: Rounds::default(),
+            rounds: Rounds::new(precision),
             iterations: 0,
             transfers: 0,
             next_poll: 0,

@@ -26,7 +26,7 @@
 //! | `fixpoint`, `candidate` | loop invariants; when to join and when to widen |
 //! | `calls` | inlining, summaries and recursion |
 //! | `modular`, `forks` | the first pass; its functions on several threads |
-//! | `units` | the fixpoint of the heap pass |
+//! | `units`, `companion` | the fixpoint of a heap pass; the order of those passes, and the last one on several threads |
 //! | `analyser`, `findings` | the passes, and the fixpoint of flow-insensitive unknowns; their results |
 //! | `self_check` | [`SelfCheck`], which tests each pass |
 //! | `engine` | [`AbstractInterpreter`], the analysis as a stage of a portfolio |

@@ -5,18 +5,20 @@
 //! A stale callee is analysed when its call is reached, but at most once in each round. So the results
 //! of a round are at hand where they are needed, and growth from several sources is taken in at once.
 
+use std::collections::BTreeMap;
 use std::ops::Range;
+use std::sync::Arc;
 
 use cfa::{EdgeId, FuncId, NodeId, Op};
 use cpa_core::domain::{Interpretable, Level, Unit, Units};
 use cpa_core::{PartitionKey, Stop};
 use rustc_hash::{FxHashMap, FxHashSet};
 
+use crate::Precision;
 use crate::blocks::{Block, Body, Position};
-use crate::findings::Log;
+use crate::findings::{Findings, Log};
 use crate::fixpoint::Seeds;
 use crate::iterator::{Frontier, Pass};
-use crate::{COARSE_UNITS, Precision};
 
 /// A callee is not analysed within the analyses of more units.
 const MAX_NESTING: usize = 40;
@@ -34,10 +36,12 @@ struct Active {
     unit: Unit,
     func: FuncId,
     refinements: usize,
+    /// The steps of the units that have been analysed within it.
+    nested_steps: u64,
 }
 
 /// A loop in a unit, or in a function that is inlined in it.
-#[derive(PartialEq, Eq, Hash)]
+#[derive(Clone, PartialEq, Eq, Hash)]
 pub(crate) struct LoopSite {
     unit: Unit,
     calls: Vec<EdgeId>,
@@ -48,10 +52,16 @@ pub(crate) struct LoopSite {
     refinements: usize,
 }
 
+/// The last analysis of a unit.
+struct Analysed<D: Interpretable> {
+    log: Log<D>,
+    /// Its steps, without those of other units that were analysed within it.
+    steps: u64,
+}
+
 /// The progress of such a pass.
 pub(crate) struct Rounds<D: Interpretable> {
-    /// The log of the last analysis of each unit.
-    last: FxHashMap<Unit, Log<D>>,
+    last: BTreeMap<Unit, Arc<Analysed<D>>>,
     /// For the unit of a library model, the user's call of it, to which its alarms belong.
     sites: FxHashMap<Unit, EdgeId>,
     /// The units whose analysis has begun in this round.
@@ -61,14 +71,37 @@ pub(crate) struct Rounds<D: Interpretable> {
     pub(crate) seeds: FxHashMap<LoopSite, Seeds<D>>,
     /// The estimated number of steps of each function, without those of the functions that it calls.
     costs: FxHashMap<FuncId, u64>,
-    /// The precision of each function that has an open check, or calls one that has.
-    focus: FxHashMap<FuncId, Precision>,
+    /// The precision of the units that have not been [reopened](Self::reopened).
+    precision: Precision,
+    /// Those that have, each with its own precision.
+    focus: FxHashMap<Unit, Precision>,
 }
 
-impl<D: Interpretable> Default for Rounds<D> {
-    fn default() -> Self {
+impl<D: Interpretable> Rounds<D> {
+    /// The start of a pass.
+    pub(crate) fn new(precision: Precision) -> Self {
         let (last, sites, visited, active, seeds, costs, focus) = Default::default();
-        Self { last, sites, visited, active, seeds, costs, focus }
+        Self { last, sites, visited, active, seeds, costs, precision, focus }
+    }
+
+    /// The units that have an open check, each with the steps of its last analysis.
+    pub(crate) fn open_units(&self, findings: &Findings) -> Vec<(Unit, u64)> {
+        let is_open = |obligation| findings.obligations[obligation].is_some();
+        let open = self.last.iter().filter(|(_, last)| last.log.alarms.keys().any(is_open));
+        open.map(|(&unit, last)| (unit, last.steps)).collect()
+    }
+
+    /// A copy of a fixpoint from which another pass goes on, with more precision in some units.
+    pub(crate) fn reopened(&self, units: &[Unit], precision: Precision) -> Self {
+        let focus = FxHashMap::from_iter(units.iter().map(|&unit| (unit, precision)));
+        let kept = self.seeds.iter().filter(|(site, _)| !focus.contains_key(&site.unit));
+        Self {
+            last: self.last.clone(),
+            sites: self.sites.clone(),
+            seeds: kept.map(|(site, seeds)| (site.clone(), seeds.clone())).collect(),
+            focus,
+            ..Self::new(self.precision)
+        }
     }
 }
 
@@ -116,28 +149,15 @@ impl<D: Interpretable> Pass<'_, D> {
         states
     }
 
-    /// Keeps the precision of this pass for the functions in which it may prove something new. The others
-    /// inline less, and reuse the invariants of their loops sooner.
-    fn focus_on_open_checks(&mut self) {
-        let open = self.findings.functions_with_alarms(self.cfg);
-        let calls = &self.functions.calls;
-        for func in calls.reachable([self.cfg.main()]) {
-            let mut own = std::iter::once(&func).chain(calls.callees(func));
-            // If no check is open, the pass is run for its invariants.
-            if open.is_empty() || own.any(|it| open.contains(it)) {
-                self.rounds.focus.insert(func, self.precision);
-            }
-        }
-    }
-
     /// Analyses units until none is stale.
     pub(crate) fn each_unit(&mut self, start: &Body) -> Result<(), Stop> {
-        self.focus_on_open_checks();
+        for unit in self.rounds.focus.clone().into_keys() {
+            self.units().reopen(unit);
+        }
         for _ in 0..MAX_ROUNDS {
             let stale = self.units().stale();
             if stale.is_empty() {
-                let last = std::mem::take(&mut self.rounds.last);
-                last.values().for_each(|log| self.log.add(log));
+                self.rounds.last.values().for_each(|last| self.log.add(&last.log));
                 return Ok(());
             }
             self.rounds.visited.clear();
@@ -160,16 +180,20 @@ impl<D: Interpretable> Pass<'_, D> {
             .expect("no call starts the program");
         let calls = Vec::from_iter(self.rounds.sites.get(&unit).copied());
         let outer = (std::mem::take(&mut self.log), std::mem::replace(&mut self.calls, calls));
-        let refinements = self.units().refinements();
-        self.rounds.active.push(Active { unit, func: body.func, refinements });
-        let precision = self.rounds.focus.get(&body.func).copied().unwrap_or(COARSE_UNITS);
+        let (refinements, first_step) = (self.units().refinements(), self.steps());
+        self.rounds.active.push(Active { unit, func: body.func, refinements, nested_steps: 0 });
+        let precision = self.rounds.focus.get(&unit).copied().unwrap_or(self.rounds.precision);
         let outer_precision = std::mem::replace(&mut self.precision, precision);
         let exits = self.run(body, 0, vec![state])?;
         self.precision = outer_precision;
-        self.rounds.active.pop();
+        let nested_steps = self.rounds.active.pop().expect("it was pushed").nested_steps;
         self.units().end(unit, exits);
+        let steps = self.steps() - first_step;
+        if let Some(caller) = self.rounds.active.last_mut() {
+            caller.nested_steps += steps;
+        }
         let log = std::mem::replace(&mut self.log, outer.0);
-        self.rounds.last.insert(unit, log);
+        self.rounds.last.insert(unit, Arc::new(Analysed { log, steps: steps - nested_steps }));
         self.calls = outer.1;
         Ok(())
     }

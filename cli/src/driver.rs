@@ -18,6 +18,7 @@ use baseline::{Baseline, Severity};
 use clap::Parser;
 use clap::error::{ContextKind, ErrorKind};
 use cpa_core::Stop;
+use report::verdict::{EXIT_OPEN, EXIT_VIOLATED};
 use report::summary::Summary;
 use report::text::Style;
 use report::verdict::VerdictLine;
@@ -211,8 +212,8 @@ fn exit_code_of(args: &Args, summary: &Summary) -> i32 {
     let is_strict = args.exit_code_verdict || summary.change.is_some();
     match severity {
         // The rules of the competition count any other code as a failure of the tool.
-        Some(Severity::Violated) if is_strict || args.input.spec.is_none() => 10,
-        Some(Severity::Open | Severity::Suspect) if is_strict => 20,
+        Some(Severity::Violated) if is_strict || args.input.spec.is_none() => EXIT_VIOLATED.into(),
+        Some(Severity::Open | Severity::Suspect) if is_strict => EXIT_OPEN.into(),
         _ => 0,
     }
 }

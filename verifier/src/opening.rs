@@ -20,7 +20,7 @@ use cpa_memory::MemoryDomain;
 use crate::decisions::under_assumptions;
 use crate::features::{Feature, MANY_OPERATIONS};
 use crate::run::targets;
-use crate::schedule::{Opening, Stage};
+use crate::schedule::{Opening, Stage, Turn};
 use crate::search::Run;
 use crate::{Activity, Alarm, AlarmCause, Error, SearchReport};
 
@@ -116,6 +116,7 @@ impl Run<'_> {
                 if !(turn.required && self.is_too_large(left - share)) {
                     time = time.min(share);
                 }
+                time = time.max(self.least_time(turn).min(left));
                 self.passes.requested = self.passes.requested.max(passes);
                 let cx = &cx.share(time);
                 self.run_resident(cx, passes)?;
@@ -153,6 +154,12 @@ impl Run<'_> {
         } else {
             self.search_rest(cx)
         }
+    }
+
+    /// The time that a turn gets at least, for the size of the program.
+    fn least_time(&self, turn: &Turn) -> Duration {
+        let edges = self.decisions.program.edges.len().min(SET_UP_FOR_MANY.small_program);
+        turn.least.unwrap_or_default().mul_f64(edges as f64 / SET_UP_FOR_MANY.small_program as f64)
     }
 
     /// The number of passes that have ended, in this run or in one whose facts it has.

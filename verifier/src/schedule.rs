@@ -143,6 +143,10 @@ pub struct Turn {
     pub passes: Option<usize>,
     /// The most time, as a fraction of what is left.
     pub share: f64,
+    /// The time that the passes over a large program get if it is left, even if it exceeds the share or is
+    /// owed to the search. A small program gets a part of it, in proportion to its size.
+    #[serde(default, deserialize_with = "duration")]
+    pub least: Option<Duration>,
     /// Whether the opening and its remaining passes are given up if these passes do not end in time.
     #[serde(default)]
     pub required: bool,
@@ -205,7 +209,13 @@ impl Opening {
                 Some(passes) => format!("{} up to pass {passes}", self.stage),
                 None => "all stages".into(),
             };
-            format!("Opening: {what}, for at most {:.0} % of the time left", turn.share * 100.0)
+            let share = format!("{:.0} % of the time left", turn.share * 100.0);
+            match turn.least {
+                Some(least) => {
+                    format!("Opening: {what}, for {share}, or up to {least:?} on a large program")
+                }
+                None => format!("Opening: {what}, for at most {share}"),
+            }
         };
         self.turns(features).map(line).collect()
     }

@@ -21,7 +21,7 @@ struct Analysis {
 pub struct Readers(Vec<Analysis>);
 
 /// Which units must be analysed again.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub struct Schedule {
     /// The indices of the units that are stale.
     pub stale: FixedBitSet,

@@ -54,6 +54,9 @@ pub trait Units<S> {
     /// How often the domain has begun to track a new kind of fact. States from before that lack it.
     fn refinements(&self) -> usize;
 
+    /// Makes a unit stale, so that it can be analysed with more precision.
+    fn reopen(&mut self, unit: Unit);
+
     /// Whether a unit must be analysed again.
     fn is_stale(&self, unit: Unit) -> bool;
 

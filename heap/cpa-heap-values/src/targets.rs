@@ -258,6 +258,7 @@ impl TargetSet {
 }
 
 /// All sets of targets, each stored once.
+#[derive(Clone)]
 pub struct TargetSets {
     /// Each is sorted.
     sets: IndexSet<Arc<[Target]>, FxBuildHasher>,

@@ -26,6 +26,7 @@ pub(crate) enum Kind {
     Block,
 }
 
+#[derive(Clone)]
 pub(crate) struct ClassData {
     pub(crate) kind: Kind,
     /// `None` for the global variables.

@@ -38,6 +38,7 @@ const LATE_WIDENING: u32 = 6;
 const LAST_CELLS: u32 = 24;
 
 /// The domain for one module. Its states are meaningful only with it, and within one pass.
+#[derive(Clone)]
 pub struct HeapDomain {
     pub(crate) cfg: Cfg,
     pub(crate) heap: Heap,

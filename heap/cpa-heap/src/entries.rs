@@ -13,7 +13,7 @@ use crate::heap::Heap;
 use crate::relations::RelationId;
 
 /// What a unit has to do with flags.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct UnitFlags {
     /// The flags at its entry.
     pub(crate) entry: FlagVector,

@@ -12,7 +12,7 @@ use numeric::Interval;
 use crate::heap::Heap;
 
 /// The objects whose addresses a number may be (the model PNVI-ae of ISO/IEC TS 6010).
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Exposure {
     pub(crate) is_total: bool,
     /// Whether a load through a number has happened, which exposes what exposed objects point to.

@@ -55,6 +55,7 @@ impl Source {
     }
 }
 
+#[derive(Clone)]
 pub(crate) struct Field {
     /// Its `bytes` are 0 for the status of a class.
     pub(crate) place: Place,
@@ -80,6 +81,7 @@ pub(crate) struct Field {
     causes: [Option<EdgeId>; 8],
 }
 
+#[derive(Clone)]
 pub(crate) struct Heap {
     pub(crate) ir: Arc<Derivation>,
     pub(crate) tables: Arc<Tables>,

@@ -54,7 +54,7 @@ pub(crate) struct Arena {
 }
 
 /// The divisions, by the classes of the wholes. Most programs have none.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct Divisions {
     pub(crate) of: IndexMap<Class, Division, FxBuildHasher>,
     /// The [`Arena::status`] of each class that has been considered for an arena.

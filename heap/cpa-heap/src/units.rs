@@ -48,7 +48,7 @@ pub(crate) enum Passed {
 pub(crate) type Context = smallvec::SmallVec<[Passed; 4]>;
 
 /// What the fixpoint has found about a function.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(crate) struct UnitData {
     /// `None` for the start of the program.
     func: Option<FuncId>,
@@ -610,6 +610,10 @@ impl Units<State> for HeapDomain {
 
     fn refinements(&self) -> usize {
         self.heap.relations.len()
+    }
+
+    fn reopen(&mut self, unit: Unit) {
+        self.heap.schedule.stale.insert(unit.index());
     }
 
     fn is_stale(&self, unit: Unit) -> bool {

@@ -45,6 +45,7 @@ use baseline::Baseline;
 use cluster::Shard;
 use indicatif::{ProgressBar, ProgressStyle};
 use rayon::iter::{IntoParallelIterator, ParallelBridge, ParallelIterator};
+use report::verdict::{EXIT_OPEN, EXIT_VIOLATED};
 
 use crate::acceptance::Acceptance;
 use crate::cache::Cache;
@@ -146,8 +147,8 @@ pub fn run(args: &Args, verifier: &Path) -> Result<u8, String> {
     }
     Ok(match outcomes.iter().map(|it| acceptance.judge(it)).max() {
         None | Some(Verdict::Proved) => 0,
-        Some(Verdict::Open) => 20,
-        Some(Verdict::Violated) => 10,
+        Some(Verdict::Open) => EXIT_OPEN,
+        Some(Verdict::Violated) => EXIT_VIOLATED,
         Some(Verdict::Error) => 2,
     })
 }

@@ -12,6 +12,7 @@ use std::path::Path;
 use std::process::{Child, ChildStdout, Command, Stdio};
 use std::time::{Instant, SystemTime};
 
+use report::verdict::EXIT_VIOLATED;
 use serde::{Deserialize, Serialize};
 use tempfile::TempDir;
 
@@ -140,9 +141,6 @@ impl Runner<'_> {
     }
 }
 
-/// The exit code of the verifier for the verdict FALSE.
-const VIOLATION: i32 = 10;
-
 /// The files that the verifier writes to its scratch directory.
 const REPORT: &str = "report.html";
 const ERRORS: &str = "errors";
@@ -173,7 +171,7 @@ impl Process {
         self.stdout.read_to_string(&mut self.printed).map_err(unreadable)?;
         let status = self.child.wait().map_err(unreadable)?;
         let read = |name| crate::read(&self.scratch.path().join(name)).ok();
-        if !matches!(status.code(), Some(0 | VIOLATION)) {
+        if !status.success() && status.code() != Some(EXIT_VIOLATED.into()) {
             return Err(first_error(&read(ERRORS).unwrap_or_default(), status));
         }
         Output::new(&self.printed, read(REPORT)).map_err(|error| unreadable(error.into()))

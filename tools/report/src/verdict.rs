@@ -19,6 +19,11 @@ pub enum VerdictLine {
     Unknown,
 }
 
+/// The exit code of a run in which a check is violated, as in CBMC.
+pub const EXIT_VIOLATED: u8 = 10;
+/// The exit code of a run that is to fail because a check stays open.
+pub const EXIT_OPEN: u8 = 20;
+
 const PREFIX: &str = "Verification result: ";
 
 impl fmt::Display for VerdictLine {

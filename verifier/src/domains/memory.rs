@@ -17,6 +17,7 @@ pub(super) fn interpret(task: &Task) -> Option<Box<dyn Engine>> {
         Some(analyser.compared_with_runs().checked_by(self_check.as_ref()))
     };
     let memory = Analyser::with_domain(&task.program, MemoryDomain::of(&task.program));
-    let memory = memory.in_forks(task.spare_core.as_ref().map(|core| core.workers.clone()));
-    Some(Box::new(task.abstract_interpreter(memory.compared_with_runs()).with_companion(heap)))
+    let workers = task.spare_core.as_ref().map(|core| core.workers.clone());
+    let memory = memory.in_forks(workers.clone()).compared_with_runs();
+    Some(Box::new(task.abstract_interpreter(memory).with_companion(heap, workers)))
 }

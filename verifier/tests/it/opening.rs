@@ -69,8 +69,8 @@ fn no_pass_runs_after_the_one_that_proves_all_checks() {
 fn the_stage_goes_on_to_the_pass_with_the_invariants() {
     let text = "int main(void) { int i = 0; while (i < 9) i++; return 9 / i; }";
     let (result, passes) = run(text, "default");
-    // Both heap passes have the number 2.
-    assert_eq!(passes, [1, 2, 2, 3]);
+    // All three heap passes have the number 2.
+    assert_eq!(passes, [1, 2, 2, 2, 3]);
     assert_eq!(result.into_decisive().invariants.locations().count(), 1);
 }
 
@@ -78,7 +78,7 @@ fn the_stage_goes_on_to_the_pass_with_the_invariants() {
 fn no_pass_is_repeated_by_turns_or_searches() {
     let turns = "{ passes = 1, share = 1 }, { share = 0 }, { passes = 3, share = 1 }";
     let (result, passes) = run(BITS, &schedule("turns", turns));
-    assert_eq!(passes, [1, 2, 2, 3, 4, 5, 6, 7, 8, 9]);
+    assert_eq!(passes, [1, 2, 2, 2, 3, 4, 5, 6, 7, 8, 9]);
     assert!(result.checks.values().any(|outcome| *outcome.verdict() == Verdict::True));
     assert!(matches!(result.outcome.verdict(), Verdict::Unknown(_)));
 }
@@ -88,7 +88,7 @@ fn no_pass_is_repeated_by_the_search_for_dead_code_after_a_violation() {
     let text = BITS.replace("low = x & -x;", "low = x & -x, q = 7 / x;");
     let (result, passes) = run(&text, "default");
     assert!(matches!(result.outcome.verdict(), Verdict::False(_)));
-    assert!([1, 2, 2, 3, 4, 5, 6, 7, 8, 9].starts_with(&passes), "{passes:?}");
+    assert!([1, 2, 2, 2, 3, 4, 5, 6, 7, 8, 9].starts_with(&passes), "{passes:?}");
 }
 
 #[test]

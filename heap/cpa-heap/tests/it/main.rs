@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use algo_absint::{Analyser, COARSE_UNITS, Cause, Precision, UNITS};
 use cfa::{Category, MachineModel, Options, Program, Property, Source};
-use cpa_core::{Check, Cx};
+use cpa_core::{Budget, Check, Cx, Unlimited, Workers};
 use cpa_heap::HeapDomain;
 
 /// It has one line.
@@ -36,11 +36,14 @@ fn analyse(text: &str, precision: Precision) -> (Arc<Program>, Analyser<HeapDoma
 
 /// The lines of a text with a check that the domain does not prove.
 fn open_lines(text: &str, precision: Precision) -> BTreeSet<u32> {
-    let ((program, analyser), property) =
-        (analyse(text, precision), Property::of(&Category::DEFAULT));
-    let feasible = analyser.feasible();
-    let is_open = |check: &Check| check.targets.iter().any(|&it| feasible.reaches(&program, it));
-    let open = Check::all(&program, &property).into_iter().filter(is_open);
+    let (program, analyser) = analyse(text, precision);
+    lines_left_by(&program, &analyser)
+}
+
+fn lines_left_by(program: &Program, analyser: &Analyser<HeapDomain>) -> BTreeSet<u32> {
+    let (feasible, property) = (analyser.feasible(), Property::of(&Category::DEFAULT));
+    let is_open = |check: &Check| check.targets.iter().any(|&it| feasible.reaches(program, it));
+    let open = Check::all(program, &property).into_iter().filter(is_open);
     open.map(|check| program.location(check.span).line).collect()
 }
 
@@ -53,8 +56,31 @@ fn faults_stay_open() {
         let text = std::fs::read_to_string(&path).unwrap();
         let line = text.lines().position(|line| line.ends_with("// FAULT")).unwrap() as u32 + 1;
         for precision in PRECISIONS {
-            assert!(open_lines(&text, precision).contains(&line), "{}", path.display());
+            let (program, mut analyser) = analyse(&text, precision);
+            analyser.refine_open_units(&Cx::unlimited(), None).unwrap();
+            assert!(lines_left_by(&program, &analyser).contains(&line), "{}", path.display());
         }
+    }
+}
+
+/// Each divisor is 0 in the join of two paths, and in the odd functions also on one of them.
+#[test]
+fn open_units_get_more_paths_on_any_number_of_threads() {
+    let function = |at: u32| {
+        let step = if at.is_multiple_of(2) { 20 } else { 12 };
+        format!(
+            "int f{at}(void) {{ int d = (nondet_int() & 7) - 12; \
+             if (nondet_int()) d += {step}; return 8 / d; }}\n"
+        )
+    };
+    let calls: String = (0..8).map(|at| format!("f{at}();")).collect();
+    let text = format!("{} int main(void) {{ {calls} }}", String::from_iter((0..8).map(function)));
+    let budget = Arc::new(|| Box::new(Unlimited) as Box<dyn Budget>);
+    for workers in [None, Some(Workers { count: 3, stack_size: 8 << 20, budget })] {
+        let (program, mut analyser) = analyse(&text, Precision { inlined: 0, ..UNITS });
+        assert_eq!(lines_left_by(&program, &analyser).len(), 8);
+        analyser.refine_open_units(&Cx::unlimited(), workers).unwrap();
+        assert_eq!(lines_left_by(&program, &analyser), [2, 4, 6, 8].into());
     }
 }
 
