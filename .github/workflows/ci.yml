@@ -34,7 +34,8 @@ jobs:
           tar -xzf target/dist/*.tar.gz -C "$RUNNER_TEMP"
           "$RUNNER_TEMP"/cpa-tools-*/install "$RUNNER_TEMP/prefix"
           "$RUNNER_TEMP/prefix/bin/cpa-verify" --exit-code-verdict examples/lock-loop.c
+      - run: contrib/ci/test target/dist/*.whl
       - uses: actions/upload-artifact@v4
         with:
           name: archive
-          path: target/dist/*.tar.gz
+          path: target/dist/*

@@ -45,6 +45,51 @@ const CONDITIONAL: [&str; 13] = [
     "sassert",
 ];
 
+/// A condition of a contract that is checked.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Claim {
+    /// A clause `requires`, at a call that the contract replaces.
+    Precondition,
+    /// A clause `ensures`.
+    Postcondition,
+    /// The invariant of a loop, before the first iteration.
+    InvariantBase,
+    /// The same after an iteration.
+    InvariantStep,
+    /// A clause `decreases`.
+    Decrease,
+    /// That a target of `assigns` or `frees` can be written.
+    Target,
+}
+
+impl Claim {
+    const ALL: [Self; 6] = [
+        Self::Precondition,
+        Self::Postcondition,
+        Self::InvariantBase,
+        Self::InvariantStep,
+        Self::Decrease,
+        Self::Target,
+    ];
+
+    /// The [conditional](AssertionFunction::Conditional) function by which generated code asserts it.
+    pub fn function(self) -> &'static str {
+        match self {
+            Self::Precondition => "__cpa_precondition",
+            Self::Postcondition => "__cpa_postcondition",
+            Self::InvariantBase => "__cpa_invariant_base",
+            Self::InvariantStep => "__cpa_invariant_step",
+            Self::Decrease => "__cpa_decrease",
+            Self::Target => "__cpa_target",
+        }
+    }
+
+    /// The inverse of [`Claim::function`].
+    pub fn asserted_by(function: &str) -> Option<Self> {
+        Self::ALL.into_iter().find(|claim| claim.function() == function)
+    }
+}
+
 /// The meaning of a bodyless assertion function.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum AssertionFunction {
@@ -57,7 +102,7 @@ pub enum AssertionFunction {
 impl AssertionFunction {
     /// Classifies a function by its name.
     pub fn named(name: &str) -> Option<Self> {
-        if CONDITIONAL.contains(&name) {
+        if CONDITIONAL.contains(&name) || Claim::asserted_by(name).is_some() {
             Some(Self::Conditional)
         } else {
             (REPLACEABLE_HANDLERS.contains(&name) || HANDLERS.contains(&name))
@@ -67,8 +112,9 @@ impl AssertionFunction {
 
     /// Classifies a call by the name of the function and the number of its arguments.
     pub fn called(name: &str, arguments: usize) -> Option<Self> {
+        let kind = Self::named(name)?;
         let least =
-            if HANDLERS.contains(&name) { 3 } else { usize::from(CONDITIONAL.contains(&name)) };
-        Self::named(name).filter(|_| arguments >= least)
+            if HANDLERS.contains(&name) { 3 } else { usize::from(kind == Self::Conditional) };
+        (arguments >= least).then_some(kind)
     }
 }

@@ -43,11 +43,15 @@ pub enum Category {
     PointerArithmetic,
     /// Accesses through misaligned pointers.
     Alignment,
+    /// Calls of CBMC's primitives, such as `__CPROVER_r_ok`, for a pointer that is neither null nor valid.
+    PointerPrimitive,
+    /// Heap objects that are not freed when the program ends, even if they are still reachable.
+    Cleanup,
 }
 
 impl Category {
     /// All categories with their names on the command line.
-    pub const ALL: [(Self, &str); 14] = [
+    pub const ALL: [(Self, &str); 16] = [
         (Self::Assertions, "assertions"),
         (Self::Memory, "memory"),
         (Self::Overflow, "overflow"),
@@ -62,6 +66,8 @@ impl Category {
         (Self::Nan, "nan"),
         (Self::PointerArithmetic, "pointer-arithmetic"),
         (Self::Alignment, "alignment"),
+        (Self::PointerPrimitive, "pointer-primitive"),
+        (Self::Cleanup, "cleanup"),
     ];
 
     /// The categories that are checked unless the user selects others.
@@ -71,7 +77,7 @@ impl Category {
     /// The faults that the category selects.
     pub fn faults(self) -> impl Iterator<Item = Fault> {
         Fault::ALL.iter().copied().filter(move |&fault| match fault {
-            Fault::UnfreedMemory | Fault::UnwindingBound | Fault::OutsideFrame => false,
+            Fault::UnwindingBound | Fault::OutsideFrame => false,
             Fault::DivisionOverflow if self == Self::Overflow => true,
             _ => fault.category() == self,
         })
@@ -160,7 +166,7 @@ faults! {
     ShiftNegative: Shift, "shift-negative", 1335, "left shift of a negative value";
     ShiftOverflow: Shift, "shift-overflow", 190, "signed left shift overflow";
     MemoryLeak: Leaks, "memory-leak", 401, "memory leak";
-    UnfreedMemory: Leaks, "unfreed-memory", 401, "memory still allocated at exit";
+    UnfreedMemory: Cleanup, "unfreed-memory", 401, "memory still allocated at exit";
     UninitializedRead: Uninitialized, "uninitialized-read", 457, "use of an uninitialized value";
     UnsignedOverflow: UnsignedOverflow, "unsigned-overflow", 190, "unsigned integer wrap-around";
     LossyConversion: Conversion, "lossy-conversion", 681, "implicit conversion that changes the value";
@@ -169,12 +175,18 @@ faults! {
     NotANumber: Nan, "not-a-number", 682, "floating-point operation whose result is not a number";
     PointerLeavesObject: PointerArithmetic, "pointer-leaves-object", 823, "pointer arithmetic that leaves its object";
     MisalignedAccess: Alignment, "misaligned-access", 758, "access through a misaligned pointer";
+    InvalidPrimitive: PointerPrimitive, "invalid-primitive", 824, "pointer primitive whose operand is neither null nor valid";
 }
 
 impl Fault {
     /// The faults that `-fwrapv` defines.
     pub const WRAPPING: [Self; 3] =
         [Self::SignedOverflow, Self::ShiftNegative, Self::ShiftOverflow];
+
+    /// Whether it is a heap object that has not been freed.
+    pub fn is_leak(self) -> bool {
+        matches!(self, Self::MemoryLeak | Self::UnfreedMemory)
+    }
 
     /// Whether an execution ends at the fault, unless its guard says otherwise.
     pub fn is_fatal(self) -> bool {

@@ -293,7 +293,10 @@ fn loop_bound(text: &str) -> Result<(String, u32, u32), &'static str> {
 /// The categories that an item of `--checks` selects.
 fn categories(name: &str) -> Result<BTreeSet<Category>, String> {
     Ok(match name {
-        "all" => Category::ALL.map(|(category, _)| category).into(),
+        // Most programs leave it to the system to free what they still use at their end.
+        "all" => {
+            Category::ALL.iter().map(|it| it.0).filter(|&it| it != Category::Cleanup).collect()
+        }
         "default" => Category::DEFAULT.into(),
         _ => [name.parse().map_err(|expected| format!("{expected}, default, all"))?].into(),
     })
@@ -312,7 +315,8 @@ pub(crate) struct InputArgs {
     pub(crate) spec: Option<PathBuf>,
     /// What to check, separated by commas: assertions, memory, overflow, division, shift (these five
     /// by default), leaks, uninitialized, unsigned-overflow, conversion, cast, float-overflow, nan,
-    /// pointer-arithmetic, alignment; also `default` and `all`.
+    /// pointer-arithmetic, alignment, pointer-primitive, cleanup; also `default`, and `all` for all
+    /// but cleanup.
     #[arg(long, value_name = "LIST", value_delimiter = ',', conflicts_with = "spec")]
     #[arg(value_parser = categories, help_heading = "What to check")]
     pub(crate) checks: Vec<BTreeSet<Category>>,
@@ -385,6 +389,10 @@ pub(crate) struct InputArgs {
     /// Replace the loops that have a contract by it, and check it.
     #[arg(long, help_heading = "Contracts")]
     pub(crate) apply_loop_contracts: bool,
+    /// Run the first iteration of such a loop from the real state, as CBMC does. A weaker invariant
+    /// may then suffice.
+    #[arg(long, requires = "apply_loop_contracts", help_heading = "Contracts")]
+    pub(crate) peel_first_iteration: bool,
     /// A compiler option such as -fwrapv, -funsigned-char, -fshort-enums, -fshort-wchar or
     /// -fpack-struct.
     #[arg(short = 'f', value_name = "FLAG", help_heading = "Compiling")]

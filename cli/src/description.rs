@@ -53,8 +53,8 @@ fn describe(linkable: &Linkable<'_>, args: &Args, config: &Config) -> Descriptio
     }
     let Input { property, categories, remarks, .. } = input;
     let texts = Vec::from_iter(files_with_options(args, config).map(|path| input::read(&path)));
-    // The default limit depends on the memory that is free at the moment.
-    let stable = Config { memory: None, ..config.clone() }.values();
+    // The project knows whether a result depends on these limits.
+    let stable = Config { memory: None, time_cpu: None, ..config.clone() }.values();
     let mut settings = format!(
         "{VERSION} {:?} {stable:?} {texts:?} {options:?} {property:?} {categories:?} {:?} {:?} \
          {assumptions:?} {:?}",
@@ -79,11 +79,12 @@ fn describe(linkable: &Linkable<'_>, args: &Args, config: &Config) -> Descriptio
     }
 }
 
-/// The arguments without those that only say where the input is, or whose effect shows in the code.
+/// The arguments without those that only say where the input is, whose effect shows in the code, or
+/// that are limits.
 fn without_paths(args: &Args) -> Args {
     let mut args = args.clone();
     args.programs.clear();
-    args.config = None;
+    (args.config, args.timelimit, args.memlimit) = (None, None, None);
     args.report = args.report.map(|_| PathBuf::new());
     args.input.preprocessor.0.clear();
     (args.input.cc, args.input.compile_commands) = (None, None);

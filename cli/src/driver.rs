@@ -8,7 +8,6 @@ use std::io::{self, IsTerminal, Write};
 use std::panic::AssertUnwindSafe;
 use std::path::PathBuf;
 use std::process::ExitCode;
-use std::sync::atomic::{AtomicUsize, Ordering};
 use std::sync::mpsc::{self, Sender};
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
@@ -18,10 +17,10 @@ use baseline::{Baseline, Severity};
 use clap::Parser;
 use clap::error::{ContextKind, ErrorKind};
 use cpa_core::Stop;
-use report::verdict::{EXIT_OPEN, EXIT_VIOLATED};
 use report::summary::Summary;
 use report::text::Style;
 use report::verdict::VerdictLine;
+use report::verdict::{EXIT_OPEN, EXIT_VIOLATED};
 use signal_hook::consts::{SIGINT, SIGTERM};
 use verifier::config::PRESETS;
 use verifier::resources::{memory_used, stack_size};
@@ -44,6 +43,9 @@ const TICK: Duration = Duration::from_millis(20);
 /// ends the process instead of returning.
 pub fn main(arguments: impl Iterator<Item = String>) -> ExitCode {
     let mut arguments = Vec::from_iter(arguments);
+    if arguments.get(1).is_some_and(|first| first == project::LITANI_OPTION) {
+        return exit_code(project::run_litani_job(&arguments[2..])).into();
+    }
     if let Some(revision) = since::take_revision(&mut arguments) {
         return exit_code(since::run(&revision, &arguments[1..])).into();
     }
@@ -157,13 +159,9 @@ fn configuration(args: &Args) -> Result<Config, Failure> {
 
 /// Runs a session under the watchdog and prints its reply. Returns the exit code.
 fn supervise(session: &Arc<Session>) -> Result<i32, Failure> {
-    let (args, signal) = (&session.args, Arc::new(AtomicUsize::new(0)));
+    let (args, interruption) = (&session.args, project::Interruption::watch()?);
     let baseline = args.baseline.as_deref().map(Baseline::read).transpose()?;
-    for number in [SIGINT, SIGTERM] {
-        signal_hook::flag::register_usize(number, Arc::clone(&signal), number as usize)
-            .map_err(|error| format!("cannot handle signals: {error}"))?;
-    }
-    let signal = || signal.load(Ordering::Relaxed) as i32;
+    let signal = || interruption.signal();
     let panic_message = Arc::new(OnceLock::new());
     let slot = Arc::clone(&panic_message);
     panic::set_hook(Box::new(move |info| drop(slot.set(info.to_string().replace('\n', " ")))));
@@ -209,7 +207,8 @@ fn exit_code_of(args: &Args, summary: &Summary) -> i32 {
         Some(change) => change.severity,
         None => summary.findings().iter().map(|(_, finding)| finding.severity).max(),
     };
-    let is_strict = args.exit_code_verdict || summary.change.is_some();
+    let is_open = summary.verdict != VerdictLine::True;
+    let is_strict = args.exit_code_verdict && is_open || summary.change.is_some();
     match severity {
         // The rules of the competition count any other code as a failure of the tool.
         Some(Severity::Violated) if is_strict || args.input.spec.is_none() => EXIT_VIOLATED.into(),

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use c_harness::{Bounds, FUZZ_TARGET, Harness, Trees};
 use c_sema::substitution::Decisions;
-use cfa::{Category, Options, Program, Source};
+use cfa::{Options, Program, Source};
 use cfa_c::{Kept, Linked};
 use cpa_core::Counterexample;
 use report::inputs::{Input as RunInput, Origin, inputs};
@@ -55,7 +55,7 @@ impl<'a> Entry<'a> {
         let bounds = Bounds {
             max_length: args.max_len,
             max_depth: args.max_depth,
-            keeps_objects: options.faults.iter().any(|fault| fault.category() == Category::Leaks),
+            keeps_objects: options.faults.iter().any(|fault| fault.is_leak()),
         };
         let harness = match options.entry.as_str() {
             "main" => None,

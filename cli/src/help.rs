@@ -27,7 +27,7 @@ Usage: cpa-verify [OPTIONS] PROGRAM.c...
 --help lists all options.";
 
 /// Options of CBMC, each group with what to do instead.
-const CBMC_OPTIONS: [(&str, &str); 17] = [
+const CBMC_OPTIONS: [(&str, &str); 18] = [
     (
         "--bounds-check --pointer-check --signed-overflow-check --div-by-zero-check \
          --undefined-shift-check --malloc-may-fail --malloc-fail-null",
@@ -41,7 +41,8 @@ const CBMC_OPTIONS: [(&str, &str); 17] = [
         "--object-bits --slice-formula --drop-unused-functions --export-file-local-symbols --cover",
         "leave it out, since it is not needed",
     ),
-    ("--memory-leak-check --memory-cleanup-check", "write --checks default,leaks"),
+    ("--memory-leak-check --memory-cleanup-check", "write --checks default,cleanup"),
+    ("--pointer-primitive-check", "write --checks default,pointer-primitive"),
     ("--unsigned-overflow-check", "write --checks default,unsigned-overflow"),
     ("--conversion-check", "write --checks default,conversion,cast"),
     ("--float-overflow-check", "write --checks default,float-overflow"),

@@ -189,6 +189,8 @@ impl Input {
             replaced: args.replace_call_with_contract.clone(),
             replaces_all: args.replace_all_calls,
             applies_loops: args.apply_loop_contracts,
+            peels_loops: args.peel_first_iteration,
+            substituted: substitutions.changed_names().map(String::from).collect(),
         };
         property.faults.extend((!contracts.is_empty()).then_some(Fault::OutsideFrame));
         let checks_overflow = property.faults.contains(&Fault::SignedOverflow);

@@ -215,6 +215,10 @@ impl Ledger {
             id: check.id,
             kind: check.kind.clone(),
             source: site.source.clone(),
+            subject: match self.verdict(check.id) {
+                Verdict::True => None,
+                _ => report::assertion::subject(program, check),
+            },
             function: site.function.clone(),
             findings: Vec::new(),
             accepted_because: None,

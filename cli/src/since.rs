@@ -3,17 +3,11 @@
 
 use std::io;
 use std::process::{Command, ExitStatus, Stdio};
-use std::sync::Arc;
-use std::sync::atomic::{AtomicUsize, Ordering};
-use std::time::Duration;
 
 use baseline::revision::Checkout;
-use rustix::process::{Pid, Signal, kill_process};
-use signal_hook::consts::{SIGINT, SIGTERM};
+use project::Interruption;
 
 const OPTION: &str = "--since";
-/// How often a run is looked at.
-const TICK: Duration = Duration::from_millis(20);
 
 /// Removes the option from a command line, and returns its value if it has both.
 pub(crate) fn take_revision(arguments: &mut Vec<String>) -> Option<String> {
@@ -31,11 +25,7 @@ pub(crate) fn take_revision(arguments: &mut Vec<String>) -> Option<String> {
 pub(crate) fn run(revision: &str, arguments: &[String]) -> Result<u8, String> {
     let failed = |error: io::Error| format!("cannot compare with {revision}: {error}");
     let verifier = std::env::current_exe().map_err(failed)?;
-    let signal = Arc::new(AtomicUsize::new(0));
-    for number in [SIGINT, SIGTERM] {
-        signal_hook::flag::register_usize(number, Arc::clone(&signal), number as usize)
-            .map_err(failed)?;
-    }
+    let interruption = Interruption::watch()?;
     let checkout = Checkout::new(revision).map_err(|why| format!("{OPTION} {revision}: {why}"))?;
     let scratch = tempfile::tempdir().map_err(failed)?;
     let (baseline, errors) = (scratch.path().join("baseline"), scratch.path().join("errors"));
@@ -44,9 +34,9 @@ pub(crate) fn run(revision: &str, arguments: &[String]) -> Result<u8, String> {
     earlier.args(arguments.iter().map(|argument| checkout.redirected(argument)));
     earlier.arg("--write-baseline").arg(&baseline).current_dir(checkout.working_directory());
     earlier.stdout(Stdio::null()).stderr(std::fs::File::create(&errors).map_err(failed)?);
-    wait_for(earlier, &signal).map_err(failed)?;
-    if let number @ 1.. = signal.load(Ordering::Relaxed) {
-        return Ok(128 + number as u8);
+    wait_for(earlier, &interruption).map_err(failed)?;
+    if let Some(code) = interruption.exit_code() {
+        return Ok(code);
     }
     let Ok(findings) = std::fs::read_to_string(&baseline) else {
         let errors = checkout.restored(&std::fs::read_to_string(errors).map_err(failed)?);
@@ -58,19 +48,12 @@ pub(crate) fn run(revision: &str, arguments: &[String]) -> Result<u8, String> {
 
     let mut current = Command::new(&verifier);
     current.args(arguments).arg("--baseline").arg(&baseline);
-    let status = wait_for(current, &signal).map_err(failed)?;
+    let status = wait_for(current, &interruption).map_err(failed)?;
     status.code().map(|code| code as u8).ok_or(format!("the verifier has ended with {status}"))
 }
 
-/// Runs a command, and passes on a request to terminate. A terminal sends its interrupt to both.
-fn wait_for(mut command: Command, signal: &AtomicUsize) -> io::Result<ExitStatus> {
+/// Runs a command, and passes on a request to terminate.
+fn wait_for(mut command: Command, interruption: &Interruption) -> io::Result<ExitStatus> {
     let mut child = command.spawn()?;
-    while signal.load(Ordering::Relaxed) != SIGTERM as usize {
-        if let Some(status) = child.try_wait()? {
-            return Ok(status);
-        }
-        std::thread::sleep(TICK);
-    }
-    kill_process(Pid::from_child(&child), Signal::TERM)?;
-    child.wait()
+    interruption.passed_on(child.id(), || child.wait())
 }

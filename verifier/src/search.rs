@@ -11,8 +11,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use algo_absint::{Feasible, Wanted};
-use cfa::{Category, Program, Slice};
-use cpa_core::{Check, CheckId, Convergence, Cx, Facts, Outcome, Reason, Stop, Verdict};
+use cfa::{Program, Slice};
+use cpa_core::{Check, CheckId, CheckKind, Convergence, Cx, Facts, Outcome, Reason, Stop, Verdict};
 use itertools::Itertools;
 
 use crate::config::Technique;
@@ -125,7 +125,8 @@ impl<'a> Run<'a> {
             return self.search(cx, program, &mut Vec::new()).map(drop);
         }
         let decides_all = self.verifier.until == Until::AllDecided;
-        let mut open = Group::split(checks, |check| check.kind.category() == Some(Category::Leaks));
+        let is_leak = |check: &Check| matches!(check.kind, CheckKind::Fault(it) if it.is_leak());
+        let mut open = Group::split(checks, is_leak);
         while let Some(Group { mut checks, spent }) = open.pop_front() {
             // A pass may have ended during the search of another group.
             checks.retain(|check| !self.decisions.is_settled(check));

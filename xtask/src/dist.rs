@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Builds the release archive. Its tools find the solver relative to their own location.
+//! Builds the release archive and the wheel. Their tools find the solver relative to their own location.
 
 use std::ffi::OsStr;
 use std::fmt::Write;
@@ -18,7 +18,7 @@ const COMPLETIONS: [(&str, &str); 3] = [
     ("fish", "share/fish/vendor_completions.d/TOOL.fish"),
 ];
 
-/// Writes `target/dist/cpa-tools-VERSION-HOST.tar.gz`.
+/// Writes `target/dist/cpa-tools-VERSION-HOST.tar.gz`, and a wheel with the same files beside it.
 pub(crate) fn build(root: &Path) -> Result<String, String> {
     // Built one by one, the packages have the features that `./verify` has compiled already.
     for package in ["cli", "bench-harness"] {
@@ -61,7 +61,47 @@ pub(crate) fn build(root: &Path) -> Result<String, String> {
     create(&archive, "")?;
     let options = ["--sort=name", "--owner=0", "--group=0", "--mode=go+rX", "-czf"].map(OsStr::new);
     run(Command::new("tar").args(options).arg(&archive).arg("-C").arg(scratch.path()).arg(&name))?;
-    Ok(format!("dist: wrote {}", archive.display()))
+    pack_wheel(&stage, &target.join("dist"))?;
+    Ok(format!("dist: wrote {} and a wheel", archive.display()))
+}
+
+/// The tag of PEP 600 for this machine, whose C library is the oldest that the programs run with.
+fn platform_tag() -> Result<String, String> {
+    let mut command = Command::new("getconf");
+    command.arg("GNU_LIBC_VERSION");
+    let version = system::output(command)?.trim().trim_start_matches("glibc ").replace('.', "_");
+    Ok(format!("manylinux_{version}_{}", env::consts::ARCH))
+}
+
+/// Packs the files of the archive, which it moves out of `stage`, as a wheel (PEP 427). pip puts them into
+/// its prefix, so the programs find the solver at the same relative path.
+fn pack_wheel(stage: &Path, destination: &Path) -> Result<(), String> {
+    let (version, tag) = (env!("CARGO_PKG_VERSION"), format!("py3-none-{}", platform_tag()?));
+    let wheel = stage.with_file_name("wheel");
+    let [data, info] =
+        ["data", "dist-info"].map(|it| wheel.join(format!("cpa_tools-{version}.{it}")));
+    let metadata = format!(
+        "Metadata-Version: 2.1\nName: cpa-tools\nVersion: {version}\nLicense: Apache-2.0\n\
+         Summary: A software verifier for C: cpa-verify, cpa-loopabs and cpa-bench\n"
+    );
+    create(&info.join("METADATA"), metadata)?;
+    let format =
+        format!("Wheel-Version: 1.0\nGenerator: xtask\nRoot-Is-Purelib: false\nTag: {tag}\n");
+    create(&info.join("WHEEL"), format)?;
+    let folders = [
+        ("bin", "scripts"),
+        ("lib", "data/lib"),
+        ("include", "data/include"),
+        ("share", "data/share"),
+    ];
+    for (from, to) in folders {
+        let (from, to) = (stage.join(from), data.join(to));
+        let moved = fs::create_dir_all(&to).and_then(|()| fs::rename(&from, &to));
+        moved.map_err(|error| format!("cannot move {}: {error}", from.display()))?;
+    }
+    let arguments = ["-m", "wheel", "pack", "--dest-dir"];
+    run(Command::new("python3").args(arguments).arg(destination).arg(&wheel))
+        .map_err(|error| format!("{error}; it needs the package `wheel` of Python"))
 }
 
 fn third_party_licences(root: &Path) -> Result<String, String> {

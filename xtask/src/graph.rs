@@ -29,6 +29,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("c-arith", &["cfa", "c-syntax", "c-sema", "c-expand"]),
     ("c-formats", &["cfa", "c-syntax", "c-sema", "c-spec"]),
     ("c-libc", &["cfa", "c-syntax", "c-sema", "c-spec", "c-formats", "c-expand", "c-arith"]),
+    ("c-cprover", &["cfa", "c-syntax", "c-sema", "c-expand", "c-arith", "c-libc"]),
     (
         "cfa-c",
         &[
@@ -42,6 +43,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "c-expand",
             "c-arith",
             "c-libc",
+            "c-cprover",
         ],
     ),
     ("cfa-interp", &["cfa", "cfa-analysis", "cpa-core"]),

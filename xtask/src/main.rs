@@ -26,7 +26,7 @@ use std::{
 };
 
 const USAGE: &str = "usage: cargo xtask tidy           check the rules of docs/ARCHITECTURE.md
-       cargo xtask dist           build the release archive in target/dist
+       cargo xtask dist           build the release archive and the wheel in target/dist
        cargo xtask docs           write docs/options.md and docs/results.md
        cargo xtask docs --check   say whether they are up to date
        cargo xtask bench-report [--quick] [CRATE...]

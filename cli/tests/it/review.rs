@@ -30,7 +30,7 @@ fn an_inserted_defect_does_not_take_the_place_of_an_accepted_one() {
     assert!(code == Some(10) && printed.contains("p.c:4:") && !printed.contains("--> p.c:5:"));
     let (code, printed) =
         change(&program(&[old, "sum ^= b[0];"]), &program(&["sum ^= a[0];", new]));
-    assert!(code == Some(10) && printed.contains("mended or gone"), "{printed}");
+    assert!(code == Some(10) && printed.contains("mended, reviewed or gone"), "{printed}");
 }
 
 #[test]
@@ -107,7 +107,7 @@ fn a_damaged_baseline_and_an_option_of_cbmc_get_advice() {
     folder.file("known", "main FALSE main/assertion/1\n");
     let error = |arguments| String::from_utf8(folder.run(&[], arguments).stderr).unwrap();
     assert!(error(&["--baseline", "known"]).starts_with("Error: known:1:1: this is no finding"));
-    assert!(error(&["--memory-leak-check"]).contains("write --checks default,leaks"));
+    assert!(error(&["--memory-leak-check"]).contains("write --checks default,cleanup"));
 }
 
 #[test]
@@ -129,4 +129,15 @@ fn neovim_gets_diagnostics_and_hovers() {
     ] {
         assert!(seen.contains(part), "{part} in {seen}");
     }
+}
+
+#[test]
+fn a_path_through_a_link_leads_into_the_revision() {
+    let script = "mkdir tree && ln -s tree link && cd link && git init --quiet .
+        echo 'int a[4]; int main(void) { return a[1]; }' > p.c && git add p.c
+        git -c user.name=A -c user.email=a@example.org commit --quiet -m First
+        sed -i 's/a.1./a[7]/' p.c && exec \"$0\" \"$PWD/p.c\" --since HEAD";
+    let (directory, mut shell) = (tempfile::tempdir().unwrap(), Command::new("sh"));
+    shell.args(["-c", script, env!("CARGO_BIN_EXE_cpa-verify")]).current_dir(&directory);
+    assert_eq!(shell.output().unwrap().status.code(), Some(10));
 }

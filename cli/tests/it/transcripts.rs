@@ -72,6 +72,11 @@ fn the_guide_for_projects() {
 }
 
 #[test]
+fn suites_of_cbmc_proofs() {
+    check(include_str!("makefiles.md"));
+}
+
+#[test]
 fn the_guide_for_daily_use() {
     check(include_str!("../../../docs/review.md"));
 }

@@ -13,7 +13,7 @@ use c_syntax::error::LoadError;
 use cfa::{Options, Source};
 
 use crate::code::{self, Origins, Writer};
-use crate::predicates::FRESH_SET;
+use crate::fresh_set;
 use crate::unit::Unit;
 
 /// The uses of a function, which are to denote its stand-in.
@@ -100,7 +100,7 @@ impl<'s> Changes<'s> {
         changes.redirections.iter().for_each(|redirection| writer.write(&redirection.prototype));
         changes.loops.iter().for_each(|(_, carrier)| writer.write(carrier));
         if !unit.predicates.is_empty() {
-            writer.write_library(FRESH_SET);
+            writer.write_library(&fresh_set::definitions(unit.fresh_capacity));
         }
         writer.write(&changes.definitions);
         let start = text.len();

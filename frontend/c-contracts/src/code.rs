@@ -30,6 +30,11 @@ pub(crate) fn standing_for((start, end): Range, name: &str) -> String {
     format!("\nname {start} {end} {name}\n")
 }
 
+/// An expression whose evaluation is not supported.
+pub(crate) fn unsupported(what: &str) -> String {
+    format!("(__cpa_unsupported(\"{what}\"), 0)")
+}
+
 /// The tokens in a range of a text, without directives. Their offsets are those in the text.
 pub(crate) fn tokens(text: &str, (start, end): Range) -> impl Iterator<Item = Token<'_>> {
     let all = tokenize(&text[start as usize..end as usize]).into_iter();

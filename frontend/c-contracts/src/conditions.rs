@@ -7,26 +7,28 @@
 use std::fmt::Write;
 
 use c_sema::quantifiers;
-use c_syntax::ast::{Binary, Expr, ExprRef, Range};
+use c_sema::types::Type;
+use c_syntax::ast::{Binary, Expr, ExprRef, Unary};
 use c_syntax::contracts::{Clause, ClauseKind};
+use cfa::assertions::Claim;
 use itertools::Itertools;
 
-use crate::clauses::{EXISTS, FORALL, LOOP_ENTRY, OBEYS, OLD, RESULT, contract_name};
-use crate::code::{marker, quote, standing_for};
-use crate::predicates::{may_use_is_fresh, variant};
+use crate::clauses::{EXISTS, FORALL, OBEYS, RESULT, contract_name};
+use crate::code::{marker, quote, unsupported};
+use crate::history::History;
+use crate::predicates::{is_built_in, may_assign_pointer, may_use_is_fresh, variant};
 use crate::stand_ins::stand_in;
 use crate::termination::bounded;
 use crate::unit::Unit;
 
-pub(crate) const PRECONDITION: Mode = Mode::Assert("__CPROVER_precondition");
-pub(crate) const POSTCONDITION: Mode = Mode::Assert("__CPROVER_postcondition");
+pub(crate) const PRECONDITION: Mode = Mode::Assert(Claim::Precondition);
+pub(crate) const POSTCONDITION: Mode = Mode::Assert(Claim::Postcondition);
 
 /// What is done with a condition.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Mode {
     Assume,
-    /// It is asserted by the function with this name.
-    Assert(&'static str),
+    Assert(Claim),
 }
 
 /// How the truth of a part affects that of its condition.
@@ -36,12 +38,6 @@ pub(crate) enum Position {
     Conjunct,
     /// It can only help.
     Positive,
-}
-
-/// A value from before the call or the loop.
-struct Saved {
-    call: ExprRef,
-    operand: ExprRef,
 }
 
 /// `__CPROVER_forall { T x; body }`, or its dual.
@@ -57,8 +53,7 @@ pub(crate) struct Conditions<'u, 'a> {
     unit: &'u Unit<'a>,
     /// Makes the generated names unique.
     number: usize,
-    /// The calls of `old` or `loop_entry` with different operands.
-    saved: Vec<Saved>,
+    history: History<'u, 'a>,
     /// The number of `is_fresh` so far.
     fresh: usize,
     /// Whether `__cpa_fresh` points to the set of fresh pointers, as the unit's own predicates need.
@@ -67,7 +62,7 @@ pub(crate) struct Conditions<'u, 'a> {
 
 impl<'u, 'a> Conditions<'u, 'a> {
     pub(crate) fn new(unit: &'u Unit<'a>, number: usize) -> Self {
-        Self { unit, number, saved: Vec::new(), fresh: 0, has_fresh_set: false }
+        Self { unit, number, history: History::new(unit, number), fresh: 0, has_fresh_set: false }
     }
 
     /// The same for the contract of a function, which may use the unit's own predicates.
@@ -117,8 +112,8 @@ impl<'u, 'a> Conditions<'u, 'a> {
                         write!(text, "{marker}__cpa_require({condition});")
                     }
                     Mode::Assume => write!(text, "{marker}__cpa_assume({condition});"),
-                    Mode::Assert(function) => {
-                        write!(text, "{marker}{function}({condition}, \"\");")
+                    Mode::Assert(claim) => {
+                        write!(text, "{marker}{}({condition});", claim.function())
                     }
                 };
             }
@@ -129,12 +124,14 @@ impl<'u, 'a> Conditions<'u, 'a> {
     /// The declarations of the variables that the statements so far use.
     pub(crate) fn declarations(&self) -> String {
         let number = self.number;
-        let saved = self.saved.iter().enumerate().map(|(at, saved)| {
-            format!("__typeof__({}) __cpa_old{number}_{at};", self.unit.quote(saved.operand))
-        });
         let set =
             "struct __cpa_fresh_set __cpa_set, *__cpa_fresh = &__cpa_set; __cpa_set.count = 0;";
-        saved.chain(self.has_fresh_set.then(|| set.into())).chain((0..self.fresh).map(|at| format!("const char *__cpa_fresh{number}_{at} = 0; __CPROVER_size_t __cpa_fresh{number}_{at}_size = 0;"))).join(" ")
+        let fresh = (0..self.fresh).map(|at| {
+            let name = format!("__cpa_fresh{number}_{at}");
+            format!("const char *{name} = 0; __CPROVER_size_t {name}_size = 0;")
+        });
+        let all = self.history.declarations().chain(self.has_fresh_set.then(|| set.into()));
+        all.chain(fresh).join(" ")
     }
 
     /// The statements that check postconditions, where `__cpa_begin` tells when the call began.
@@ -151,10 +148,12 @@ impl<'u, 'a> Conditions<'u, 'a> {
         let refusal =
             "__cpa_unsupported(\"fresh argument that is a global which the callee uses\");";
         if self.has_fresh_set {
-            return format!(
-                "__cpa_word __cpa_at = 0; __cpa_next: if (__cpa_at < __cpa_set.count) {{ \
-                 if ({is_global}(__cpa_set.object[__cpa_at])) {refusal} __cpa_at++; goto __cpa_next; }}"
-            );
+            let check = |at: usize| {
+                format!(
+                    "if (__cpa_set.count > {at} && {is_global}(__cpa_set.object[{at}])) {refusal}"
+                )
+            };
+            return (0..self.unit.fresh_capacity).map(check).join(" ");
         }
         let check = |at: usize| {
             let pointer = format!("__cpa_fresh{}_{at}", self.number);
@@ -165,17 +164,12 @@ impl<'u, 'a> Conditions<'u, 'a> {
 
     /// The statements that save the operands of `old` and `loop_entry`.
     pub(crate) fn saves(&self) -> String {
-        let save = |(at, saved): (usize, &Saved)| {
-            let marker = marker(self.unit.ast.expr_range(saved.call));
-            let value = self.unit.quote(saved.operand);
-            format!("{marker}__cpa_save(__cpa_old{}_{at}, {value});", self.number)
-        };
-        bounded(self.unit, self.saved.iter().enumerate().map(save).collect())
+        bounded(self.unit, self.history.saves())
     }
 
     /// An expression without predicates.
     fn term(&mut self, at: ExprRef) -> String {
-        let template = self.with_saved_values(self.unit.ast.expr_range(at));
+        let template = self.history.template(self.unit.ast.expr_range(at));
         self.unit.as_argument(at, template)
     }
 
@@ -184,42 +178,25 @@ impl<'u, 'a> Conditions<'u, 'a> {
         arguments.iter().map(|&argument| format!("({})", self.term(argument))).collect()
     }
 
-    /// The template of a range, with variables for the calls of `old` and `loop_entry`.
-    fn with_saved_values(&mut self, range: Range) -> String {
-        let (unit, mut template, mut done) = (self.unit, String::new(), range.0);
-        let spelling = |operand| unit.spelling(unit.ast.expr_range(operand));
-        for call in unit.region(range).exprs() {
-            let (start, end) = unit.ast.expr_range(call);
-            if let Some((OLD | LOOP_ENTRY, &[operand])) = unit.call(call)
-                && start >= done
-            {
-                let known = self
-                    .saved
-                    .iter()
-                    .position(|saved| spelling(saved.operand) == spelling(operand));
-                let name =
-                    format!("__cpa_old{}_{}", self.number, known.unwrap_or(self.saved.len()));
-                if known.is_none() {
-                    self.saved.push(Saved { call, operand });
-                }
-                template.extend([quote((done, start)), standing_for((start, end), &name)]);
-                done = end;
-            }
-        }
-        template + &quote((done, range.1))
-    }
-
     fn formula(&mut self, at: ExprRef, mode: Mode, position: Position) -> String {
         let (unit, (start, _)) = (self.unit, self.unit.ast.expr_range(at));
         let part =
             |this: &mut Self, part| format!("({})", this.formula(part, mode, Position::Positive));
         if let Some([condition, yes, no]) = conditional(unit, at) {
             let range = (start, unit.ast.expr_range(condition).1);
-            let condition = unit.balanced(range, &self.with_saved_values(range));
+            let condition = unit.balanced(range, &self.history.template(range));
             return format!("({condition}) ? {} : {}", part(self, yes), part(self, no));
         }
         if let Some((premise, conclusion)) = implication(unit, at) {
             return format!("!({}) || {}", self.term(premise), part(self, conclusion));
+        }
+        if let Some([left, right]) = strict_conjunction(unit, at) {
+            let [left, right] = [left, right].map(|one| part(self, one));
+            // A pointer that is assumed to be valid is so only if the operand that says it is true.
+            if mode == Mode::Assume {
+                return format!("{left} && {right}");
+            }
+            return format!("({{ _Bool __cpa_left = {left}; !!{right} && __cpa_left; }})");
         }
         if let Expr::Binary(operator @ (Binary::Or | Binary::And), ..) = *unit.ast.expr(at) {
             let mut parts = operands(unit, at, operator).into_iter().map(|one| part(self, one));
@@ -263,6 +240,14 @@ impl<'u, 'a> Conditions<'u, 'a> {
             return Some(format!("{RESULT} == ({other}) && (__cpa_adopt({RESULT}, {other}), 1)"));
         }
         let (name, arguments) = self.unit.call(at)?;
+        // The code for a predicate repeats its arguments.
+        let is_predicate = is_built_in(name) || self.unit.predicates.contains_key(name);
+        let region = self.unit.region(self.unit.ast.expr_range(at));
+        if is_predicate
+            && region.has_expr(|it| matches!(it, Expr::Assign(..) | Expr::Update { .. }))
+        {
+            return Some(unsupported("pointer predicate with an assignment in an argument"));
+        }
         if self.has_fresh_set && self.unit.predicates.contains_key(name) {
             return Some(self.own_predicate(name, arguments, mode, position));
         }
@@ -275,11 +260,11 @@ impl<'u, 'a> Conditions<'u, 'a> {
         };
         let holds = match (name, &arguments[..], mode) {
             ("was_freed", [pointer], _) => {
-                return Some(format!("{pointer} && !__CPROVER_r_ok({pointer}, 0)"));
+                return Some(format!("{pointer} && !__cpa_r_ok({pointer}, 0)"));
             }
             ("is_freeable", [pointer], _) => {
                 return Some(format!(
-                    "!{pointer} || __CPROVER_w_ok({pointer}, 0) && __CPROVER_DYNAMIC_OBJECT({pointer}) \
+                    "!{pointer} || __cpa_w_ok({pointer}, 0) && __cpa_DYNAMIC_OBJECT({pointer}) \
                      && !__CPROVER_POINTER_OFFSET({pointer})"
                 ));
             }
@@ -294,7 +279,7 @@ impl<'u, 'a> Conditions<'u, 'a> {
             ("is_fresh", [pointer, size], POSTCONDITION) => {
                 let begin = if self.has_fresh_set { "__cpa_fresh->begin" } else { "__cpa_begin" };
                 format!(
-                    "{} && __cpa_object((const void *){pointer}) > {begin} && __CPROVER_DYNAMIC_OBJECT({pointer}) \
+                    "{} && __cpa_object((const void *){pointer}) > {begin} && __cpa_DYNAMIC_OBJECT({pointer}) \
                      && !__CPROVER_POINTER_OFFSET({pointer})",
                     self.is_fresh(pointer, size, mode)
                 )
@@ -358,11 +343,10 @@ impl<'u, 'a> Conditions<'u, 'a> {
             let start =
                 format!("__CPROVER_POINTER_OBJECT({pointer}), __CPROVER_POINTER_OFFSET({pointer})");
             return match mode {
-                Mode::Assume => format!(
-                    "({pointer} = __cpa_allocate({size}), __cpa_add_fresh(__cpa_fresh, {start}, 0))"
-                ),
+                // A postcondition cannot name this object fresh, since it is older than the call.
+                Mode::Assume => format!("({pointer} = __cpa_allocate({size}), 1)"),
                 Mode::Assert(_) => format!(
-                    "__CPROVER_r_ok({range}) && __cpa_is_separate(__cpa_fresh, {start}, {size}, {may_share})"
+                    "__cpa_r_ok({range}) && __cpa_is_separate(__cpa_fresh, {start}, {size}, {may_share})"
                 ),
             };
         }
@@ -385,17 +369,12 @@ impl<'u, 'a> Conditions<'u, 'a> {
             };
             let others = String::from_iter((0..self.fresh).map(name).map(is_separate));
             format!(
-                "__CPROVER_r_ok({pointer}, {size}) && {others}({own} = (void *){pointer}, {own}_size = {size}, 1)"
+                "__cpa_r_ok({pointer}, {size}) && {others}({own} = (void *){pointer}, {own}_size = {size}, 1)"
             )
         };
         self.fresh += 1;
         holds
     }
-}
-
-/// An expression whose evaluation is not supported.
-fn unsupported(what: &str) -> String {
-    format!("(__cpa_unsupported(\"{what}\"), 0)")
 }
 
 /// The parts of an expression, if it is a quantifier with this keyword.
@@ -434,7 +413,35 @@ fn implication(unit: &Unit<'_>, at: ExprRef) -> Option<(ExprRef, ExprRef)> {
 
 /// The operands of the outermost conjunctions.
 fn conjuncts(unit: &Unit<'_>, formula: ExprRef) -> Vec<ExprRef> {
-    operands(unit, formula, Binary::And)
+    let split = |at| match strict_conjunction(unit, at) {
+        Some([left, right]) => [conjuncts(unit, left), conjuncts(unit, right)].concat(),
+        None => vec![at],
+    };
+    operands(unit, formula, Binary::And).into_iter().flat_map(split).collect()
+}
+
+/// The operands, if an expression is `a & b` for two truth values, of which one uses a pointer predicate.
+fn strict_conjunction(unit: &Unit<'_>, at: ExprRef) -> Option<[ExprRef; 2]> {
+    let Expr::Binary(Binary::BitAnd, left, right) = *unit.ast.expr(at) else { return None };
+    (is_truth(unit, at) && may_assign_pointer(unit, unit.ast.expr_range(at)))
+        .then_some([left, right])
+}
+
+/// Whether the value of an expression is always 0 or 1.
+fn is_truth(unit: &Unit<'_>, at: ExprRef) -> bool {
+    match *unit.ast.expr(at) {
+        Expr::Binary(Binary::BitAnd, left, right) => is_truth(unit, left) && is_truth(unit, right),
+        Expr::Binary(operator, ..) => {
+            operator.is_comparison() || matches!(operator, Binary::And | Binary::Or)
+        }
+        Expr::Cond(_, Some(yes), no) => is_truth(unit, yes) && is_truth(unit, no),
+        Expr::Unary(Unary::Not, _) | Expr::Number("0" | "1") => true,
+        _ => {
+            implication(unit, at).is_some()
+                || unit.call(at).is_some_and(|(name, _)| is_built_in(name))
+                || unit.model.type_of(at) == Type::Bool
+        }
+    }
 }
 
 /// The operands of the outermost uses of an associative operator, from left to right.

@@ -1,8 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The function definitions of which variants can be generated.
 
+use std::collections::BTreeMap;
+
 use c_sema::types::Type;
+use c_syntax::annotations::Annotation;
 use c_syntax::ast::{Declarator, Range};
+use c_syntax::mangling::MANGLED;
+use itertools::Itertools;
 
 use crate::code::{self, marker, quote_statements};
 use crate::region::Region;
@@ -22,6 +27,9 @@ pub(crate) struct Definition<'u, 'a> {
 impl<'u, 'a> Definition<'u, 'a> {
     pub(crate) fn of(unit: &'u Unit<'a>, function: &'u Function<'a>) -> Option<Self> {
         let body = unit.region(unit.ast.stmt_range(function.body?));
+        if unit.overridden.contains(function.name) {
+            return None;
+        }
         let mut declarator = function.declarator;
         while let Declarator::Pointer(inner, _) = declarator {
             declarator = inner;
@@ -62,4 +70,51 @@ impl<'u, 'a> Definition<'u, 'a> {
         }
         template + &quote_statements((done, self.body.range.1))
     }
+}
+
+/// Finds the definitions of which no variant may be generated, since linking or a substitution may put
+/// another one in their place. The calls of an inline function may use the definition in their own unit.
+pub(crate) fn find_overridden(units: &mut [Unit<'_>], substituted: &[String]) {
+    let is_substituted = |name: &str| {
+        let is_mangled = |other: &str| other.starts_with(MANGLED) && other.ends_with(name);
+        substituted.iter().any(|other| other == name || is_mangled(other))
+    };
+    let mut definitions = BTreeMap::<&str, usize>::new();
+    for function in units.iter().flat_map(|unit| &unit.functions) {
+        *definitions.entry(function.name).or_default() +=
+            usize::from(function.body.is_some() && !function.is_static);
+    }
+    for unit in units {
+        for function in unit.functions.iter().filter(|function| function.body.is_some()) {
+            let mut annotations = unit.ast.annotations.get(&function.range.0).into_iter().flatten();
+            let is_own = function.is_static || annotations.contains(&Annotation::Inline);
+            let is_redefined =
+                unit.declarations(function.name).filter(|it| it.body.is_some()).count() > 1;
+            if is_substituted(function.name)
+                || is_redefined
+                || !is_own && definitions[function.name] > 1
+            {
+                unit.overridden.insert(function.name);
+            }
+        }
+    }
+}
+
+/// The declarations of the parameters, if a declaration is a prototype with a fixed number of them.
+pub(crate) fn prototype(unit: &Unit<'_>, function: &Function<'_>) -> Option<String> {
+    if function.ty.unspecified || function.ty.variadic || function.is_static {
+        return None;
+    }
+    if function.ty.params.is_empty() {
+        return Some(String::new());
+    }
+    let (text, mut depth) = (&unit.source.text, 0);
+    let params = function.declarator.params()?;
+    let (first, last) = (params.first()?.at, params.last()?.at);
+    let end = text[last as usize..].find(';').map_or(text.len(), |length| last as usize + length);
+    let list = code::tokens(text, (first, end as u32)).take_while(|token| {
+        depth += i32::from(token.text == "(") - i32::from(token.text == ")");
+        depth >= 0
+    });
+    Some(code::spelling(list))
 }

@@ -4,6 +4,7 @@
 use c_syntax::ast::{Expr, ExprRef, Range, Unary};
 use c_syntax::contracts::{Clause, ClauseKind, Operand};
 use c_syntax::error::ParseError;
+use cfa::assertions::Claim;
 
 use crate::clauses;
 use crate::code::marker;
@@ -17,6 +18,11 @@ pub(crate) enum Extent {
     /// A local variable around a loop, whose address need not be taken.
     Local(String),
     Lvalue(String),
+    /// A bit-field of a structure, which is an lvalue.
+    BitField {
+        structure: String,
+        member: String,
+    },
     Bytes {
         start: String,
         size: String,
@@ -26,10 +32,10 @@ pub(crate) enum Extent {
 }
 
 impl Extent {
-    /// The type at its address, that address, and its size.
+    /// The type at its address, that address, and its size. For a bit-field they are those of its structure.
     pub(crate) fn parts(&self) -> (String, String, String) {
         match self {
-            Self::Local(place) | Self::Lvalue(place) => (
+            Self::Local(place) | Self::Lvalue(place) | Self::BitField { structure: place, .. } => (
                 format!("__typeof__({place})"),
                 format!("&({place})"),
                 format!("__cpa_size({place})"),
@@ -45,7 +51,7 @@ impl Extent {
     fn object(pointer: &str) -> Self {
         Self::Bytes {
             start: format!("(char *)({pointer}) - __CPROVER_POINTER_OFFSET({pointer})"),
-            size: format!("__CPROVER_OBJECT_SIZE({pointer})"),
+            size: format!("__cpa_OBJECT_SIZE({pointer})"),
         }
     }
 }
@@ -78,6 +84,8 @@ pub(crate) fn targets(unit: &Unit<'_>, clauses: &[Clause]) -> Result<Vec<Target>
         if is_in_function && unit.local(value).is_some() {
             targets.push(target(Extent::Local(unit.quote(value)), condition, String::new()));
         } else if let Some(extent) = extent(unit, value, kind) {
+            let is_of_function = !is_in_function && kind == ClauseKind::Assigns;
+            let extent = bit_field(unit, value).filter(|_| is_of_function).unwrap_or(extent);
             targets.push(target(extent, condition, String::new()));
         } else if !is_in_function && let Some(expansion) = Expansion::of(unit, value, kind) {
             let mut evaluation = expansion.evaluation(&condition);
@@ -94,6 +102,14 @@ pub(crate) fn targets(unit: &Unit<'_>, clauses: &[Clause]) -> Result<Vec<Target>
     Ok(targets)
 }
 
+/// The extent of an expression that names a bit-field.
+fn bit_field(unit: &Unit<'_>, at: ExprRef) -> Option<Extent> {
+    let Expr::Member { object, field, arrow } = *unit.ast.expr(at) else { return None };
+    unit.model.bit_width(at)?;
+    let structure = format!("{}({})", if arrow { "*" } else { "" }, unit.quote(object));
+    Some(Extent::BitField { structure, member: field.into() })
+}
+
 /// What an expression in a clause of some kind stands for; `None` if it is no target by itself.
 pub(crate) fn extent(unit: &Unit<'_>, at: ExprRef, kind: ClauseKind) -> Option<Extent> {
     if let Some((name, arguments)) = unit.call(at) {
@@ -105,9 +121,7 @@ pub(crate) fn extent(unit: &Unit<'_>, at: ExprRef, kind: ClauseKind) -> Option<E
             ("object_whole", [pointer], _) => Some(Extent::object(pointer)),
             ("object_from", [pointer], _) => Some(Extent::Bytes {
                 start: pointer.clone(),
-                size: format!(
-                    "__CPROVER_OBJECT_SIZE({pointer}) - __CPROVER_POINTER_OFFSET({pointer})"
-                ),
+                size: format!("__cpa_OBJECT_SIZE({pointer}) - __CPROVER_POINTER_OFFSET({pointer})"),
             }),
             ("object_upto", [start, size], _) | ("assignable", [start, size, _], _) => {
                 Some(Extent::Bytes { start: start.clone(), size: size.clone() })
@@ -152,11 +166,11 @@ impl Frame<'_, '_> {
                 if matches!(extent, Extent::Local(_)) {
                     return String::new();
                 }
-                let (ty, address, bytes) = extent.parts();
+                let ((ty, address, bytes), assert) = (extent.parts(), Claim::Target.function());
                 format!(
                     "{preparation} {ty} *{start} = 0; __CPROVER_size_t {size} = 0; \
                  if ({condition}) {{ {start} = {address}; {size} = {bytes}; \
-                 __CPROVER_assert(!{start} || __CPROVER_w_ok({start}, {size}), \"\"); }}"
+                 {assert}(!{start} || __cpa_w_ok({start}, {size})); }}"
                 )
             });
         bounded(self.unit, statements)
@@ -164,8 +178,9 @@ impl Frame<'_, '_> {
 
     /// Starts to check all writes against the targets of a function.
     pub(crate) fn open(&self) -> String {
-        let permits = self.each(|target, [start, size]| match target.extent {
+        let permits = self.each(|target, [start, size]| match &target.extent {
             Extent::Freed(_) => format!("__cpa_frame_may_free({start});"),
+            Extent::BitField { member, .. } => format!("__cpa_frame_may_write({start}->{member});"),
             _ => format!("__cpa_frame_may_write({start}, {size});"),
         });
         permits + "__cpa_frame_push();"
@@ -175,6 +190,7 @@ impl Frame<'_, '_> {
     pub(crate) fn havoc(&self) -> String {
         "__cpa_havoc_implicit();".to_owned() + &self.each(|target, [start, size]| match &target.extent {
             Extent::Local(_) | Extent::Lvalue(_) => format!("if ({start}) __cpa_havoc(*{start});"),
+            Extent::BitField { member, .. } => format!("if ({start}) __cpa_havoc({start}->{member});"),
             Extent::Bytes { .. } => format!("if ({start}) __cpa_havoc_bytes({start}, {size});"),
             Extent::Freed(_) => format!(
                 "{{ _Bool __cpa_frees; __cpa_havoc(__cpa_frees); if (__cpa_frees) __builtin_free({start}); }}"
@@ -187,7 +203,7 @@ impl Frame<'_, '_> {
         self.each(|target, [start, size]| match &target.extent {
             Extent::Local(name) => format!("__cpa_loop_assigns({name});"),
             Extent::Lvalue(_) => format!("__cpa_loop_assigns(*{start});"),
-            Extent::Bytes { .. } | Extent::Freed(_) => {
+            Extent::Bytes { .. } | Extent::Freed(_) | Extent::BitField { .. } => {
                 format!("__cpa_loop_assigns({start}, {size});")
             }
         })

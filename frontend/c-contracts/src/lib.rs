@@ -27,8 +27,8 @@
 //! | `unit`, `definitions`, `region` | a translation unit with its model; its functions; parts of their bodies |
 //! | `clauses` | rejecting malformed clauses |
 //! | `code`, `changes` | templates of generated code; the changes of the trees |
-//! | `conditions`, `frames` | conditions as assumptions and assertions; what may be written |
-//! | `predicates`, `target_functions` | functions of the program as pointer predicates and as targets |
+//! | `conditions`, `history`, `frames` | conditions as assumptions and assertions; the earlier values in them; what may be written |
+//! | `predicates`, `fresh_set`, `target_functions` | functions of the program as pointer predicates; the ranges that those name fresh; functions as targets |
 //! | `functions`, `stand_ins` | the function contracts that are used; enforcing them, and replacing calls |
 //! | `reach`, `prototypes` | what a function and its callees may do; what one without a body may do |
 //! | `termination` | bounds on the loops and the recursion that checked clauses run |
@@ -40,7 +40,9 @@ mod code;
 mod conditions;
 mod definitions;
 mod frames;
+mod fresh_set;
 mod functions;
+mod history;
 mod loops;
 mod predicates;
 mod prototypes;
@@ -90,6 +92,10 @@ pub struct Selection {
     pub replaces_all: bool,
     /// Whether loops are replaced by their contracts.
     pub applies_loops: bool,
+    /// Whether the first iteration of such a loop runs from the real state, as in CBMC.
+    pub peels_loops: bool,
+    /// The plain or mangled names of the functions that later changes remove or replace.
+    pub substituted: Vec<String>,
 }
 
 impl Selection {
@@ -165,7 +171,7 @@ impl Selection {
             for (unit, changes) in units.iter().zip(&mut *changes) {
                 // The numbers 0 and 1 are those of function contracts.
                 for (number, found) in (2..).zip(loops::find(unit)) {
-                    let carrier = loops::carrier(units, unit, &found, number);
+                    let carrier = loops::carrier(units, unit, &found, number, self.peels_loops);
                     changes.loops.push((found.stmt, carrier.map_err(|error| unit.locate(error))?));
                     options.has_frames = true;
                     options.has_inferred_frames |= !found.has(ClauseKind::Assigns);
@@ -173,9 +179,12 @@ impl Selection {
             }
         }
         // Only the contracts of functions may use these.
-        for (unit, changes) in units.iter_mut().zip(&mut *changes) {
-            unit.predicates = predicates::find(unit);
-            changes.definitions += &predicates::define(unit);
+        definitions::find_overridden(units, &self.substituted);
+        predicates::find(units);
+        let capacity = fresh_set::capacity(units);
+        units.iter_mut().for_each(|unit| unit.fresh_capacity = capacity);
+        for (unit, changes) in units.iter().zip(&mut *changes) {
+            changes.definitions += &predicates::define(units, unit);
             target_functions::define(unit, changes, options);
         }
         functions::apply(units, &selected, changes, options, notes)?;

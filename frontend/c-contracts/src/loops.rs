@@ -6,6 +6,7 @@ use c_sema::model::DeclarationKind;
 use c_syntax::ast::{Expr, ExprRef, Stmt, StmtRef};
 use c_syntax::contracts::{Clause, ClauseKind, Owner};
 use c_syntax::error::ParseError;
+use cfa::assertions::Claim;
 use itertools::Itertools;
 
 use crate::clauses;
@@ -16,8 +17,6 @@ use crate::predicates::IS_FRESH;
 use crate::reach;
 use crate::termination::bounded;
 use crate::unit::Unit;
-
-const ASSERT: Mode = Mode::Assert("__CPROVER_assert");
 
 /// What may change a local variable without assigning it.
 const HIDDEN_WRITES: [&str; 5] = [
@@ -65,6 +64,7 @@ pub(crate) fn carrier<'a>(
     unit: &Unit<'a>,
     found: &Loop<'a>,
     number: usize,
+    is_peeled: bool,
 ) -> Result<String, ParseError> {
     let (model, first) = (unit.model, found.clauses[0].range);
     let is_type = |id| model.declaration(id).kind == DeclarationKind::Typedef;
@@ -77,7 +77,7 @@ pub(crate) fn carrier<'a>(
             locals += &format!("int {name}; ");
         }
     }
-    let (marker, code) = (marker(first), code(units, unit, found, number)?);
+    let (marker, code) = (marker(first), code(units, unit, found, number, is_peeled)?);
     Ok(format!(
         "{marker}static void __cpa_clauses{number}(void) {{ {locals}{{ {code} __cpa_loop_end(); }} }}"
     ))
@@ -131,12 +131,15 @@ fn code<'a>(
     unit: &Unit<'a>,
     found: &Loop<'a>,
     number: usize,
+    is_peeled: bool,
 ) -> Result<String, ParseError> {
     let targets = frames::targets(unit, found.clauses)?;
     let is_inferred = !found.has(ClauseKind::Assigns);
     let (frame, mut conditions) =
         (Frame { unit, number, targets: &targets }, Conditions::new(unit, number));
-    let [base, assumed, step] = [ASSERT, Mode::Assume, ASSERT]
+    let modes =
+        [Mode::Assert(Claim::InvariantBase), Mode::Assume, Mode::Assert(Claim::InvariantStep)];
+    let [base, assumed, step] = modes
         .map(|mode| conditions.statements(clauses::of(found.clauses, ClauseKind::Invariant), mode));
     let variant = Variant::new(unit, found.clauses, number);
     let refusal = obstacle(unit, found).map(|what| format!("__cpa_unsupported(\"{what}\");"));
@@ -152,8 +155,9 @@ fn code<'a>(
         variant.declarations,
         frame.evaluate(),
         format!("{marker}__cpa_loop_entry({});", u8::from(is_inferred)),
+        if is_peeled { "__cpa_loop_peel();".into() } else { String::new() },
         frame.loop_targets(),
-        format!("if ({is_entered}) {{ {base} {marker}__cpa_havoc_implicit(); __cpa_loop_havoc();"),
+        format!("if ({is_entered}) {{ {base} {marker}__cpa_loop_havoc(); __cpa_havoc_implicit();"),
         format!("{assumed} {} }}", variant.saves),
         format!("__cpa_loop_step(); {step} {} {marker}__cpa_loop_begin();", variant.check),
     ]
@@ -192,7 +196,7 @@ impl Variant {
                 unit,
                 terms.iter().map(|(old, new)| format!("{marker}{old} = {new};")).join(" "),
             ),
-            check: bounded(unit, format!("{marker}__CPROVER_assert({is_less}, \"\");")),
+            check: bounded(unit, format!("{marker}{}({is_less});", Claim::Decrease.function())),
         }
     }
 }

@@ -2,8 +2,8 @@
 //! Functions that return a formula over pointer predicates, such as `is_list(p, n)`.
 //!
 //! Each gets a variant for each [`Mode`], and one for where it must hold, in which the returned expressions are translated like
-//! clauses. An assumed variant hands back the pointers that it has assigned. A predicate in any other
-//! place, such as the condition of an `if`, stays an unsupported call.
+//! clauses. An assumed variant hands back the pointers that it has assigned. A predicate that is assumed in any other
+//! place, such as the condition of an `if`, stays an unsupported call. Other units call the variants of an external function.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,7 +14,7 @@ use itertools::Itertools;
 use crate::clauses::{LOOP_ENTRY, OBEYS, OLD, RESULT};
 use crate::code::marker;
 use crate::conditions::{Conditions, Mode, POSTCONDITION, PRECONDITION, Position};
-use crate::definitions::Definition;
+use crate::definitions::{Definition, prototype};
 use crate::unit::Unit;
 
 /// The positions of the arguments that each predicate assigns if it is assumed.
@@ -30,28 +30,10 @@ const BUILT_IN: [(&str, Option<usize>); 5] = [
     ("__CPROVER_was_freed", None),
 ];
 
-/// The set of the ranges that have been named fresh, which is only known at run time. It holds no
-/// pointers, which would merge their regions. The loop is a `goto`, so that no unwinding bound applies.
-pub(crate) const FRESH_SET: &str = "# 1 \"<contracts>\"
-typedef __CPROVER_size_t __cpa_word;
-struct __cpa_fresh_set { __cpa_word begin, count, object[64], start[64], end[64]; };
-static _Bool __cpa_add_fresh(struct __cpa_fresh_set *set, __cpa_word object, __cpa_word start, __cpa_word size) {
-  if (set->count == 64) __cpa_unsupported(\"more than 64 fresh pointers in one contract\");
-  set->object[set->count] = object;
-  set->start[set->count] = start;
-  set->end[set->count] = start + size;
-  set->count++;
-  return 1;
+/// Whether a function is one of CBMC's pointer predicates.
+pub(crate) fn is_built_in(name: &str) -> bool {
+    BUILT_IN.iter().any(|&(built_in, _)| built_in == name)
 }
-static _Bool __cpa_is_separate(struct __cpa_fresh_set *set, __cpa_word object, __cpa_word start, __cpa_word size, _Bool may_share) {
-  __cpa_word at = 0;
-next:
-  if (at == set->count) return __cpa_add_fresh(set, object, start, size);
-  if (object == set->object[at] && (!may_share || start < set->end[at] && set->start[at] < start + size)) return 0;
-  at++;
-  goto next;
-}
-";
 
 /// Whether a formula names `is_fresh` or one of the unit's own predicates.
 pub(crate) fn may_use_is_fresh(unit: &Unit<'_>, formula: Range) -> bool {
@@ -71,30 +53,76 @@ pub(crate) fn variant(function: &str, mode: Mode, position: Position) -> String 
     let purpose = match mode {
         Mode::Assume if position == Position::Conjunct => "required",
         Mode::Assume => "assumed",
-        Mode::Assert(function) => function.trim_start_matches("__CPROVER_"),
+        Mode::Assert(claim) => claim.function().trim_start_matches("__cpa_"),
     };
     format!("__cpa_{purpose}_{function}")
 }
 
-/// The template of the variants of the predicates that a unit defines.
-pub(crate) fn define(unit: &Unit<'_>) -> String {
+/// Whether a unit has a predicate by a prototype, so that it calls the variants of another one.
+fn imports(unit: &Unit<'_>, name: &str) -> bool {
+    !unit.defines(name) && unit.declarations(name).any(|it| prototype(unit, it).is_some())
+}
+
+/// The unit whose variants of a predicate serve those that import it: the only one that defines it.
+fn exporter<'u, 'a>(units: &'u [Unit<'a>], name: &str) -> Option<&'u Unit<'a>> {
+    let is_external = |unit: &Unit<'_>| unit.declarations(name).all(|it| !it.is_static);
+    let only = units.iter().filter(|unit| unit.defines(name) && is_external(unit)).exactly_one();
+    only.ok().filter(|unit| unit.predicates.contains_key(name))
+}
+
+/// The template of the variants of the predicates that a unit defines, and of the prototypes of those
+/// that it imports.
+pub(crate) fn define(units: &[Unit<'_>], unit: &Unit<'_>) -> String {
     let (mut prototypes, mut bodies) = (String::new(), String::new());
-    for function in unit.predicates.keys().filter_map(|name| Definition::named(unit, name)) {
+    for &name in unit.predicates.keys() {
+        let definition = Definition::named(unit, name);
+        let is_exported = exporter(units, name).is_some_and(|it| std::ptr::eq(it, unit));
+        let storage = if definition.is_none() || is_exported { "" } else { "static" };
+        let declared = || unit.declarations(name).find_map(|it| Some((it, prototype(unit, it)?)));
+        let (function, params) = match &definition {
+            Some(definition) => (definition.function, definition.declarations.clone()),
+            None => declared().expect("it is imported"),
+        };
         let optional =
             [Mode::Assume, PRECONDITION, POSTCONDITION].map(|mode| (mode, Position::Positive));
         for (mode, position) in optional.into_iter().chain([(Mode::Assume, Position::Conjunct)]) {
-            let (header, body) = generate(unit, &function, mode, position);
+            let assigned = unit.predicates[name].iter().copied().filter(|_| mode == Mode::Assume);
+            let assigned = Vec::from_iter(assigned);
+            let mut all = ["struct __cpa_fresh_set *__cpa_fresh".to_owned()]
+                .into_iter()
+                .chain(assigned.iter().map(|at| format!("void **__cpa_out{at}")))
+                .chain((!params.is_empty()).then(|| params.clone()));
+            let (marker, variant) = (marker(function.range), variant(name, mode, position));
+            let header = format!("{marker}{storage} _Bool {variant}({})", all.join(", "));
             prototypes.extend([&header, ";"]);
-            bodies.extend([header, body]);
+            if let Some(definition) = &definition {
+                bodies.extend([header, body(unit, definition, &assigned, mode, position)]);
+            }
         }
     }
     prototypes + &bodies
 }
 
-/// The least set of functions that contains those which call a predicate.
-pub(crate) fn find<'a>(unit: &Unit<'a>) -> Predicates<'a> {
-    let mut known =
-        Predicates::from_iter(BUILT_IN.map(|(name, at)| (name, at.into_iter().collect())));
+/// Gives each unit its predicates: the least set of its functions that contains those which call one.
+pub(crate) fn find(units: &mut [Unit<'_>]) {
+    let mut has_grown = true;
+    while std::mem::take(&mut has_grown) {
+        for at in 0..units.len() {
+            let unit = &units[at];
+            let exported = units.iter().flat_map(|other| other.predicates.keys());
+            let imported = exported
+                .filter(|name| imports(unit, name))
+                .filter_map(|&name| Some((name, exporter(units, name)?.predicates[name].clone())));
+            let found = find_in(unit, imported.collect());
+            has_grown |= found != unit.predicates;
+            units[at].predicates = found;
+        }
+    }
+}
+
+/// The predicates of a unit, given those that it imports.
+fn find_in<'a>(unit: &Unit<'a>, mut known: Predicates<'a>) -> Predicates<'a> {
+    known.extend(BUILT_IN.map(|(name, at)| (name, at.into_iter().collect())));
     let definitions = unit.functions.iter().filter_map(|function| Definition::of(unit, function));
     let functions = Vec::from_iter(definitions.filter(can_be_copied));
     loop {
@@ -112,7 +140,7 @@ pub(crate) fn find<'a>(unit: &Unit<'a>) -> Predicates<'a> {
             }
         }
         if known == before {
-            known.retain(|name, _| BUILT_IN.iter().all(|(built_in, _)| built_in != name));
+            known.retain(|name, _| !is_built_in(name));
             return known;
         }
     }
@@ -125,30 +153,31 @@ fn can_be_copied(Definition { params, body, .. }: &Definition<'_, '_>) -> bool {
         && !body.mentions(&[OLD, LOOP_ENTRY, RESULT, OBEYS])
 }
 
-/// The header and the body of a variant.
-fn generate<'a>(
+/// The body of a variant, which hands back the parameters at the `assigned` positions.
+fn body<'a>(
     unit: &Unit<'a>,
     definition: &Definition<'_, 'a>,
+    assigned: &[usize],
     mode: Mode,
     position: Position,
-) -> (String, String) {
-    let Definition { function, params, body, declarations } = definition;
-    let name = function.name;
-    let assigned = if mode == Mode::Assume { &unit.predicates[name] } else { &BTreeSet::new() };
-    let own = ["struct __cpa_fresh_set *__cpa_fresh".to_owned()].into_iter();
-    let mut all = own
-        .chain(assigned.iter().map(|at| format!("void **__cpa_out{at}")))
-        .chain((!params.is_empty()).then(|| declarations.clone()));
-    let marker = marker(function.range);
-    let header =
-        format!("{marker}static _Bool {}({})", variant(name, mode, position), all.join(", "));
+) -> String {
+    let Definition { function, params, body, .. } = definition;
     let hand_back =
         assigned.iter().map(|&at| format!("*__cpa_out{at} = (void *){};", params[at])).join(" ");
-    let statements = definition.copy(body.stmts().filter_map(|at| {
-        let Stmt::Return(Some(value)) = *unit.ast.stmt(at) else { return None };
+    let mut replacements = Vec::new();
+    for at in body.stmts() {
+        let Stmt::Return(Some(value)) = *unit.ast.stmt(at) else { continue };
         let value = Conditions::returned(unit, value, mode, position);
         let template = format!("{{ __cpa_result = {value}; {hand_back} return __cpa_result; }}");
-        Some((unit.ast.stmt_range(at), template))
-    }));
-    (header, format!("{{ __typeof__({name}({})) __cpa_result; {statements} }}", params.join(", ")))
+        replacements.push((unit.ast.stmt_range(at), template));
+    }
+    // A built-in predicate that is checked is an ordinary condition, and so may stand anywhere.
+    let is_condition = |&at: &ExprRef| unit.call(at).is_some_and(|(name, _)| is_built_in(name));
+    for at in body.exprs().filter(|at| mode != Mode::Assume && is_condition(at)) {
+        replacements
+            .push((unit.ast.expr_range(at), Conditions::returned(unit, at, mode, position)));
+    }
+    replacements.sort_by_key(|&((start, _), _)| start);
+    let (name, statements) = (function.name, definition.copy(replacements));
+    format!("{{ __typeof__({name}({})) __cpa_result; {statements} }}", params.join(", "))
 }

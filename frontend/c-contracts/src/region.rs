@@ -43,6 +43,14 @@ impl<'u, 'a> Region<'u, 'a> {
         self.stmts().any(|at| is_wanted(self.unit.ast.stmt(at)))
     }
 
+    /// Whether it has a loop or a jump.
+    pub(crate) fn may_repeat(self) -> bool {
+        use Stmt::{DoWhile, For, Goto, GotoValue, While};
+        self.has_stmt(|it| {
+            matches!(it, While(..) | DoWhile(..) | For { .. } | Goto(_) | GotoValue(_))
+        })
+    }
+
     pub(crate) fn has_assembly(self) -> bool {
         self.has_expr(|expr| matches!(expr, Expr::Assembly(_)))
     }

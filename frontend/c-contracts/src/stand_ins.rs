@@ -194,8 +194,23 @@ impl<'a> Contract<'_, 'a> {
             reach::refusal_of_departure(units, self.unit, self.of(Ensures)),
             conditions.after_call(&ensures),
             reach::refusal_of_effects(units, self.unit, self.of(Ensures)),
+            self.refusal_of_leak_check(),
         ]
         .join(" "))
+    }
+
+    /// The statement that refuses to go on to a check for leaks, if that would find the objects which the
+    /// preconditions have made fresh. Those belong to the caller.
+    fn refusal_of_leak_check(&self) -> String {
+        let checks_leaks = self.unit.model.options().faults.iter().any(|fault| fault.is_leak());
+        if checks_leaks && self.requires_fresh() {
+            format!(
+                "{};",
+                code::unsupported("leak check with objects that a precondition makes fresh")
+            )
+        } else {
+            String::new()
+        }
     }
 
     /// The statement that refuses what follows an enforced call whose arguments a predicate has replaced.

@@ -4,7 +4,7 @@
 //! Each use gets a copy of the function, in which such a call stores its range in variables of its own.
 //! So a function must have no loop and no recursion. It runs in an empty frame, so it may write nothing.
 
-use c_syntax::ast::{ExprRef, Stmt};
+use c_syntax::ast::ExprRef;
 use c_syntax::contracts::ClauseKind;
 use cfa::Options;
 use itertools::Itertools;
@@ -49,12 +49,8 @@ impl Expansion {
         let function = Definition::named(unit, callee)?;
         let is_recursive =
             callers.iter().any(|&caller| unit.call(caller).is_some_and(|call| call.0 == callee));
-        let may_repeat = function.body.has_stmt(|stmt| {
-            use Stmt::{DoWhile, For, Goto, GotoValue, While};
-            matches!(stmt, While(..) | DoWhile(..) | For { .. } | Goto(_) | GotoValue(_))
-        });
         if is_recursive
-            || may_repeat
+            || function.body.may_repeat()
             || !function.returns_void()
             || callers.len() == MAX_DEPTH
             || !names_targets(unit, callee, MAX_DEPTH)

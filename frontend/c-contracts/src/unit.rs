@@ -65,8 +65,12 @@ pub(crate) struct Unit<'a> {
     pub(crate) callees: BTreeSet<ExprRef>,
     /// The offsets of the static locals that are not `const`.
     pub(crate) static_locals: Vec<u32>,
+    /// The functions that it defines, but whose calls may run another body.
+    pub(crate) overridden: BTreeSet<&'a str>,
     /// The functions that clauses can use as pointer predicates.
     pub(crate) predicates: Predicates<'a>,
+    /// The capacity of the set of fresh pointers that those use. It is the same in all units.
+    pub(crate) fresh_capacity: usize,
     /// Whether the code that clauses run counts its steps.
     pub(crate) counts_steps: bool,
 }
@@ -103,7 +107,9 @@ impl<'a> Unit<'a> {
             stmts,
             callees,
             static_locals,
+            overridden: BTreeSet::new(),
             predicates: BTreeMap::new(),
+            fresh_capacity: 0,
             counts_steps: false,
         }
     }
@@ -194,6 +200,12 @@ impl<'a> Unit<'a> {
 
     /// Adds the parentheses that a range cuts off to its template, as for `a) - b` in `(a) - b`.
     pub(crate) fn balanced(&self, range: Range, template: &str) -> String {
+        let (unopened, unclosed) = self.cut_parentheses(range);
+        format!("{}{template}{}", "(".repeat(unopened), ")".repeat(unclosed))
+    }
+
+    /// The numbers of the parentheses in a range that it does not open, and that it does not close.
+    pub(crate) fn cut_parentheses(&self, range: Range) -> (usize, usize) {
         let (mut unopened, mut unclosed) = (0, 0);
         for token in code::tokens(&self.source.text, range) {
             match token.text {
@@ -203,6 +215,6 @@ impl<'a> Unit<'a> {
                 _ => {}
             }
         }
-        format!("{}{template}{}", "(".repeat(unopened), ")".repeat(unclosed))
+        (unopened, unclosed)
     }
 }

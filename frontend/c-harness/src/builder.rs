@@ -32,8 +32,18 @@ struct Length {
 #[derive(Default)]
 struct Siblings {
     lengths: BTreeMap<usize, Length>,
-    /// For each array, the expression for its end and how assumptions refer to the array.
-    ends: BTreeMap<usize, (String, String)>,
+    arrays: BTreeMap<usize, Built>,
+}
+
+/// An array that has been built.
+#[derive(Clone)]
+struct Built {
+    /// The expression for its end.
+    end: String,
+    /// The expression for the number of its elements after the last pointer into it so far.
+    room: String,
+    /// How assumptions refer to it.
+    subject: String,
 }
 
 pub(crate) struct Builder<'u, 'a> {
@@ -137,12 +147,16 @@ impl<'u, 'a> Builder<'u, 'a> {
             (Role::Callback, Kind::Function(function)) => self.callback(place, function),
             (Role::Stream, _) => self.stream(place),
             (Role::End(array), _) => {
-                let Some((end, subject)) = siblings.ends.get(array).cloned() else {
+                let Some(Built { end, subject, .. }) = siblings.arrays.get(array).cloned() else {
                     return self.beyond_depth(place);
                 };
                 self.state(place, &format!("points to the end of the array of {subject}"));
                 self.store(place, &end)
             }
+            (Role::Within(array), _) => match siblings.arrays.get_mut(array) {
+                Some(array) => self.pointer_within(place, array),
+                None => self.beyond_depth(place),
+            },
             (Role::Object, Kind::Record(record)) if !place.is_new && self.is_recursive(*record) => {
                 self.link(place, target)
             }
@@ -156,16 +170,16 @@ impl<'u, 'a> Builder<'u, 'a> {
             }
             (Role::Array(array), _) => {
                 self.depth += u32::from(is_structure);
-                let end = self.array(place, target, array, siblings)?;
+                let built = self.array(place, target, array, siblings)?;
                 self.depth -= u32::from(is_structure);
-                siblings.ends.insert(at, (end, place.subject.clone()));
+                siblings.arrays.insert(at, built);
                 Ok(())
             }
             (Role::Cursor(array), Kind::Pointer(element)) => {
                 let cell = self.allocate(place, target, None)?;
                 let inner = cell.target(&target.writable());
-                let end = self.array(&inner, element, array, siblings)?;
-                siblings.ends.insert(at, (end, inner.subject));
+                let built = self.array(&inner, element, array, siblings)?;
+                siblings.arrays.insert(at, built);
                 self.publish(place, &cell)
             }
             _ => self.opaque(place, ""),

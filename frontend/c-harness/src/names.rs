@@ -25,6 +25,7 @@ const CAPACITIES: &[&str] = &["alloc", "allocated", "cap", "capacity"];
 const POSITIONS: &[&str] =
     &["i", "idx", "index", "off", "offset", "pos", "position", "start", "used"];
 const ENDS: &[&str] = &["end", "limit", "stop"];
+const CURSORS: &[&str] = &["cur", "current", "cursor", "next", "pos", "position", "ptr"];
 const HANDLES: &[&str] = &[
     "arg", "closure", "context", "cookie", "ctx", "handle", "opaque", "priv", "private", "self",
     "state", "stream", "ud", "user", "userdata",
@@ -71,6 +72,11 @@ impl Name {
 
     pub(crate) fn is_end(&self) -> bool {
         self.has(ENDS)
+    }
+
+    /// Whether a pointer of this name moves through an array.
+    pub(crate) fn is_cursor(&self) -> bool {
+        self.has(CURSORS)
     }
 
     /// Whether a `void *` of this name is passed on rather than accessed.

@@ -30,6 +30,8 @@ pub(crate) enum Role {
     Cursor(Array),
     /// The end of the array to which another pointer leads.
     End(usize),
+    /// A pointer into that array, or to its end, that lies before none of the earlier ones with this role.
+    Within(usize),
     Callback,
     Stream,
     /// A pointer to an object of which nothing is known.
@@ -141,6 +143,13 @@ impl<'a> Slot<'a> {
         self.is_length_value() || self.is_length_pointer()
     }
 
+    /// Whether this member is the length of the only array of its structure, wherever it stands.
+    fn is_size_of(&self, array: &Slot<'_>) -> bool {
+        self.name.is_length()
+            && self.ty.integer().is_some_and(|integer| integer.is_size)
+            && array.element().is_some_and(|element| !element.is_character())
+    }
+
     /// Whether this integer, which only follows an array, is its length for want of a better one.
     fn may_measure(&self, array: &Slot<'_>) -> bool {
         let is_input = array.element().is_some_and(|element| element.qualifiers.constant);
@@ -188,6 +197,7 @@ pub(crate) fn of_parameters(slots: &[Slot<'_>], declared: Vec<Option<Role>>) -> 
 /// The roles of the members of a structure.
 pub(crate) fn of_members(slots: &[Slot<'_>]) -> Vec<Role> {
     let mut pairing = Pairing { slots, roles: vec![None; slots.len()] };
+    pairing.windows();
     pairing.ranges_and_cursors();
     for array in pairing.open(|slot| slot.element().is_some()) {
         let name = &slots[array].name;
@@ -204,7 +214,9 @@ pub(crate) fn of_members(slots: &[Slot<'_>]) -> Vec<Role> {
     };
     let quantities = pairing.open(is_quantity);
     if let [array] = arrays[..]
-        && quantities.iter().any(|at| at.abs_diff(array) == 1)
+        && quantities
+            .iter()
+            .any(|&at| at.abs_diff(array) == 1 || slots[at].is_size_of(&slots[array]))
     {
         pairing.measure_member(array, &quantities);
     }
@@ -244,6 +256,32 @@ impl<'a> Pairing<'_, 'a> {
         let extent = Extent::Length(length);
         self.roles[array] = Some(Role::Array(Array { extent, is_terminated }));
         self.roles[length] = Some(Role::Length);
+    }
+
+    /// Finds members such as `T *start, *cursor, *end, *limit`, which point into one array in that order.
+    fn windows(&mut self) {
+        let slots = self.slots;
+        for first in self.open(|slot| slot.is_buffer() && !slot.name.is_end()) {
+            let is_inner = |slot: &&Slot<'_>| {
+                let targets = slot.ty.target().zip(slots[first].ty.target());
+                targets.is_some_and(|(own, element)| is_alike(own, element))
+                    && (slot.name.is_cursor() || slot.name.is_end())
+            };
+            let inner = Vec::from_iter(slots[first + 1..].iter().take_while(is_inner));
+            let Some(count @ 1..) = inner.iter().rposition(|slot| slot.name.is_end()) else {
+                continue;
+            };
+            // In `in, in_end, out_ptr, out_end` a new array follows the first end.
+            let has_one_array = inner[..count].iter().map(|slot| slot.name.is_end()).is_sorted();
+            if self.roles[first].is_some() || !has_one_array {
+                continue;
+            }
+            let last = first + 1 + count;
+            self.roles[first] =
+                Some(Role::Array(Array { extent: Extent::Any, is_terminated: false }));
+            self.roles[first + 1..last].fill(Some(Role::Within(first)));
+            self.roles[last] = Some(Role::End(first));
+        }
     }
 
     /// Finds `(T *begin, T *end)`, `(T **next, T *end)` and `(char **next, size_t *length)`.

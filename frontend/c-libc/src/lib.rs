@@ -34,7 +34,6 @@
 //! | `printf`, `scanf`, `sscanf`, `format` | formatted output and input |
 //! | `format_cases`, `translations` | formats that are not literals; `gettext` |
 //! | `math`, `builtins`, `bits`, `overflow`, `atomic` | `<math.h>`, `<stdbit.h>` and type-generic builtins |
-//! | `cprover`, `cprover_arrays` | CBMC's predicates, uninterpreted functions and functions on arrays |
 //! | `preconditions`, `format_checks`, `members` | checks of arguments |
 
 mod aliases;
@@ -44,8 +43,6 @@ mod builtins;
 mod callbacks;
 mod caller;
 mod conditions;
-mod cprover;
-mod cprover_arrays;
 mod declared;
 mod drafts;
 mod entries;
@@ -87,7 +84,6 @@ pub use c_syntax::usage::{Usage, usages};
 pub use callbacks::{call_back, refuse_own_system_call};
 pub use caller::{Call, Caller};
 pub use conditions::model_covers;
-pub use cprover::{compare_structures, cprover};
 pub use declared::imported_types;
 pub use drafts::draft_specification;
 pub use entries::{alias_for, entry_for, expand_entry, specifications};

@@ -9,7 +9,7 @@ use crate::error::ParseError;
 use crate::tokens::tokenize;
 
 /// CBMC's names of the checks that can be switched locally.
-const CHECKS: [(&str, &[Fault]); 8] = [
+const CHECKS: [(&str, &[Fault]); 9] = [
     ("signed-overflow", &[Fault::SignedOverflow, Fault::DivisionOverflow, Fault::ShiftOverflow]),
     ("unsigned-overflow", &[Fault::UnsignedOverflow]),
     ("conversion", &[Fault::LossyConversion, Fault::LossyCast, Fault::FloatToInteger]),
@@ -18,6 +18,7 @@ const CHECKS: [(&str, &[Fault]); 8] = [
     ("div-by-zero", &[Fault::DivisionByZero]),
     ("undefined-shift", &[Fault::ShiftCount, Fault::ShiftNegative]),
     ("pointer-overflow", &[Fault::PointerLeavesObject]),
+    ("pointer-primitive", &[Fault::InvalidPrimitive]),
 ];
 
 /// Whether each check that a pragma has named is on.

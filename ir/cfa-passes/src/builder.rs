@@ -154,6 +154,14 @@ impl<'m> Builder<'m> {
         self.module.temporary("tmp", ty, Scope::Local(self.module.graph.func(self.current)))
     }
 
+    /// A new variable that starts with a truth value.
+    pub(crate) fn flag(&mut self, initial: bool) -> VarId {
+        let (var, value) = (self.temporary(IntTy::INT), self.module.exprs.truth_const(initial));
+        self.module.vars[var.index()].ghost = true;
+        self.emit(Op::Assign { var, value });
+        var
+    }
+
     /// Any value of a type.
     pub(crate) fn havoc(&mut self, origin: HavocOrigin, ty: IntTy) -> ExprId {
         let var = self.temporary(ty);

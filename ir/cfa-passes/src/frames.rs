@@ -56,6 +56,8 @@ pub struct Frame {
     pub ends: Vec<usize>,
     /// What it permits, as evaluated when it begins.
     pub permits: Vec<Permit>,
+    /// If this holds when it would begin, the one before stays current.
+    pub unless: Option<ExprId>,
 }
 
 /// The permission to write some bytes, or to free an object.
@@ -65,6 +67,28 @@ pub struct Permit {
     pub start: ExprId,
     /// The number of bytes; `None` for freeing.
     pub size: Option<ExprId>,
+    /// A bit-field that may be written besides those bytes. For a write, the one to which the bytes belong.
+    pub bit_field: Option<BitField>,
+}
+
+/// A bit-field in memory.
+#[derive(Clone, Copy)]
+pub struct BitField {
+    /// The address of its storage unit.
+    pub unit: ExprId,
+    /// The width of that.
+    pub unit_bits: u32,
+    /// Its lowest bit there.
+    pub shift: u32,
+    /// Its own width.
+    pub width: u32,
+}
+
+impl BitField {
+    /// A number other than 0 that tells it from the other bit-fields at its address, and fits in 16 bits.
+    fn number(self) -> i128 {
+        ((self.unit_bits.ilog2() * 64 + self.shift) * 128 + self.width).into()
+    }
 }
 
 /// A comparison with the current frame.
@@ -81,6 +105,8 @@ struct Slot {
     object: VarId,
     start: VarId,
     end: VarId,
+    /// The [number](BitField::number) of a bit-field at `start`, or 0. It exists if any frame lists one.
+    bit_field: Option<VarId>,
 }
 
 /// All variables of the current frame.
@@ -96,8 +122,7 @@ pub(crate) fn instrument(module: &mut Module, annotations: &mut Annotations, sit
     let contracts = &annotations.loop_contracts;
     let plans = Plans::new(module, contracts, &annotations.long_jumps);
     let counts = frames.frames.iter().map(|frame| frame.permits.len());
-    let slots =
-        Slots::new(module, frames.state, counts.fold(plans.most_targets(contracts), usize::max));
+    let slots = Slots::new(module, &frames, counts.fold(plans.most_targets(contracts), usize::max));
     plans.apply(module, contracts, &slots, &mut frames, sites);
     // Where one edge ends several frames, the code that is inserted last runs first.
     for frame in &frames.frames {
@@ -113,25 +138,30 @@ pub(crate) fn instrument(module: &mut Module, annotations: &mut Annotations, sit
         let Op::Assign { var, mut value } = module.graph.edges[edge].op else {
             unreachable!("the front end emits an assignment for each test");
         };
-        Builder::before(module, edge, |code| {
-            value = slots.is_outside(code, needed.start, needed.size)
-        });
+        Builder::before(module, edge, |code| value = slots.is_outside(code, needed));
         module.graph.edges[edge].op = Op::Assign { var, value };
     }
 }
 
 impl Slots {
-    fn new(module: &mut Module, state: FrameState, count: usize) -> Self {
+    fn new(module: &mut Module, frames: &Frames, count: usize) -> Self {
+        let mut permits = frames.frames.iter().flat_map(|frame| &frame.permits);
+        let has_bit_fields = permits.any(|permit| permit.bit_field.is_some());
         let (word, value, mut ops) = (module.machine.size_type(), module.word(0), Vec::new());
         let mut variable = || {
             let var = module.ghost("(frame)", word, Scope::Global);
             ops.push(Op::Assign { var, value });
             var
         };
-        let slot = |_| Slot { object: variable(), start: variable(), end: variable() };
+        let slot = |_| Slot {
+            object: variable(),
+            start: variable(),
+            end: variable(),
+            bit_field: has_bit_fields.then(&mut variable),
+        };
         let slots = (0..count).map(slot).collect();
         Builder::at_startup(module, ops);
-        Self { state, slots }
+        Self { state: frames.state, slots }
     }
 
     /// Makes a frame the current one. Returns the operations that restore the one before.
@@ -155,24 +185,36 @@ impl Slots {
         for (at, slot) in self.slots.iter().enumerate() {
             let [object, start, end] = match frame.permits.get(at) {
                 None => [zero; 3],
-                Some(&Permit { start, size: None }) => {
+                Some(&Permit { start, size: None, .. }) => {
                     [code.query(Query::Object, start), one, zero]
                 }
-                Some(&Permit { start, size: Some(size) }) => {
+                Some(&Permit { start, size: Some(size), .. }) => {
                     let [object, offset] =
                         [Query::Object, Query::Offset].map(|query| code.query(query, start));
                     [object, offset, code.module.exprs.binary(BinOp::Add, offset, size)]
                 }
             };
             values.extend([(slot.object, object), (slot.start, start), (slot.end, end)]);
+            let bit_field = frame.permits.get(at).and_then(|permit| permit.bit_field);
+            let number = code.module.word(bit_field.map_or(0, BitField::number));
+            values.extend(slot.bit_field.map(|var| (var, number)));
         }
         let mut restoring = Vec::new();
-        for (var, value) in values {
+        for &(var, _) in &values {
             let saved = code.module.ghost("frame", word, Scope::Local(func));
             let old = code.module.read(var);
             code.emit(Op::Assign { var: saved, value: old });
-            code.emit(Op::Assign { var, value });
             restoring.push(Op::Assign { var, value: code.module.read(saved) });
+        }
+        let assign = |code: &mut Builder<'_>| {
+            values.into_iter().for_each(|(var, value)| code.emit(Op::Assign { var, value }));
+        };
+        match frame.unless {
+            Some(is_omitted) => {
+                let begins = code.module.exprs.not(is_omitted);
+                code.when(begins, assign);
+            }
+            None => assign(code),
         }
         restoring
     }
@@ -185,13 +227,12 @@ impl Slots {
         code.module.exprs.and(begin, is_listed)
     }
 
-    /// Whether the current frame forbids writing `size` bytes or, without a size, freeing an object.
-    pub(crate) fn is_outside(
-        &self,
-        code: &mut Builder<'_>,
-        pointer: ExprId,
-        size: Option<ExprId>,
-    ) -> ExprId {
+    /// Whether the current frame lacks a permission.
+    pub(crate) fn is_outside(&self, code: &mut Builder<'_>, needed: Permit) -> ExprId {
+        let Permit { start: pointer, size, bit_field } = needed;
+        let bit_field = bit_field.filter(|_| self.slots.iter().any(|it| it.bit_field.is_some()));
+        let bit_field =
+            bit_field.map(|it| (code.query(Query::Offset, it.unit), code.module.word(it.number())));
         let [object, offset] =
             [Query::Object, Query::Offset].map(|query| code.query(query, pointer));
         let module = &mut *code.module;
@@ -205,8 +246,9 @@ impl Slots {
         for slot in &self.slots {
             let [listed, start, end] =
                 [slot.object, slot.start, slot.end].map(|var| module.read(var));
+            let listed_bit_field = slot.bit_field.map(|var| module.read(var));
             let exprs = &mut module.exprs;
-            let is_covered = match size {
+            let mut is_covered = match size {
                 Some(size) => {
                     let limit = exprs.binary(BinOp::Add, offset, size);
                     let (from, to) =
@@ -215,6 +257,12 @@ impl Slots {
                 }
                 None => exprs.cmp(CmpOp::Lt, end, start),
             };
+            if let Some(((unit, number), listed)) = bit_field.zip(listed_bit_field) {
+                let (has_unit, has_number) =
+                    (exprs.cmp(CmpOp::Eq, unit, start), exprs.cmp(CmpOp::Eq, number, listed));
+                let is_listed = exprs.and(has_unit, has_number);
+                is_covered = exprs.or(is_covered, is_listed);
+            }
             let is_same = exprs.cmp(CmpOp::Eq, object, listed);
             let is_listed = exprs.and(is_same, is_covered);
             let is_other = exprs.not(is_listed);

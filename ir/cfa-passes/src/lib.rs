@@ -80,7 +80,7 @@ pub use callbacks::{AssumedCall, Callbacks, Effects, OpaqueCall};
 pub use cfa_analysis::memory::{Assumption, Escape};
 pub use cfa_shadow::{Local, Scopes};
 pub use firmware::Interrupts;
-pub use frames::{Frame, FrameKind, FrameState, FrameTest, Frames, Permit};
+pub use frames::{BitField, Frame, FrameKind, FrameState, FrameTest, Frames, Permit};
 pub use linker_symbols::describe_undefined;
 pub use literals::{Literal, OVERLAP_OF_LITERALS};
 pub use long_jumps::{JumpCall, LongJumps};

@@ -50,7 +50,8 @@ impl Instrumenter<'_> {
                     let exprs = &mut self.module.exprs;
                     let is_partial = exprs.cmp(CmpOp::Ne, mask, whole);
                     let is_torn = if has_masks { exprs.and(mask, is_partial) } else { whole };
-                    for op in self.in_any_placement(edge, var, mask, is_torn) {
+                    // The new bytes may equal those that an address has in another placement.
+                    for op in self.in_any_placement(edge, var, whole, is_torn) {
                         self.after(edge, op);
                     }
                 }

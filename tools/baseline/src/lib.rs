@@ -118,8 +118,10 @@ pub fn describe_obsolete(obsolete: &[Finding], limit: usize) -> Vec<String> {
     let places = Vec::from_iter(obsolete.iter().map(Finding::place).unique());
     let heading = match places.len() {
         0 => return Vec::new(),
-        1 => "1 line of the baseline has checks that are mended or gone:".to_owned(),
-        count => format!("{count} lines of the baseline have checks that are mended or gone:"),
+        1 => "1 line of the baseline has checks that are mended, reviewed or gone:".to_owned(),
+        count => {
+            format!("{count} lines of the baseline have checks that are mended, reviewed or gone:")
+        }
     };
     let mut rows = vec![heading];
     rows.extend(places.iter().take(limit).map(|place| format!("  {place}")));

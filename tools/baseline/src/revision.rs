@@ -4,6 +4,7 @@
 //! The other files are as they are now. So generated headers and compilation databases are there, and the
 //! same command works in the copy. A new C file is empty there: its findings must count as new.
 
+use std::collections::BTreeSet;
 use std::ffi::OsStr;
 use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
@@ -85,9 +86,30 @@ impl Checkout {
         self.copy.path().join(&self.directory)
     }
 
-    /// A text in which the absolute paths into the work tree lead into the copy instead.
+    /// A text in which the absolute paths into the work tree lead into the copy instead. That includes
+    /// those which get there through a symbolic link.
     pub fn redirected(&self, text: &str) -> String {
-        replace_directory(text, &self.original, self.copy.path())
+        let mut aliases = BTreeSet::new();
+        let words = text.split(|c: char| c.is_whitespace() || "\"'=,:".contains(c));
+        // An option may precede the path, as in `-I/include`.
+        let paths =
+            words.chain([text]).filter_map(|word| Some(Path::new(&word[word.find('/')?..])));
+        for alias in BTreeSet::from_iter(paths.flat_map(Path::ancestors)) {
+            if !alias.starts_with(&self.original)
+                && !aliases.iter().any(|(known, _): &(&Path, _)| alias.starts_with(known))
+                && let Ok(real) = alias.canonicalize()
+                && real.starts_with(&self.original)
+            {
+                aliases.insert((alias, real));
+            }
+        }
+        let resolve =
+            |text: String, (alias, real): (&Path, PathBuf)| replace_directory(&text, alias, &real);
+        replace_directory(
+            &aliases.into_iter().fold(text.into(), resolve),
+            &self.original,
+            self.copy.path(),
+        )
     }
 
     /// The inverse of [`Self::redirected`].

@@ -27,11 +27,16 @@ pub fn digest(parts: impl IntoIterator<Item = impl AsRef<[u8]>>) -> String {
     file_hash(&bytes)
 }
 
+/// A new file in a directory, which others may read as the umask permits.
+pub(crate) fn shared_temporary(directory: &Path) -> io::Result<tempfile::NamedTempFile> {
+    let permissions = std::os::unix::fs::PermissionsExt::from_mode(0o666);
+    tempfile::Builder::new().permissions(permissions).tempfile_in(directory)
+}
+
 pub(crate) struct Cache {
     directory: PathBuf,
     /// Identifies the build of the verifier.
     verifier: String,
-    digests: Digests,
 }
 
 impl Cache {
@@ -39,7 +44,7 @@ impl Cache {
         let at = |path: &Path, error| format!("{}: {error}", path.display());
         fs::create_dir_all(directory).map_err(|error| at(directory, error))?;
         let verifier = build_id(verifier).map_err(|error| at(verifier, error))?;
-        Ok(Self { directory: directory.into(), verifier, digests: Digests::default() })
+        Ok(Self { directory: directory.into(), verifier })
     }
 
     /// The key for some inputs and this build of the verifier.
@@ -57,10 +62,7 @@ impl Cache {
     pub(crate) fn put(&self, key: &str, value: &impl Serialize) {
         let write = || {
             let text = serde_json::to_string(value)?;
-            // Others may read it, as the umask permits.
-            let permissions = std::os::unix::fs::PermissionsExt::from_mode(0o666);
-            let mut file =
-                tempfile::Builder::new().permissions(permissions).tempfile_in(&self.directory)?;
+            let mut file = shared_temporary(&self.directory)?;
             write!(file, "{}\n{text}", digest([key, &text]))?;
             file.persist(self.directory.join(key))?;
             io::Result::Ok(())
@@ -75,9 +77,10 @@ impl Cache {
         &self,
         key: &str,
         directory: &Path,
+        digests: &Digests,
     ) -> Option<T> {
         let (snapshot, value): (Snapshot, T) = self.get(key)?;
-        snapshot.is_current(directory, &self.digests).then_some(value)
+        snapshot.is_current(directory, digests).then_some(value)
     }
 
     /// Stores the result of a command in `directory`, unless a dependency has changed since its start.

@@ -8,8 +8,11 @@ use std::path::{Path, PathBuf};
 
 use crate::outcome::Outcome;
 
-/// The tracefile for the proofs that have results.
-pub(crate) fn lcov(outcomes: &[Outcome<'_>]) -> String {
+/// For each line with code in a file, the number of proofs that may reach it.
+pub(crate) type Counts = BTreeMap<u32, usize>;
+
+/// The counts of each file, for the proofs that have results.
+pub(crate) fn by_file(outcomes: &[Outcome<'_>]) -> BTreeMap<PathBuf, Counts> {
     let outputs =
         || outcomes.iter().filter_map(|it| Some((&it.proof.directory, it.output.as_ref().ok()?)));
     let mut resolved = BTreeMap::new();
@@ -18,7 +21,7 @@ pub(crate) fn lcov(outcomes: &[Outcome<'_>]) -> String {
         let entry = resolved.entry(directory.join(file));
         entry.or_insert_with_key(|path| path.canonicalize().ok()).clone()
     };
-    let mut files = BTreeMap::<PathBuf, BTreeMap<u32, usize>>::new();
+    let mut files = BTreeMap::<PathBuf, Counts>::new();
     for (directory, output) in outputs() {
         for line in &output.coverage {
             let Some(path) = resolve(directory, &line.file) else { continue };
@@ -39,7 +42,12 @@ pub(crate) fn lcov(outcomes: &[Outcome<'_>]) -> String {
             }
         }
     }
-    let record = |(path, counts): (&PathBuf, &BTreeMap<u32, usize>)| {
+    files
+}
+
+/// The tracefile for those.
+pub(crate) fn lcov(files: &BTreeMap<PathBuf, Counts>) -> String {
+    let record = |(path, counts): (&PathBuf, &Counts)| {
         let lines =
             String::from_iter(counts.iter().map(|(line, count)| format!("DA:{line},{count}\n")));
         let hits = counts.values().filter(|&&count| count > 0).count();

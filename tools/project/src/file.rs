@@ -2,6 +2,7 @@
 //! The project file. Each setting stands for an option of the verifier.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::os::unix::ffi::OsStrExt;
 use std::path::{Path, PathBuf};
 
 use serde::Deserialize;
@@ -51,6 +52,8 @@ pub(crate) struct Proof {
     pub(crate) arguments: Vec<String>,
     /// Whether its settings have yet to be imported from a Makefile.
     pub(crate) has_makefile: bool,
+    /// The files that have been generated for that.
+    pub(crate) generated: Vec<PathBuf>,
     /// The settings of that without which it runs.
     pub(crate) not_honoured: BTreeSet<String>,
     /// Why it cannot be run.
@@ -58,6 +61,32 @@ pub(crate) struct Proof {
 }
 
 impl Proof {
+    /// Its limits on time and memory as a text, and its other arguments.
+    pub(crate) fn limits_and_other_arguments(&self) -> (String, Vec<&str>) {
+        const LIMITS: [&str; 2] = ["--timelimit", "--memlimit"];
+        let (mut others, mut all) = (Vec::new(), self.arguments.iter().map(String::as_str));
+        while let Some(argument) = all.next() {
+            match argument.split_once('=') {
+                Some((option, _)) if LIMITS.contains(&option) => {}
+                None if LIMITS.contains(&argument) => _ = all.next(),
+                _ => others.push(argument),
+            }
+        }
+        (format!("{:?}", LIMITS.map(|option| self.option(option))), others)
+    }
+
+    /// A path as seen from its directory. One stays absolute if the two share only the root.
+    pub(crate) fn relative_path(&self, file: &str) -> String {
+        let (Ok(directory), path) = (self.directory.canonicalize(), Path::new(file)) else {
+            return file.into();
+        };
+        let mut bases = directory.ancestors().filter(|base| base.parent().is_some()).enumerate();
+        let relative = bases.find_map(|(steps, base)| {
+            Some("../".repeat(steps) + &path.strip_prefix(base).ok()?.to_string_lossy())
+        });
+        relative.unwrap_or_else(|| file.into())
+    }
+
     /// The last value of an option such as `--cores`.
     pub(crate) fn option(&self, name: &str) -> Option<&str> {
         self.arguments.iter().enumerate().rev().find_map(|(at, argument)| {
@@ -69,30 +98,84 @@ impl Proof {
     }
 }
 
-/// The proofs whose Makefiles are in the subdirectories of a directory, or else in itself.
-fn discover(root: &Path) -> Result<Vec<Proof>, String> {
-    let at_root = |error: std::io::Error| format!("{}: {error}", root.display());
-    let entries = root.read_dir().map_err(at_root)?.map(|entry| Ok(entry?.path()));
-    let mut directories = entries.collect::<Result<Vec<_>, _>>().map_err(at_root)?;
-    directories.retain(|it| it.join("Makefile").exists());
-    if directories.is_empty() {
-        if !root.join("Makefile").exists() {
-            return Err(format!(
-                "{}: there is no Makefile in it or its subdirectories",
-                root.display()
-            ));
-        }
-        directories.push(root.canonicalize().map_err(at_root)?);
+/// The files by which the scripts of CBMC's suites recognise the directory of a proof.
+const MARKERS: [&str; 2] = ["cbmc-proof.txt", "cbmc-batch.yaml"];
+/// The files from which the script `prepare.py` of FreeRTOS generates Makefiles.
+const UNPREPARED: [&str; 2] = ["Makefile.json", "Configurations.json"];
+
+/// The names that `make` looks for, in its order.
+const MAKEFILES: [&str; 3] = ["GNUmakefile", "makefile", "Makefile"];
+
+/// The directories of the proofs at or below one. A Makefile above other proofs counts only with a marker.
+/// Links are followed, except to what has been `visited` or lies above that.
+fn proof_directories(
+    directory: &Path,
+    visited: &mut BTreeSet<PathBuf>,
+) -> Result<Vec<PathBuf>, String> {
+    let at_directory = |error: std::io::Error| format!("{}: {error}", directory.display());
+    let (real, mut found) = (directory.canonicalize().map_err(at_directory)?, Vec::new());
+    let is_covered = directory.is_symlink() && visited.iter().any(|it| it.starts_with(&real));
+    if is_covered || !visited.insert(real) {
+        return Ok(found);
     }
-    directories.sort();
-    let proof = |directory: PathBuf| Proof {
-        name: to_name(&directory.file_name().unwrap_or_default().to_string_lossy()),
-        place: directory.join("Makefile").display().to_string(),
-        directory,
-        has_makefile: true,
-        ..Proof::default()
-    };
-    Ok(directories.into_iter().map(proof).collect())
+    let entries = directory.read_dir().map_err(at_directory)?.map(|entry| Ok(entry?.path()));
+    let mut entries = entries.collect::<Result<Vec<_>, _>>().map_err(at_directory)?;
+    entries.retain(|it| {
+        it.is_dir() && !it.file_name().unwrap_or_default().as_bytes().starts_with(b".")
+    });
+    entries.sort_by_cached_key(|entry| (entry.is_symlink(), entry.clone()));
+    for entry in entries {
+        found.extend(proof_directories(&entry, visited)?);
+    }
+    let has = |names: &[&str]| names.iter().any(|name| directory.join(name).exists());
+    if has(&MARKERS) || found.is_empty() && (has(&MAKEFILES) || has(&UNPREPARED)) {
+        found.push(directory.into());
+    }
+    Ok(found)
+}
+
+/// The proofs whose Makefiles are in a directory or below it. That of `a/b` is named `a.b`.
+fn discover(root: &Path) -> Result<Vec<Proof>, String> {
+    let mut proofs = Vec::new();
+    for directory in proof_directories(root, &mut BTreeSet::new())? {
+        let mut names = MAKEFILES.iter().map(|name| directory.join(name));
+        let place = names.find(|it| it.exists()).unwrap_or_else(|| directory.join("Makefile"));
+        let relative = directory.strip_prefix(root).unwrap_or(&directory);
+        let mut name = relative.to_string_lossy().replace('/', ".");
+        if name.is_empty() {
+            let whole =
+                root.canonicalize().map_err(|error| format!("{}: {error}", root.display()))?;
+            name = whole.file_name().unwrap_or_default().to_string_lossy().into_owned();
+        }
+        let problem = (!place.exists()).then(|| {
+            format!(
+                "{}: a proof has no Makefile yet; run the suite's prepare.py first",
+                root.display()
+            )
+        });
+        proofs.push(Proof {
+            name: to_name(&name),
+            place: place.display().to_string(),
+            directory,
+            has_makefile: problem.is_none(),
+            problem,
+            ..Proof::default()
+        });
+    }
+    proofs.sort_by(|one, other| one.name.cmp(&other.name));
+    if let Some([one, other]) = proofs.windows(2).find(|pair| pair[0].name == pair[1].name) {
+        return Err(format!(
+            "{}: its proof has the name of {}; rename one",
+            other.place, one.place
+        ));
+    }
+    if proofs.is_empty() {
+        return Err(format!(
+            "{}: there is no Makefile in it or its subdirectories",
+            root.display()
+        ));
+    }
+    Ok(proofs)
 }
 
 /// A text with `_` for each character that the name of a proof cannot have.

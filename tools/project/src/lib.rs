@@ -14,19 +14,24 @@
 //! | Module | Contents |
 //! |---|---|
 //! | `file`, `discovery` | the project file, and the arguments of each proof |
-//! | `starter_kit`, `make` | the arguments for a Makefile of the CBMC starter kit |
-//! | `runner`, `description` | running one proof; what the verifier tells about it beforehand |
+//! | `starter_kit`, `cbmc_options` | the arguments for a Makefile of the CBMC starter kit, and for the options in it |
+//! | `make`, `litani` | running that Makefile and its jobs |
+//! | `runner`, `description`, `interruption` | running one proof; what the verifier tells about it beforehand; signals |
 //! | `cache`, `snapshot`, `relocation` | stored results; whether files have changed; moved code |
 //! | `slurm` | array jobs |
 //! | `outcome`, `acceptance` | what a result says; the findings that are known already |
-//! | `reports`, `sarif`, `coverage` | the table, JUnit and the HTML index; SARIF; LCOV |
+//! | `reports`, `index`, `sarif`, `coverage` | the table and JUnit; the HTML index; SARIF; LCOV |
 
 mod acceptance;
 mod cache;
+mod cbmc_options;
 mod coverage;
 mod description;
 mod discovery;
 mod file;
+mod index;
+mod interruption;
+mod litani;
 mod make;
 mod outcome;
 mod relocation;
@@ -52,13 +57,16 @@ use crate::cache::Cache;
 pub use crate::cache::digest;
 pub use crate::description::{Body, Dependencies, Description, Layout};
 use crate::file::Proof;
+pub use crate::interruption::Interruption;
+pub use crate::litani::{LITANI_OPTION, run_litani_job};
 use crate::outcome::{Outcome, Verdict};
-use crate::runner::Runner;
+use crate::runner::{NOT_RUN, Runner};
 
 /// Runs the proofs of a project file in parallel.
 ///
 /// Exit codes: 0 if all are proved or their findings are in the baseline; otherwise 2 if a proof cannot
-/// be run, 10 if a check is violated, or else 20. 1 for wrong arguments or a wrong project file.
+/// be run, 10 if a check is violated, or else 20. 1 for wrong arguments or a wrong project file. After SIGINT
+/// or SIGTERM the results so far are written, and the code is 130 or 143.
 #[derive(clap::Parser, Debug)]
 #[command(name = "cpa-verify", max_term_width = 100)]
 pub struct Args {
@@ -113,8 +121,15 @@ pub fn run(args: &Args, verifier: &Path) -> Result<u8, String> {
     let all = file::read(&args.project, verifier)?;
     let cache = args.cache.as_ref().map(|it| Cache::open(it, verifier)).transpose()?;
     let cache = cache.as_ref();
+    let interruption = &Interruption::watch()?;
+    let (writes_reports, digests) = (args.output_path.is_some(), Default::default());
+    let runner = Runner { verifier, cache, writes_reports, interruption, digests };
     let selected = select(&all, args)?.into_par_iter();
-    let proofs: Vec<_> = selected.map(|proof| complete(proof, args, cache)).collect();
+    let mut proofs: Vec<_> = selected.map(|proof| complete(proof, args, &runner)).collect();
+    starter_kit::refuse_conflicts(&mut proofs, verifier);
+    if let Some(code) = interruption.exit_code().filter(|_| args.slurm.is_some() || args.list) {
+        return Ok(code);
+    }
     if let Some(parts) = args.slurm {
         return print(&slurm::submit(&proofs, parts.get(), args)?).map(|()| 0);
     }
@@ -132,18 +147,22 @@ pub fn run(args: &Args, verifier: &Path) -> Result<u8, String> {
         (None, Some(path)) => Baseline::read(path).unwrap_or_default(),
         (None, None) => Baseline::default(),
     };
-    let runner = Runner { verifier, cache, writes_reports: args.output_path.is_some() };
     let outcomes = run_all(&proofs, &runner, args.jobs)?;
-    if args.write_baseline.is_some() {
+    // The checks that a signal has left open are no findings to accept.
+    let new_baseline = args.write_baseline.as_ref().filter(|_| interruption.exit_code().is_none());
+    if new_baseline.is_some() {
         baseline = acceptance::updated(&baseline, &outcomes, &all);
     }
     let acceptance = Acceptance::new(&baseline, &outcomes, &all);
     print(&reports::table(&outcomes, &acceptance, all.len()))?;
-    if let Some(path) = &args.write_baseline {
+    if let Some(path) = new_baseline {
         write(path, &baseline.to_string())?;
     }
     if let Some(directory) = &args.output_path {
         reports::write_all(directory, &outcomes, &acceptance)?;
+    }
+    if let Some(code) = interruption.exit_code() {
+        return Ok(code);
     }
     Ok(match outcomes.iter().map(|it| acceptance.judge(it)).max() {
         None | Some(Verdict::Proved) => 0,
@@ -165,10 +184,12 @@ fn select<'p>(all: &'p [Proof], args: &Args) -> Result<Vec<&'p Proof>, String> {
 }
 
 /// A proof with the settings of its Makefile and of the command line.
-fn complete(proof: &Proof, args: &Args, cache: Option<&Cache>) -> Proof {
+fn complete(proof: &Proof, args: &Args, runner: &Runner<'_>) -> Proof {
     let mut proof = proof.clone();
-    if proof.has_makefile
-        && let Err(message) = starter_kit::import(&mut proof, cache)
+    if runner.interruption.exit_code().is_some() {
+        proof.problem = Some(NOT_RUN.into());
+    } else if proof.has_makefile
+        && let Err(message) = starter_kit::import(&mut proof, runner.verifier, runner.cache)
     {
         proof.problem = Some(format!("{}: {message}", proof.place));
     }
@@ -194,7 +215,7 @@ fn run_all<'p>(
         progress.set_message(proof.name.clone());
         let outcome = runner.run(proof);
         progress.inc(1);
-        if outcome.time.is_some() {
+        if outcome.time.is_some() && runner.interruption.exit_code().is_none() {
             let (done, verdict) = (progress.position(), outcome.verdict().name());
             let line = format!("[{done}/{}] {}: {verdict}", proofs.len(), proof.name);
             // A closed standard error must not end the run.

@@ -7,8 +7,9 @@ use std::time::SystemTime;
 
 use crate::cache::{Cache, digest};
 use crate::description::Dependencies;
+use crate::snapshot::Digests;
 
-/// The output of `make` in a directory, or the last line of its errors.
+/// The output of `make` in a directory, or what has gone wrong.
 fn make(directory: &Path, arguments: &[&str]) -> Result<String, String> {
     let mut command = Command::new("make");
     command.args(["-s", "--no-print-directory"]).args(arguments).current_dir(directory);
@@ -16,45 +17,67 @@ fn make(directory: &Path, arguments: &[&str]) -> Result<String, String> {
     let output = output.map_err(|error| format!("cannot run make: {error}"))?;
     if !output.status.success() {
         let errors = String::from_utf8_lossy(&output.stderr);
-        return Err(errors.lines().last().unwrap_or("make has failed").into());
+        // The last line is that of `make`, and the one before it tends to have the cause.
+        let lines = Vec::from_iter(errors.lines());
+        let last = lines[lines.len().saturating_sub(2)..].join("; ");
+        return Err(if last.is_empty() { "make has failed".into() } else { last });
     }
     Ok(String::from_utf8_lossy(&output.stdout).into_owned())
 }
 
-/// Like [`make`], for a goal that prints variables after its prerequisites are made. The output may have further lines.
+/// What a run of `make` has done.
+pub(crate) struct Answer {
+    /// Its output, which may have further lines.
+    pub(crate) output: String,
+    /// The files whose recipes it has run, as the Makefile names them.
+    pub(crate) generated: Vec<String>,
+}
+
+/// Like [`make`], for a goal that prints variables after its prerequisites are made. The targets that
+/// are `ignored` are no files.
 pub(crate) fn query(
     directory: &Path,
     arguments: &[&str],
+    is_ignored: fn(&str) -> bool,
     cache: Option<&Cache>,
-) -> Result<String, String> {
-    let (Some(cache), Ok(absolute)) = (cache, directory.canonicalize()) else {
-        return make(directory, arguments);
-    };
-    let key = cache.key(["make", &format!("{absolute:?} {arguments:?}")]);
+) -> Result<Answer, String> {
+    let absolute = directory.canonicalize().unwrap_or_else(|_| directory.into());
+    let cache = cache.map(|it| (it, it.key(["make", &format!("{absolute:?} {arguments:?}")])));
     let environment = std::collections::BTreeMap::from_iter(std::env::vars_os());
     let environment = digest([format!("{environment:?}")]);
-    if let Some((known, output)) = cache.get_current::<(String, String)>(&key, directory)
+    // Another Makefile may generate a file at any time, so no digest is kept.
+    if let Some((cache, key)) = &cache
+        && let Some((known, output)) =
+            cache.get_current::<(String, String)>(key, directory, &Digests::default())
         && known == environment
     {
-        return Ok(output);
+        return Ok(Answer { output, generated: Vec::new() });
     }
     let start = SystemTime::now();
     let output = make(directory, &[&["--debug=v"], arguments].concat())?;
-    if let Some(dependencies) = dependencies(directory, &output) {
+    let remade = named(&output, "Must remake target '").filter(|name| !is_ignored(name));
+    let generated = Vec::from_iter(remade.map(String::from));
+    // A recipe may read files that its rule does not name.
+    if let Some((cache, key)) = cache.filter(|_| generated.is_empty())
+        && let Some(mut dependencies) = dependencies(directory, &output)
+    {
+        dependencies.candidates.retain(|name| !is_ignored(name));
         cache.put_current(&key, directory, dependencies, start, &(environment, &output));
     }
-    Ok(output)
+    Ok(Answer { output, generated })
+}
+
+/// The quoted names in the lines of a trace that start with a prefix.
+fn named<'t>(trace: &'t str, prefix: &'t str) -> impl Iterator<Item = &'t str> {
+    let rests = trace.lines().filter_map(move |line| line.trim_start().strip_prefix(prefix));
+    rests.filter_map(|rest| Some(rest.rsplit_once('\'')?.0))
 }
 
 /// The files that a trace of `make` names; `None` if a Makefile may depend on anything else.
 fn dependencies(directory: &Path, trace: &str) -> Option<Dependencies> {
     let trace = trace.replace("(don't care)", "");
-    let named = |prefix| {
-        let rests = trace.lines().filter_map(move |line| line.trim_start().strip_prefix(prefix));
-        rests.filter_map(|rest| Some(rest.rsplit_once('\'')?.0))
-    };
     let mut found = Dependencies::default();
-    for name in named("Reading makefile '") {
+    for name in named(&trace, "Reading makefile '") {
         match std::fs::read(directory.join(name)) {
             Ok(text) if is_pure(&String::from_utf8_lossy(&text)) => found.files.insert(name.into()),
             Ok(_) => return None,
@@ -62,7 +85,7 @@ fn dependencies(directory: &Path, trace: &str) -> Option<Dependencies> {
         };
     }
     // The prerequisites of generated Makefiles, and the names that take precedence.
-    let others = named("Considering target file '").chain(["GNUmakefile", "makefile"]);
+    let others = named(&trace, "Considering target file '").chain(["GNUmakefile", "makefile"]);
     found.candidates.extend(others.map(String::from));
     (!found.files.is_empty()).then_some(found)
 }
@@ -80,7 +103,9 @@ fn is_pure(text: &str) -> bool {
     let text = text.replace("\\\n", " ").replace("${", "$(").replace("$(call ", "$(");
     text.lines().filter(|line| !line.trim_start().starts_with('#')).all(|line| {
         let first = line.split_whitespace().next().unwrap_or_default();
-        let is_assigned_by_shell = !line.starts_with('\t') && line.contains("!=");
+        // Without a rule before it, a line that starts with a tab is no recipe.
+        let is_test = |before: &str| line.starts_with('\t') && before.contains(['[', '"', '\'']);
+        let is_assigned_by_shell = line.split_once("!=").is_some_and(|it| !is_test(it.0));
         let includes_pattern = first.ends_with("include") && line.contains(['*', '?', '[']);
         let looks_at_files =
             ["$(wildcard", "$(realpath", "$(file"].iter().any(|it| line.contains(it));
@@ -110,6 +135,7 @@ mod tests {
         for line in [
             "A = $(wildcard *.c)",
             "A != ls",
+            "\tA != ls",
             "A = $(call shell,ls)",
             "A = ${shell ls}",
             "A = $(shell echo *.c)",

@@ -12,6 +12,7 @@ use serde_json::Value;
 use crate::description::Body;
 use crate::file::Proof;
 use crate::relocation::Relocation;
+use crate::sarif;
 
 /// What a run of the verifier has written.
 #[derive(Serialize, Deserialize)]
@@ -24,6 +25,8 @@ pub(crate) struct Output {
     pub(crate) is_report_older: bool,
     pub(crate) coverage: Vec<CoveredLine>,
     pub(crate) unreached: Vec<Body>,
+    /// Whether a signal has ended the run.
+    pub(crate) is_interrupted: bool,
 }
 
 /// The properties of a run that a project needs.
@@ -49,7 +52,15 @@ impl Output {
             is_report_older: false,
             coverage,
             unreached: Vec::new(),
+            is_interrupted: false,
         })
+    }
+
+    /// Whether a run with other limits would tell no more, since no check is open.
+    pub(crate) fn is_finished(&self) -> bool {
+        let is_decided = VerdictLine::parse(&self.properties.verdict) != Some(VerdictLine::Unknown);
+        let is_violation = |result: &Value| result["kind"] == "fail";
+        is_decided && sarif::items(&self.run["results"]).all(is_violation)
     }
 
     /// Moves all places but those in the report. Returns `None` if the new place of one is not known.
@@ -62,8 +73,8 @@ impl Output {
 
     /// The warnings, and last the reason for UNKNOWN.
     pub(crate) fn notifications(&self) -> impl Iterator<Item = &str> {
-        let all = self.run["invocations"][0]["toolExecutionNotifications"].as_array();
-        all.into_iter().flatten().filter_map(|it| it["message"]["text"].as_str())
+        let all = sarif::items(&self.run["invocations"][0]["toolExecutionNotifications"]);
+        all.filter_map(|it| it["message"]["text"].as_str())
     }
 }
 
@@ -125,6 +136,13 @@ impl Outcome<'_> {
         self.output.as_ref().map(|output| output.properties.lines).unwrap_or_default()
     }
 
+    /// What its result assumes, without the places at which that is first needed.
+    pub(crate) fn assumptions(&self) -> impl Iterator<Item = &str> {
+        let all =
+            self.output.iter().flat_map(|it| sarif::items(&it.run["properties"]["assumptions"]));
+        all.filter_map(|assumption| assumption.as_str()?.split(" (first at ").next())
+    }
+
     /// The contracts that it enforces, or that replace calls in it.
     pub(crate) fn contracts(&self) -> impl Iterator<Item = &UsedContract> {
         self.output.iter().flat_map(|output| &output.properties.contracts)
@@ -139,23 +157,34 @@ impl Outcome<'_> {
                 return vec![Problem { verdict: Verdict::Error, finding: None, message }];
             }
         };
+        // A callback that is assumed not to run has open checks, on which TRUE does not depend.
+        if self.verdict() == Verdict::Proved {
+            return Vec::new();
+        }
         let reason = output.notifications().last().unwrap_or("it is not proved");
         let of_run = Finding::deserialize(&output.run["properties"]["finding"]);
         let mut problems = Vec::from_iter(of_run.map(|it| self.problem(it, reason.into())));
-        let results = output.run["results"].as_array().into_iter().flatten();
+        let results = sarif::items(&output.run["results"]);
         for result in results.filter(|result| result["suppressions"].is_null()) {
             let findings = Vec::deserialize(&result["properties"]["findings"]);
             let findings = findings.expect("the verifier gives each result its findings");
             problems.extend(findings.into_iter().map(|it| self.problem(it, message(result))));
         }
-        problems.sort_by_key(|problem| std::cmp::Reverse(problem.verdict));
+        // An unsupported construct tends to be the cause of the other open checks.
+        let is_cause =
+            |it: &Problem| it.finding.as_ref().is_some_and(|it| it.rule == "unsupported");
+        problems.sort_by_key(|problem| std::cmp::Reverse((problem.verdict, is_cause(problem))));
         problems
     }
 
     fn problem(&self, finding: Finding, message: String) -> Problem {
         let is_violation = finding.severity == Severity::Violated;
         let verdict = if is_violation { Verdict::Violated } else { Verdict::Open };
-        let finding = Finding { proof: self.proof.name.clone(), ..finding };
+        let mut finding = Finding { proof: self.proof.name.clone(), ..finding };
+        // A Makefile names its sources by absolute paths, which another checkout does not have.
+        for line in [&mut finding.line].into_iter().chain(&mut finding.call) {
+            line.file = self.proof.relative_path(&line.file);
+        }
         Problem { verdict, finding: Some(finding), message }
     }
 }
@@ -165,5 +194,5 @@ fn message(result: &Value) -> String {
     let location = &result["locations"][0]["physicalLocation"];
     let uri = location["artifactLocation"]["uri"].as_str().unwrap_or_default();
     let text = result["message"]["text"].as_str().unwrap_or_default();
-    format!("{}:{}: {text}", uri.trim_start_matches("file://"), location["region"]["startLine"])
+    format!("{}:{}: {text}", report::sarif::path_of(uri), location["region"]["startLine"])
 }

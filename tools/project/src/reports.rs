@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The results of all proofs: as a table, in JUnit's XML, and as a page.
+//! The results of all proofs: as a table, and in JUnit's XML.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -8,21 +8,22 @@ use comfy_table::CellAlignment;
 use quick_xml::escape::escape;
 
 use crate::acceptance::Acceptance;
-use crate::outcome::{Lines, Outcome, Output, Verdict};
-use crate::{coverage, sarif};
+use crate::outcome::{Lines, Outcome, Output, Problem, Verdict};
+use crate::{coverage, index, sarif};
 
 /// The most findings of one proof that are printed.
 const MAX_FINDINGS: usize = 3;
+/// The same in JUnit and in the index.
+pub(crate) const MAX_WRITTEN_FINDINGS: usize = 50;
+/// The most assumptions that are printed.
+const MAX_ASSUMPTIONS: usize = 20;
 /// The most lines with obsolete findings that are printed.
 const MAX_OBSOLETE: usize = 12;
 
-/// What precedes a report from the cache whose files have been edited since.
-const OLDER_REPORT: &str = "<p><b>This report shows the files as they were when the proof ran. \
-    The code that it reaches is the same now, but may have moved; results.sarif has its places.</b></p>";
+pub(crate) const HEADINGS: [&str; 7] =
+    ["Proof", "Result", "proved", "violated", "open", "assumed", "time"];
 
-const HEADINGS: [&str; 6] = ["Proof", "Result", "proved", "violated", "open", "time"];
-
-fn cells(outcome: &Outcome<'_>) -> [String; 6] {
+pub(crate) fn cells(outcome: &Outcome<'_>) -> [String; 7] {
     let Lines { proved, violated, open, .. } = outcome.lines();
     [
         outcome.proof.name.clone(),
@@ -30,6 +31,7 @@ fn cells(outcome: &Outcome<'_>) -> [String; 6] {
         proved.to_string(),
         violated.to_string(),
         open.to_string(),
+        outcome.assumptions().count().to_string(),
         outcome.time.map_or("cached".into(), |time| format!("{:.1} s", time.as_secs_f64())),
     ]
 }
@@ -54,39 +56,79 @@ fn unproved_contracts(outcomes: &[Outcome<'_>]) -> BTreeSet<String> {
     lines
 }
 
+/// The messages of the first so many problems, and the number of the others.
+pub(crate) fn messages(problems: &[Problem], most: usize) -> Vec<String> {
+    let mut lines = Vec::from_iter(problems.iter().take(most).map(|it| it.message.clone()));
+    if problems.len() > most {
+        lines.push(format!("and {} more checks", problems.len() - most));
+    }
+    lines
+}
+
+/// What a proof says besides its findings, such as that it is vacuous.
+pub(crate) fn warnings<'o>(
+    outcome: &'o Outcome<'_>,
+    acceptance: &'o Acceptance,
+) -> impl Iterator<Item = &'o str> {
+    let findings = acceptance.new_problems(outcome);
+    let all = outcome.output.iter().flat_map(Output::notifications);
+    all.filter(|&text| findings.iter().all(|finding| !finding.message.ends_with(text)))
+}
+
+/// A line for each assumption, with the proofs that make it. The rarest come first.
+fn assumptions(outcomes: &[Outcome<'_>]) -> Vec<String> {
+    let mut proofs = BTreeMap::<&str, Vec<&str>>::new();
+    for outcome in outcomes {
+        for assumption in outcome.assumptions() {
+            proofs.entry(assumption).or_default().push(&outcome.proof.name);
+        }
+    }
+    // The contracts have lines of their own, unless they are proved.
+    proofs.retain(|assumption, _| !assumption.ends_with("' satisfies its contract"));
+    let mut all = Vec::from_iter(proofs);
+    all.sort_by_key(|(_, names)| names.len());
+    let line = |(text, names): &(&str, Vec<&str>)| format!("Assumed in {}: {text}", some_of(names));
+    let mut lines = Vec::from_iter(all.iter().take(MAX_ASSUMPTIONS).map(line));
+    if let more @ 1.. = all.len() - lines.len() {
+        lines.push(format!("And {more} more assumptions; --output-path writes all"));
+    }
+    lines
+}
+
+/// The first of some names, and the number of the others.
+fn some_of(names: &[&str]) -> String {
+    match names.len() - 1 {
+        0 => names[0].into(),
+        more => format!("{} and {more} more", names[0]),
+    }
+}
+
+/// A line for each setting without which proofs have run, and for each contract that is not proved.
+pub(crate) fn caveats(outcomes: &[Outcome<'_>]) -> Vec<String> {
+    let mut settings = BTreeMap::new();
+    for setting in outcomes.iter().flat_map(|outcome| &outcome.proof.not_honoured) {
+        *settings.entry(setting).or_insert(0) += 1;
+    }
+    let line = |(setting, count)| format!("Not honoured: {setting} (in {count} of these proofs)");
+    settings.into_iter().map(line).chain(unproved_contracts(outcomes)).collect()
+}
+
 /// The lines below the table; `total` is the number of proofs in the project.
 fn conclusion(outcomes: &[Outcome<'_>], acceptance: &Acceptance, total: usize) -> Vec<String> {
     let mut lines = Vec::new();
     let mut errors = BTreeMap::<_, Vec<_>>::new();
     for outcome in outcomes {
         if let Err(error) = &outcome.output {
-            errors.entry(error).or_default().push(&outcome.proof.name);
+            errors.entry(error).or_default().push(outcome.proof.name.as_str());
             continue;
         }
-        let (name, findings) = (&outcome.proof.name, acceptance.new_problems(outcome));
-        lines
-            .extend(findings.iter().take(MAX_FINDINGS).map(|it| format!("{name}: {}", it.message)));
-        if findings.len() > MAX_FINDINGS {
-            lines.push(format!("{name}: and {} more checks", findings.len() - MAX_FINDINGS));
-        }
-        let warnings = outcome.output.iter().flat_map(Output::notifications);
-        let warnings = warnings.filter(|&text| findings.iter().all(|it| it.message != text));
-        lines.extend(warnings.map(|warning| format!("{name}: {warning}")));
+        let findings = messages(acceptance.new_problems(outcome), MAX_FINDINGS);
+        let all = findings.iter().map(String::as_str).chain(warnings(outcome, acceptance));
+        lines.extend(all.map(|text| format!("{}: {text}", outcome.proof.name)));
     }
-    lines.extend(errors.iter().map(|(error, names)| match names.len() - 1 {
-        0 => format!("{}: {error}", names[0]),
-        more => format!("{} and {more} more: {error}", names[0]),
-    }));
-    let mut settings = BTreeMap::new();
-    for setting in outcomes.iter().flat_map(|outcome| &outcome.proof.not_honoured) {
-        *settings.entry(setting).or_insert(0) += 1;
-    }
-    lines.extend(
-        settings.iter().map(|(setting, count)| {
-            format!("Not honoured: {setting} (in {count} of these proofs)")
-        }),
-    );
-    lines.extend(unproved_contracts(outcomes));
+    lines.extend(errors.iter().map(|(error, names)| format!("{}: {error}", some_of(names))));
+    lines.extend(assumptions(outcomes));
+    lines.extend(caveats(outcomes));
     lines.extend(baseline::describe_obsolete(&acceptance.obsolete, MAX_OBSOLETE));
     for outcome in outcomes {
         if let reviewed @ 1.. = outcome.lines().reviewed {
@@ -124,8 +166,8 @@ pub(crate) fn table(outcomes: &[Outcome<'_>], acceptance: &Acceptance, total: us
 fn junit(outcomes: &[Outcome<'_>], acceptance: &Acceptance) -> String {
     let case = |outcome: &Outcome<'_>| {
         let findings = acceptance.new_problems(outcome);
-        let details = Vec::from_iter(findings.iter().map(|it| it.message.as_str())).join("\n");
-        let body = findings.first().map_or(String::new(), |first| {
+        let details = messages(findings, MAX_WRITTEN_FINDINGS).join("\n");
+        let mut body = findings.first().map_or(String::new(), |first| {
             let element = if first.verdict == Verdict::Error { "error" } else { "failure" };
             let (kind, message) = (first.verdict.name(), escape(&first.message));
             format!(
@@ -133,6 +175,14 @@ fn junit(outcomes: &[Outcome<'_>], acceptance: &Acceptance) -> String {
                 escape(&details)
             )
         });
+        let assumed = outcome.assumptions().map(|text| format!("Assumed: {text}\n"));
+        let not_honoured =
+            outcome.proof.not_honoured.iter().map(|it| format!("Not honoured: {it}\n"));
+        let warnings = warnings(outcome, acceptance).map(|text| format!("Warning: {text}\n"));
+        let remarks = String::from_iter(warnings.chain(not_honoured).chain(assumed));
+        if !remarks.is_empty() {
+            body += &format!("<system-out>{}</system-out>", escape(&remarks));
+        }
         let (name, time) = (&outcome.proof.name, outcome.time.unwrap_or_default().as_secs_f64());
         format!(
             "  <testcase classname=\"proofs\" name=\"{name}\" time=\"{time:.3}\">{body}</testcase>\n"
@@ -149,34 +199,6 @@ fn junit(outcomes: &[Outcome<'_>], acceptance: &Acceptance) -> String {
     )
 }
 
-/// The name and the text of the page of a proof.
-fn report(outcome: &Outcome<'_>) -> Option<(String, String)> {
-    let output = outcome.output.as_ref().ok()?;
-    let notice = if output.is_report_older { OLDER_REPORT } else { "" };
-    let page = output.report.as_ref()?.replacen("<body>", &format!("<body>{notice}"), 1);
-    Some((format!("proof-{}.html", outcome.proof.name), page))
-}
-
-fn index(outcomes: &[Outcome<'_>], acceptance: &Acceptance) -> String {
-    let row = |outcome: &Outcome<'_>| {
-        let mut cells = cells(outcome);
-        if let Some((file, _)) = report(outcome) {
-            cells[0] = format!("<a href=\"{file}\">{}</a>", cells[0]);
-        }
-        format!("<tr class=\"{}\"><td>{}\n", outcome.verdict().name(), cells.join("<td>"))
-    };
-    let remarks = conclusion(outcomes, acceptance, outcomes.len());
-    format!(
-        "<!DOCTYPE html>\n<html lang=\"en\"><meta charset=\"utf-8\"><title>Proofs</title>\n<style>\
-         body {{ font-family: sans-serif; margin: 2em }} td, th {{ padding: .2em 1em; text-align: left }} \
-         .FALSE, .ERROR {{ background: #fdd }} .UNKNOWN {{ background: #ffd }}</style>\n\
-         <h1>Proofs</h1>\n<table><tr><th>{}\n{}</table>\n{}",
-        HEADINGS.join("<th>"),
-        String::from_iter(outcomes.iter().map(row)),
-        String::from_iter(remarks.iter().map(|line| format!("<p>{}\n", escape(line))))
-    )
-}
-
 pub(crate) fn write_all(
     directory: &Path,
     outcomes: &[Outcome<'_>],
@@ -184,11 +206,12 @@ pub(crate) fn write_all(
 ) -> Result<(), String> {
     std::fs::create_dir_all(directory)
         .map_err(|error| format!("{}: {error}", directory.display()))?;
-    for (file, page) in outcomes.iter().filter_map(report) {
+    for (file, page) in outcomes.iter().filter_map(index::page_of_proof) {
         crate::write(&directory.join(file), &page)?;
     }
-    crate::write(&directory.join("coverage.info"), &coverage::lcov(outcomes))?;
+    let coverage = coverage::by_file(outcomes);
+    crate::write(&directory.join("coverage.info"), &coverage::lcov(&coverage))?;
     crate::write(&directory.join("junit.xml"), &junit(outcomes, acceptance))?;
     crate::write(&directory.join("results.sarif"), &sarif::log(outcomes))?;
-    crate::write(&directory.join("index.html"), &index(outcomes, acceptance))
+    crate::write(&directory.join("index.html"), &index::page(outcomes, acceptance, &coverage))
 }

@@ -3,7 +3,8 @@
 //!
 //! The cache has two levels. The first is keyed by the arguments, and holds while no file has changed;
 //! it needs no process. The second is keyed by the digest of the code that the proof reaches, which the
-//! verifier prints before it starts the analysis.
+//! verifier prints before it starts the analysis. The limits are a part of the keys only for a result with an
+//! open check.
 
 use std::collections::BTreeMap;
 use std::fs::File;
@@ -16,20 +17,27 @@ use report::verdict::EXIT_VIOLATED;
 use serde::{Deserialize, Serialize};
 use tempfile::TempDir;
 
-use crate::cache::Cache;
+use crate::cache::{Cache, digest};
 use crate::description::{Description, Layout};
 use crate::file::Proof;
+use crate::interruption::{Interruption, was_interrupted};
 use crate::outcome::{Outcome, Output};
 use crate::relocation::Relocation;
-use crate::snapshot::change_time;
+use crate::snapshot::{Digests, change_time};
 
 /// The compiler may heed the environment variables whose names have one of these parts.
 const COMPILER_VARIABLES: [&str; 6] = ["PATH", "FLAGS", "CC", "CLANG", "SDK", "SYSROOT"];
+
+/// The error of a proof whose turn comes after a signal.
+pub(crate) const NOT_RUN: &str = "not run, because of a signal";
 
 pub(crate) struct Runner<'a> {
     pub(crate) verifier: &'a Path,
     pub(crate) cache: Option<&'a Cache>,
     pub(crate) writes_reports: bool,
+    pub(crate) interruption: &'a Interruption,
+    /// Those of the files, which no longer change once the sources are generated.
+    pub(crate) digests: Digests,
 }
 
 /// An entry of the second level.
@@ -57,21 +65,28 @@ impl Runner<'_> {
         let (start, mut is_cached) = (Instant::now(), false);
         let output = match &proof.problem {
             Some(problem) => Err(problem.clone()),
-            None => {
-                self.output(proof, &mut is_cached).map_err(|it| format!("{}: {it}", proof.place))
-            }
+            None => self.output(proof, &mut is_cached).map_err(|error| match &*error {
+                NOT_RUN => error,
+                _ => format!("{}: {error}", proof.place),
+            }),
         };
         Outcome { proof, output, time: (!is_cached).then(|| start.elapsed()) }
     }
 
     fn output(&self, proof: &Proof, is_cached: &mut bool) -> Result<Output, String> {
-        let directory = &proof.directory;
-        let first_level = self.cache.map(|cache| (cache, self.key_of_arguments(cache, proof)));
-        if let Some(output) =
-            first_level.as_ref().and_then(|(cache, key)| cache.get_current(key, directory))
-        {
+        let (directory, (limits, arguments)) =
+            (&proof.directory, proof.limits_and_other_arguments());
+        let first_level = self.cache.map(|cache| (cache, key_of_arguments(cache, &arguments)));
+        let known = first_level.as_ref().and_then(|(cache, key)| {
+            let get = |key: String| cache.get_current(&key, directory, &self.digests);
+            keys(key, &limits).into_iter().find_map(get)
+        });
+        if let Some(output) = known {
             *is_cached = true;
             return Ok(output);
+        }
+        if self.interruption.exit_code().is_some() {
+            return Err(NOT_RUN.into());
         }
         let start = SystemTime::now();
         let mut process =
@@ -80,10 +95,9 @@ impl Runner<'_> {
         let mut output = match self.cache {
             None => process.verify()?,
             Some(cache) => {
-                let key = cache.key([&description.digest]);
-                if let Some(output) =
-                    cache.get(&key).and_then(|it: Entry| it.relocated(&description))
-                {
+                let keys = keys(&cache.key([&description.digest]), &limits);
+                let get = |key: &String| cache.get::<Entry>(key)?.relocated(&description);
+                if let Some(output) = keys.iter().find_map(get) {
                     *is_cached = true;
                     output
                 } else {
@@ -93,42 +107,32 @@ impl Runner<'_> {
                     let is_edited = |file| {
                         change_time(&directory.join(file)).is_some_and(|(time, _)| time > start)
                     };
-                    if !entry.layout.files.iter().any(is_edited) {
-                        cache.put(&key, &entry);
+                    if !entry.layout.files.iter().any(is_edited) && !entry.output.is_interrupted {
+                        cache.put(key_for(&keys, &entry.output), &entry);
                     }
                     entry.output
                 }
             }
         };
-        if self.writes_reports {
-            output.coverage.retain(|line| !description.system_headers.contains(&line.file));
-            output.unreached = description.unreached;
-        }
-        if let Some((cache, key)) = first_level
+        output.coverage.retain(|line| !description.system_headers.contains(&line.file));
+        output.unreached = description.unreached;
+        if let Some((cache, key)) = first_level.filter(|_| !output.is_interrupted)
             && let Some(dependencies) =
                 description.dependencies.and_then(|it| it.with_headers(directory))
         {
-            cache.put_current(&key, directory, dependencies, start, &output);
+            let keys = keys(&key, &limits);
+            cache.put_current(key_for(&keys, &output), directory, dependencies, start, &output);
         }
         Ok(output)
     }
 
-    fn key_of_arguments(&self, cache: &Cache, proof: &Proof) -> String {
-        let variables = BTreeMap::from_iter(std::env::vars_os().filter(|(name, _)| {
-            COMPILER_VARIABLES.iter().any(|part| name.to_string_lossy().contains(part))
-        }));
-        cache.key([&format!("{:?} {variables:?} {}", proof.arguments, self.writes_reports)])
-    }
-
-    fn start(&self, proof: &Proof) -> io::Result<Process> {
+    fn start(&self, proof: &Proof) -> io::Result<Process<'_>> {
         let scratch = tempfile::tempdir()?;
         let mut command = Command::new(self.verifier);
         command.args(&proof.arguments).arg("--sarif").current_dir(&proof.directory);
-        if self.writes_reports {
-            command.arg("--report").arg(scratch.path().join(REPORT));
-        }
+        // A later run may want the report of a result in the cache.
         if self.writes_reports || self.cache.is_some() {
-            command.arg("--describe");
+            command.arg("--report").arg(scratch.path().join(REPORT)).arg("--describe");
         }
         if !proof.arguments.iter().any(|it| it.starts_with("--cores")) {
             command.arg("--cores=1");
@@ -137,8 +141,31 @@ impl Runner<'_> {
         let mut child =
             command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(errors).spawn()?;
         let stdout = BufReader::new(child.stdout.take().expect("it is piped"));
-        Ok(Process { child, stdout, printed: String::new(), scratch })
+        Ok(Process {
+            child,
+            stdout,
+            printed: String::new(),
+            scratch,
+            interruption: self.interruption,
+        })
     }
+}
+
+/// The keys of a result that holds for any limits, and of one for these.
+fn keys(key: &str, limits: &str) -> [String; 2] {
+    [key.into(), digest([key, limits])]
+}
+
+/// The one of those [`keys`] under which an output is kept.
+fn key_for<'k>([general, limited]: &'k [String; 2], output: &Output) -> &'k str {
+    if output.is_finished() { general } else { limited }
+}
+
+fn key_of_arguments(cache: &Cache, arguments: &[&str]) -> String {
+    let variables = BTreeMap::from_iter(std::env::vars_os().filter(|(name, _)| {
+        COMPILER_VARIABLES.iter().any(|part| name.to_string_lossy().contains(part))
+    }));
+    cache.key([&format!("{arguments:?} {variables:?}")])
 }
 
 /// The files that the verifier writes to its scratch directory.
@@ -146,18 +173,20 @@ const REPORT: &str = "report.html";
 const ERRORS: &str = "errors";
 
 /// A running verifier.
-struct Process {
+struct Process<'r> {
     child: Child,
     stdout: BufReader<ChildStdout>,
     /// The part of the result that has been read.
     printed: String,
     scratch: TempDir,
+    interruption: &'r Interruption,
 }
 
-impl Process {
+impl Process<'_> {
     /// There is none if it was not requested, or if an error or a limit came first.
     fn description(&mut self) -> Option<Description> {
-        self.stdout.read_line(&mut self.printed).ok()?;
+        let read = || self.stdout.read_line(&mut self.printed);
+        self.interruption.passed_on(self.child.id(), read).ok()?;
         let description = serde_json::from_str(&self.printed).ok()?;
         self.printed.clear();
         Some(description)
@@ -168,17 +197,22 @@ impl Process {
         let unreadable = |error: io::Error| format!("the result cannot be read: {error}");
         // If it has ended already, its status tells why.
         let _ = writeln!(self.child.stdin.as_ref().expect("it is piped"));
-        self.stdout.read_to_string(&mut self.printed).map_err(unreadable)?;
+        let read = || self.stdout.read_to_string(&mut self.printed);
+        self.interruption.passed_on(self.child.id(), read).map_err(unreadable)?;
         let status = self.child.wait().map_err(unreadable)?;
         let read = |name| crate::read(&self.scratch.path().join(name)).ok();
-        if !status.success() && status.code() != Some(EXIT_VIOLATED.into()) {
+        let is_interrupted = was_interrupted(status);
+        if !status.success() && status.code() != Some(EXIT_VIOLATED.into()) && !is_interrupted {
             return Err(first_error(&read(ERRORS).unwrap_or_default(), status));
         }
-        Output::new(&self.printed, read(REPORT)).map_err(|error| unreadable(error.into()))
+        let mut output =
+            Output::new(&self.printed, read(REPORT)).map_err(|error| unreadable(error.into()))?;
+        output.is_interrupted = is_interrupted;
+        Ok(output)
     }
 }
 
-impl Drop for Process {
+impl Drop for Process<'_> {
     /// Waiting closes the standard input, at which a verifier that has not gone on ends.
     fn drop(&mut self) {
         let _ = self.child.wait();

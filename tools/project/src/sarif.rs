@@ -54,7 +54,8 @@ pub(crate) fn log(outcomes: &[Outcome<'_>]) -> String {
     json!({"version": "2.1.0", "runs": [run]}).to_string()
 }
 
-fn items(array: &Value) -> impl Iterator<Item = &Value> {
+/// The elements of an array; none for any other value.
+pub(crate) fn items(array: &Value) -> impl Iterator<Item = &Value> {
     array.as_array().into_iter().flatten()
 }
 

@@ -102,12 +102,14 @@ impl Dependencies {
     pub(crate) fn with_headers(mut self, directory: &Path) -> Option<Self> {
         for file in &self.files {
             let bytes = fs::read(directory.join(file)).ok()?;
-            let text = String::from_utf8_lossy(&bytes).replace("\\\n", "");
+            let text = spliced(&String::from_utf8_lossy(&bytes));
             if CLOCK_MACROS.iter().any(|name| text.contains(name)) {
                 return None;
             }
             let parent = Path::new(file).parent()?;
-            for reference in text.lines().flat_map(references) {
+            // What looks like a comment may be a part of a literal, so both readings count.
+            let uncommented = without_comments(&text);
+            for reference in text.lines().chain(uncommented.lines()).flat_map(references) {
                 match reference {
                     Reference::Angled(name) => _ = self.headers.insert(name.into()),
                     Reference::Quoted(name) => {
@@ -133,6 +135,33 @@ impl Dependencies {
         }
         Some(self)
     }
+}
+
+/// A text after the first two phases of translation (C17 5.1.1.2), with `#` for its other spellings.
+fn spliced(text: &str) -> String {
+    let text = text.trim_start_matches('\u{feff}').replace("\r\n", "\n").replace('\r', "\n");
+    let text = text.replace("??=", "#").replace("??/", "\\");
+    let mut result = String::new();
+    for line in text.split_inclusive('\n') {
+        // gcc also accepts blanks after the backslash.
+        result += line.trim_end().strip_suffix('\\').unwrap_or(line);
+    }
+    result.replace("%:", "#")
+}
+
+/// A text with a blank for each `/* */` that starts in a directive or at the start of a line.
+fn without_comments(text: &str) -> String {
+    let (mut result, mut rest) = (String::new(), text);
+    while let Some((before, after)) = rest.split_once("/*") {
+        result += before;
+        let line = result.rsplit('\n').next().unwrap_or_default().trim_start();
+        let is_relevant = line.is_empty() || line.starts_with('#') && !line.contains(['"', '\'']);
+        match after.split_once("*/").filter(|_| is_relevant) {
+            Some((_, after)) => (result, rest) = (result + " ", after),
+            None => (result, rest) = (result + "/*", after),
+        }
+    }
+    result + rest
 }
 
 /// How a directive names a file.
@@ -199,6 +228,21 @@ mod tests {
         assert_eq!(references("#define HAS(x) __has_include(x)"), [Reference::Unknown]);
         assert_eq!(references("#define HAS __has_include"), [Reference::Unknown]);
         assert_eq!(references("#define __has_include(x) 0"), []);
+    }
+
+    #[test]
+    fn comments_and_line_ends_hide_no_directive() {
+        for text in [
+            "/* settings */ #include \"a.h\"",
+            "/* two\nlines */ # /**/ include /**/ \"a.h\"",
+            "\u{feff}#include \"a.h\"",
+            "#if __has_\\\r\ninclude(\"a.h\")",
+            "char *all = \"/*\";\n/**/ %:include \"a.h\"",
+        ] {
+            let text = without_comments(&spliced(text));
+            let found = Vec::from_iter(text.lines().flat_map(references));
+            assert_eq!(found, [Reference::Quoted("a.h")], "{text}");
+        }
     }
 
     #[test]

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Proofs that are written for the CBMC starter kit.
+//! Proofs that are written for the CBMC starter kit, or for the template of FreeRTOS that preceded it.
 //!
-//! `make` expands the variables of a Makefile and brings its generated sources up to date. Each setting becomes an
-//! option, is reported as not honoured, or makes the proof fail with its name.
+//! `make` generates the sources of a Makefile and expands its variables. Each setting becomes an option, is
+//! reported as not honoured, or makes the proof fail with its name.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
@@ -10,155 +10,175 @@ use std::path::Path;
 use itertools::Itertools;
 
 use crate::cache::Cache;
+use crate::cbmc_options::{translate, translate_compiler_flags};
 use crate::file::Proof;
-use crate::make::query;
+use crate::litani;
+use crate::make::{Answer, query};
 
 /// The variables that hold options of `cbmc` or `goto-instrument`.
-const OPTIONS: &str = "CBMCFLAGS CHECKFLAGS NONDET_STATIC CBMC_FLAG_MALLOC_MAY_FAIL \
-                       CBMC_FLAG_UNWINDING_ASSERTIONS";
-/// The other variables.
+const OPTIONS: &str = "CBMCFLAGS CHECKFLAGS INSTFLAGS NONDET_STATIC CBMC_FLAG_MALLOC_MAY_FAIL \
+                       CBMC_FLAG_UNWINDING_ASSERTIONS CBMC_UNWINDSET UNWIND_0500_FLAGS";
+/// The other variables of the starter kit.
 const SETTINGS: &str = "HARNESS_ENTRY PROOF_SOURCES PROJECT_SOURCES DEFINES INCLUDES COMPILE_FLAGS \
     LINK_FLAGS REMOVE_FUNCTION_BODY REWRITTEN_SOURCES RESTRICT_FUNCTION_POINTER \
-    CHECK_FUNCTION_CONTRACTS CHECK_FUNCTION_CONTRACTS_REC USE_FUNCTION_CONTRACTS APPLY_LOOP_CONTRACTS";
+    CHECK_FUNCTION_CONTRACTS CHECK_FUNCTION_CONTRACTS_REC USE_FUNCTION_CONTRACTS APPLY_LOOP_CONTRACTS \
+    CBMC_STARTER_KIT_VERSION";
+/// Those of the template of FreeRTOS.
+const TEMPLATE_SETTINGS: &str = "ENTRY H_OBJS_EXCEPT_HARNESS INC CFLAGS H_GENERATE_HEADER";
 
-/// CBMC's checks, as in `--NAME-check`, with the categories that stand for them.
-const CHECKS: [(&str, &str); 12] = [
-    ("bounds", "memory"),
-    ("pointer", "memory"),
-    ("signed-overflow", "overflow"),
-    ("div-by-zero", "division"),
-    ("undefined-shift", "shift"),
-    ("unsigned-overflow", "unsigned-overflow"),
-    ("conversion", "conversion"),
-    ("conversion", "cast"),
-    ("float-overflow", "float-overflow"),
-    ("nan", "nan"),
-    ("pointer-overflow", "pointer-arithmetic"),
-    ("memory-leak", "leaks"),
-];
-/// The number of those that are on by default.
-const STANDARD_CHECKS: usize = 5;
+/// The goal that prints the variables, and that of the starter kit for the goto program of a proof.
+const GOAL: &str = "cpa-variables";
+const GOTO_GOAL: &str = "_goto";
 
-/// Options that say what holds here anyway, or only select CBMC's algorithms and output.
-const NEUTRAL: &str = "--flush --trace --slice-formula --unwinding-assertions --malloc-may-fail \
-    --malloc-fail-null --no-pointer-primitive-check --string-abstraction --z3 --cvc5 --smt2 --bitwuzla \
-    --refine --refine-arrays --arrays-uf-always --no-array-field-sensitivity";
-const NEUTRAL_WITH_VALUE: &str = "--object-bits --external-sat-solver --sat-solver --verbosity --max-field-sensitivity-array-size";
-/// Options that have no counterpart. The proof runs without them, and its result says so.
-const NOT_HONOURED: &str = "--pointer-primitive-check --enum-range-check --no-unwinding-assertions";
+/// The first version of the starter kit that is written for CBMC 6.
+const FIRST_KIT_FOR_CBMC_6: [u32; 2] = [2, 9];
 
-/// The words of each variable, once the sources are made.
-fn variables(
-    directory: &Path,
-    cache: Option<&Cache>,
-) -> Result<BTreeMap<&'static str, Vec<String>>, String> {
-    let names = || OPTIONS.split(' ').chain(SETTINGS.split(' '));
-    let infos = String::from_iter(names().map(|name| format!("$(info [{name}]$({name}))")));
-    let rule = format!("cpa-variables: $$(PROOF_SOURCES) $$(PROJECT_SOURCES) ; @:{infos}");
-    let arguments = ["--eval", ".SECONDEXPANSION:", "--eval", &rule, "cpa-variables"];
-    let output = query(directory, &arguments, cache)?;
-    let words = |name| {
-        let value = output.lines().find_map(|line| line.strip_prefix(&format!("[{name}]")));
-        let words = value.and_then(shlex::split);
-        Ok((name, words.ok_or(format!("the value of {name} cannot be read"))?))
-    };
-    names().map(words).collect()
+/// The words of each variable of a Makefile.
+struct Variables(BTreeMap<&'static str, Vec<String>>);
+
+impl Variables {
+    /// Makes all that the goto programs need, as the starter kit does whether or not it exists, and reads
+    /// the variables. Also returns the files that were generated.
+    fn read(
+        directory: &Path,
+        verifier: &Path,
+        cache: Option<&Cache>,
+    ) -> Result<(Self, Vec<String>), String> {
+        let names =
+            || [OPTIONS, SETTINGS, TEMPLATE_SETTINGS].into_iter().flat_map(|it| it.split(' '));
+        let infos = String::from_iter(names().map(|name| format!("$(info [{name}]$({name}))")));
+        let rule = format!("{GOAL}: $$(PROOF_SOURCES) $$(PROJECT_SOURCES) {GOTO_GOAL} ; @:{infos}");
+        // The jobs that would make the goto programs themselves do nothing.
+        let litani =
+            format!("LITANI=$(if $(filter %.goto,$@),true,{})", litani::command(verifier)?);
+        let rules = [".SECONDEXPANSION:", &format!(".PHONY: {GOTO_GOAL}"), &rule];
+        let mut arguments = vec!["-B", &litani, GOAL];
+        arguments.extend(rules.iter().flat_map(|rule| ["--eval", rule]));
+        let is_ignored = |name: &str| [GOAL, GOTO_GOAL].contains(&name) || name.ends_with(".goto");
+        let Answer { output, generated } = query(directory, &arguments, is_ignored, cache)?;
+        let words = |name| {
+            let value = output.lines().find_map(|line| line.strip_prefix(&format!("[{name}]")));
+            let words = value.and_then(shlex::split);
+            Ok((name, words.ok_or(format!("the value of {name} cannot be read"))?))
+        };
+        Ok((Self(names().map(words).collect::<Result<_, String>>()?), generated))
+    }
+
+    /// The words of some variables, whose names are separated by blanks.
+    fn words(&self, names: &'static str) -> impl Iterator<Item = &str> {
+        names.split(' ').flat_map(|name| &self.0[name]).map(String::as_str)
+    }
+
+    fn has(&self, name: &'static str) -> bool {
+        self.words(name).next().is_some()
+    }
+
+    /// Whether the suite is written for CBMC 5, in which a function without a body has no effect.
+    /// CBMC 6 fails a proof that calls one.
+    fn is_for_cbmc_5(&self) -> bool {
+        let version = self.words("CBMC_STARTER_KIT_VERSION").last().unwrap_or_default();
+        let numbers: Result<Vec<u32>, _> = version.split('.').map(str::parse).collect();
+        numbers.is_ok_and(|numbers| numbers[..] < FIRST_KIT_FOR_CBMC_6[..])
+    }
+
+    /// The arguments for the entry, the sources, their flags and the contracts in the starter kit.
+    fn arguments_of_kit(&self, not_honoured: &mut BTreeSet<String>) -> Result<Vec<String>, String> {
+        let [entry] = Vec::from_iter(self.words("HARNESS_ENTRY"))[..] else {
+            return Err("HARNESS_ENTRY must name one function".into());
+        };
+        if self.has("REWRITTEN_SOURCES") {
+            return Err(
+                "REWRITTEN_SOURCES is not supported; use the names __CPROVER_file_local_*".into()
+            );
+        }
+        if let Some(flag) = self.words("LINK_FLAGS").find(|flag| !flag.starts_with("-W")) {
+            return Err(format!("{flag} in LINK_FLAGS is not supported"));
+        }
+        if self.has("RESTRICT_FUNCTION_POINTER") {
+            not_honoured.insert("RESTRICT_FUNCTION_POINTER".into());
+        }
+        let (mut arguments, mut sources) = (vec![format!("--function={entry}")], BTreeSet::new());
+        for (list, is_project) in [("PROOF_SOURCES", false), ("PROJECT_SOURCES", true)] {
+            for source in self.words(list).filter(|source| sources.insert(*source)) {
+                arguments.push(source.into());
+                let removed = self.words("REMOVE_FUNCTION_BODY").filter(|_| is_project);
+                arguments
+                    .extend(removed.map(|name| format!("--remove-function-body={source}:{name}")));
+            }
+        }
+        arguments.extend(translate_compiler_flags(self.words("COMPILE_FLAGS INCLUDES DEFINES"))?);
+        let enforced = self.words("CHECK_FUNCTION_CONTRACTS CHECK_FUNCTION_CONTRACTS_REC");
+        arguments.extend(enforced.map(|name| format!("--enforce-contract={name}")));
+        let replaced = self.words("USE_FUNCTION_CONTRACTS");
+        arguments.extend(replaced.map(|name| format!("--replace-call-with-contract={name}")));
+        if self.has("APPLY_LOOP_CONTRACTS") {
+            arguments
+                .extend(["--apply-loop-contracts", "--peel-first-iteration"].map(String::from));
+        }
+        Ok(arguments)
+    }
+
+    /// The same in the template of FreeRTOS, which lists the files that `goto-cc` makes of the sources.
+    fn arguments_of_template(&self) -> Result<Vec<String>, String> {
+        if self.has("H_GENERATE_HEADER") {
+            return Err("H_GENERATE_HEADER is not supported, since it needs goto-cc".into());
+        }
+        let mut arguments = vec!["--function=harness".to_owned()];
+        arguments.extend(self.words("ENTRY").map(|entry| format!("{entry}_harness.c")));
+        for object in self.words("H_OBJS_EXCEPT_HARNESS") {
+            let source = Path::new(object).with_extension("c").display().to_string();
+            if !arguments.contains(&source) {
+                arguments.push(source);
+            }
+        }
+        arguments.extend(translate_compiler_flags(self.words("INC CFLAGS"))?);
+        Ok(arguments)
+    }
 }
 
 /// Adds the settings of the Makefile in the directory of a proof to its arguments.
-pub(crate) fn import(proof: &mut Proof, cache: Option<&Cache>) -> Result<(), String> {
-    let variables = variables(&proof.directory, cache)?;
-    let [entry] = &variables["HARNESS_ENTRY"][..] else {
-        return Err("HARNESS_ENTRY must name one function".into());
+pub(crate) fn import(
+    proof: &mut Proof,
+    verifier: &Path,
+    cache: Option<&Cache>,
+) -> Result<(), String> {
+    let (variables, generated) = Variables::read(&proof.directory, verifier, cache)?;
+    proof.generated =
+        generated.iter().filter_map(|it| proof.directory.join(it).canonicalize().ok()).collect();
+    let mut arguments = if variables.has("ENTRY") && !variables.has("HARNESS_ENTRY") {
+        variables.arguments_of_template()?
+    } else {
+        variables.arguments_of_kit(&mut proof.not_honoured)?
     };
-    if !variables["REWRITTEN_SOURCES"].is_empty() {
-        return Err(
-            "REWRITTEN_SOURCES is not supported; use the names __CPROVER_file_local_*".into()
-        );
-    }
-    if let Some(flag) = variables["LINK_FLAGS"].iter().find(|flag| !flag.starts_with("-W")) {
-        return Err(format!("{flag} in LINK_FLAGS is not supported"));
-    }
-    if !variables["RESTRICT_FUNCTION_POINTER"].is_empty() {
-        proof.not_honoured.insert("RESTRICT_FUNCTION_POINTER".into());
-    }
-    let mut arguments = vec![format!("--function={entry}"), "--link-as-goto-cc".into()];
-    let mut sources = BTreeSet::new();
-    for (list, is_project) in [("PROOF_SOURCES", false), ("PROJECT_SOURCES", true)] {
-        for source in variables[list].iter().filter(|source| sources.insert(*source)) {
-            arguments.push(source.clone());
-            let removed = variables["REMOVE_FUNCTION_BODY"].iter().filter(|_| is_project);
-            arguments.extend(removed.map(|name| format!("--remove-function-body={source}:{name}")));
-        }
-    }
-    for list in ["COMPILE_FLAGS", "INCLUDES", "DEFINES"] {
-        arguments.extend_from_slice(&variables[list]);
-    }
-    let enforced = variables["CHECK_FUNCTION_CONTRACTS"].iter();
-    let enforced = enforced.chain(&variables["CHECK_FUNCTION_CONTRACTS_REC"]);
-    arguments.extend(enforced.map(|name| format!("--enforce-contract={name}")));
-    let replaced = variables["USE_FUNCTION_CONTRACTS"].iter();
-    arguments.extend(replaced.map(|name| format!("--replace-call-with-contract={name}")));
-    if !variables["APPLY_LOOP_CONTRACTS"].is_empty() {
-        arguments.push("--apply-loop-contracts".into());
-    }
-    let options = OPTIONS.split(' ').flat_map(|list| &variables[list]).map(String::as_str);
-    arguments.extend(translate(options, &mut proof.not_honoured)?);
+    let undefined = if variables.is_for_cbmc_5() { "skip" } else { "error" };
+    arguments.extend(["--link-as-goto-cc".into(), format!("--undefined-functions={undefined}")]);
+    arguments.extend(translate(variables.words(OPTIONS), &mut proof.not_honoured)?);
     proof.arguments.splice(0..0, arguments);
     Ok(())
 }
 
-/// The arguments for options of CBMC.
-fn translate<'w>(
-    mut words: impl Iterator<Item = &'w str>,
-    not_honoured: &mut BTreeSet<String>,
-) -> Result<Vec<String>, String> {
-    let (mut flags, mut bounds, mut unwind) = (BTreeSet::new(), Vec::new(), None);
-    let (mut settings, mut has_standard_checks) = (BTreeMap::new(), true);
-    while let Some(option) = words.next() {
-        let check = option.strip_prefix("--").and_then(|it| it.strip_suffix("-check"));
-        let check = check.unwrap_or_default();
-        let (check, is_on) = (check.trim_start_matches("no-"), !check.starts_with("no-"));
-        let mut value = || words.next().ok_or(format!("{option} has no value"));
-        match option {
-            "--nondet-static" | "--no-malloc-may-fail" => _ = flags.insert(option.to_owned()),
-            "--unwindset" => bounds.push(format!("--unwindset={}", value()?)),
-            "--unwind" => unwind = Some(format!("--unwind={}", value()?)),
-            "--no-standard-checks" => has_standard_checks = false,
-            _ if CHECKS.iter().any(|known| known.0 == check) => _ = settings.insert(check, is_on),
-            _ if NOT_HONOURED.split(' ').contains(option) => _ = not_honoured.insert(option.into()),
-            _ if NEUTRAL_WITH_VALUE.split(' ').contains(option) => _ = value()?,
-            _ if NEUTRAL.split(' ').contains(option) => {}
-            _ => return Err(format!("the option {option} of CBMC is not supported")),
+/// Gives a problem to each proof that needs other contents in a generated file than a later proof has left
+/// there. The Makefiles that share such a file run again for that, one after the other.
+pub(crate) fn refuse_conflicts(proofs: &mut [Proof], verifier: &Path) {
+    let makers = proofs.iter().flat_map(|proof| &proof.generated).cloned().counts();
+    let contents = |proof: &Proof| {
+        let shared = proof.generated.iter().filter(|&path| makers[path] > 1);
+        Vec::from_iter(shared.map(|path| (path.clone(), std::fs::read(path).ok())))
+    };
+    let mut needed = Vec::new();
+    for proof in proofs.iter_mut().filter(|proof| !contents(proof).is_empty()) {
+        if let Err(message) = Variables::read(&proof.directory, verifier, None) {
+            proof.problem = Some(format!("{}: {message}", proof.place));
         }
+        needed.push((contents(proof), proof));
     }
-    let mut categories = BTreeSet::from(["assertions"]);
-    for (at, (check, category)) in CHECKS.into_iter().enumerate() {
-        if *settings.get(check).unwrap_or(&(has_standard_checks && at < STANDARD_CHECKS)) {
-            categories.insert(category);
+    for (own, proof) in needed {
+        if let Some(((path, _), _)) = own.iter().zip(contents(proof)).find(|(own, now)| *own != now)
+        {
+            let (place, path) = (&proof.place, path.display());
+            let remedy = "name this proof to run it alone";
+            proof.problem =
+                Some(format!("{place}: another proof generates {path} differently; {remedy}"));
         }
-    }
-    for (check, category) in CHECKS {
-        if settings.get(check) == Some(&false) && categories.contains(category) {
-            not_honoured.insert(format!("--no-{check}-check"));
-        }
-    }
-    let checks = format!("--checks={}", Vec::from_iter(categories).join(","));
-    Ok(flags.into_iter().chain(bounds).chain(unwind).chain([checks]).collect())
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn each_option_is_honoured_or_named() {
-        let mut named = BTreeSet::new();
-        let words = "--object-bits 8 --no-div-by-zero-check --unwind 2 --nan-check --no-bounds-check \
-             --enum-range-check";
-        let arguments = translate(words.split(' '), &mut named).unwrap();
-        assert_eq!(arguments, ["--unwind=2", "--checks=assertions,memory,nan,overflow,shift"]);
-        assert_eq!(Vec::from_iter(&named), ["--enum-range-check", "--no-bounds-check"]);
-        assert!(translate(["--depth"].into_iter(), &mut named).unwrap_err().contains("--depth"));
     }
 }

@@ -85,6 +85,7 @@ fn main() {
             id: check,
             kind,
             source,
+            subject: None,
             function,
             status,
             findings,

@@ -122,6 +122,8 @@ pub struct CheckResult {
     pub kind: CheckKind,
     /// The checked operation.
     pub source: Excerpt,
+    /// For an assertion that is not proved, its [subject](crate::assertion::subject).
+    pub subject: Option<String>,
     /// The function that contains it.
     pub function: Option<cfa::FunctionKey>,
     /// What is known.
@@ -198,7 +200,16 @@ impl CheckResult {
 
     /// The result in one line.
     pub(crate) fn message(&self) -> String {
-        let what = self.description();
+        let what = match (&self.subject, &self.status) {
+            // The detail of a violation names it.
+            (Some(subject), status) if !matches!(status, Status::Violated(_)) => {
+                format!("failure of {subject}")
+            }
+            (None, _) if matches!(self.kind, CheckKind::Call(_)) => {
+                format!("{} in `{}`", self.description(), self.source.text())
+            }
+            _ => self.description().into(),
+        };
         match &self.status {
             Status::Proved => format!("no {what}"),
             Status::Violated(violation) => format!("{what}: {}", violation.detail),

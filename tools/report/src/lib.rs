@@ -26,6 +26,7 @@
 //!   validate correctness and violation witnesses.
 //! - [`html`], [`graph`]: the interactive report and its graph layout.
 
+pub mod assertion;
 pub mod change;
 pub mod checks;
 mod constraint;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Which sanitizer of GCC and Clang detects a fault, and how it reports it.
 
-use cfa::{Category, Fault};
+use cfa::Fault;
 
 /// What separates the place from the text in a report of UBSan.
 pub const UNDEFINED: &str = ": runtime error: ";
@@ -30,7 +30,7 @@ pub(crate) fn flags(fault: Fault) -> Vec<&'static str> {
 
 /// C functions that set the run-time options of the sanitizers.
 pub(crate) fn options(fault: Fault) -> String {
-    let leaks = u8::from(fault.category() == Category::Leaks);
+    let leaks = u8::from(fault.is_leak());
     format!(
         r#"const char *__asan_default_options(void) {{
   return "detect_stack_use_after_return=1:allocator_may_return_null=1:detect_leaks={leaks}:"
@@ -53,7 +53,7 @@ fn phrases(fault: Fault) -> &'static [&'static str] {
         | Fault::UncheckedCall
         | Fault::UnwindingBound
         | Fault::OutsideFrame => &[],
-        Fault::IncompatibleCall | Fault::IncompatibleObject => &[],
+        Fault::IncompatibleCall | Fault::IncompatibleObject | Fault::InvalidPrimitive => &[],
         Fault::LossyCast | Fault::FloatOverflow | Fault::NotANumber => &[],
         Fault::UseAfterFree => &["heap-use-after-free", "use-after-poison"],
         Fault::UseAfterScope => &["stack-use-after-"],

@@ -2,7 +2,7 @@
 //! Explains a counterexample: the operands of the faulty operation and the history of its object.
 
 use cfa::names::Declaration;
-use cfa::{AllocKind, Category, ExprId, Fault, Guard, IntTy, Operands, Program, Span};
+use cfa::{AllocKind, ExprId, Fault, Guard, IntTy, Operands, Program, Span};
 use cfa_interp::{Interpreter, PossibleViolation};
 use cpa_core::{Check, CheckKind, Counterexample};
 use itertools::Itertools;
@@ -12,7 +12,7 @@ use crate::needs::{Condition, conditions};
 use crate::objects::{Origin, count, identifier, resolve};
 use crate::path::{PathStep, Tracer};
 use crate::source::{Excerpt, SourceMap, is_word};
-use crate::{counterexample, external};
+use crate::{assertion, counterexample, external};
 
 /// The number of enclosing calls that are pointed out.
 const MAX_CALLERS: usize = 3;
@@ -46,13 +46,12 @@ impl Violation {
         let guard = failed_guard(program, run);
         let mut tracer = Tracer::new(sources, run);
         let steps = tracer.trace(check.span, guard);
-        let is_needed =
-            |guard: &&Guard| run.rest.is_some() || guard.fault.category() == Category::Leaks;
+        let is_needed = |guard: &&Guard| run.rest.is_some() || guard.fault.is_leak();
         let replayed = guard.filter(is_needed).map(|_| final_state(program, run));
         let mut explainer = Explainer { program, tracer: &tracer, replayed, related: Vec::new() };
         let detail = match &check.kind {
             CheckKind::Call(name) if cfa::assertions::AssertionFunction::named(name).is_some() => {
-                Some("the assertion does not hold".into())
+                Some(assertion::failure(program, check, run.end(program)))
             }
             CheckKind::Call(name) => Some(format!("`{name}` is called")),
             CheckKind::Label(name) => Some(format!("the label `{name}` is reached")),

@@ -7,7 +7,7 @@
 
 use itertools::Itertools;
 
-use super::{Builder, Length, Siblings, spell, storage};
+use super::{Builder, Built, Length, Siblings, spell, storage};
 use crate::Unsupported;
 use crate::names::Name;
 use crate::place::Place;
@@ -137,14 +137,14 @@ impl<'a> Builder<'_, 'a> {
         Ok(variable)
     }
 
-    /// Lets a pointer point to a new array. Returns the expression for its end.
+    /// Lets a pointer point to a new array.
     pub(super) fn array(
         &mut self,
         pointer: &Place<'a>,
         element: &Type<'a>,
         array: &Array,
         siblings: &Siblings,
-    ) -> Result<String, Unsupported> {
+    ) -> Result<Built, Unsupported> {
         let element = &storage(element);
         let Count { code: count, words } = self.count(pointer, element, array, siblings)?;
         let unit = if element.is_byte() { "bytes" } else { "elements" };
@@ -169,7 +169,23 @@ impl<'a> Builder<'_, 'a> {
             self.code.line(format!("{}[{count}] = 0;", variable.text));
         }
         self.publish(pointer, &variable)?;
-        Ok(format!("{} + {count}", variable.text))
+        let end = format!("{} + {count}", variable.text);
+        Ok(Built { end, room: count, subject: pointer.subject.clone() })
+    }
+
+    /// Lets a pointer point into an array or to its end, but not before the earlier such pointers.
+    pub(super) fn pointer_within(
+        &mut self,
+        pointer: &Place<'a>,
+        array: &mut Built,
+    ) -> Result<(), Unsupported> {
+        let room = self.any_length(pointer)?.variable;
+        self.code.assume(format!("{room} <= {}", array.room));
+        let order = "not before the members that precede it";
+        self.state(pointer, &format!("points into the array of {}, {order}", array.subject));
+        self.store(pointer, &format!("{} - {room}", array.end))?;
+        array.room = room;
+        Ok(())
     }
 
     /// The number of elements, as a `size_t` that is so small that the size does not wrap around.

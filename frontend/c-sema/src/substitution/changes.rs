@@ -59,7 +59,7 @@ fn is_old_style(text: &str, name: Range, body: Range) -> bool {
 impl Changes {
     /// Whether nothing is changed.
     pub fn is_empty(&self) -> bool {
-        self.renamed.is_empty() && self.externalised.is_empty()
+        self.renamed.is_empty() && self.externalised.is_empty() && self.removed.is_empty()
     }
 
     /// The bodies that are removed.

@@ -93,6 +93,12 @@ impl Decisions {
 }
 
 impl Substitutions {
+    /// The names of the functions that it removes or replaces by name.
+    pub fn changed_names(&self) -> impl Iterator<Item = &str> {
+        let replaced = self.replaced.iter().map(|(old, _)| old);
+        self.removed.iter().chain(replaced).map(|selector| selector.name.as_str())
+    }
+
     /// Whether there may be anything to decide, which then needs all function bodies.
     pub fn may_change(&self, sources: &[Source], options: &Options) -> bool {
         !(self.removed.is_empty() && self.replaced.is_empty() && self.stubs.is_empty())
@@ -124,6 +130,9 @@ impl Substitutions {
         let mut mangled = BTreeSet::from_iter(units.iter().flat_map(Unit::mangled_names));
         mangled.extend(entry.starts_with(MANGLED).then_some(&*options.entry));
         let mut editor = Editor { units, exported: BTreeMap::new(), is_reserved };
+        if self.links_as_goto_cc {
+            editor.units.iter_mut().try_for_each(Unit::tolerate_conflicts)?;
+        }
         editor.unwanted(self).iter().try_for_each(|function| editor.remove(function))?;
         mangled.iter().try_for_each(|name| editor.resolve(name))?;
         self.replaced.iter().try_for_each(|(old, new)| editor.replace(old, new))?;
@@ -226,6 +235,32 @@ impl<'a> Unit<'a> {
             Item::Function { declarator, .. } => declarator.name().map(|(name, at)| (name, at.0)),
             Item::Decl(_) => None,
         })
+    }
+
+    fn is_inline(&self, name_offset: u32) -> bool {
+        let annotations = self.model.ast().annotations.get(&name_offset);
+        annotations.is_some_and(|all| all.contains(&Annotation::Inline))
+    }
+
+    /// Resolves two conflicts as `goto-cc` does: a definition replaces an earlier inline one, and a static
+    /// function is external if its first declaration says so.
+    fn tolerate_conflicts(&mut self) -> Result<(), LoadError> {
+        let mut inline = BTreeSet::new();
+        for (name, at) in self.functions() {
+            if self.is_inline(at) {
+                inline.insert(name);
+            } else if inline.remove(name) {
+                let earlier = self.find(name).sites().find(|site| site.body.is_some());
+                self.changes.removed.extend(earlier);
+            }
+            let history =
+                self.model.at_file_scope(name).into_iter().flat_map(|id| self.model.history(id));
+            let first = history.map(|id| self.model.declaration(id)).min_by_key(|it| it.at);
+            if self.is_static(name) && first.is_some_and(|it| it.storage != Storage::Static) {
+                self.externalise(&self.find(name))?;
+            }
+        }
+        Ok(())
     }
 
     /// Whether a function is declared `static` anywhere at file scope.
@@ -425,9 +460,7 @@ impl<'a> Editor<'a> {
         let (mut stubbed, mut defined) = (BTreeSet::new(), BTreeSet::new());
         for unit in of_stubs.into_iter().chain(others) {
             for (plain, at) in unit.functions() {
-                let annotations = unit.model.ast().annotations.get(&at);
-                let is_static = unit.is_static(plain);
-                let is_inline = annotations.is_some_and(|all| all.contains(&Annotation::Inline));
+                let (is_static, is_inline) = (unit.is_static(plain), unit.is_inline(at));
                 let name = if is_static { unit.mangle(plain, at) } else { plain.into() };
                 let is_named = removed.iter().any(|it| it.name == name && it.covers(unit.source));
                 let is_repeated = defined.contains(&name) && (is_static || !is_inline);

@@ -35,7 +35,7 @@ impl<'a> Lower<'a> {
     pub(super) fn call_by_name(&mut self, func: FuncId, call: &Call<'_, 'a>) -> Val {
         let Call { name, range, .. } = *call;
         let uses_result = call.usage != c_libc::Usage::Discarded;
-        let ty = self.declared.at_call(self.file, name, range.0).unwrap_or_else(|| {
+        let mut ty = self.declared.at_call(self.file, name, range.0).unwrap_or_else(|| {
             // A builtin has the prototype of the function that it stands for.
             if cfa::plain_name(name) != name {
                 return self.signatures[func.index()].function_type();
@@ -44,9 +44,20 @@ impl<'a> Lower<'a> {
             let own = self.signatures[func.index()].ret.clone();
             FunctionType::unprototyped(if uses_result { Type::int(self.machine) } else { own })
         });
-        let values = self.values(call, &ty.params);
-        let agreement = self.agreement(func, &ty, &values, uses_result);
+        let mut values = self.values(call, &ty.params);
         let is_tolerated = self.options.links_as_goto_cc;
+        let callee = self.signatures[func.index()].function_type();
+        if is_tolerated && !callee.variadic && !callee.unspecified {
+            // `goto-cc` drops the arguments for which the definition has no parameter.
+            values.truncate(callee.params.len());
+            ty.params.truncate(callee.params.len());
+        }
+        let mut compared = ty.clone();
+        if is_tolerated && ty.ret.integer().is_some() && callee.ret.integer().is_some() {
+            // It also converts the result, as to the `int` of an implicit declaration.
+            compared.ret = callee.ret;
+        }
+        let agreement = self.agreement(func, &compared, &values, uses_result);
         if agreement != Agreement::Compatible && !is_tolerated {
             let always = self.exprs.truth_const(true);
             self.guard(Fault::IncompatibleCall, always, Operands::None, range);

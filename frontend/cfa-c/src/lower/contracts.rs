@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The intrinsics that `c-contracts` generates, and the checks of frame conditions.
 //!
-//! The frames themselves are added by a pass (`ir/cfa-passes/src/frames.rs`). Loops are in `loop_contracts`.
+//! The frames themselves are added by a pass (`ir/cfa-passes/src/frames.rs`). Loops are in `loop_contracts`,
+//! and the intrinsics that need only the values of their arguments are in `c-cprover`.
 //!
 //! | Intrinsic, with the prefix `__cpa_` | Effect |
 //! |---|---|
@@ -11,12 +12,10 @@
 //! | `save(x, e)`, `adopt(x, e)` | `x = e` for any type if `e` can be read; `x = e` if `x` is a pointer |
 //! | `size(x)`, `object(x)` | `sizeof x`; the object of a pointer or 0 |
 //! | `allocate(n)` | a new heap object |
-//! | `frame_may_write(p, n)`, `frame_may_free(p)` | adds to the next frame |
+//! | `frame_may_write(p, n)`, `frame_may_write(p->bits)`, `frame_may_free(p)` | adds to the next frame |
 //! | `frame_push()`, `frame_pop()` | begins that frame; restores the one before |
 //! | `may_call("f")`, `may_call_any()` | unsupported if that call could continue in an exit or signal handler, or at a `setjmp` |
 //! | `is_foreign("f")` | whether a function without a body is unknown, so that it may call back |
-//! | `clause_depth(n)`, `is_in_clause()` | adds to the number of clauses that are being checked; whether there is one |
-//! | `step()`, `step(i)` | counts a step of a checked clause; one of a loop whose counter is `i` |
 //! | `client()` | stands for the code that calls a library |
 //! | `has_exit_handlers()` | whether code may run after `main` has returned |
 //! | `assume(c)`, `require(c)` | an assumption; one that is a precondition. Both are in `restrictions` |
@@ -25,10 +24,8 @@
 use c_expand::{Assumption, Emitter};
 use c_libc::names::{DELIVER_SIGNAL, LONGJMP, NORETURN};
 use cfa::objects::{CopyShape, Query};
-use cfa::{
-    AllocKind, BinOp, CmpOp, ExprId, Fault, HavocOrigin, ObjectOp, Op, Operands, Role, Scope, VarId,
-};
-use cfa_passes::{Frame, FrameKind, FrameState, FrameTest, Frames, Permit};
+use cfa::{AllocKind, ExprId, Fault, HavocOrigin, ObjectOp, Op, Operands, Role, Scope};
+use cfa_passes::{BitField, Frame, FrameKind, FrameState, FrameTest, Frames, Permit};
 
 use super::call::Call;
 use super::loop_contracts::OpenLoop;
@@ -44,41 +41,6 @@ const PREFIX: &str = "__cpa_";
 /// Objects with more scalar parts are havocked and saved by a copy.
 pub(super) const MAX_PARTS: usize = 32;
 
-/// The most steps that the evaluation of checked clauses may take.
-const MAX_STEPS: i128 = 10_000;
-
-/// The functions of the C library that may run exit handlers.
-const EXITS: [&str; 10] = [
-    "exit",
-    "quick_exit",
-    "pthread_exit",
-    "thrd_exit",
-    "err",
-    "errx",
-    "verr",
-    "verrx",
-    "error",
-    "error_at_line",
-];
-
-/// The functions of the C library that may raise a signal, unblock one or wait for one.
-const SIGNALS: [&str; 14] = [
-    "abort",
-    "raise",
-    "gsignal",
-    "kill",
-    "killpg",
-    "tgkill",
-    "pthread_kill",
-    "sigqueue",
-    "pause",
-    "sigsuspend",
-    "sigprocmask",
-    "pthread_sigmask",
-    "sigsetmask",
-    "sigrelse",
-];
-
 /// The frames and the loops with contracts whose text is being lowered, the innermost one last.
 #[derive(Default)]
 pub(super) struct OpenContracts {
@@ -87,22 +49,14 @@ pub(super) struct OpenContracts {
     /// Indices into [`Frames::frames`].
     frames: Vec<usize>,
     pub(super) loops: Vec<OpenLoop>,
+    /// The bit-field whose storage unit is being stored.
+    pub(super) written_bit_field: Option<BitField>,
 }
 
-/// The ghost variables that bound the evaluation of checked clauses.
-struct ClauseState {
-    /// The number of clauses that are being checked; a function of one may check another.
-    depth: VarId,
-    /// The steps since the outermost one began.
-    steps: VarId,
-}
-
-/// Whether a function without a body belongs neither to the C library nor to a compiler or verifier.
-fn is_foreign(name: &str) -> bool {
-    !(c_libc::names::is_function(name)
-        || c_libc::names::belongs_to_implementation(name)
-        || cfa::assertions::AssertionFunction::named(name).is_some()
-        || name.starts_with("nondet_"))
+/// An lvalue as a frame knows it, if it is a bit-field in memory.
+pub(super) fn bit_field_of(lvalue: &Lvalue) -> Option<BitField> {
+    let (&Place::Memory(unit), Some(bits)) = (&lvalue.place, lvalue.bits) else { return None };
+    Some(BitField { unit, unit_bits: bits.unit.bits, shift: bits.shift, width: bits.width })
 }
 
 impl<'a> Lower<'a> {
@@ -157,17 +111,27 @@ impl<'a> Lower<'a> {
                 self.alloc(var, size, AllocKind::Heap, range);
                 return Some(self.read(var, &pointer));
             }
+            ("frame_may_write", &[member]) => {
+                let (member, size) = (self.lvalue(member), Some(self.exprs.constant(word, 0)));
+                let bit_field = bit_field_of(&member)?;
+                let start = bit_field.unit;
+                self.open_contracts.permits.push(Permit {
+                    start,
+                    size,
+                    bit_field: Some(bit_field),
+                });
+            }
             ("frame_may_write" | "frame_may_free", &[start, ref size @ ..]) => {
                 let start = self.word(start, range);
                 let size = size.first().map(|&size| self.word(size, range));
-                self.open_contracts.permits.push(Permit { start, size });
+                self.open_contracts.permits.push(Permit { start, size, bit_field: None });
             }
             ("frame_push", []) => {
                 let permits = std::mem::take(&mut self.open_contracts.permits);
                 let (kind, begin) = (FrameKind::Call, self.marker(range));
                 let frames = &mut self.frames(range).frames;
                 let index = frames.len();
-                frames.push(Frame { kind, begin, ends: Vec::new(), permits });
+                frames.push(Frame { kind, begin, ends: Vec::new(), permits, unless: None });
                 self.open_contracts.frames.push(index);
             }
             ("frame_pop", []) => {
@@ -184,7 +148,8 @@ impl<'a> Lower<'a> {
             ("may_call", &[callee]) => {
                 let callee = text(callee)?;
                 let plain = cfa::plain_name(&callee);
-                let (exits, jumps) = (EXITS.contains(&plain), LONGJMP.contains(&plain));
+                let (exits, jumps) =
+                    (c_cprover::may_run_exit_handlers(plain), LONGJMP.contains(&plain));
                 let is_unknown = !exits
                     && !jumps
                     && self.links.is_noreturn(&callee)
@@ -195,25 +160,16 @@ impl<'a> Lower<'a> {
                 if jumps || is_unknown {
                     self.refuse_replaced_jump(range);
                 }
-                if SIGNALS.contains(&plain) || is_unknown {
+                if c_cprover::may_run_signal_handlers(plain) || is_unknown {
                     self.refuse_replaced_signal(range);
                 }
             }
-            ("clause_depth", &[change]) => {
-                let change = self.word(change, range);
-                self.change_clause_depth(change, range);
-            }
-            ("is_in_clause", []) => {
-                let depth = self.clause_state(range).depth;
-                return Some(self.read(depth, &Type::Int(word)));
-            }
-            ("step", counter) => self.count_step(counter.first().copied(), range),
             ("has_exit_handlers", []) => {
                 let has_any = self.has_exit_handlers();
                 return Some(self.constant(has_any.into(), Type::int(self.machine)));
             }
             ("is_foreign", &[callee]) => {
-                let is_foreign = is_foreign(&text(callee)?);
+                let is_foreign = c_cprover::is_foreign(&text(callee)?);
                 return Some(self.constant(is_foreign.into(), Type::int(self.machine)));
             }
             ("may_call_any", []) => {
@@ -233,50 +189,12 @@ impl<'a> Lower<'a> {
                 return Some(self.read(begin, &Type::Int(word)));
             }
             ("unsupported", &[what]) => self.unsupported(text(what)?, range),
-            _ => return None,
+            _ => {
+                let (mut out, call) = self.library_call(call);
+                return c_cprover::contract_intrinsic(&mut out, name, &call);
+            }
         }
         Some(Val::Void)
-    }
-
-    fn clause_state(&mut self, range: Range) -> ClauseState {
-        let vars = self.state_of("(clause)", vec![self.machine.size_type(); 2], range);
-        ClauseState { depth: vars[0], steps: vars[1] }
-    }
-
-    fn change_clause_depth(&mut self, change: ExprId, range: Range) {
-        let (state, word) = (self.clause_state(range), self.machine.size_type());
-        let (depth, zero) = (self.exprs.var(state.depth, word), self.exprs.constant(word, 0));
-        let value = self.exprs.binary(BinOp::Add, depth, change);
-        self.emit(Op::Assign { var: state.depth, value }, range);
-        let has_ended = self.exprs.not(depth);
-        self.when(has_ended, range, |lower| {
-            lower.emit(Op::Assign { var: state.steps, value: zero }, range);
-        });
-    }
-
-    /// Counts a step if a clause is being checked. An integer that is incremented or decremented
-    /// forever is -1 again and again, so only those iterations of its loop count.
-    fn count_step(&mut self, counter: Option<ExprRef>, range: Range) {
-        let (state, word) = (self.clause_state(range), self.machine.size_type());
-        let mut counts = self.exprs.var(state.depth, word);
-        if let Some(counter) = counter
-            && matches!(self.unit().type_of(counter), Type::Int(_))
-        {
-            let value = self.value(counter);
-            let value = self.integer(value, range).0;
-            let ty = self.exprs.ty(value);
-            let minus_one = self.exprs.constant(ty, -1);
-            let is_minus_one = self.exprs.cmp(CmpOp::Eq, value, minus_one);
-            counts = self.exprs.and(counts, is_minus_one);
-        }
-        let steps = self.exprs.var(state.steps, word);
-        let [one, most] = [1, MAX_STEPS].map(|number| self.exprs.constant(word, number));
-        let is_exhausted = self.exprs.cmp(CmpOp::Eq, steps, most);
-        let value = self.exprs.binary(BinOp::Add, steps, one);
-        self.when(counts, range, |lower| {
-            lower.unsupported_if(is_exhausted, "checked clause that may not terminate", range);
-            lower.emit(Op::Assign { var: state.steps, value }, range);
-        });
     }
 
     /// No contract describes the state in which a call runs the exit handlers.
@@ -540,7 +458,8 @@ impl<'a> Lower<'a> {
         // The pass fills in the value.
         let (edge, value) = (self.graph.edges.len(), self.exprs.truth_const(true));
         self.emit_unchecked(Op::Assign { var, value }, range);
-        self.frames(range).tests.push(FrameTest { edge, needed: Permit { start, size } });
+        let needed = Permit { start, size, bit_field: self.open_contracts.written_bit_field };
+        self.frames(range).tests.push(FrameTest { edge, needed });
         self.exprs.var(var, cfa::IntTy::INT)
     }
 }

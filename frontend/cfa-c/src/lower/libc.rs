@@ -325,6 +325,10 @@ impl<'a> Lower<'a> {
             self.run_exit_handlers("exit", range);
         } else if self.checks.has_leaks() {
             self.hand_over_result(range);
+            // "Still allocated at exit" is meaningful only once the handlers have run.
+            if self.checks.has(cfa::Fault::UnfreedMemory) {
+                self.run_exit_handlers("exit", range);
+            }
         }
         self.check_exit(cfa::Roots::Static, range);
         self.edge(self.cur, exit, Op::Skip, range);

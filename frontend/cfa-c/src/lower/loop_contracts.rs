@@ -4,6 +4,7 @@
 //! | Intrinsic, with the prefix `__cpa_loop_`, in order | Meaning |
 //! |---|---|
 //! | `entry(is_inferred)` | the targets have been evaluated |
+//! | `peel()` | the first iteration runs from the real state |
 //! | `assigns(x)`, `assigns(p, n)` | a target that a clause lists |
 //! | `havoc()` | the targets get any values |
 //! | `step()` | the checks after an iteration follow, up to the next intrinsic |
@@ -80,6 +81,7 @@ impl Lower<'_> {
                 contract.targets.push(Target { start, size, contents: Contents::Units(1) });
                 open.clauses.push(range);
             }
+            ("peel", []) => contract.is_peeled = true,
             ("havoc", []) => {
                 for (target, &clause) in contract.targets.iter().zip(&open.clauses) {
                     self.check_target(target, clause);

@@ -380,7 +380,9 @@ impl<'a> Lower<'a> {
         let old = places::load_unit(&mut self.emitter(range), &lvalue.place, bits);
         let new = places::insert_bits(&mut self.exprs, old, value, bits.shift, bits.width);
         let new = self.bounded(new, range);
+        self.open_contracts.written_bit_field = super::contracts::bit_field_of(lvalue);
         places::store_unit(&mut self.emitter(range), &lvalue.place, bits, new);
+        self.open_contracts.written_bit_field = None;
         let (unit, shift) = if overwritten {
             (places::load_unit(&mut self.emitter(range), &lvalue.place, bits), bits.shift)
         } else {

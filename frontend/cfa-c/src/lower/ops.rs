@@ -45,7 +45,8 @@ impl<'a> Lower<'a> {
 
     /// An arithmetic, bit, shift or comparison operator, without its checks.
     pub(super) fn arithmetic(&mut self, op: Binary, left: Val, right: Val, range: Range) -> Val {
-        if let Some(equal) = c_libc::compare_structures(&mut self.emitter(range), op, &left, &right)
+        if let Some(equal) =
+            c_cprover::compare_structures(&mut self.emitter(range), op, &left, &right)
         {
             return equal;
         }

@@ -331,7 +331,12 @@ impl<'p> PointsTo<'p> {
                 if let Some((class, start)) = self.access(addr, module.exprs.ty(stored).bits / 8) {
                     // A counter that starts at 0 may share its field with another object's pointer.
                     if !value.number && self.is_integer(stored, value) {
-                        value.number = self.classes.get(class).unified || !self.copiers.is_empty();
+                        // Bytes may be the parts of a null pointer, but a narrower integer is not.
+                        let is_narrow =
+                            (16..self.input.pointer_bits).contains(&module.exprs.ty(stored).bits);
+                        value.number = is_narrow
+                            || self.classes.get(class).unified
+                            || !self.copiers.is_empty();
                         if !value.number {
                             self.depend_on(Some(class));
                         }

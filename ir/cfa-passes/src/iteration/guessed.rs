@@ -175,7 +175,7 @@ fn needed_permit(module: &mut Module, at: usize) -> Option<Permit> {
         (&Op::Free { addr }, _) | (_, Some(&ObjectOp::Close(addr))) => (addr, None),
         _ => return None,
     };
-    Some(Permit { start, size })
+    Some(Permit { start, size, bit_field: None })
 }
 
 /// Inserts the code for the invariant of a loop, and records its places in the contract.

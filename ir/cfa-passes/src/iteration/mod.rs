@@ -15,6 +15,9 @@
 //! STEP: assert(I); STOP             checks that the havoc covers the pointers and Booleans
 //! ```
 //!
+//! If the first iteration is *peeled*, it runs from the real state: HAVOC does nothing the first time, and
+//! STOP then leads back to it once. So what that iteration has found about unchanged data stays known.
+//!
 //! The loop is the natural loop of its head, so what precedes a `break` or `return` is no part of it.
 //! For loop abstraction, `guessed` marks the same places, with guesses in place of clauses.
 
@@ -37,7 +40,7 @@ use self::writes::Width;
 pub use self::writes::{Access, Base, Hints, Pointer, Restricted, Write, Writes, Written};
 use crate::Sites;
 use crate::builder::Builder;
-use crate::frames::{Frame, FrameKind, Frames, Permit, Slots};
+use crate::frames::{Frame, FrameKind, Frames, Slots};
 use crate::long_jumps::LongJumps;
 
 /// More elements of one array that have constant indices become one target.
@@ -77,6 +80,8 @@ pub struct LoopContract {
     pub is_inferred: bool,
     /// Whether the whole contract is a guess, so that its frame may contain any object.
     pub is_guessed: bool,
+    /// Whether its first iteration is peeled.
+    pub is_peeled: bool,
     /// The variables that its clauses list.
     pub variables: Vec<VarId>,
     /// The memory that they list. The front end checks it against the enclosing frame.
@@ -314,45 +319,87 @@ fn cut(
     let is_pointer = |var: &VarId| types.get(var) == Some(&Restricted::Pointer);
     let pointers = Vec::from_iter(variables.iter().copied().filter(is_pointer));
     let (mut guessed, mut targets, mut objects) = (Vec::new(), Vec::new(), Vec::new());
+    // Whether the guessed frame is left out, because it exceeds the enclosing one.
+    let mut is_omitted = None;
+    // Whether the current iteration is the peeled one.
+    let mut is_first = None;
     Builder::after(module, contract.entry, |code| {
+        is_first = contract.is_peeled.then(|| code.flag(true));
         guessed.extend(guesses.iter().map(|access| code.target_of(access)));
         targets.extend(contract.targets.iter().chain(&guessed).cloned());
         // Where targets overlap, the one that can hold more values comes later.
         targets.sort_by_key(|target| target.restriction().is_none());
         objects = code.objects_of(&pointers, &targets);
+        if contract.is_inferred && !contract.is_guessed && !guessed.is_empty() {
+            is_omitted = Some(code.flag(false));
+        }
     });
     let has_globals = contract.is_inferred
         && variables.iter().any(|var| module.vars[var.index()].scope == Scope::Global);
+    let mut again = None;
     Builder::after(module, contract.havoc, |code| {
+        again = is_first.map(|var| (var, code.fresh()));
+        again.iter().for_each(|&(_, node)| code.flow_to(node));
         if has_globals {
             let is_outside = slots.forbids_variables(code);
             code.unsupported_if(is_outside, OUTSIDE_ENCLOSING_FRAME);
         }
+        let mut exceeds = code.module.exprs.truth_const(false);
         for target in &guessed {
-            let is_outside = slots.is_outside(code, target.start, Some(target.size));
-            let is_outside = code.hidden(is_outside);
-            code.unsupported_if(is_outside, OUTSIDE_ENCLOSING_FRAME);
+            let is_outside = slots.is_outside(code, target.permit());
+            exceeds = code.module.exprs.or(exceeds, is_outside);
         }
+        exceeds = code.hidden(exceeds);
+        // No proof can rest on such a guess. The other branch goes on without the guess, in the
+        // enclosing frame, and so finds a write that really lies outside of that.
+        if let Some(var) = is_omitted {
+            code.when(exceeds, |code| {
+                let gives_up = code.havoc(targets::input(), cfa::IntTy::INT);
+                code.unsupported_if(gives_up, OUTSIDE_ENCLOSING_FRAME);
+            });
+            code.emit(Op::Assign { var, value: exceeds });
+        } else {
+            code.unsupported_if(exceeds, OUTSIDE_ENCLOSING_FRAME);
+        }
+        let after = is_first.map(|var| {
+            let (is_first, after) = (code.module.read(var), code.fresh());
+            let is_later = code.module.exprs.not(is_first);
+            code.branch(is_later, after);
+            after
+        });
         for &var in &variables {
             code.havoc_variable(var, types.get(&var).copied());
         }
-        for target in &targets {
-            code.when(target.start, |code| code.havoc_target(target));
-        }
+        let is_kept = code.module.exprs.not(exceeds);
+        code.when(is_kept, |code| {
+            for target in &targets {
+                code.when(target.start, |code| code.havoc_target(target));
+            }
+        });
+        after.into_iter().for_each(|node| code.flow_to(node));
     });
-    let mut booleans = Vec::new();
+    let (mut booleans, mut ends) = (Vec::new(), graph.exits);
     Builder::after(module, contract.begin, |code| booleans = code.booleans_of(&targets));
     Builder::after(module, contract.stop, |code| {
         let now = code.booleans_of(&targets);
         code.refuse_invalid_booleans(&booleans, &now);
         let now = code.objects_of(&pointers, &targets);
         code.refuse_moves(&objects, &now);
+        if let Some((var, havoc)) = again {
+            let (is_first, value, stop) =
+                (code.module.read(var), code.module.exprs.truth_const(false), code.fresh());
+            code.branch(is_first, stop);
+            code.emit(Op::Assign { var, value });
+            ends.push(code.module.graph.edges.len() - 1);
+            code.flow_to(havoc);
+            code.current = stop;
+        }
     });
-    let permit = |target: &Target| Permit { start: target.start, size: Some(target.size) };
     Frame {
         kind: if contract.is_inferred { FrameKind::InferredLoop } else { FrameKind::Loop },
         begin: contract.begin,
-        ends: graph.exits,
-        permits: targets.iter().map(permit).collect(),
+        ends,
+        permits: targets.iter().map(Target::permit).collect(),
+        unless: is_omitted.map(|var| module.read(var)),
     }
 }

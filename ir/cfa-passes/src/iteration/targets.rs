@@ -7,6 +7,7 @@ use cfa::{AllocKind, CmpOp, ExprId, HavocOrigin, IntTy, ObjectOp, Op, RegionId, 
 
 use super::writes::{Access, Base, Restricted, Width};
 use crate::builder::Builder;
+use crate::frames::Permit;
 
 /// A range of memory that a loop may write. Its expressions keep their values in the loop.
 #[derive(Clone)]
@@ -31,6 +32,11 @@ pub enum Contents {
 }
 
 impl Target {
+    /// The permission to write it.
+    pub(super) fn permit(&self) -> Permit {
+        Permit { start: self.start, size: Some(self.size), bit_field: None }
+    }
+
     pub(super) fn restriction(&self) -> Option<Restricted> {
         match self.contents {
             Contents::Scalar(_, restriction) => restriction,

@@ -2,11 +2,10 @@
 //! CBMC's functions on whole arrays. An array reaches from a pointer to the end of its object.
 
 use c_expand::Val;
+use c_libc::{Call, Caller};
 use c_sema::types::{Type, int};
 use cfa::objects::{Check, CopyShape, Query};
 use cfa::{BinOp, CmpOp, ExprId, IntTy, ObjectOp, Op};
-
-use crate::{Call, Caller};
 
 const BYTE: IntTy = IntTy { bits: 8, signed: false };
 

@@ -2,29 +2,46 @@
 //! CBMC's predicates on pointers, overflow and structures, and its uninterpreted functions.
 
 use c_expand::{Emitter, Val};
+use c_libc::{Call, Caller};
 use c_sema::types::{Type, common};
 use c_syntax::ast::Binary;
 use cfa::objects::Query;
-use cfa::{BinOp, CmpOp, HavocOrigin, IntTy, Op};
-
-use crate::{Call, Caller};
+use cfa::{BinOp, CmpOp, ExprId, Fault, HavocOrigin, IntTy, Op, Operands};
 
 /// The number of applications of an uninterpreted function that are remembered.
 const APPLICATIONS: usize = 24;
 
-/// Expands a call of `__CPROVER_name`, if that is one of these functions or works on arrays.
-pub fn cprover(out: &mut impl Caller, name: &str, call: &Call<'_>) -> Option<Val> {
-    if name.starts_with("uninterpreted_") {
-        uninterpreted(out, call)
-    } else if name.starts_with("array_") || name.starts_with("havoc_") {
-        crate::cprover_arrays::expand(out, name, call)
-    } else {
-        predicate(out, name, call)
+/// Who has written a call.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Author {
+    User,
+    /// It is generated for a contract.
+    Contract,
+}
+
+/// Checks that a pointer is null, or lies in a live object or at its end. CBMC defines its primitives
+/// only for those.
+fn check_operand(out: &mut impl Caller, pointer: ExprId) {
+    if !out.is_checked(Fault::InvalidPrimitive) {
+        return;
     }
+    let is_inside = Query::Accessible { bytes: out.size(0), write: false };
+    let [object, is_inside] = [Query::Object, is_inside].map(|query| out.query(query, pointer));
+    let is_valid = out.exprs().and(object, is_inside);
+    let null = out.size(0);
+    let is_null = out.exprs().cmp(CmpOp::Eq, pointer, null);
+    let is_permitted = out.exprs().or(is_null, is_valid);
+    let is_fault = out.exprs().not(is_permitted);
+    out.guard(Fault::InvalidPrimitive, is_fault, Operands::None);
 }
 
 /// Expands `__CPROVER_name(..)` if it is a predicate on pointers or overflow.
-fn predicate(out: &mut impl Caller, name: &str, call: &Call<'_>) -> Option<Val> {
+pub(crate) fn predicate(
+    out: &mut impl Caller,
+    name: &str,
+    call: &Call<'_>,
+    author: Author,
+) -> Option<Val> {
     let word = out.machine().size_type();
     let operator = [("plus", BinOp::Add), ("minus", BinOp::Sub), ("mult", BinOp::Mul)]
         .into_iter()
@@ -48,6 +65,10 @@ fn predicate(out: &mut impl Caller, name: &str, call: &Call<'_>) -> Option<Val> 
     let ty = operator
         .map_or(word, |_| common(out.exprs().ty(args[0]), out.exprs().ty(args[1]), out.machine()));
     let args = Vec::from_iter(args.into_iter().map(|arg| out.exprs().cast(arg, ty)));
+    let needs_object = matches!(name, "r_ok" | "w_ok" | "rw_ok" | "OBJECT_SIZE" | "DYNAMIC_OBJECT");
+    if needs_object && author == Author::User {
+        check_operand(out, args[0]);
+    }
     let truth = match (name, operator) {
         (_, Some((_, op))) => c_arith::overflows(out.exprs(), op, args[0], args[1]),
         ("POINTER_OBJECT", _) => {
@@ -85,7 +106,7 @@ fn predicate(out: &mut impl Caller, name: &str, call: &Call<'_>) -> Option<Val> 
 
 /// Ackermann's reduction over the latest applications. Once older ones are forgotten, new results are
 /// unmodelled. A row of the log holds whether there was an application, its result and its arguments.
-fn uninterpreted(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
+pub(crate) fn uninterpreted(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
     let (signature, machine) = (call.declared.as_ref()?, out.machine());
     let columns = [&Type::Bool, &signature.ret].into_iter().chain(&signature.params);
     let types: Vec<IntTy> = columns.map(|ty| ty.storage(machine)).collect::<Option<_>>()?;

@@ -1,0 +1,1 @@
+_Bool is_word(int *p) { return __CPROVER_is_fresh(p, 8); }

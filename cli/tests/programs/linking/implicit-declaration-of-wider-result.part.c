@@ -1,0 +1,1 @@
+unsigned long size(void) { return 4; }

@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+//! SIGINT and SIGTERM. They are passed on to the running proofs, which then report what they know.
+
+use std::process::ExitStatus;
+use std::sync::Arc;
+use std::sync::atomic::{AtomicUsize, Ordering};
+use std::sync::mpsc::{self, RecvTimeoutError};
+use std::time::Duration;
+
+use rustix::process::{Pid, Signal, kill_process};
+use signal_hook::consts::{SIGINT, SIGTERM};
+
+/// How often a proof that runs looks for a signal.
+const POLL_INTERVAL: Duration = Duration::from_millis(50);
+
+/// The signal that has arrived, if one has.
+pub struct Interruption(Arc<AtomicUsize>);
+
+impl Interruption {
+    /// Installs the handlers.
+    ///
+    /// # Errors
+    /// If the system refuses them.
+    pub fn watch() -> Result<Self, String> {
+        let signal = Arc::new(AtomicUsize::new(0));
+        for number in [SIGINT, SIGTERM] {
+            signal_hook::flag::register_usize(number, Arc::clone(&signal), number as usize)
+                .map_err(|error| format!("cannot handle signals: {error}"))?;
+        }
+        Ok(Self(signal))
+    }
+
+    /// The exit code that a shell gives to a process which the signal ends.
+    pub fn exit_code(&self) -> Option<u8> {
+        (self.signal() != 0).then(|| 128 + self.signal() as u8)
+    }
+
+    /// The number of the signal; 0 if there has been none.
+    pub fn signal(&self) -> i32 {
+        self.0.load(Ordering::Relaxed) as i32
+    }
+
+    /// Runs `read`, which waits for the child with an identifier. If a signal arrives meanwhile, the child gets SIGTERM.
+    pub fn passed_on<T>(&self, child: u32, read: impl FnOnce() -> T) -> T {
+        let (pid, (is_reading, has_read)) = (Pid::from_raw(child as i32), mpsc::channel::<()>());
+        std::thread::scope(|scope| {
+            scope.spawn(move || {
+                while has_read.recv_timeout(POLL_INTERVAL) == Err(RecvTimeoutError::Timeout) {
+                    if let Some(pid) = pid.filter(|_| self.signal() != 0) {
+                        // It may have ended already.
+                        let _ = kill_process(pid, Signal::TERM);
+                    }
+                }
+            });
+            let result = read();
+            drop(is_reading);
+            result
+        })
+    }
+}
+
+/// Whether a verifier has ended with a result after such a signal.
+pub(crate) fn was_interrupted(status: ExitStatus) -> bool {
+    [SIGINT, SIGTERM].iter().any(|number| status.code() == Some(128 + number))
+}
