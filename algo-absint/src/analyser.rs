@@ -6,7 +6,9 @@ use std::sync::Arc;
 
 use cfa::{NodeId, Program, Span};
 use cfa_interp::Concretisation;
-use cpa_core::domain::{Cfg, Detail, Globals, Interpretable, Parallel, Setting, Unit};
+use cpa_core::domain::{
+    Cfg, Detail, Globals, Interpretable, Parallel, ParallelUnits, Setting, Unit,
+};
 use cpa_core::{Cx, Invariants, Stop, Workers};
 
 use itertools::Itertools;
@@ -16,6 +18,7 @@ use crate::blocks::{Body, Functions};
 use crate::findings::{Feasible, Findings, Log, Visit};
 use crate::forks::Forks;
 use crate::iterator::{Pass, Watched};
+use crate::rounds::UnitForks;
 use crate::self_check::{Claims, SelfCheck};
 use crate::units::Rounds;
 
@@ -192,6 +195,7 @@ pub struct Analyser<D: Interpretable> {
     self_check: Option<Arc<SelfCheck>>,
     test: Test<D>,
     forks: Option<Forks<D>>,
+    unit_forks: Option<UnitForks<D>>,
 }
 
 impl<D: Interpretable> Analyser<D> {
@@ -218,6 +222,7 @@ impl<D: Interpretable> Analyser<D> {
             self_check: None,
             test: SelfCheck::test_induction,
             forks: None,
+            unit_forks: None,
         }
     }
 
@@ -247,6 +252,17 @@ impl<D: Interpretable> Analyser<D> {
         Self { forks: Some(Forks::new(workers)), ..self }
     }
 
+    /// Lets a pass with units analyse groups of them in forks of the domain, and several at a time if there
+    /// are `workers`. Its results are the same with and without those. A round of `n * n` times `group_steps`
+    /// has `n` groups: more groups need more rounds, so only a large program gains by them.
+    #[must_use]
+    pub fn with_unit_forks(self, group_steps: u64, workers: Option<Workers>) -> Self
+    where
+        D: ParallelUnits,
+    {
+        Self { unit_forks: Some(UnitForks::new(group_steps, workers)), ..self }
+    }
+
     /// A copy of an analyser whose last pass has found a fixpoint of units, in which some of those are
     /// [analysed again](Self::resume) with another precision.
     pub(crate) fn reopened(&self, units: &[Unit], precision: Precision) -> Self
@@ -265,6 +281,7 @@ impl<D: Interpretable> Analyser<D> {
             self_check: self.self_check.clone(),
             test: self.test,
             forks: None,
+            unit_forks: None,
         }
     }
 
@@ -448,7 +465,7 @@ impl<D: Interpretable> Analyser<D> {
         );
         let result = if pass.domain.units().is_some() {
             pass.rounds = self.rounds.take().unwrap_or_else(|| Rounds::new(precision));
-            let result = pass.each_unit(&self.start);
+            let result = pass.each_unit(&self.start, self.unit_forks.as_mut());
             self.rounds = Some(std::mem::replace(&mut pass.rounds, Rounds::new(precision)));
             result
         } else if is_modular {

@@ -14,7 +14,7 @@ use crate::iterator::Pass;
 use crate::modular::Task;
 
 /// The fewest jobs for which threads are started.
-const MIN_JOBS: usize = 4;
+const MIN_JOBS: usize = 2;
 
 /// The log of each task, or why it has none.
 pub(crate) type Logs<D> = Vec<Result<Log<D>, Stop>>;

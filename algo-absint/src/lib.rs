@@ -26,7 +26,7 @@
 //! | `fixpoint`, `candidate` | loop invariants; when to join and when to widen |
 //! | `calls` | inlining, summaries and recursion |
 //! | `modular`, `forks` | the first pass; its functions on several threads |
-//! | `units`, `companion` | the fixpoint of a heap pass; the order of those passes, and the last one on several threads |
+//! | `units`, `rounds`, `companion` | the fixpoint of a heap pass; its rounds on several threads; the order of those passes |
 //! | `analyser`, `findings` | the passes, and the fixpoint of flow-insensitive unknowns; their results |
 //! | `self_check` | [`SelfCheck`], which tests each pass |
 //! | `engine` | [`AbstractInterpreter`], the analysis as a stage of a portfolio |
@@ -45,6 +45,7 @@ mod forks;
 mod iterator;
 mod memoization;
 mod modular;
+mod rounds;
 mod self_check;
 mod skeleton;
 mod units;

@@ -19,6 +19,7 @@ use crate::blocks::{Block, Body, Position};
 use crate::findings::{Findings, Log};
 use crate::fixpoint::Seeds;
 use crate::iterator::{Frontier, Pass};
+use crate::rounds::UnitForks;
 
 /// A callee is not analysed within the analyses of more units.
 const MAX_NESTING: usize = 40;
@@ -32,7 +33,7 @@ const MAX_INLINED_MODEL: u64 = 60;
 const MAX_ROUNDS: u32 = 2000;
 
 /// An analysis of a unit that is under way.
-struct Active {
+pub(crate) struct Active {
     unit: Unit,
     func: FuncId,
     refinements: usize,
@@ -43,7 +44,7 @@ struct Active {
 /// A loop in a unit, or in a function that is inlined in it.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub(crate) struct LoopSite {
-    unit: Unit,
+    pub(crate) unit: Unit,
     calls: Vec<EdgeId>,
     head: NodeId,
     /// That of the state at its entry.
@@ -53,35 +54,42 @@ pub(crate) struct LoopSite {
 }
 
 /// The last analysis of a unit.
-struct Analysed<D: Interpretable> {
-    log: Log<D>,
+pub(crate) struct Analysed<D: Interpretable> {
+    pub(crate) log: Log<D>,
     /// Its steps, without those of other units that were analysed within it.
-    steps: u64,
+    pub(crate) steps: u64,
+}
+
+/// The first call of a unit.
+#[derive(Clone, Copy)]
+pub(crate) struct FirstCall {
+    pub(crate) caller: Unit,
+    /// For the unit of a library model, the user's call of it, to which its alarms belong.
+    site: Option<EdgeId>,
 }
 
 /// The progress of such a pass.
 pub(crate) struct Rounds<D: Interpretable> {
-    last: BTreeMap<Unit, Arc<Analysed<D>>>,
-    /// For the unit of a library model, the user's call of it, to which its alarms belong.
-    sites: FxHashMap<Unit, EdgeId>,
-    /// The units whose analysis has begun in this round.
-    visited: FxHashSet<Unit>,
-    active: Vec<Active>,
+    pub(crate) last: BTreeMap<Unit, Arc<Analysed<D>>>,
+    pub(crate) first_calls: BTreeMap<Unit, FirstCall>,
+    /// The units whose analysis has begun in this round, and those that belong to other forks.
+    pub(crate) visited: FxHashSet<Unit>,
+    pub(crate) active: Vec<Active>,
     /// A unit is analysed for ever larger states, so its loops need not start from nothing again.
     pub(crate) seeds: FxHashMap<LoopSite, Seeds<D>>,
     /// The estimated number of steps of each function, without those of the functions that it calls.
-    costs: FxHashMap<FuncId, u64>,
+    pub(crate) costs: FxHashMap<FuncId, u64>,
     /// The precision of the units that have not been [reopened](Self::reopened).
-    precision: Precision,
+    pub(crate) precision: Precision,
     /// Those that have, each with its own precision.
-    focus: FxHashMap<Unit, Precision>,
+    pub(crate) focus: FxHashMap<Unit, Precision>,
 }
 
 impl<D: Interpretable> Rounds<D> {
     /// The start of a pass.
     pub(crate) fn new(precision: Precision) -> Self {
-        let (last, sites, visited, active, seeds, costs, focus) = Default::default();
-        Self { last, sites, visited, active, seeds, costs, precision, focus }
+        let (last, first_calls, visited, active, seeds, costs, focus) = Default::default();
+        Self { last, first_calls, visited, active, seeds, costs, precision, focus }
     }
 
     /// The units that have an open check, each with the steps of its last analysis.
@@ -97,7 +105,7 @@ impl<D: Interpretable> Rounds<D> {
         let kept = self.seeds.iter().filter(|(site, _)| !focus.contains_key(&site.unit));
         Self {
             last: self.last.clone(),
-            sites: self.sites.clone(),
+            first_calls: self.first_calls.clone(),
             seeds: kept.map(|(site, seeds)| (site.clone(), seeds.clone())).collect(),
             focus,
             ..Self::new(self.precision)
@@ -106,7 +114,7 @@ impl<D: Interpretable> Rounds<D> {
 }
 
 impl<D: Interpretable> Pass<'_, D> {
-    fn units(&mut self) -> &mut dyn Units<D::State> {
+    pub(crate) fn units(&mut self) -> &mut dyn Units<D::State> {
         self.domain.units().expect("the pass is for such a domain")
     }
 
@@ -150,24 +158,40 @@ impl<D: Interpretable> Pass<'_, D> {
     }
 
     /// Analyses units until none is stale.
-    pub(crate) fn each_unit(&mut self, start: &Body) -> Result<(), Stop> {
+    pub(crate) fn each_unit(
+        &mut self,
+        start: &Body,
+        mut forks: Option<&mut UnitForks<D>>,
+    ) -> Result<(), Stop> {
         for unit in self.rounds.focus.clone().into_keys() {
             self.units().reopen(unit);
         }
         for _ in 0..MAX_ROUNDS {
-            let stale = self.units().stale();
-            if stale.is_empty() {
+            if self.units().stale().is_empty() {
                 self.rounds.last.values().for_each(|last| self.log.add(&last.log));
                 return Ok(());
             }
+            // No analysis asks for the seeds from before a refinement.
+            let refinements = self.units().refinements();
+            self.rounds.seeds.retain(|site, _| site.refinements == refinements);
             self.rounds.visited.clear();
-            for unit in stale {
-                if !self.rounds.visited.contains(&unit) {
-                    self.analyse_unit(unit, Some(start))?;
-                }
+            match &mut forks {
+                Some(forks) => forks.round(self, start)?,
+                None => self.round(start)?,
             }
+            self.units().end_round();
         }
         Err(Stop::GaveUp("the invariants of the heap do not converge".into()))
+    }
+
+    /// Analyses each unit that is stale now, unless it has been visited by then.
+    pub(crate) fn round(&mut self, start: &Body) -> Result<(), Stop> {
+        for unit in self.units().stale() {
+            if !self.rounds.visited.contains(&unit) {
+                self.analyse_unit(unit, Some(start))?;
+            }
+        }
+        Ok(())
     }
 
     /// `start` is needed only for [`Unit::START`].
@@ -178,7 +202,7 @@ impl<D: Interpretable> Pass<'_, D> {
             .map(|func| self.functions.body(func))
             .or(start)
             .expect("no call starts the program");
-        let calls = Vec::from_iter(self.rounds.sites.get(&unit).copied());
+        let calls = Vec::from_iter(self.rounds.first_calls.get(&unit).and_then(|call| call.site));
         let outer = (std::mem::take(&mut self.log), std::mem::replace(&mut self.calls, calls));
         let (refinements, first_step) = (self.units().refinements(), self.steps());
         self.rounds.active.push(Active { unit, func: body.func, refinements, nested_steps: 0 });
@@ -258,7 +282,8 @@ impl<D: Interpretable> Pass<'_, D> {
         loop {
             // After an analysis of the callee, more may be known about what it needs of the state.
             let unit = self.units().call(site.unwrap_or(call), func, &mut entry, site.is_some());
-            self.rounds.sites.extend(site.map(|site| (unit, site)));
+            let caller = self.rounds.active.last().expect("a unit makes the call").unit;
+            self.rounds.first_calls.entry(unit).or_insert(FirstCall { caller, site });
             if !self.units().is_stale(unit)
                 || self.rounds.visited.contains(&unit)
                 || self.rounds.active.len() >= MAX_NESTING

@@ -40,9 +40,9 @@ pub use self::cfg::{Cfg, operands};
 pub use self::globals::{Globals, Lattice, Unknown};
 pub use self::product::Product;
 pub use self::query::{Bounds, Query, Question};
-pub use self::schedule::{Readers, Schedule};
+pub use self::schedule::{Readers, Schedule, Takeover};
 pub use self::simple::Simple;
-pub use self::units::{Unit, Units};
+pub use self::units::{Merged, ParallelUnits, Unit, Units};
 use crate::PartitionKey;
 
 /// An abstract domain for one program. The value holds all that its states share, so that a state is

@@ -68,6 +68,10 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("cpa-heap-values", &["numeric", "cfa", "linear-forms"]),
     ("cpa-heap-tables", &["cfa", "cfa-analysis", "cpa-heap-values"]),
     (
+        "cpa-heap-unknowns",
+        &["cfa", "cfa-analysis", "cpa-core", "cpa-heap-tables", "cpa-heap-values", "numeric"],
+    ),
+    (
         "cpa-heap",
         &[
             "numeric",
@@ -78,6 +82,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "linear-forms",
             "cpa-heap-values",
             "cpa-heap-tables",
+            "cpa-heap-unknowns",
         ],
     ),
     ("cpa-memory", &["numeric", "cfa", "cfa-analysis", "cpa-core", "cfa-interp"]),

@@ -31,6 +31,25 @@ pub struct Schedule {
     counts: Vec<u32>,
 }
 
+/// The analyses that one schedule has taken over from another.
+pub struct Takeover {
+    /// By the index of each unit there, its latest analysis and what that has become, if it is one of them.
+    analyses: Vec<Option<(Analysis, Analysis)>>,
+}
+
+impl Takeover {
+    /// Adds those of them that have read an unknown there to the readers of its counterpart.
+    pub fn add_readers(&self, Readers(own): &mut Readers, Readers(theirs): &Readers) {
+        for reader in theirs {
+            if let Some((old, new)) = self.analyses[reader.unit.index()]
+                && old == *reader
+            {
+                own.push(new);
+            }
+        }
+    }
+}
+
 impl Schedule {
     /// Makes room for the next unit, which is not stale.
     pub fn add_unit(&mut self) {
@@ -43,6 +62,18 @@ impl Schedule {
         self.stale.remove(unit.index());
         self.counts[unit.index()] += 1;
         std::mem::replace(&mut self.current, unit)
+    }
+
+    /// Makes the latest analyses of some units in a `fork` the latest ones here. Each pair has the number of
+    /// a unit there and here. It is then stale if it is so there, and has no reads until they are added.
+    pub fn take_over(&mut self, fork: &Self, units: &[(Unit, Unit)]) -> Takeover {
+        let mut analyses = vec![None; fork.counts.len()];
+        for &(theirs, own) in units {
+            self.counts[own.index()] += 1;
+            self.stale.set(own.index(), fork.stale.contains(theirs.index()));
+            analyses[theirs.index()] = Some((fork.latest(theirs), self.latest(own)));
+        }
+        Takeover { analyses }
     }
 
     fn latest(&self, unit: Unit) -> Analysis {

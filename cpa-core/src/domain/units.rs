@@ -7,6 +7,8 @@
 
 use cfa::{EdgeId, FuncId, NodeId, Program, Span};
 
+use super::Modular;
+
 /// The number of a unit.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Debug)]
 pub struct Unit(u32);
@@ -63,9 +65,35 @@ pub trait Units<S> {
     /// All those units, callers before callees where that is possible.
     fn stale(&self) -> Vec<Unit>;
 
+    /// Ends a round, in which each stale unit was analysed. That may make further ones stale.
+    fn end_round(&mut self);
+
     /// Starts an analysis of a unit. Returns its function, unless it is [`Unit::START`], and its state.
     fn begin(&mut self, unit: Unit) -> (Option<FuncId>, S);
 
     /// Ends the innermost analysis with the states in which its function returns.
     fn end(&mut self, unit: Unit, exits: Vec<S>);
+}
+
+/// A domain with [`Units`] of which several copies, the *forks*, can analyse different units at the same time.
+pub trait ParallelUnits: Modular<Arguments: Send + Sync> + Send + Sized {
+    /// Makes `count` forks, while no unit is being analysed. This domain may go on too. Until all are merged,
+    /// at most one of them may analyse each of the units that exist now.
+    fn split(&mut self, count: usize) -> Vec<Self>;
+
+    /// Makes the unknowns include those of a fork, and takes over its analyses. Any analysis of either
+    /// that has read less than the joined unknowns becomes stale. `states` are states of the fork, and are
+    /// restated for this domain.
+    ///
+    /// Returns `None` if the two have made guesses that exclude each other. Then no analysis is taken over,
+    /// and the states are meaningless.
+    fn merge(&mut self, fork: Self, states: Vec<&mut Self::State>) -> Option<Merged>;
+}
+
+/// What has become of the units of a fork.
+pub struct Merged {
+    /// By the index of each, the same unit in the domain that has received it.
+    pub units: Vec<Unit>,
+    /// Those whose analyses have been taken over, as the fork numbers them.
+    pub adopted: Vec<Unit>,
 }

@@ -299,6 +299,25 @@ impl TargetSets {
             let class = group[0].class;
             merged.extend(merge(group).into_iter().map(|offsets| Target { class, offsets }));
         }
+        self.number_of(merged)
+    }
+
+    /// Whether a number means the same set in another table, since both have it from one that they copy.
+    #[inline]
+    pub fn shares(&self, other: &Self, set: TargetSet) -> bool {
+        self.sets.get_index(set.0 as usize).is_some_and(|own| Arc::ptr_eq(own, other.get(set)))
+    }
+
+    /// The set with the targets of one from another table. `rename` must be injective.
+    pub fn copy(&mut self, targets: &[Target], rename: impl Fn(Class) -> Class) -> TargetSet {
+        let renamed = |target: &Target| Target { class: rename(target.class), ..*target };
+        let mut targets = Vec::from_iter(targets.iter().map(renamed));
+        targets.sort_unstable();
+        self.number_of(targets)
+    }
+
+    /// The number of a set whose targets are sorted and merged.
+    fn number_of(&mut self, merged: Vec<Target>) -> TargetSet {
         if let Some(index) = self.sets.get_index_of(&merged[..]) {
             return TargetSet(index as u32);
         }

@@ -5,6 +5,8 @@
 
 use cfa::IntTy;
 use linear_forms::form::Form;
+use linear_forms::numbers::Numbers;
+use numeric::Interval;
 
 use crate::flags::{FieldId, Flags};
 use crate::hull::Values;
@@ -58,6 +60,33 @@ impl Template {
     }
 }
 
+/// What one field of an object contributes to a relation.
+#[derive(Clone, Copy)]
+pub struct Quantity {
+    /// The number, or the room of the pointer. `None` if it has neither.
+    pub form: Option<Form>,
+    /// Whether it is a pointer that may be null.
+    pub may_be_null: bool,
+}
+
+impl Quantity {
+    /// The extreme quantity of some values on one side, of which 0 is the lesser one.
+    pub fn of(template: Template, side: usize, values: &Values) -> Self {
+        let (has_value, has_zero) =
+            (values.flags.contains(Flags::VALUE), values.flags.contains(Flags::ZERO));
+        if side == 1 && template.element().is_some() {
+            let has_object = has_value && !values.hull.targets.is_empty();
+            let form = has_object.then_some(Form::constant(values.hull.room));
+            return Self { form, may_be_null: has_zero };
+        }
+        let numbers = values.hull.numbers.filter(|_| has_value);
+        let numbers = numbers.map(|range| range.wrapped(template.types[side]).interval);
+        let all = numbers.into_iter().chain(has_zero.then_some(Interval::constant(0)));
+        let extreme = all.reduce(Interval::join).map(|all| [all.high, all.low][side]);
+        Self { form: extreme.map(Form::constant), may_be_null: false }
+    }
+}
+
 /// An upper bound of a quantity in all objects.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Bound {
@@ -96,6 +125,32 @@ impl Bound {
 impl Bounds {
     /// Those of no object.
     pub const VACUOUS: Self = Self { excess: Bound::Vacuous, if_null: Bound::Vacuous };
+
+    /// Those of an object with two quantities, whose symbols are among `numbers`.
+    pub fn between(
+        numbers: &Numbers,
+        template: Template,
+        [lesser, greater]: [Quantity; 2],
+    ) -> Self {
+        let Some(number) = lesser.form else { return Self::VACUOUS };
+        let upper = |form: Option<Form>| match form {
+            Some(form) => Bound::at_most(numbers.greatest(&form)),
+            None => Bound::Unbounded,
+        };
+        Self {
+            excess: greater.form.map_or(Bound::Vacuous, |it| upper(template.excess(&number, &it))),
+            if_null: if greater.may_be_null { upper(Some(number)) } else { Bound::Vacuous },
+        }
+    }
+
+    /// Those of an object whose fields have any of these values.
+    pub fn of_values(template: Template, lesser: &Values, greater: &Values) -> Self {
+        if template.kind == Compared::Cursors {
+            return Self::of_cursors([lesser, greater]);
+        }
+        let quantities = [Quantity::of(template, 0, lesser), Quantity::of(template, 1, greater)];
+        Self::between(&Numbers::default(), template, quantities)
+    }
 
     /// Those of two pointers that have any of some values.
     pub fn of_cursors(values: [&Values; 2]) -> Self {
@@ -150,6 +205,14 @@ impl Relation {
         }
         self.bounds = grown;
         true
+    }
+
+    /// Makes the bounds include those of another copy of it, without widening. Returns whether they have grown.
+    pub fn absorb(&mut self, other: &Self) -> bool {
+        let old = self.bounds;
+        self.bounds = old.join(other.bounds);
+        self.growths = self.growths.max(other.growths);
+        self.bounds != old
     }
 
     /// Whether it says nothing.

@@ -2,6 +2,7 @@
 //! Copies and fills of ranges of bytes, field by field.
 
 use cfa::IntTy;
+use cpa_heap_unknowns::Heap;
 use cpa_heap_values::flags::{FieldId, Flags};
 use cpa_heap_values::hull::Values;
 use cpa_heap_values::targets::{Class, END, Offsets, Place, Target};
@@ -11,7 +12,6 @@ use numeric::Interval;
 
 use crate::cells::Places;
 use crate::commits::Write;
-use crate::heap::Heap;
 use crate::state::{ObjectIndex, Pending, State};
 
 /// A valid range of bytes.

@@ -8,6 +8,7 @@
 use std::cell::LazyCell;
 
 use cfa::{IntTy, Scope};
+use cpa_heap_unknowns::Heap;
 use cpa_heap_values::flags::{FieldId, Flags};
 use cpa_heap_values::hull::Values;
 use cpa_heap_values::targets::{Offsets, Place};
@@ -16,7 +17,6 @@ use linear_forms::numbers::{HUGE, Infeasible};
 use numeric::Interval;
 use smallvec::SmallVec;
 
-use crate::heap::Heap;
 use crate::state::{Cell, Object, ObjectIndex, Provenance, Sharing, State, Value, worst};
 use crate::unpacking::Location;
 

@@ -6,14 +6,13 @@ use std::sync::Arc;
 use cfa::objects::{Check, Query};
 use cfa::{ExprId, Fault, IntTy, MARGIN, Operands};
 use cpa_core::domain::{Alarms, Cause, Known, Loss};
+use cpa_heap_unknowns::{Heap, Kind};
 use cpa_heap_values::flags::Flags;
 use cpa_heap_values::targets::Target;
 use linear_forms::form::Form;
 use linear_forms::numbers::{HUGE, Infeasible};
 use numeric::Interval;
 
-use crate::classes::Kind;
-use crate::heap::Heap;
 use crate::state::{ObjectIndex, State, Value, worst};
 
 /// The faults of a pointer without an object; the program's guards tell them apart by its value.
@@ -150,7 +149,7 @@ impl State {
         &self,
         heap: &Heap,
         object: ObjectIndex,
-        is_wanted: impl Fn(&crate::classes::ClassData) -> bool,
+        is_wanted: impl Fn(&cpa_heap_unknowns::ClassData) -> bool,
     ) -> bool {
         heap.sets.get(self.object(object).targets).iter().any(|it| is_wanted(heap.class(it.class)))
     }

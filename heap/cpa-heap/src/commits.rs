@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The way of a value from a dirty cell, or from the contents of a new object, into the invariants of fields.
 
+use cpa_heap_unknowns::{Heap, Source};
 use cpa_heap_values::flags::{FieldId, Flags};
 use cpa_heap_values::hull::Values;
 use cpa_heap_values::targets::{Offsets, Place};
@@ -8,7 +9,6 @@ use itertools::Itertools;
 use linear_forms::form::Form;
 use numeric::Interval;
 
-use crate::heap::{Heap, Source};
 use crate::state::{Cell, ObjectIndex, Sharing, State, worst};
 
 /// How a field is updated.

@@ -2,6 +2,7 @@
 //! Comparisons of numbers and of pointers, and the states in which they hold.
 
 use cfa::{CmpOp, ExprId, ExprKind, MARGIN, ObjectOp};
+use cpa_heap_unknowns::Heap;
 use cpa_heap_values::flags::Flags;
 use cpa_heap_values::hull::Values;
 use cpa_heap_values::targets::{Class, Offsets, Place, Target};
@@ -10,7 +11,6 @@ use linear_forms::generalisation::Purpose;
 use linear_forms::numbers::{Infeasible, Range};
 use numeric::Interval;
 
-use crate::heap::Heap;
 use crate::state::{Cell, Object, ObjectIndex, State, Value};
 
 /// The disjuncts of larger conditions are not analysed one by one.

@@ -4,6 +4,7 @@
 //! If both fields of such a relation are not null, they point into the same object, and their distance is
 //! bounded. Its bound `if_null` says whether one may be null without the other.
 
+use cpa_heap_unknowns::Heap;
 use cpa_heap_values::flags::Flags;
 use cpa_heap_values::templates::{Bound, Bounds};
 use linear_forms::form::Form;
@@ -11,7 +12,6 @@ use linear_forms::numbers::{FAR, HUGE, Infeasible};
 use num_integer::gcd;
 use numeric::Interval;
 
-use crate::heap::Heap;
 use crate::state::{Cell, State, Value};
 use crate::unpacking::Location;
 

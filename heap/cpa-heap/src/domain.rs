@@ -7,16 +7,16 @@ use cfa::{Derivation, EdgeId, Fault, FuncId, Op, Program, Step, VarId};
 use cpa_core::PartitionKey;
 use cpa_core::domain::{Cfg, Detail, Domain, Env, Level, Passes, Setting, Simple, Unit, Units};
 use cpa_heap_tables::Tables;
+use cpa_heap_unknowns::Heap;
 use cpa_heap_values::flags::Flags;
 use linear_forms::form::Form;
 use linear_forms::generalisation::Purpose;
 use linear_forms::numbers::Infeasible;
 use rustc_hash::FxHashMap;
 
-use crate::heap::Heap;
 use crate::state::{Cell, Frame, State, Value};
 use crate::transfer::Transfer;
-use crate::units::{Context, UnitData};
+use crate::units::{Key, UnitData};
 
 /// The domain relies on an execution ending at each of these.
 const REQUIRED_CHECKS: [Fault; 9] = [
@@ -43,9 +43,9 @@ pub struct HeapDomain {
     pub(crate) cfg: Cfg,
     pub(crate) heap: Heap,
     pub(crate) units: Vec<UnitData>,
-    pub(crate) by_function: FxHashMap<FuncId, FxHashMap<Context, Unit>>,
-    /// The units of library models, by the user's call that leads there and the unit that has it.
-    pub(crate) by_call: FxHashMap<(FuncId, EdgeId, Unit), Unit>,
+    pub(crate) by_key: FxHashMap<Key, Unit>,
+    /// The number of contexts for which each function has a unit.
+    pub(crate) contexts: FxHashMap<FuncId, usize>,
     /// The units whose analysis is suspended, each with the edge of its call.
     pub(crate) active: Vec<(Unit, EdgeId)>,
 }
@@ -65,11 +65,11 @@ impl HeapDomain {
             cfg: Cfg::Module(Arc::clone(&ir)),
             heap: Heap::new(ir, tables),
             units: Vec::new(),
-            by_function: FxHashMap::default(),
-            by_call: FxHashMap::default(),
+            by_key: FxHashMap::default(),
+            contexts: FxHashMap::default(),
             active: Vec::new(),
         };
-        domain.add_unit(None);
+        domain.unit_with(Key::Start);
         domain.heap.schedule.stale.grow_and_insert(Unit::START.index());
         domain
     }

@@ -3,13 +3,13 @@
 //! exact value (Simon and King, *Taming the Wrapping of Integer Arithmetic*, 2007).
 
 use cfa::{BinOp, CmpOp, ExprId, ExprKind, IntTy, PointerExpr, Scope, UnOp, VarId};
+use cpa_heap_unknowns::Heap;
 use cpa_heap_values::flags::Flags;
 use cpa_heap_values::targets::Class;
 use linear_forms::form::Form;
 use linear_forms::numbers::{FAR, Infeasible, Range};
 use numeric::Interval;
 
-use crate::heap::Heap;
 use crate::state::{ObjectIndex, Operation, State, Value};
 
 /// The most operations that a state remembers.

@@ -6,6 +6,7 @@
 //! result has no garbage, and its numbering depends only on its structure. So a state includes
 //! another one if their join is equal to it.
 
+use cpa_heap_unknowns::Heap;
 use cpa_heap_values::flags::Flags;
 use cpa_heap_values::targets::Class;
 use itertools::Itertools;
@@ -14,7 +15,6 @@ use linear_forms::generalisation::{Generalisation, Guesses, Purpose, Witness};
 use linear_forms::numbers::{FAR, HUGE};
 use numeric::Interval;
 
-use crate::heap::Heap;
 use crate::state::{Cell, Frame, Object, ObjectIndex, Pending, Sharing, State, Value};
 
 /// The most distances between pointers for which a join looks for bounds.

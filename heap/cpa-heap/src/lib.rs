@@ -34,45 +34,38 @@
 //!
 //! `SOUNDNESS.md` says what a state means, and what each shortcut relies on. The integers of a state are
 //! those of `linear-forms`; flags, points-to sets, templates and tags are those of `cpa-heap-values`. The
-//! static properties of the module are in `cpa-heap-tables`.
+//! static properties of the module are in `cpa-heap-tables`, and the invariants in `cpa-heap-unknowns`.
 //!
 //! | Modules | Contents |
 //! |---|---|
 //! | `domain` | the domain value |
-//! | `classes`, `heap` | the classes of objects; the invariants of all fields |
-//! | `exposure` | the objects that numbers may point to |
 //! | `state` | states |
 //! | `eval`, `conditions` | machine arithmetic and comparisons |
 //! | `cells`, `commits`, `blocks`, `strings`, `sentinels`, `lifetimes` | loads and stores; how stores reach the invariants; copies and fills; the ends of strings and of tables; allocation and release |
 //! | `variants` | tagged unions |
 //! | `parts` | pools and arenas |
 //! | `ownership` | the fields that hold the only pointers to their objects |
-//! | `relations`, `unpacking`, `cursors`, `description` | invariants between two fields; how states guess, assume and check them; their text |
+//! | `unpacking`, `cursors` | how states guess, assume and check the invariants between two fields |
 //! | `checks`, `transfer`, `library` | alarms; edges; summaries of string functions |
 //! | `join` | anti-unification |
-//! | `units`, `entries` | the entry and exit states of functions; the flags at their entries |
+//! | `units`, `forks` | the entry and exit states of functions; the merge of copies of the fixpoint |
 //! | `membership` | for the self-check: the meaning of states |
 
 mod blocks;
 mod cells;
 mod checks;
-mod classes;
 mod commits;
 mod conditions;
 mod cursors;
-mod description;
 mod domain;
-mod entries;
 mod eval;
-mod exposure;
-mod heap;
+mod forks;
 mod join;
 mod library;
 mod lifetimes;
 mod membership;
 mod ownership;
 mod parts;
-mod relations;
 mod sentinels;
 mod state;
 mod strings;

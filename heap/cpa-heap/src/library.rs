@@ -11,6 +11,7 @@ use std::sync::Arc;
 use cfa::{FuncId, IntTy};
 use cpa_core::domain::Units;
 use cpa_heap_tables::{Interrupt, Scan};
+use cpa_heap_unknowns::Heap;
 use cpa_heap_values::flags::Flags;
 use cpa_heap_values::hull::Values;
 use cpa_heap_values::targets::Target;
@@ -20,7 +21,6 @@ use numeric::Interval;
 
 use crate::HeapDomain;
 use crate::blocks::Block;
-use crate::heap::Heap;
 use crate::state::{Cell, Frame, Provenance, State, Value};
 
 /// A state in which a model returns, with its result.

@@ -8,15 +8,14 @@ use std::sync::Arc;
 
 use cfa::{AllocKind, FuncId, ObjectId, Op};
 use cfa_analysis::Damage;
+use cpa_heap_unknowns::{Heap, Kind, Site};
 use cpa_heap_values::flags::{FieldId, Flags};
 use cpa_heap_values::hull::Values;
 use cpa_heap_values::targets::{Class, TargetSet};
 use linear_forms::form::Form;
 use numeric::Interval;
 
-use crate::classes::{Kind, Site};
 use crate::commits::Write;
-use crate::heap::Heap;
 use crate::state::{Object, ObjectIndex, Pending, Sharing, State, Value};
 
 impl State {

@@ -9,6 +9,7 @@ use cfa::{IntTy, ObjectId};
 use cfa_interp::{
     Concrete, Concretisation, Creator, Execution, Instance, Mismatch, Pointing, require,
 };
+use cpa_heap_unknowns::{Division, Heap, Kind};
 use cpa_heap_values::flags::{FieldId, Flags};
 use cpa_heap_values::hull::Values;
 use cpa_heap_values::tags::Variant;
@@ -19,9 +20,6 @@ use linear_forms::numbers::{Numbers, Range};
 use numeric::Interval;
 
 use crate::HeapDomain;
-use crate::classes::Kind;
-use crate::heap::Heap;
-use crate::parts::Division;
 use crate::state::{Cell, Frame, Object, ObjectIndex, State, Value};
 
 /// The most elements of an array that are compared.

@@ -15,41 +15,12 @@
 
 use std::sync::Arc;
 
-use cpa_heap_values::flags::{FieldId, Flags};
-use cpa_heap_values::targets::{Class, TargetSet};
+use cpa_heap_unknowns::Heap;
+use cpa_heap_values::flags::Flags;
 use linear_forms::form::Form;
 
 use crate::cells::Places;
-use crate::classes::Kind;
-use crate::heap::Heap;
 use crate::state::{Cell, ObjectIndex, State, Value};
-
-impl Heap {
-    /// Whether ownership is tracked for the objects of a class.
-    pub(crate) fn is_ownable(&self, class: Class) -> bool {
-        let data = self.class(class);
-        data.allocation.is_some() && data.kind != Kind::Stack
-    }
-
-    pub(crate) fn has_ownable(&self, targets: TargetSet) -> bool {
-        self.sets.get(targets).iter().any(|target| self.is_ownable(target.class))
-    }
-
-    /// Whether a field is owning. The current unit runs again if it ceases to be.
-    pub(crate) fn is_owning(&mut self, field: FieldId) -> bool {
-        let data = &mut self.fields[field.index()];
-        if !data.is_borrowing {
-            self.schedule.read(&mut data.ownership_readers);
-        }
-        !data.is_borrowing
-    }
-
-    pub(crate) fn note_borrowing(&mut self, field: FieldId) {
-        let data = &mut self.fields[field.index()];
-        data.is_borrowing = true;
-        self.schedule.wake(&mut data.ownership_readers);
-    }
-}
 
 impl State {
     /// Whether a cell is the one owning field that points to the object of its value.

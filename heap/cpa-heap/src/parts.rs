@@ -13,55 +13,16 @@
 use std::sync::Arc;
 
 use cfa::{EdgeId, IntTy};
-use cpa_core::domain::Readers;
-use cpa_heap_values::flags::{FieldId, Flags};
+use cpa_heap_unknowns::{Arena, Division, Heap};
+use cpa_heap_values::flags::Flags;
 use cpa_heap_values::hull::{Hull, Values};
 use cpa_heap_values::targets::{Class, END, Offsets, Place, Target};
-use indexmap::IndexMap;
 use itertools::Itertools;
 use linear_forms::form::Form;
 use numeric::Interval;
-use rustc_hash::{FxBuildHasher, FxHashMap};
 
-use crate::classes::Kind;
-use crate::heap::Heap;
 use crate::state::{ObjectIndex, State, Value};
 use crate::unpacking::Location;
-
-/// How the objects of a class are divided.
-#[derive(Clone, Copy)]
-pub(crate) enum Division {
-    /// Its part starts at the last multiple of the part's alignment up to this offset.
-    Aligned {
-        part: Class,
-        offset: i128,
-    },
-    Carved(Arena),
-    Abandoned,
-}
-
-/// A class from whose objects an allocator carves blocks.
-#[derive(Clone, Copy)]
-pub(crate) struct Arena {
-    /// All blocks of an object lie below the one instance of this field that belongs to it.
-    cursor: FieldId,
-    /// The offset from which the cursor counts; `None` if it is a pointer.
-    base: Option<i128>,
-    /// The offsets of the bytes of all blocks.
-    extent: Interval,
-    /// A pseudo-field that is [`Flags::ALLOCATED`] while there may be a block.
-    status: FieldId,
-}
-
-/// The divisions, by the classes of the wholes. Most programs have none.
-#[derive(Clone, Default)]
-pub(crate) struct Divisions {
-    pub(crate) of: IndexMap<Class, Division, FxBuildHasher>,
-    /// The [`Arena::status`] of each class that has been considered for an arena.
-    statuses: FxHashMap<Class, FieldId>,
-    /// The units that depend on the extent of an arena.
-    readers: Readers,
-}
 
 /// The bytes that a cursor has just passed, and of which no block has been made yet.
 #[derive(Clone, Copy, PartialEq, Debug)]
@@ -69,123 +30,6 @@ pub(crate) struct Claim {
     cursor: Location,
     /// The values of the cursor before and after its store. Numbers are exact.
     values: [Value; 2],
-}
-
-impl Heap {
-    fn divide(&mut self, whole: Class, division: Division) {
-        self.divisions.of.insert(whole, division);
-        self.schedule.stale.insert_range(..);
-    }
-
-    fn abandon(&mut self, whole: Class) {
-        if !matches!(self.divisions.of.get(&whole), None | Some(Division::Abandoned)) {
-            self.divide(whole, Division::Abandoned);
-        }
-    }
-
-    /// Notes that the objects of a class may be accessed without a pointer to them. That could reach a
-    /// block which counts as private.
-    pub(crate) fn abandon_around(&mut self, class: Class) {
-        for whole in self.class(class).wholes.clone().into_iter().chain([class]) {
-            self.abandon(whole);
-        }
-    }
-
-    /// The classes of the parts of the objects of a class.
-    pub(crate) fn parts_of(&self, whole: Class) -> Vec<Class> {
-        if !self.divisions.of.contains_key(&whole) {
-            return Vec::new();
-        }
-        let classes = (0..self.classes.len() as u32).map(Class);
-        classes.filter(|&class| self.class(class).wholes.contains(&whole)).collect()
-    }
-
-    /// Notes that the objects of a class may be parts of those of another.
-    fn add_whole(&mut self, part: Class, whole: Class) {
-        if self.class(part).wholes.contains(&whole) {
-            return;
-        }
-        self.classes[part.index()].wholes.push(whole);
-        self.schedule.stale.insert_range(..);
-        if self.class(whole).is_exposed || self.class(part).is_exposed {
-            self.expose_class(part);
-            self.expose_class(whole);
-        }
-    }
-
-    /// The arena that a class would be with a block of some extent, unless it cannot have that cursor.
-    fn arena_with(
-        &mut self,
-        whole: Class,
-        cursor: Place,
-        base: Option<i128>,
-        extent: Interval,
-    ) -> Option<Arena> {
-        let cursor = self.field_at(cursor);
-        match self.divisions.of.get(&whole) {
-            Some(&Division::Carved(known)) if (known.cursor, known.base) == (cursor, base) => {
-                Some(Arena { extent: known.extent.join(extent), ..known })
-            }
-            None if self.is_static(whole) || self.class(whole).kind == Kind::Heap => {
-                Some(Arena { cursor, base, extent, status: self.status_of_blocks(whole) })
-            }
-            _ => None,
-        }
-    }
-
-    fn status_of_blocks(&mut self, whole: Class) -> FieldId {
-        if let Some(&status) = self.divisions.statuses.get(&whole) {
-            return status;
-        }
-        let status = self.pseudo_field(whole);
-        self.divisions.statuses.insert(whole, status);
-        status
-    }
-
-    fn note_arena(&mut self, whole: Class, arena: Arena) {
-        match self.divisions.of.get_mut(&whole) {
-            Some(Division::Carved(known)) if known.extent == arena.extent => {}
-            Some(Division::Carved(known)) => {
-                *known = arena;
-                self.schedule.wake(&mut self.divisions.readers);
-            }
-            _ => self.divide(whole, Division::Carved(arena)),
-        }
-    }
-
-    fn is_static(&self, class: Class) -> bool {
-        let data = self.class(class);
-        data.kind == Kind::Declared && !data.is_read_only && !self.is_local(class)
-    }
-
-    /// The part of a static pool to which an address in it is rounded down, unless that cannot have one.
-    fn aligned_part(
-        &mut self,
-        Target { class, offsets }: Target,
-        alignment: i128,
-    ) -> Option<Class> {
-        let (offset, size) = (offsets.as_constant()?, self.size(class).low);
-        match self.divisions.of.get(&class) {
-            Some(&Division::Aligned { part, offset: known }) => {
-                return (known == offset && self.class(part).alignment == alignment)
-                    .then_some(part);
-            }
-            Some(_) => return None,
-            None => {}
-        }
-        let is_pool = self.is_static(class) && self.class(class).wholes.is_empty();
-        if !is_pool || !(alignment - 1..size).contains(&offset) {
-            return None;
-        }
-        let bytes = Place::at(class, Offsets::new(Interval::new(0, size - 1), 1, 0)?, 1)?;
-        if self.fixed_values(bytes).flags != Flags::ZERO {
-            return None;
-        }
-        let part = self.add_aligned_class(class, size - offset, alignment);
-        self.divide(class, Division::Aligned { part, offset });
-        self.add_whole(part, class);
-        Some(part)
-    }
 }
 
 impl State {

@@ -4,13 +4,13 @@
 //! An element that is not zero is not the last one, which bounds `for (i = 0; table[i].name; i++)`.
 
 use cfa::Scope;
+use cpa_heap_unknowns::Heap;
 use cpa_heap_values::flags::Flags;
 use cpa_heap_values::targets::Place;
 use linear_forms::form::Form;
 use linear_forms::numbers::Infeasible;
 
 use crate::cells::Places;
-use crate::heap::Heap;
 use crate::state::{Cell, ObjectIndex, State};
 
 impl State {

@@ -3,6 +3,7 @@
 
 use cfa::{BinOp, EdgeId, IntTy, MARGIN, VarId};
 use cpa_core::domain::Unit;
+use cpa_heap_unknowns::{Heap, Kind};
 use cpa_heap_values::flags::{Changes, FieldId, Flags};
 use cpa_heap_values::hull::{Hull, Values};
 use cpa_heap_values::targets::{Class, Offsets, TargetSet};
@@ -10,8 +11,6 @@ use linear_forms::form::Form;
 use linear_forms::numbers::{FAR, HUGE, Infeasible, Numbers, Range};
 use numeric::Interval;
 
-use crate::classes::Kind;
-use crate::heap::Heap;
 use crate::parts::Claim;
 
 /// An index into the objects of one state.

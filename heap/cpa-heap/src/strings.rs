@@ -4,6 +4,7 @@
 use std::sync::Arc;
 
 use cfa::IntTy;
+use cpa_heap_unknowns::Heap;
 use cpa_heap_values::flags::Flags;
 use cpa_heap_values::targets::{Offsets, Place, Target};
 use linear_forms::form::Form;
@@ -11,7 +12,6 @@ use linear_forms::numbers::{HUGE, Infeasible};
 use numeric::Interval;
 
 use crate::blocks::Block;
-use crate::heap::Heap;
 use crate::state::{Cell, Object, ObjectIndex, State, Value};
 use crate::unpacking::Location;
 

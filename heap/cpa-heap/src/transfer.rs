@@ -8,6 +8,7 @@ use cfa::{
 };
 use cfa_analysis::Damage;
 use cpa_core::domain::{Alarms, Env};
+use cpa_heap_unknowns::{Heap, Kind, Site};
 use cpa_heap_values::flags::Flags;
 use cpa_heap_values::hull::Values;
 use linear_forms::form::Form;
@@ -15,8 +16,6 @@ use linear_forms::numbers::{Infeasible, Range};
 use numeric::Interval;
 
 use crate::blocks::Block;
-use crate::classes::{Kind, Site};
-use crate::heap::Heap;
 use crate::state::{State, Value};
 
 /// The conditions within a value split the state only while it has fewer cases.

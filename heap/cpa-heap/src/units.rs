@@ -6,6 +6,7 @@ use std::sync::Arc;
 
 use cfa::{EdgeId, FuncId, NodeId, Program, Scope, Span, VarId};
 use cpa_core::domain::{Readers, Unit, Units};
+use cpa_heap_unknowns::{Heap, Kind};
 use cpa_heap_values::flags::{Changes, FlagVector, Flags};
 use cpa_heap_values::targets::{Class, Place};
 use linear_forms::form::{Form, Symbol};
@@ -15,9 +16,6 @@ use numeric::Interval;
 use rustc_hash::FxHashMap;
 
 use crate::HeapDomain;
-use crate::classes::Kind;
-use crate::entries::UnitFlags;
-use crate::heap::Heap;
 use crate::state::{Cell, Frame, Object, ObjectIndex, Sharing, State, Value};
 
 /// How often one call makes an entry state grow before that is widened. The same for an exit state.
@@ -47,23 +45,51 @@ pub(crate) enum Passed {
 
 pub(crate) type Context = smallvec::SmallVec<[Passed; 4]>;
 
-/// What the fixpoint has found about a function.
+/// What tells a unit from all others.
+#[derive(Clone, Default, PartialEq, Eq, Hash)]
+pub(crate) enum Key {
+    /// The start of the program.
+    #[default]
+    Start,
+    /// A function, for the calls that have a context.
+    Function { func: FuncId, context: Context },
+    /// A library model, for one call by the user in the unit `owner`.
+    Model { func: FuncId, call: EdgeId, owner: Unit },
+}
+
+impl Key {
+    fn func(&self) -> Option<FuncId> {
+        match *self {
+            Self::Start => None,
+            Self::Function { func, .. } | Self::Model { func, .. } => Some(func),
+        }
+    }
+}
+
+/// What has happened to a unit since the fixpoint was last split.
+#[derive(Clone, Copy, Default)]
+pub(crate) struct News {
+    pub(crate) is_analysed: bool,
+    pub(crate) has_entry_grown: bool,
+    /// Whether its exit states have changed, or the fields that it uses.
+    pub(crate) have_exits_changed: bool,
+}
+
+/// What the fixpoint has found about a function. Its forks share the states.
 #[derive(Clone, Default)]
 pub(crate) struct UnitData {
-    /// `None` for the start of the program.
-    func: Option<FuncId>,
-    /// For a library model, the unit of the user's function whose call it serves.
-    owner: Option<Unit>,
+    pub(crate) key: Key,
     /// It has one frame, for the parameters, and no changes.
-    entry: Option<State>,
+    pub(crate) entry: Option<Arc<State>>,
     /// How often each call has made it grow.
-    growths: FxHashMap<EdgeId, u32>,
+    pub(crate) growths: FxHashMap<EdgeId, u32>,
     /// By the way in which they end. Their frames hold the arguments and the result.
-    exits: BTreeMap<u64, State>,
-    exit_growths: u32,
+    pub(crate) exits: Arc<BTreeMap<u64, State>>,
+    pub(crate) exit_growths: u32,
     /// The fields that it has used, as its callers know them. `None` before its first analysis.
-    uses: Option<FlagVector>,
-    callers: Readers,
+    pub(crate) uses: Option<FlagVector>,
+    pub(crate) callers: Readers,
+    pub(crate) news: News,
 }
 
 impl State {
@@ -487,9 +513,8 @@ impl HeapDomain {
         };
         let is_parameter =
             |entry: &&(VarId, Value)| heap.module().vars[entry.0.index()].scope != Scope::Global;
-        let mut context =
+        let context =
             Context::from_iter(entry.frame().iter().filter(is_parameter).filter_map(passed));
-        let known = self.by_function.entry(func).or_default();
         let is_temporary = |&passed: &Passed| {
             let Passed::Object(class, _) = passed else { return false };
             let object = self.heap.class(class).declared();
@@ -498,10 +523,12 @@ impl HeapDomain {
         };
         let has_temporary = context.iter().any(is_temporary);
         let most = if has_temporary { MAX_VARIADIC_EDGES } else { MAX_CLONED_EDGES };
-        if !known.contains_key(&context) && (known.len() + 1) * size > most {
-            context.clear();
+        let key = Key::Function { func, context };
+        let known = self.contexts.get(&func).copied().unwrap_or(0);
+        if !self.by_key.contains_key(&key) && (known + 1) * size > most {
+            return self.unit_with(Key::Function { func, context: Context::new() });
         }
-        *known.entry(context).or_insert(Unit::new(self.units.len()))
+        self.unit_with(key)
     }
 
     /// The flags that a unit may have set when it returns. The current one runs again if they grow.
@@ -511,10 +538,19 @@ impl HeapDomain {
         data.exits.values().fold(FlagVector::default(), |all, exit| all.union(&exit.changes.set))
     }
 
-    pub(crate) fn add_unit(&mut self, func: Option<FuncId>) {
-        self.units.push(UnitData { func, ..UnitData::default() });
-        self.heap.flags.push(UnitFlags::default());
-        self.heap.schedule.add_unit();
+    /// The unit with a key, which is added if it is new.
+    pub(crate) fn unit_with(&mut self, key: Key) -> Unit {
+        if let Some(&known) = self.by_key.get(&key) {
+            return known;
+        }
+        let unit = Unit::new(self.units.len());
+        if let Key::Function { func, .. } = key {
+            *self.contexts.entry(func).or_default() += 1;
+        }
+        self.by_key.insert(key.clone(), unit);
+        self.units.push(UnitData { key, ..UnitData::default() });
+        self.heap.add_unit();
+        unit
     }
 }
 
@@ -533,45 +569,44 @@ impl Units<State> for HeapDomain {
     }
 
     fn call(&mut self, edge: EdgeId, func: FuncId, state: &mut State, is_exclusive: bool) -> Unit {
-        let next = Unit::new(self.units.len());
         let current = self.heap.schedule.current;
-        let owner = self.units[current.index()].owner.unwrap_or(current);
+        let owner = match self.units[current.index()].key {
+            Key::Model { owner, .. } => owner,
+            Key::Start | Key::Function { .. } => current,
+        };
         let unit = if is_exclusive {
-            *self.by_call.entry((func, edge, owner)).or_insert(next)
+            self.unit_with(Key::Model { func, call: edge, owner })
         } else {
             self.unit_of(func, state)
         };
-        if unit == next {
-            self.add_unit(Some(func));
-            self.units[unit.index()].owner = is_exclusive.then_some(owner);
-        }
         let (heap, data) = (&mut self.heap, &mut self.units[unit.index()]);
         heap.edge = edge;
         state.remember_saved_globals(heap, func);
         let cells = state.export(heap, data.uses.as_ref());
         heap.note_call(unit, &state.changes);
         // That is soon so for the dispatcher of signal handlers, which is called after most steps.
-        if state.frame().is_empty() && data.entry.as_ref().is_some_and(State::is_vacuous) {
+        if state.frame().is_empty() && data.entry.as_deref().is_some_and(State::is_vacuous) {
             return unit;
         }
         let mut new = state.exported(heap, cells);
         let mut has_grown = false;
         match &mut data.entry {
             None => {
-                data.entry = Some(new.collected(heap, Purpose::Interface(None)));
+                data.entry = Some(Arc::new(new.collected(heap, Purpose::Interface(None))));
                 has_grown = true;
             }
             Some(entry) if entry.includes(heap, &mut new, true) => {}
             Some(entry) => {
                 let growths = data.growths.entry(edge).or_default();
                 let purpose = Purpose::Interface(growths.checked_sub(WIDENING_DELAY));
-                let joined = State::join(heap, [&mut entry.clone(), &mut new], purpose);
+                let joined = State::join(heap, [&mut State::clone(entry), &mut new], purpose);
                 *growths += 1;
-                has_grown |= joined != *entry;
-                *entry = joined;
+                has_grown |= joined != **entry;
+                *entry = Arc::new(joined);
             }
         }
         if has_grown {
+            data.news.has_entry_grown = true;
             heap.schedule.stale.grow_and_insert(unit.index());
         }
         unit
@@ -620,6 +655,16 @@ impl Units<State> for HeapDomain {
         self.heap.schedule.stale.contains(unit.index())
     }
 
+    fn end_round(&mut self) {
+        // The call that gives another unit an entry state makes that stale again.
+        for (index, data) in self.units.iter().enumerate() {
+            if data.entry.is_none() && data.key != Key::Start {
+                self.heap.schedule.stale.remove(index);
+            }
+        }
+        self.heap.end_round();
+    }
+
     fn stale(&self) -> Vec<Unit> {
         let is_called =
             |unit: &Unit| *unit == Unit::START || self.units[unit.index()].entry.is_some();
@@ -633,21 +678,22 @@ impl Units<State> for HeapDomain {
         heap.flags[unit.index()].read = FlagVector::default();
         heap.flags[unit.index()].first_new_relation = heap.next_relation();
         self.active.push((heap.schedule.begin(unit), heap.edge));
-        let data = &self.units[unit.index()];
-        let Some(mut state) = data.entry.clone() else {
+        let data = &mut self.units[unit.index()];
+        data.news.is_analysed = true;
+        let Some(mut state) = data.entry.as_deref().cloned() else {
             return (None, State::empty(2));
         };
         state.unit = unit;
         let is_parameter =
             |entry: &(VarId, Value)| heap.module().vars[entry.0.index()].scope != Scope::Global;
         state.frames.push(state.frames[0].iter().copied().filter(is_parameter).collect());
-        (data.func, state)
+        (data.key.func(), state)
     }
 
     fn end(&mut self, unit: Unit, exits: Vec<State>) {
         let tables = Arc::clone(&self.heap.tables);
         let mut joined = BTreeMap::<u64, State>::new();
-        let func = self.units[unit.index()].func;
+        let func = self.units[unit.index()].key.func();
         for mut exit in exits {
             let Some(func) = func else { break };
             exit.prepare_exit(&mut self.heap, func);
@@ -668,7 +714,7 @@ impl Units<State> for HeapDomain {
         if is_recursive {
             // These states depend on themselves, so they must only grow.
             let purpose = Purpose::Widen(data.exit_growths.saturating_sub(WIDENING_DELAY));
-            for (&key, old) in &data.exits {
+            for (&key, old) in data.exits.iter() {
                 let grown = match exits.get_mut(&key) {
                     Some(new) => match old.includes(heap, new, false) {
                         true => old.clone(),
@@ -682,8 +728,9 @@ impl Units<State> for HeapDomain {
             }
         }
         let uses = Some(heap.flags[unit.index()].used.clone());
-        if exits != data.exits || uses != data.uses {
-            (data.exits, data.uses) = (exits, uses);
+        if exits != *data.exits || uses != data.uses {
+            (data.exits, data.uses) = (Arc::new(exits), uses);
+            data.news.have_exits_changed = true;
             heap.schedule.wake(&mut data.callers);
         }
         (heap.schedule.current, heap.edge) = self.active.pop().expect("the unit was begun");

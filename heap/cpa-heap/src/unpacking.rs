@@ -5,18 +5,16 @@
 //! the relations between those that are clean. The commit of a cell checks its relations against the other
 //! cells (Barnett, DeLine, Fähndrich, Leino and Schulte, 2004). A commit also guesses new relations.
 
+use cpa_heap_unknowns::{Heap, RelationId};
 use cpa_heap_values::flags::{FieldId, Flags};
 use cpa_heap_values::hull::Values;
 use cpa_heap_values::targets::Place;
-use cpa_heap_values::templates::{Bound, Bounds, Compared, MAX_EXCESS, Template};
+use cpa_heap_values::templates::{Bound, Bounds, Compared, MAX_EXCESS, Quantity, Template};
 use linear_forms::form::Form;
 use linear_forms::numbers::{HUGE, Infeasible};
-use numeric::Interval;
 use smallvec::SmallVec;
 
 use crate::cells::Places;
-use crate::heap::Heap;
-use crate::relations::RelationId;
 use crate::state::{Cell, ObjectIndex, Pending, State, Value};
 
 /// The most fields that one access unpacks.
@@ -51,39 +49,6 @@ struct Link {
     flags: [Flags; 2],
 }
 
-/// What one field of an object contributes to a relation.
-#[derive(Clone, Copy)]
-struct Quantity {
-    /// The number, or the room of the pointer. `None` if it has neither.
-    form: Option<Form>,
-    may_be_null: bool,
-}
-
-/// The extreme quantity of some values on one side.
-fn quantity_of(template: Template, side: usize, values: &Values) -> Quantity {
-    let (has_value, has_zero) =
-        (values.flags.contains(Flags::VALUE), values.flags.contains(Flags::ZERO));
-    if side == 1 && template.element().is_some() {
-        let has_object = has_value && !values.hull.targets.is_empty();
-        let form = has_object.then_some(Form::constant(values.hull.room));
-        return Quantity { form, may_be_null: has_zero };
-    }
-    let numbers = values.hull.numbers.filter(|_| has_value);
-    let numbers = numbers.map(|range| range.wrapped(template.types[side]).interval);
-    let all = numbers.into_iter().chain(has_zero.then_some(Interval::constant(0)));
-    let extreme = all.reduce(Interval::join).map(|all| [all.high, all.low][side]);
-    Quantity { form: extreme.map(Form::constant), may_be_null: false }
-}
-
-/// The bounds for an object whose fields have any of these values.
-pub(crate) fn bounds_of(template: Template, lesser: &Values, greater: &Values) -> Bounds {
-    if template.kind == Compared::Cursors {
-        return Bounds::of_cursors([lesser, greater]);
-    }
-    let quantities = [quantity_of(template, 0, lesser), quantity_of(template, 1, greater)];
-    State::empty(0).bounds_between(template, quantities)
-}
-
 impl State {
     fn quantity(&mut self, template: Template, side: usize, value: Value) -> Quantity {
         let value = self.resolved(value);
@@ -109,18 +74,6 @@ impl State {
             value.object.is_some() && self.pointer_flags(&value).intersects(Flags::NO_OBJECT);
         let value = if is_number && may_be_null { Value::constant(0, value.ty) } else { value };
         self.quantity(template, side, value)
-    }
-
-    fn bounds_between(&self, template: Template, [lesser, greater]: [Quantity; 2]) -> Bounds {
-        let Some(number) = lesser.form else { return Bounds::VACUOUS };
-        let upper = |form: Option<Form>| match form {
-            Some(form) => Bound::at_most(self.numbers.greatest(&form)),
-            None => Bound::Unbounded,
-        };
-        Bounds {
-            excess: greater.form.map_or(Bound::Vacuous, |it| upper(template.excess(&number, &it))),
-            if_null: if greater.may_be_null { upper(Some(number)) } else { Bound::Vacuous },
-        }
     }
 
     pub(crate) fn cell_at(&self, location: Location) -> Option<usize> {
@@ -184,7 +137,7 @@ impl State {
                 }
                 let quantities =
                     [0, 1].map(|side| self.quantity(link.template, side, values[side]));
-                let excess = self.bounds_between(link.template, quantities).excess;
+                let excess = Bounds::between(&self.numbers, link.template, quantities).excess;
                 match link.bounds.excess {
                     Bound::Vacuous => excess <= Bound::AtMost(0),
                     known => excess <= known,
@@ -382,7 +335,7 @@ impl State {
             if !is_alike(other) {
                 both[1 - side] = self.partner_values(heap, heap.field(other).place, pending);
             }
-            heap.weaken(id, bounds_of(relation.template, &both[0], &both[1]));
+            heap.weaken(id, Bounds::of_values(relation.template, &both[0], &both[1]));
         }
     }
 
@@ -408,13 +361,13 @@ impl State {
                     let mut quantities = [self.stored_quantity(template, side, cell.value); 2];
                     quantities[1 - side] = match value {
                         Some(value) => self.stored_quantity(template, 1 - side, value),
-                        None => quantity_of(
+                        None => Quantity::of(
                             template,
                             1 - side,
                             &self.partner_values(heap, other, pending),
                         ),
                     };
-                    self.bounds_between(template, quantities)
+                    Bounds::between(&self.numbers, template, quantities)
                 }
             };
             heap.weaken(id, bounds);

@@ -95,6 +95,9 @@ options! {
     "cfa.slice" slice: bool = "false";
     /// The first precision of relational abstract interpretation, from 0 to 8.
     "absint.precision" absint_precision: u32 = "0";
+    /// A round of a heap pass with n * n times so many steps is divided into n groups of functions, which run
+    /// on all cores.
+    "absint.groupSteps" absint_group_steps: u32 = "7000";
     /// The domain of the technique ABSINT.
     "absint.domain" absint_domain: Domain = "memory";
     /// Replace loops by abstractions, and refine those that are too coarse.

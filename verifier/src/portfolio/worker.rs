@@ -67,7 +67,7 @@ impl Event {
 pub(super) struct Signals {
     pub(super) cancel: CancelToken,
     clock: OnceLock<Option<ThreadClock>>,
-    /// The CPU time of the work that further threads have completed for it.
+    /// The CPU time of the work that further threads have done for it.
     helper_nanos: AtomicU64,
     convergence: AtomicU8,
     /// See [`Engine::is_incremental`].
@@ -120,7 +120,7 @@ impl Worker {
             signals: Arc::clone(&self.signals),
             gate: Arc::clone(&self.gate),
             next_poll: Cell::new(Instant::now()),
-            helps_since: None,
+            helps_since: Cell::new(None),
         };
         let mut cx = Cx::new(Box::new(budget), self.signals.cancel.clone());
         let mut engine = None;
@@ -151,14 +151,16 @@ impl Worker {
             return None;
         }
         let (meter, signals) = (Arc::clone(&self.meter), Arc::clone(&self.signals));
+        // The further threads of the resident stage pause with it at the end of its turn.
+        let gate = if self.is_resident { Arc::clone(&self.gate) } else { Arc::default() };
         let budget = move || -> Box<dyn Budget> {
             Box::new(StageBudget {
                 run: meter.attach(),
                 limit: None,
                 signals: Arc::clone(&signals),
-                gate: Arc::default(),
+                gate: Arc::clone(&gate),
                 next_poll: Cell::new(Instant::now()),
-                helps_since: Some(thread_time()),
+                helps_since: Cell::new(Some(thread_time())),
             })
         };
         let count = self.cores.min(MAX_WORKERS);
@@ -285,20 +287,28 @@ struct StageBudget {
     signals: Arc<Signals>,
     gate: Arc<Gate>,
     next_poll: Cell<Instant>,
-    /// On a further thread of the stage, the CPU time at which that has begun to work for it.
-    helps_since: Option<Duration>,
+    /// On a further thread of the stage, the CPU time of that up to which the stage has been charged.
+    helps_since: Cell<Option<Duration>>,
 }
 
 impl Drop for StageBudget {
     fn drop(&mut self) {
-        if let Some(since) = self.helps_since {
-            let nanos = thread_time().saturating_sub(since).as_nanos() as u64;
-            self.signals.helper_nanos.fetch_add(nanos, Relaxed);
-        }
+        self.charge_help();
     }
 }
 
 impl StageBudget {
+    /// Adds the time of a further thread to that of its stage.
+    fn charge_help(&self) {
+        if let Some(since) = self.helps_since.get() {
+            let now = thread_time();
+            self.signals
+                .helper_nanos
+                .fetch_add(now.saturating_sub(since).as_nanos() as u64, Relaxed);
+            self.helps_since.set(Some(now));
+        }
+    }
+
     fn left_of_limit(&self) -> Option<Duration> {
         if self.signals.is_confirming.load(Relaxed) {
             return None;
@@ -313,6 +323,7 @@ impl Budget for StageBudget {
         if now < self.next_poll.get() {
             return Ok(());
         }
+        self.charge_help();
         self.gate.checkpoint();
         self.run.check()?;
         if self.left_of_limit() == Some(Duration::ZERO) {

@@ -27,6 +27,8 @@ pub(crate) fn run(root: &Path, count: &str, options: &[&str]) -> Result<String, 
         system::write(&file, &program(seed))?;
         let mut command = Command::new(&verifier);
         command.args(["--64", "--self-check", "--preset", "absint", "--function", "entry"]);
+        // Otherwise programs of this size would never be analysed in forks.
+        command.args(["--option", "absint.groupSteps=1"]);
         command.args(["--stop-on-fail", "--cores", "1", "--timelimit", time_limit]).arg(&file);
         let output = system::capture(&mut command)?;
         if !system::has_verdict(output.status) {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Tests of the heap domain alone. `cargo xtask fuzz-invariants` compares it with concrete runs.
 
+mod forks;
 mod proofs;
 
 use std::collections::BTreeSet;
@@ -24,13 +25,18 @@ const PRECISIONS: [Precision; 3] = [UNITS, Precision { inlined: 0, ..UNITS }, CO
 
 /// Runs one pass over a text with the default checks.
 fn analyse(text: &str, precision: Precision) -> (Arc<Program>, Analyser<HeapDomain>) {
+    let (program, mut analyser) = load(text);
+    analyser.refine(&Cx::unlimited(), precision).unwrap();
+    (program, analyser)
+}
+
+fn load(text: &str) -> (Arc<Program>, Analyser<HeapDomain>) {
     let property = Property::of(&Category::DEFAULT);
     let (machine, faults) = (MachineModel::LP64, property.faults.clone());
     let source = Source { name: "t.c".into(), text: format!("{PRELUDE}{text}") };
     let program = cfa_c::load(&[source], &Options { machine, faults, ..Options::default() });
     let program = Arc::new(program.unwrap());
-    let mut analyser = Analyser::with_domain(&program, HeapDomain::of(&program).unwrap());
-    analyser.refine(&Cx::unlimited(), precision).unwrap();
+    let analyser = Analyser::with_domain(&program, HeapDomain::of(&program).unwrap());
     (program, analyser)
 }
 
@@ -38,6 +44,19 @@ fn analyse(text: &str, precision: Precision) -> (Arc<Program>, Analyser<HeapDoma
 fn open_lines(text: &str, precision: Precision) -> BTreeSet<u32> {
     let (program, analyser) = analyse(text, precision);
     lines_left_by(&program, &analyser)
+}
+
+/// The same with as few units in each fork as possible.
+fn open_lines_with_forks(text: &str, workers: Option<Workers>) -> BTreeSet<u32> {
+    let (program, analyser) = load(text);
+    let mut analyser = analyser.with_unit_forks(1, workers);
+    analyser.refine(&Cx::unlimited(), Precision { inlined: 0, ..UNITS }).unwrap();
+    lines_left_by(&program, &analyser)
+}
+
+fn three_workers() -> Workers {
+    let budget = Arc::new(|| Box::new(Unlimited) as Box<dyn Budget>);
+    Workers { count: 3, stack_size: 8 << 20, budget }
 }
 
 fn lines_left_by(program: &Program, analyser: &Analyser<HeapDomain>) -> BTreeSet<u32> {
@@ -55,6 +74,7 @@ fn faults_stay_open() {
         let path = entry.unwrap().path();
         let text = std::fs::read_to_string(&path).unwrap();
         let line = text.lines().position(|line| line.ends_with("// FAULT")).unwrap() as u32 + 1;
+        assert!(open_lines_with_forks(&text, None).contains(&line), "{}", path.display());
         for precision in PRECISIONS {
             let (program, mut analyser) = analyse(&text, precision);
             analyser.refine_open_units(&Cx::unlimited(), None).unwrap();
@@ -75,8 +95,7 @@ fn open_units_get_more_paths_on_any_number_of_threads() {
     };
     let calls: String = (0..8).map(|at| format!("f{at}();")).collect();
     let text = format!("{} int main(void) {{ {calls} }}", String::from_iter((0..8).map(function)));
-    let budget = Arc::new(|| Box::new(Unlimited) as Box<dyn Budget>);
-    for workers in [None, Some(Workers { count: 3, stack_size: 8 << 20, budget })] {
+    for workers in [None, Some(three_workers())] {
         let (program, mut analyser) = analyse(&text, Precision { inlined: 0, ..UNITS });
         assert_eq!(lines_left_by(&program, &analyser).len(), 8);
         analyser.refine_open_units(&Cx::unlimited(), workers).unwrap();

@@ -3,13 +3,15 @@
 
 use algo_absint::UNITS;
 
-use crate::open_lines;
+use crate::{open_lines, open_lines_with_forks};
 
 /// `@` in the text is replaced by `safe`, and then by `faulty`.
 fn check(text: &str, safe: &str, faulty: &str) {
     let open = |hole| Vec::from_iter(open_lines(&text.replace('@', hole), UNITS));
     assert_eq!(open(safe), [], "these lines are open");
     assert!(!open(faulty).is_empty(), "the faulty twin is proved");
+    let in_forks = open_lines_with_forks(&text.replace('@', faulty), None);
+    assert!(!in_forks.is_empty(), "the faulty twin is proved in forks");
 }
 
 #[test]
@@ -502,4 +504,18 @@ fn list_with_a_head_and_a_tail() {
           }
         }";
     check(text, "", "if (nondet_int())");
+}
+
+#[test]
+fn member_of_a_cleared_local_is_never_indeterminate() {
+    let text = "struct options { long other[40]; int level; }; int level, table[4];
+        void clear(struct options *options) { @; }
+        void adopt(struct options *options) { level = options->level; }
+        int main(void) {
+          struct options options;
+          clear(&options);
+          adopt(&options);
+          while (nondet_int()) table[level] = 0;
+        }";
+    check(text, "memset(options, 0, sizeof *options)", "memset(options, 0, sizeof options->other)");
 }

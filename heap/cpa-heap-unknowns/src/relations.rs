@@ -3,7 +3,7 @@
 //!
 //! Each is a [`Template`] whose bound is an unknown of the fixpoint.
 //! It holds for each object in which both fields are initialised and neither has a dirty cell. This module
-//! has the unknowns; `unpacking` guesses, assumes and checks them.
+//! has the unknowns; `cpa-heap` guesses, assumes and checks them.
 
 use cpa_heap_values::flags::FieldId;
 use cpa_heap_values::targets::Place;
@@ -11,38 +11,39 @@ use cpa_heap_values::templates::{Bounds, Relation, Template};
 use itertools::Itertools;
 
 use crate::heap::Heap;
-use crate::unpacking::bounds_of;
 
 /// The most relations of one field, with those that have been given up.
 const MAX_PER_FIELD: usize = 8;
 
 /// The number of a relation. Later ones are greater.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default, Debug)]
-pub(crate) struct RelationId(pub(crate) u32);
+pub struct RelationId(pub u32);
 
 impl Heap {
-    pub(crate) fn relation(&self, id: RelationId) -> Relation {
+    /// A relation with its bounds so far.
+    pub fn relation(&self, id: RelationId) -> Relation {
         self.relations[id.0 as usize]
     }
 
-    pub(crate) fn next_relation(&self) -> RelationId {
+    /// The number that the next relation will get.
+    pub fn next_relation(&self) -> RelationId {
         RelationId(self.relations.len() as u32)
     }
 
     /// Whether a field has a relation. The current unit runs again if it gets one.
-    pub(crate) fn has_relations(&mut self, field: FieldId) -> bool {
+    pub fn has_relations(&mut self, field: FieldId) -> bool {
         self.hull(field);
         !self.field(field).relations.is_empty()
     }
 
     /// The relations of a field that have not been given up.
-    pub(crate) fn relations_of(&self, field: FieldId) -> smallvec::SmallVec<[RelationId; 4]> {
+    pub fn relations_of(&self, field: FieldId) -> smallvec::SmallVec<[RelationId; 4]> {
         let all = self.field(field).relations.iter().copied();
         all.filter(|&id| !self.relation(id).is_given_up()).collect()
     }
 
     /// Adds a relation unless it is known. All units that write its fields must then run again.
-    pub(crate) fn propose(&mut self, fields: [FieldId; 2], template: Template) {
+    pub fn propose(&mut self, fields: [FieldId; 2], template: Template) {
         let is_same = |&id: &RelationId| {
             let known = self.relation(id);
             known.fields == fields && known.template.kind == template.kind
@@ -51,6 +52,10 @@ impl Heap {
         if known.iter().any(|known| known.len() >= MAX_PER_FIELD) || known[0].iter().any(is_same) {
             return;
         }
+        self.add_relation(fields, template);
+    }
+
+    fn add_relation(&mut self, fields: [FieldId; 2], template: Template) -> RelationId {
         let id = self.next_relation();
         self.relations.push(Relation::new(fields, template));
         for field in fields {
@@ -61,13 +66,27 @@ impl Heap {
             self.wake_readers(field);
         }
         if let [Some(lesser), Some(greater)] = fields.map(|field| self.first_values(field)) {
-            self.weaken(id, bounds_of(template, &lesser, &greater));
+            self.weaken(id, Bounds::of_values(template, &lesser, &greater));
+        }
+        id
+    }
+
+    /// Makes the relation between two fields include its counterpart in another heap. It is added however
+    /// many they have, since that heap may have relied on it.
+    pub(crate) fn absorb_relation(&mut self, fields: [FieldId; 2], other: &Relation) {
+        let is_same = |&id: &RelationId| {
+            (self.relation(id).fields, self.relation(id).template) == (fields, other.template)
+        };
+        let known = self.field(fields[0]).relations.iter().copied().find(is_same);
+        let id = known.unwrap_or_else(|| self.add_relation(fields, other.template));
+        if self.relations[id.0 as usize].absorb(other) {
+            fields.into_iter().for_each(|field| self.wake_readers(field));
         }
     }
 
     /// Proposes the relations within one object that any of some scalar places has for all of them. The
     /// same code accesses them, and can keep a relation only if it may assume it.
-    pub(crate) fn share_relations(&mut self, places: &[Place]) {
+    pub fn share_relations(&mut self, places: &[Place]) {
         for (&model, &place) in places.iter().cartesian_product(places).filter(|(a, b)| a != b) {
             for id in self.known_field(model).map(|it| self.relations_of(it)).unwrap_or_default() {
                 let Relation { fields, template, .. } = self.relation(id);
@@ -86,7 +105,7 @@ impl Heap {
     }
 
     /// Makes the bounds of a relation include those of an object.
-    pub(crate) fn weaken(&mut self, id: RelationId, new: Bounds) {
+    pub fn weaken(&mut self, id: RelationId, new: Bounds) {
         let relation = &mut self.relations[id.0 as usize];
         if !relation.weaken(new) {
             return;

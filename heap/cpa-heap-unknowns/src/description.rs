@@ -13,7 +13,7 @@ use crate::heap::{Field, Heap};
 
 impl Heap {
     /// Notes that the current edge may tell the name of the member at a place.
-    pub(crate) fn note_name(&mut self, place: Place) {
+    pub fn note_name(&mut self, place: Place) {
         let edge = &self.module().graph.edges[self.edge.index()];
         let span = matches!(edge.op, Op::Load { .. }).then_some(edge.span);
         if let Some(field) = self.known_field(place).filter(|_| self.edge == self.users_edge) {
@@ -119,7 +119,7 @@ impl Heap {
     }
 
     /// The relations that hold, each with a place where one of its fields is read.
-    pub(crate) fn invariants(&self, program: &Program) -> Vec<(Span, String)> {
+    pub fn invariants(&self, program: &Program) -> Vec<(Span, String)> {
         let described = self.relations.iter().filter_map(|it| self.describe(program, it));
         let fields = (0..self.fields.len() as u32).map(FieldId);
         let described =

@@ -5,7 +5,7 @@
 //! analysis of the units in between, and only the units that have read them become stale.
 
 use cpa_core::domain::Unit;
-use cpa_heap_values::flags::{Changes, FlagVector};
+use cpa_heap_values::flags::{Changes, FieldId, FlagVector, Flags};
 use indexmap::IndexMap;
 use rustc_hash::FxBuildHasher;
 
@@ -14,22 +14,63 @@ use crate::relations::RelationId;
 
 /// What a unit has to do with flags.
 #[derive(Clone, Default)]
-pub(crate) struct UnitFlags {
+pub struct UnitFlags {
     /// The flags at its entry.
-    pub(crate) entry: FlagVector,
+    pub entry: FlagVector,
     /// All flags of the fields whose flags it has read itself.
-    pub(crate) read: FlagVector,
+    pub read: FlagVector,
     /// All flags of the fields that it or one of its callees accesses.
-    pub(crate) used: FlagVector,
+    pub used: FlagVector,
     /// The changes between its entry and its calls of each unit, in its latest analysis.
-    pub(crate) calls: IndexMap<Unit, Changes, FxBuildHasher>,
+    pub calls: IndexMap<Unit, Changes, FxBuildHasher>,
     /// The first relation that has been proposed since that analysis began.
-    pub(crate) first_new_relation: RelationId,
+    pub first_new_relation: RelationId,
+}
+
+/// The new fields that are indeterminate at the start of the program, but do not have that flag yet.
+///
+/// ```c
+/// struct options options;
+/// memset(&options, 0, sizeof options);
+/// global.level = options.level;   // the first access of this field
+/// ```
+///
+/// The `memset` has not written a field that did not exist then. If the load saw it as indeterminate, any
+/// number would reach the invariant of `global.level`, and stay there. So a field gets that flag only after
+/// a whole round in which its writers could run again.
+#[derive(Clone, Default)]
+pub(crate) struct NewFields {
+    of_this_round: FlagVector,
+    of_last_round: FlagVector,
+}
+
+impl NewFields {
+    pub(crate) fn add(&mut self, field: FieldId) {
+        self.of_this_round.set(field, Flags::UNDEFINED);
+    }
 }
 
 impl Heap {
+    /// Makes room for the next unit, which is not stale.
+    pub fn add_unit(&mut self) {
+        self.flags.push(UnitFlags::default());
+        self.schedule.add_unit();
+    }
+
+    /// Ends a round of the fixpoint. If no unit is stale afterwards, all fields have their first flags.
+    pub fn end_round(&mut self) {
+        loop {
+            let latest = std::mem::take(&mut self.new_fields.of_this_round);
+            let due = std::mem::replace(&mut self.new_fields.of_last_round, latest);
+            self.extend_entry(Unit::START, due);
+            if self.new_fields.of_last_round.is_empty() || !self.schedule.stale.is_clear() {
+                return;
+            }
+        }
+    }
+
     /// Notes that the current unit calls another one after some changes.
-    pub(crate) fn note_call(&mut self, callee: Unit, changes: &Changes) {
+    pub fn note_call(&mut self, callee: Unit, changes: &Changes) {
         let caller = &mut self.flags[self.schedule.current.index()];
         let known = caller.calls.entry(callee).or_insert_with(|| changes.clone());
         *known = known.join(changes);
@@ -38,7 +79,7 @@ impl Heap {
     }
 
     /// Makes the entry of a unit include some flags, and those of its callees what follows from them.
-    pub(crate) fn extend_entry(&mut self, unit: Unit, flags: FlagVector) {
+    pub fn extend_entry(&mut self, unit: Unit, flags: FlagVector) {
         let mut waiting = vec![(unit, flags)];
         while let Some((unit, flags)) = waiting.pop() {
             let own = &mut self.flags[unit.index()];

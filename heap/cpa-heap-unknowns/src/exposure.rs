@@ -23,7 +23,7 @@ pub(crate) struct Exposure {
 
 impl Heap {
     /// Lets numbers be the addresses of the objects of some classes.
-    pub(crate) fn expose(&mut self, targets: TargetSet) {
+    pub fn expose(&mut self, targets: TargetSet) {
         for target in Arc::clone(self.sets.get(targets)).iter() {
             self.expose_class(target.class);
         }
@@ -44,12 +44,14 @@ impl Heap {
         }
     }
 
-    pub(crate) fn is_exposed(&mut self, class: Class) -> bool {
+    /// Whether a number may be the address of an object of a class.
+    pub fn is_exposed(&mut self, class: Class) -> bool {
         self.schedule.read(&mut self.exposure.readers);
         self.exposure.is_total || self.class(class).is_exposed
     }
 
-    pub(crate) fn expose_all(&mut self) {
+    /// Lets numbers be the addresses of all objects.
+    pub fn expose_all(&mut self) {
         if !std::mem::replace(&mut self.exposure.is_total, true) {
             self.schedule.wake(&mut self.exposure.readers);
         }
@@ -80,7 +82,7 @@ impl Heap {
     }
 
     /// Notes a read through a pointer with some wild flags, which uses all fields that it may reach.
-    pub(crate) fn note_wild_read(&mut self, wild: Flags) {
+    pub fn note_wild_read(&mut self, wild: Flags) {
         if wild.is_empty() {
             return;
         }
@@ -94,7 +96,7 @@ impl Heap {
     }
 
     /// The classes that a pointer with some wild flags may have besides its targets.
-    pub(crate) fn reachable_by(&mut self, flags: Flags) -> Vec<Class> {
+    pub fn reachable_by(&mut self, flags: Flags) -> Vec<Class> {
         self.schedule.read(&mut self.exposure.readers);
         if flags.contains(Flags::FOREIGN) || self.exposure.is_total {
             self.changed_by(Damage::Pointer)
@@ -104,7 +106,7 @@ impl Heap {
     }
 
     /// The classes of the objects that some damage may change.
-    pub(crate) fn changed_by(&mut self, damage: Damage) -> Vec<Class> {
+    pub fn changed_by(&mut self, damage: Damage) -> Vec<Class> {
         self.schedule.read(&mut self.census_readers);
         let is_changed = |class: &Class| match self.class(*class).origin {
             _ if self.class(*class).is_fixed => false,

@@ -19,9 +19,9 @@ use numeric::Interval;
 use rustc_hash::FxHashMap;
 
 use crate::classes::{ClassData, Kind, Site, declared_classes};
-use crate::entries::UnitFlags;
+use crate::divisions::Divisions;
+use crate::entries::{NewFields, UnitFlags};
 use crate::exposure::Exposure;
-use crate::parts::Divisions;
 use crate::relations::RelationId;
 
 /// The distance between the fields of [`Class::GLOBALS`].
@@ -37,10 +37,12 @@ const FINAL_WEIGHT: u32 = 32;
 
 /// Where the values come from that are written to a field.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Source {
+pub enum Source {
+    /// They are literals, or the addresses of declared objects.
     Constant,
     /// They are read from a field, and not changed.
     Copy,
+    /// They are the results of operations.
     Computed,
 }
 
@@ -55,67 +57,83 @@ impl Source {
     }
 }
 
+/// What is known of some bytes in all objects of a class.
 #[derive(Clone)]
-pub(crate) struct Field {
+pub struct Field {
     /// Its `bytes` are 0 for the status of a class.
-    pub(crate) place: Place,
-    pub(crate) hull: Hull,
+    pub place: Place,
+    /// Its place before it was extended, which no other field has had.
+    pub(crate) first_place: Place,
+    /// Its invariant. [`Heap::hull`] is for a caller that depends on it.
+    pub hull: Hull,
     /// The weight of its growths by each edge.
     growths: FxHashMap<EdgeId, u32>,
     extensions: u32,
-    readers: Readers,
+    pub(crate) readers: Readers,
     /// The fields that share bytes with it, itself included.
     overlapping: Vec<FieldId>,
-    overlap_readers: Readers,
+    pub(crate) overlap_readers: Readers,
     /// Whether the program may write to it after its initialiser.
     pub(crate) is_written: bool,
-    pub(crate) relations: Vec<RelationId>,
+    /// Its relations, with those that have been given up.
+    pub relations: Vec<RelationId>,
     /// Whether it may point to an object that another field owns.
     pub(crate) is_borrowing: bool,
     pub(crate) ownership_readers: Readers,
     /// Empty unless its class has a tag.
-    pub(crate) variants: Vec<Variant>,
+    pub variants: Vec<Variant>,
     /// An expression of the user that reads it, if its class has relations.
     pub(crate) read_at: Option<Span>,
     /// For each flag, the first edge that has set it.
     causes: [Option<EdgeId>; 8],
 }
 
+/// All unknowns of one pass, other than the entry and exit states of its units.
 #[derive(Clone)]
-pub(crate) struct Heap {
-    pub(crate) ir: Arc<Derivation>,
-    pub(crate) tables: Arc<Tables>,
+pub struct Heap {
+    /// The module, and how the program is derived from it.
+    pub ir: Arc<Derivation>,
+    /// The static properties of the module.
+    pub tables: Arc<Tables>,
     /// Whether states are kept small, so that the pass ends sooner.
-    pub(crate) is_coarse: bool,
+    pub is_coarse: bool,
     /// The type of pointers and sizes.
-    pub(crate) word: IntTy,
-    pub(crate) sets: TargetSets,
-    pub(crate) classes: Vec<ClassData>,
+    pub word: IntTy,
+    /// The sets of targets that invariants and states refer to.
+    pub sets: TargetSets,
+    /// By the indices of the classes.
+    pub classes: Vec<ClassData>,
     pub(crate) sites: FxHashMap<Site, Class>,
-    pub(crate) fields: Vec<Field>,
-    pub(crate) relations: Vec<Relation>,
+    /// By the indices of the fields.
+    pub fields: Vec<Field>,
+    /// In the order in which they were proposed.
+    pub relations: Vec<Relation>,
     /// The field that has each place.
-    known: FxHashMap<Place, FieldId>,
-    fixed_values: FxHashMap<Place, Values>,
-    fixed_offsets: FxHashMap<(Place, u8), Option<Interval>>,
+    pub known: FxHashMap<Place, FieldId>,
+    pub(crate) fixed_values: FxHashMap<Place, Values>,
+    pub(crate) fixed_offsets: FxHashMap<(Place, u8), Option<Interval>>,
     pub(crate) fixed_lengths: FxHashMap<Class, Option<i128>>,
     /// The units that depend on the set of all classes.
     pub(crate) census_readers: Readers,
     pub(crate) exposure: Exposure,
-    pub(crate) divisions: Divisions,
-    pub(crate) schedule: Schedule,
+    /// The pools and arenas.
+    pub divisions: Divisions,
+    /// The units that are stale, and the one that is being analysed.
+    pub schedule: Schedule,
     /// By the indices of the units.
-    pub(crate) flags: Vec<UnitFlags>,
+    pub flags: Vec<UnitFlags>,
     /// The edge that is being analysed.
-    pub(crate) edge: EdgeId,
+    pub edge: EdgeId,
     /// The same, or within a library model the user's call of it.
-    pub(crate) users_edge: EdgeId,
+    pub users_edge: EdgeId,
     /// Whether a construct has been reached whose effects the domain does not cover.
-    pub(crate) has_given_up: bool,
+    pub has_given_up: bool,
+    pub(crate) new_fields: NewFields,
 }
 
 impl Heap {
-    pub(crate) fn new(ir: Arc<Derivation>, tables: Arc<Tables>) -> Self {
+    /// The unknowns at the start of a pass: the declared objects, without fields.
+    pub fn new(ir: Arc<Derivation>, tables: Arc<Tables>) -> Self {
         let classes = declared_classes(&ir.module, &tables);
         Self {
             word: ir.module.machine.size_type(),
@@ -139,35 +157,46 @@ impl Heap {
             edge: EdgeId::new(0),
             users_edge: EdgeId::new(0),
             has_given_up: false,
+            new_fields: NewFields::default(),
         }
     }
 
-    pub(crate) fn module(&self) -> &Module {
+    /// The code that is analysed.
+    #[inline]
+    pub fn module(&self) -> &Module {
         &self.ir.module
     }
 
-    pub(crate) fn signed_word(&self) -> IntTy {
+    /// The type of differences of pointers.
+    #[inline]
+    pub fn signed_word(&self) -> IntTy {
         IntTy { signed: true, ..self.word }
     }
 
-    pub(crate) fn class(&self, class: Class) -> &ClassData {
+    /// What is known of a class.
+    #[inline]
+    pub fn class(&self, class: Class) -> &ClassData {
         &self.classes[class.index()]
     }
 
-    pub(crate) fn field(&self, field: FieldId) -> &Field {
+    /// What is known of a field.
+    #[inline]
+    pub fn field(&self, field: FieldId) -> &Field {
         &self.fields[field.index()]
     }
 
-    pub(crate) fn offset_of_variable(var: VarId) -> i64 {
+    /// The offset of a global variable in [`Class::GLOBALS`].
+    pub fn offset_of_variable(var: VarId) -> i64 {
         var.index() as i64 * VARIABLE_STRIDE
     }
 
-    pub(crate) fn variable_at(offset: i64) -> VarId {
+    /// The global variable at an offset in [`Class::GLOBALS`].
+    pub fn variable_at(offset: i64) -> VarId {
         VarId::new((offset / VARIABLE_STRIDE) as usize)
     }
 
     /// A bit for each of the [`Tables::statuses`] that some flags give a value other than zero.
-    pub(crate) fn statuses_among(&self, flags: &FlagVector) -> u64 {
+    pub fn statuses_among(&self, flags: &FlagVector) -> u64 {
         let is_set = |&var: &VarId| {
             let bytes = (self.module().vars[var.index()].ty.bits / 8).into();
             let place = Place::scalar(Class::GLOBALS, Self::offset_of_variable(var), bytes);
@@ -180,20 +209,20 @@ impl Heap {
     }
 
     /// All fields of a class.
-    pub(crate) fn fields_of(&mut self, class: Class) -> Vec<FieldId> {
+    pub fn fields_of(&mut self, class: Class) -> Vec<FieldId> {
         let data = &mut self.classes[class.index()];
         self.schedule.read(&mut data.field_readers);
         data.fields.clone()
     }
 
     /// The same for a caller that depends on how far the arrays among them extend.
-    pub(crate) fn fields_with_extents(&mut self, class: Class) -> Vec<FieldId> {
+    pub fn fields_with_extents(&mut self, class: Class) -> Vec<FieldId> {
         self.schedule.read(&mut self.classes[class.index()].extent_readers);
         self.fields_of(class)
     }
 
     /// The fields that may point to an object of a class.
-    pub(crate) fn holders(&mut self, class: Class) -> Vec<FieldId> {
+    pub fn holders(&mut self, class: Class) -> Vec<FieldId> {
         let data = &mut self.classes[class.index()];
         self.schedule.read(&mut data.holder_readers);
         data.holders.clone()
@@ -202,6 +231,7 @@ impl Heap {
     fn new_field(&mut self, place: Place) -> FieldId {
         self.fields.push(Field {
             place,
+            first_place: place,
             hull: Hull::EMPTY,
             growths: FxHashMap::default(),
             extensions: 0,
@@ -225,7 +255,7 @@ impl Heap {
     }
 
     /// The pseudo-field that describes a class as a whole.
-    pub(crate) fn status(&mut self, class: Class) -> FieldId {
+    pub fn status(&mut self, class: Class) -> FieldId {
         if let Some(field) = self.class(class).status {
             return field;
         }
@@ -240,22 +270,24 @@ impl Heap {
     }
 
     /// The same, if the class has one.
-    pub(crate) fn known_status(&self, class: Class) -> Option<FieldId> {
+    #[inline]
+    pub fn known_status(&self, class: Class) -> Option<FieldId> {
         self.class(class).status
     }
 
     /// The field for a place, if there is one already.
-    pub(crate) fn known_field(&self, place: Place) -> Option<FieldId> {
+    #[inline]
+    pub fn known_field(&self, place: Place) -> Option<FieldId> {
         self.known.get(&place).copied()
     }
 
     /// Whether a place would be one more field in a class that has many.
-    pub(crate) fn is_crowded(&self, place: Place) -> bool {
+    pub fn is_crowded(&self, place: Place) -> bool {
         self.class(place.class).fields.len() >= MANY_FIELDS && self.known_field(place).is_none()
     }
 
     /// A field that has all elements of a place. An array grows if the place overlaps it.
-    pub(crate) fn field_at(&mut self, place: Place) -> FieldId {
+    pub fn field_at(&mut self, place: Place) -> FieldId {
         if let Some(field) = self.known_field(place) {
             return field;
         }
@@ -267,37 +299,43 @@ impl Heap {
                 && (other.first - place.first) % place.stride == 0
                 && other.overlaps(place)
         };
-        let field = match self.class(place.class).fields.iter().copied().find(is_same_array) {
-            Some(field) => {
-                let array = &mut self.fields[field.index()];
-                let (old, mut new) = (array.place, place);
-                if old.first <= new.first && new.last <= old.last {
-                    self.known.insert(wanted, field);
-                    return field;
-                }
-                array.extensions += 1;
-                let is_widened = array.extensions > LAST_LANDMARKS;
-                if is_widened && new.last > old.last {
-                    new = new.without_end();
-                }
-                if is_widened && new.first < old.first {
-                    new.first %= new.stride;
-                }
-                (array.place.first, array.place.last) =
-                    (old.first.min(new.first), old.last.max(new.last));
-                field
-            }
-            None => {
-                let field = self.new_field(place);
-                let data = &mut self.classes[place.class.index()];
-                data.fields.push(field);
-                self.schedule.wake(&mut data.field_readers);
-                field
-            }
-        };
+        let array = self.class(place.class).fields.iter().copied().find(is_same_array);
+        let field = array.unwrap_or_else(|| self.add_field(place));
         self.known.insert(wanted, field);
+        let (data, mut new) = (&mut self.fields[field.index()], place);
+        let (grows_down, grows_up) = (new.first < data.place.first, new.last > data.place.last);
+        data.extensions += u32::from(grows_down || grows_up);
+        let is_widened = data.extensions > LAST_LANDMARKS;
+        if is_widened && grows_up {
+            new = new.without_end();
+        }
+        if is_widened && grows_down {
+            new.first %= new.stride;
+        }
+        self.extend_place(field, new);
+        field
+    }
+
+    /// A new field, whatever fields its class has.
+    pub(crate) fn add_field(&mut self, place: Place) -> FieldId {
+        let field = self.new_field(place);
+        let data = &mut self.classes[place.class.index()];
+        data.fields.push(field);
+        self.schedule.wake(&mut data.field_readers);
+        if place.is_scalar() {
+            self.known.insert(place, field);
+        }
         self.announce(field);
         field
+    }
+
+    /// Makes a field include a place with the same stride and phase.
+    pub(crate) fn extend_place(&mut self, field: FieldId, new: Place) {
+        let place = &mut self.fields[field.index()].place;
+        if new.first < place.first || new.last > place.last {
+            (place.first, place.last) = (place.first.min(new.first), place.last.max(new.last));
+            self.announce(field);
+        }
     }
 
     /// An array that reaches the end of the largest object of a class so far will do so in larger ones.
@@ -373,6 +411,9 @@ impl Heap {
         let Some(values) = self.first_values(field) else { return };
         self.extend(field, &values.hull, Source::Constant, self.edge);
         self.initialise_variants(field);
+        if values.flags == Flags::UNDEFINED {
+            return self.new_fields.add(field);
+        }
         let mut flags = FlagVector::default();
         flags.set(field, values.flags);
         self.extend_entry(Unit::START, flags);
@@ -384,7 +425,7 @@ impl Heap {
     }
 
     /// The first values at a place in a static object. It keeps them if its contents are fixed.
-    pub(crate) fn fixed_values(&mut self, place: Place) -> Values {
+    pub fn fixed_values(&mut self, place: Place) -> Values {
         if let Some(&values) = self.fixed_values.get(&place) {
             return values;
         }
@@ -395,7 +436,7 @@ impl Heap {
     }
 
     /// The hull of those offsets of a place at which a class with fixed contents may have a byte.
-    pub(crate) fn offsets_of_byte(&mut self, place: Place, byte: u8) -> Option<Interval> {
+    pub fn offsets_of_byte(&mut self, place: Place, byte: u8) -> Option<Interval> {
         if let Some(&known) = self.fixed_offsets.get(&(place, byte)) {
             return known;
         }
@@ -410,7 +451,7 @@ impl Heap {
     }
 
     /// The fields that a write to a place may change.
-    pub(crate) fn fields_over(&mut self, place: Place) -> smallvec::SmallVec<[FieldId; 4]> {
+    pub fn fields_over(&mut self, place: Place) -> smallvec::SmallVec<[FieldId; 4]> {
         let own = self.field_at(place);
         self.schedule.read(&mut self.fields[own.index()].overlap_readers);
         let overlapping = self.field(own).overlapping.iter().copied();
@@ -418,13 +459,14 @@ impl Heap {
     }
 
     /// Notes that the current unit accesses a field.
-    pub(crate) fn note_use(&mut self, field: FieldId) {
+    #[inline]
+    pub fn note_use(&mut self, field: FieldId) {
         self.flags[self.schedule.current.index()].used.set(field, Flags::all());
     }
 
     /// Whether a field is an array in a static table that the program never changes. Each range of that
     /// then has the values of its own elements, which may leave out the null pointers in the last.
-    pub(crate) fn is_unchanged_table(&self, field: FieldId) -> bool {
+    pub fn is_unchanged_table(&self, field: FieldId) -> bool {
         let Field { place, is_written, .. } = *self.field(field);
         let data = self.class(place.class);
         !is_written
@@ -435,7 +477,7 @@ impl Heap {
     }
 
     /// Notes that the program writes to a field.
-    pub(crate) fn note_write(&mut self, field: FieldId) {
+    pub fn note_write(&mut self, field: FieldId) {
         if self.is_unchanged_table(field) {
             self.wake_readers(field);
         }
@@ -443,14 +485,15 @@ impl Heap {
     }
 
     /// The invariant of a field.
-    pub(crate) fn hull(&mut self, field: FieldId) -> Hull {
+    #[inline]
+    pub fn hull(&mut self, field: FieldId) -> Hull {
         let data = &mut self.fields[field.index()];
         self.schedule.read(&mut data.readers);
         data.hull
     }
 
     /// Makes the invariant of a field include the values that an edge writes.
-    pub(crate) fn extend(&mut self, field: FieldId, new: &Hull, source: Source, edge: EdgeId) {
+    pub fn extend(&mut self, field: FieldId, new: &Hull, source: Source, edge: EdgeId) {
         let data = &mut self.fields[field.index()];
         let (old, mut grown) = (data.hull, data.hull.join(new, &mut self.sets));
         if grown == old {
@@ -470,7 +513,34 @@ impl Heap {
                 range.store = copied.or(Some(edge));
             }
         }
-        data.hull = grown;
+        self.set_invariant(field, grown);
+    }
+
+    /// Makes the invariant of a field include the `hull` of its counterpart in another heap, without widening.
+    pub(crate) fn absorb_invariant(&mut self, field: FieldId, hull: &Hull, other: &Field) {
+        let data = &mut self.fields[field.index()];
+        data.extensions = data.extensions.max(other.extensions);
+        data.read_at = data.read_at.or(other.read_at);
+        for (own, theirs) in data.causes.iter_mut().zip(other.causes) {
+            *own = own.or(theirs);
+        }
+        if data.hull == *hull {
+            return;
+        }
+        for (&edge, &weight) in &other.growths {
+            let known = data.growths.entry(edge).or_default();
+            *known = weight.max(*known);
+        }
+        let grown = data.hull.join(hull, &mut self.sets);
+        if grown != data.hull {
+            self.set_invariant(field, grown);
+        }
+    }
+
+    /// Replaces the invariant of a field by a larger one.
+    fn set_invariant(&mut self, field: FieldId, grown: Hull) {
+        let data = &mut self.fields[field.index()];
+        let old = std::mem::replace(&mut data.hull, grown);
         self.schedule.wake(&mut data.readers);
         let class = data.place.class;
         if grown.targets != old.targets {
@@ -489,7 +559,7 @@ impl Heap {
     }
 
     /// Records the current edge as the cause of some flags of a field, unless they have one.
-    pub(crate) fn note_cause(&mut self, field: FieldId, flags: Flags, cause: Option<EdgeId>) {
+    pub fn note_cause(&mut self, field: FieldId, flags: Flags, cause: Option<EdgeId>) {
         let (causes, mut bits) = (&mut self.fields[field.index()].causes, flags.bits());
         while bits != 0 {
             causes[bits.trailing_zeros() as usize].get_or_insert(cause.unwrap_or(self.users_edge));
@@ -498,7 +568,7 @@ impl Heap {
     }
 
     /// The first edge that has set one flag of a field.
-    pub(crate) fn cause(&self, field: FieldId, flag: Flags) -> Option<EdgeId> {
+    pub fn cause(&self, field: FieldId, flag: Flags) -> Option<EdgeId> {
         *self.field(field).causes.get(flag.bits().trailing_zeros() as usize)?
     }
 }

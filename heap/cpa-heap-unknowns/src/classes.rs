@@ -15,10 +15,14 @@ use crate::heap::{Heap, LAST_LANDMARKS};
 
 /// How the objects of a class are created.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub(crate) enum Kind {
+pub enum Kind {
+    /// By a declaration, static or local.
     Declared,
+    /// By `alloca`, or as an array of variable length.
     Stack,
+    /// By `malloc` and its relatives.
     Heap,
+    /// By `fopen` and its relatives, or as a standard stream.
     Stream,
     /// Storage of the environment or the C library, which that may take back.
     Library,
@@ -26,58 +30,65 @@ pub(crate) enum Kind {
     Block,
 }
 
+/// What is known of a class as a whole.
 #[derive(Clone)]
-pub(crate) struct ClassData {
-    pub(crate) kind: Kind,
+pub struct ClassData {
+    /// How its objects are created.
+    pub kind: Kind,
     /// `None` for the global variables.
-    pub(crate) origin: Option<Origin>,
+    pub origin: Option<Origin>,
     /// The edge that allocates its objects.
-    pub(crate) allocation: Option<EdgeId>,
+    pub allocation: Option<EdgeId>,
+    pub(crate) site: Option<Site>,
     /// The classes of the pools or arenas of which its objects are parts.
-    pub(crate) wholes: Vec<Class>,
+    pub wholes: Vec<Class>,
     /// The addresses of its objects are multiples of this.
-    pub(crate) alignment: i128,
-    pub(crate) is_read_only: bool,
+    pub alignment: i128,
+    /// Whether a write to its objects is a fault.
+    pub is_read_only: bool,
     /// Whether it is `argv`. The flags of its fields leave out the null pointer at its end.
-    pub(crate) is_vector: bool,
+    pub is_vector: bool,
     /// Whether its contents are those of its initialiser for good. It then has no fields.
-    pub(crate) is_fixed: bool,
+    pub is_fixed: bool,
     /// The sizes of its objects in bytes; empty until one is allocated.
     size: Interval,
     size_updates: u32,
     /// Whether one of its objects may be accessed after the allocation of another.
     is_many: bool,
     /// Whether one of its objects may be allocated while another is live.
-    pub(crate) is_renewed: bool,
+    pub is_renewed: bool,
     /// The least offset of a zero byte that is relied on to end a string.
     first_terminator: i64,
-    readers: Readers,
-    pub(crate) fields: Vec<FieldId>,
+    pub(crate) readers: Readers,
+    /// Its fields so far. [`Heap::fields_of`] is for a caller that depends on all of them.
+    pub fields: Vec<FieldId>,
     pub(crate) field_readers: Readers,
     pub(crate) extent_readers: Readers,
     /// The fields that may point to it.
-    pub(crate) holders: Vec<FieldId>,
+    pub holders: Vec<FieldId>,
     pub(crate) holder_readers: Readers,
     pub(crate) status: Option<FieldId>,
     pub(crate) is_exposed: bool,
     /// Whether one of its fields has a relation, or it has a tag.
-    pub(crate) has_relations: bool,
-    pub(crate) tag: Option<Tag>,
+    pub has_relations: bool,
+    /// The member that tells what the others hold, if it seems to be a tagged union.
+    pub tag: Option<Tag>,
 }
 
 /// What tells the classes of allocated objects apart.
 #[derive(Clone, PartialEq, Eq, Hash)]
-pub(crate) struct Site {
+pub struct Site {
     /// The edge that allocates.
-    pub(crate) edge: EdgeId,
-    /// The unit that has got there, and its active calls from the innermost on.
-    pub(crate) unit: Unit,
-    pub(crate) calls: Vec<EdgeId>,
+    pub edge: EdgeId,
+    /// The unit that has got there.
+    pub unit: Unit,
+    /// The active calls in that unit, from the innermost on.
+    pub calls: Vec<EdgeId>,
 }
 
 impl Site {
     /// The site for all objects of an edge.
-    pub(crate) fn of(edge: EdgeId) -> Self {
+    pub fn of(edge: EdgeId) -> Self {
         Self { edge, unit: Unit::START, calls: Vec::new() }
     }
 }
@@ -88,6 +99,7 @@ impl ClassData {
             kind,
             origin,
             allocation: None,
+            site: None,
             wholes: Vec::new(),
             alignment: 1,
             is_read_only: false,
@@ -112,11 +124,12 @@ impl ClassData {
     }
 
     /// The sizes of its objects so far, for a message.
-    pub(crate) fn known_size(&self) -> Interval {
+    pub fn known_size(&self) -> Interval {
         self.size
     }
 
-    pub(crate) fn declared(&self) -> Option<ObjectId> {
+    /// Its one object, if that is declared.
+    pub fn declared(&self) -> Option<ObjectId> {
         match self.origin {
             Some(Origin::Declared(object)) => Some(object),
             _ => None,
@@ -151,20 +164,21 @@ const NO_SIZE: Interval = Interval::new(1, 0);
 
 impl Heap {
     /// Whether the objects of a class are on the stack.
-    pub(crate) fn is_local(&self, class: Class) -> bool {
+    pub fn is_local(&self, class: Class) -> bool {
         let object =
             self.class(class).declared().map(|object| &self.module().objects[object.index()]);
         self.class(class).kind == Kind::Stack
             || object.is_some_and(|object| object.scope != Scope::Global)
     }
 
-    pub(crate) fn is_fixed_string(&self, class: Class) -> bool {
+    /// Whether a class is an array of characters that ends with a zero byte and cannot change.
+    pub fn is_fixed_string(&self, class: Class) -> bool {
         let initialisers = Initialisers { module: self.module(), contents: &self.tables.initial };
         self.class(class).declared().is_some_and(|object| initialisers.is_fixed_string(object))
     }
 
     /// The offset of the first zero byte in a string that cannot change.
-    pub(crate) fn length_of_fixed_string(&mut self, class: Class) -> Option<i128> {
+    pub fn length_of_fixed_string(&mut self, class: Class) -> Option<i128> {
         if !self.is_fixed_string(class) {
             return None;
         }
@@ -175,7 +189,7 @@ impl Heap {
 
     /// Whether a class is a declared array of characters that may change. Its status says whether it
     /// holds a string.
-    pub(crate) fn is_text(&self, class: Class) -> bool {
+    pub fn is_text(&self, class: Class) -> bool {
         let data = self.class(class);
         let object = data.declared().map(|object| &self.module().objects[object.index()]);
         !data.is_fixed && object.is_some_and(|object| object.align == 1 && object.size > 1)
@@ -190,15 +204,47 @@ impl Heap {
     }
 
     /// The site of the current edge, within some active calls.
-    pub(crate) fn site(&self, calls: &[EdgeId]) -> Site {
+    pub fn site(&self, calls: &[EdgeId]) -> Site {
         let calls = calls.iter().copied().rev().take(MAX_WRAPPERS).collect();
         Site { unit: self.schedule.current, calls, ..Site::of(self.edge) }
     }
 
     fn add_class(&mut self, data: ClassData) -> Class {
+        let class = Class(self.classes.len() as u32);
+        self.sites.extend(data.site.clone().map(|site| (site, class)));
         self.classes.push(data);
         self.schedule.wake(&mut self.census_readers);
-        Class(self.classes.len() as u32 - 1)
+        class
+    }
+
+    /// A new class without objects for a site, like the one that another heap has for it.
+    pub(crate) fn add_class_like(&mut self, other: &ClassData, site: Site) -> Class {
+        self.add_class(ClassData {
+            allocation: other.allocation,
+            site: Some(site),
+            alignment: other.alignment,
+            is_read_only: other.is_read_only,
+            is_vector: other.is_vector,
+            ..ClassData::new(other.kind, other.origin, NO_SIZE)
+        })
+    }
+
+    /// Makes the unknowns of a class as a whole include those of its counterpart in another heap.
+    pub(crate) fn absorb_class(&mut self, class: Class, other: &ClassData) {
+        let data = &mut self.classes[class.index()];
+        let old = (data.size, data.is_many, data.is_renewed, data.first_terminator);
+        if data.size.is_empty() {
+            data.size = other.size;
+        } else if !other.size.is_empty() {
+            data.size = data.size.join(other.size);
+        }
+        data.size_updates = data.size_updates.max(other.size_updates);
+        data.is_many |= other.is_many;
+        data.is_renewed |= other.is_renewed;
+        data.first_terminator = data.first_terminator.min(other.first_terminator);
+        if old != (data.size, data.is_many, data.is_renewed, data.first_terminator) {
+            self.schedule.wake(&mut data.readers);
+        }
     }
 
     /// A new class for the aligned part of a static pool. It counts as declared, with the pool's name.
@@ -209,15 +255,16 @@ impl Heap {
     }
 
     /// The class of the blocks that the current edge carves from an arena, within some active calls.
-    pub(crate) fn class_of_blocks(&mut self, calls: &[EdgeId]) -> Class {
+    pub fn class_of_blocks(&mut self, calls: &[EdgeId]) -> Class {
         let class = self.class_of_site(self.site(calls), AllocKind::Heap);
         let data = &mut self.classes[class.index()];
+        self.divisions.have_changed |= data.kind != Kind::Block;
         (data.kind, data.alignment) = (Kind::Block, 1);
         class
     }
 
     /// The class of the objects of a site.
-    pub(crate) fn class_of_site(&mut self, site: Site, how: AllocKind) -> Class {
+    pub fn class_of_site(&mut self, site: Site, how: AllocKind) -> Class {
         if let Some(&class) = self.sites.get(&site) {
             return class;
         }
@@ -238,19 +285,18 @@ impl Heap {
         let wrapper = site.calls.iter().take_while(returns_pointer).last();
         let origin = Origin::Allocated(wrapper.copied().unwrap_or(site.edge));
         let is_read_only = how == AllocKind::ReadOnly;
-        let class = self.add_class(ClassData {
+        self.add_class(ClassData {
             allocation: Some(site.edge),
+            site: Some(site),
             alignment: if kind == Kind::Heap { (self.word.bits / 8).into() } else { 1 },
             is_read_only,
             is_vector: how == AllocKind::Arguments,
             ..ClassData::new(kind, Some(origin), NO_SIZE)
-        });
-        self.sites.insert(site, class);
-        class
+        })
     }
 
     /// The sizes of the objects of a class.
-    pub(crate) fn size(&mut self, class: Class) -> Interval {
+    pub fn size(&mut self, class: Class) -> Interval {
         let data = &mut self.classes[class.index()];
         if matches!(data.origin, Some(Origin::Allocated(_))) {
             self.schedule.read(&mut data.readers);
@@ -258,7 +304,8 @@ impl Heap {
         data.size
     }
 
-    pub(crate) fn add_size(&mut self, class: Class, new: Interval) {
+    /// Makes the sizes of a class include some, with widening.
+    pub fn add_size(&mut self, class: Class, new: Interval) {
         let largest = i128::from(self.module().machine.largest_object());
         let (most, data) = (self.word.max(), &mut self.classes[class.index()]);
         if data.size.is_empty() {
@@ -284,7 +331,7 @@ impl Heap {
 
     /// Whether only the latest object of a class is ever accessed (Balakrishnan and Reps, 2006). Its flags
     /// then say nothing about the others.
-    pub(crate) fn is_single(&mut self, class: Class) -> bool {
+    pub fn is_single(&mut self, class: Class) -> bool {
         let data = &mut self.classes[class.index()];
         if !data.is_many && matches!(data.origin, Some(Origin::Allocated(_))) {
             self.schedule.read(&mut data.readers);
@@ -292,14 +339,16 @@ impl Heap {
         !data.is_many
     }
 
-    pub(crate) fn note_renewal(&mut self, class: Class) {
+    /// Notes that an object of a class may be allocated while another is live.
+    pub fn note_renewal(&mut self, class: Class) {
         let data = &mut self.classes[class.index()];
         if !std::mem::replace(&mut data.is_renewed, true) {
             self.schedule.wake(&mut data.readers);
         }
     }
 
-    pub(crate) fn note_many(&mut self, class: Class) {
+    /// Notes that a class is not [single](Self::is_single).
+    pub fn note_many(&mut self, class: Class) {
         let data = &mut self.classes[class.index()];
         if !std::mem::replace(&mut data.is_many, true) {
             self.schedule.wake(&mut data.readers);
@@ -307,24 +356,24 @@ impl Heap {
     }
 
     /// Whether a write may hit a zero byte that ends a string.
-    pub(crate) fn may_hit_terminator(&mut self, place: Place) -> bool {
+    pub fn may_hit_terminator(&mut self, place: Place) -> bool {
         let data = &mut self.classes[place.class.index()];
         self.schedule.read(&mut data.readers);
         data.first_terminator < place.end()
     }
 
     /// Whether a zero byte in an object of a class is relied on.
-    pub(crate) fn has_strings(&mut self, class: Class) -> bool {
+    pub fn has_strings(&mut self, class: Class) -> bool {
         self.may_hit_terminator(Place::scalar(class, END - 1, 1))
     }
 
     /// Whether all writes to a class are noted in its status.
-    pub(crate) fn is_relied_on_as_string(&self, class: Class) -> bool {
+    pub fn is_relied_on_as_string(&self, class: Class) -> bool {
         self.class(class).first_terminator == 0
     }
 
     /// Notes that a zero byte at this offset, or a later one, is relied on.
-    pub(crate) fn note_terminator(&mut self, class: Class, offset: i128) {
+    pub fn note_terminator(&mut self, class: Class, offset: i128) {
         let data = &mut self.classes[class.index()];
         let offset = offset.clamp(0, (END - 1).into()) as i64;
         if offset < data.first_terminator && !data.is_fixed {

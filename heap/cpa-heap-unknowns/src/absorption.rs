@@ -1,0 +1,243 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The join of the unknowns of two heaps that have a common ancestor.
+//!
+//! Each heap numbers its new classes and fields in the order in which it finds them. So a class is
+//! recognised by its site, and a field by the place with which it was created. The join then makes the
+//! same changes that a store would make, and so the same units become stale.
+
+use cpa_core::domain::{Readers, Takeover, Unit};
+use cpa_heap_values::flags::{Changes, FieldId, FlagVector, Flags};
+use cpa_heap_values::hull::{Hull, Values};
+use cpa_heap_values::tags::Variant;
+use cpa_heap_values::targets::{Class, Place, TargetSet, TargetSets};
+use rustc_hash::FxHashMap;
+
+use crate::classes::Site;
+use crate::entries::UnitFlags;
+use crate::heap::Heap;
+
+/// Two heaps have made guesses that exclude each other.
+pub struct Conflict;
+
+/// The numbers that one heap, the *receiver*, has for the units, classes and fields of another.
+pub struct Renaming {
+    units: Vec<Unit>,
+    classes: Vec<Class>,
+    fields: Vec<FieldId>,
+    /// The number of fields at the start that keep their numbers.
+    common_fields: usize,
+    /// The sets of targets that have been renamed so far.
+    sets: FxHashMap<TargetSet, TargetSet>,
+}
+
+impl Renaming {
+    /// The receiver's number for a unit.
+    pub fn unit(&self, unit: Unit) -> Unit {
+        self.units[unit.index()]
+    }
+
+    /// The receiver's number for a class.
+    pub fn class(&self, class: Class) -> Class {
+        self.classes[class.index()]
+    }
+
+    /// The receiver's number for a field.
+    pub fn field(&self, field: FieldId) -> FieldId {
+        self.fields[field.index()]
+    }
+
+    fn place(&self, place: Place) -> Place {
+        Place { class: self.class(place.class), ..place }
+    }
+
+    /// The receiver's number for a set of the other heap, given the sets of both.
+    pub fn set(
+        &mut self,
+        set: TargetSet,
+        receiver: &mut TargetSets,
+        other: &TargetSets,
+    ) -> TargetSet {
+        if receiver.shares(other, set) {
+            return set;
+        }
+        let classes = &self.classes;
+        let copy = || receiver.copy(other.get(set), |class| classes[class.index()]);
+        *self.sets.entry(set).or_insert_with(copy)
+    }
+
+    fn hull(&mut self, hull: Hull, receiver: &mut TargetSets, other: &TargetSets) -> Hull {
+        Hull {
+            targets: self.set(hull.targets, receiver, other),
+            fragments: self.set(hull.fragments, receiver, other),
+            ..hull
+        }
+    }
+
+    /// The same flags for the receiver's fields.
+    pub fn flags(&self, flags: &FlagVector) -> FlagVector {
+        let mut renamed = flags.clone();
+        let moved = (self.common_fields..self.fields.len()).map(|index| FieldId(index as u32));
+        for field in moved.clone() {
+            renamed.set(field, Flags::empty());
+        }
+        for field in moved {
+            renamed.set(self.field(field), flags.get(field));
+        }
+        renamed
+    }
+
+    /// The same changes for the receiver's fields.
+    pub fn changes(&self, changes: &Changes) -> Changes {
+        Changes { set: self.flags(&changes.set), cleared: self.flags(&changes.cleared) }
+    }
+
+    /// The same for all that a unit has to do with flags.
+    pub fn unit_flags(&self, flags: &UnitFlags) -> UnitFlags {
+        let call = |(&callee, changes)| (self.unit(callee), self.changes(changes));
+        UnitFlags {
+            entry: self.flags(&flags.entry),
+            read: self.flags(&flags.read),
+            used: self.flags(&flags.used),
+            calls: flags.calls.iter().map(call).collect(),
+            ..UnitFlags::default()
+        }
+    }
+}
+
+impl Heap {
+    /// The class here for one of another heap, which is added if it is new. `units` has the number here for
+    /// each unit of that heap, at least up to the one that has allocated the class.
+    pub fn class_for(&mut self, other: &Self, class: Class, units: &[Unit]) -> Class {
+        let data = other.class(class);
+        // Both have the declared objects, and the same pools.
+        let Some(site) = &data.site else { return class };
+        let site = Site { unit: units[site.unit.index()], ..site.clone() };
+        match self.sites.get(&site) {
+            Some(&known) => known,
+            None => self.add_class_like(data, site),
+        }
+    }
+
+    /// The field here for one of another heap, which is added or extended if need be.
+    fn field_for(&mut self, other: &Self, field: FieldId, renaming: &Renaming) -> FieldId {
+        let data = other.field(field);
+        let (first_place, place) = (renaming.place(data.first_place), renaming.place(data.place));
+        if other.known_status(data.place.class) == Some(field) {
+            return self.status(place.class);
+        }
+        // Both have the same arenas, and so the same other pseudo-fields.
+        if place.bytes == 0 {
+            return field;
+        }
+        let is_same = |own: &FieldId| {
+            self.fields.get(own.index()).is_some_and(|own| own.first_place == first_place)
+        };
+        // Most fields have the same number in both.
+        let of_class = self.class(place.class).fields.iter().copied();
+        let known = std::iter::once(field).chain(of_class).find(is_same);
+        let own = known.unwrap_or_else(|| self.add_field(first_place));
+        self.extend_place(own, place);
+        own
+    }
+
+    /// Makes all unknowns include those of another heap. `units` has the number here for each of its units.
+    ///
+    /// # Errors
+    /// If they have different tags for a class, or either has changed its divisions since their ancestor.
+    /// Some unknowns may then have grown, which is sound.
+    pub fn absorb(&mut self, other: &Self, units: Vec<Unit>) -> Result<Renaming, Conflict> {
+        if self.divisions.have_changed || other.divisions.have_changed {
+            return Err(Conflict);
+        }
+        let classes = (0..other.classes.len() as u32).map(Class);
+        let classes = classes.map(|class| self.class_for(other, class, &units)).collect();
+        let (fields, sets) = Default::default();
+        let mut renaming = Renaming { units, classes, fields, common_fields: 0, sets };
+        for field in (0..other.fields.len() as u32).map(FieldId) {
+            let own = self.field_for(other, field, &renaming);
+            if own == field && renaming.common_fields == field.index() {
+                renaming.common_fields += 1;
+            }
+            renaming.fields.push(own);
+        }
+        for (&place, &field) in &other.known {
+            self.known.entry(renaming.place(place)).or_insert(renaming.field(field));
+        }
+        for (data, &class) in other.classes.iter().zip(&renaming.classes) {
+            self.absorb_class(class, data);
+            if let Some(tag) = data.tag {
+                self.absorb_tag(renaming.place(tag.place), tag.unchecked)?;
+            }
+        }
+        for field in (0..other.fields.len() as u32).map(FieldId) {
+            self.absorb_field(other, field, &mut renaming);
+        }
+        for relation in &other.relations {
+            self.absorb_relation(relation.fields.map(|field| renaming.field(field)), relation);
+        }
+        self.absorb_exposure(other, &renaming);
+        self.has_given_up |= other.has_given_up;
+        Ok(renaming)
+    }
+
+    fn absorb_field(&mut self, other: &Self, field: FieldId, renaming: &mut Renaming) {
+        let (data, own) = (other.field(field), renaming.field(field));
+        let hull = renaming.hull(data.hull, &mut self.sets, &other.sets);
+        self.absorb_invariant(own, &hull, data);
+        if data.is_written {
+            self.note_write(own);
+        }
+        if data.is_borrowing {
+            self.note_borrowing(own);
+        }
+        for &variant in &data.variants {
+            let classes = renaming.set(variant.classes, &mut self.sets, &other.sets);
+            self.add_variant(own, Variant { classes, ..variant });
+        }
+    }
+
+    fn absorb_exposure(&mut self, other: &Self, renaming: &Renaming) {
+        if other.exposure.is_total {
+            self.expose_all();
+        }
+        for &class in &other.exposure.classes {
+            self.expose_class(renaming.class(class));
+        }
+        if other.exposure.is_transitive {
+            self.expose_transitively();
+        }
+    }
+
+    /// Takes over what has been computed about initialisers, which only saves time.
+    pub fn absorb_caches(&mut self, other: &Self, renaming: &mut Renaming) {
+        for (&place, &values) in &other.fixed_values {
+            if !self.fixed_values.contains_key(&place) {
+                let hull = renaming.hull(values.hull, &mut self.sets, &other.sets);
+                self.fixed_values.insert(place, Values { hull, ..values });
+            }
+        }
+        self.fixed_offsets.extend(&other.fixed_offsets);
+        self.fixed_lengths.extend(&other.fixed_lengths);
+    }
+
+    /// Makes the analyses that are taken over from an absorbed heap the readers of what they have read there.
+    pub fn adopt_readers(&mut self, other: &Self, renaming: &Renaming, takeover: &Takeover) {
+        let adopt = |own: &mut Readers, theirs: &Readers| takeover.add_readers(own, theirs);
+        for (theirs, own) in other.fields.iter().zip(&renaming.fields) {
+            let own = &mut self.fields[own.index()];
+            adopt(&mut own.readers, &theirs.readers);
+            adopt(&mut own.overlap_readers, &theirs.overlap_readers);
+            adopt(&mut own.ownership_readers, &theirs.ownership_readers);
+        }
+        for (theirs, own) in other.classes.iter().zip(&renaming.classes) {
+            let own = &mut self.classes[own.index()];
+            adopt(&mut own.readers, &theirs.readers);
+            adopt(&mut own.field_readers, &theirs.field_readers);
+            adopt(&mut own.extent_readers, &theirs.extent_readers);
+            adopt(&mut own.holder_readers, &theirs.holder_readers);
+        }
+        adopt(&mut self.census_readers, &other.census_readers);
+        adopt(&mut self.exposure.readers, &other.exposure.readers);
+        adopt(&mut self.divisions.readers, &other.divisions.readers);
+    }
+}

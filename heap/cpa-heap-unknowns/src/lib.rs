@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The flow-insensitive unknowns that all states of the heap domain share: the classes of objects, their
+//! fields, and the invariants of those. Each knows the units that have read it, and makes them stale when it
+//! grows.
+//!
+//! ```
+//! use std::sync::Arc;
+//!
+//! use cpa_core::domain::Unit;
+//! use cpa_heap_unknowns::{Heap, Source};
+//! use cpa_heap_values::hull::Values;
+//! use cpa_heap_values::targets::{Class, Place};
+//!
+//! let source = cfa::Source { name: "a.c".into(), text: "int main(void) {}".into() };
+//! let program = cfa_c::load(&[source], &cfa::Options::default())?;
+//! let tables = Arc::new(cpa_heap_tables::Tables::new(&program));
+//! let mut heap = Heap::new(Arc::clone(&program.derivation), tables);
+//! heap.add_unit();
+//!
+//! let field = heap.field_at(Place::scalar(Class::GLOBALS, 0, 4));
+//! heap.hull(field);
+//! assert!(!heap.schedule.stale.contains(Unit::START.index()));
+//! heap.extend(field, &Values::constant(7).hull, Source::Constant, heap.edge);
+//! assert!(heap.schedule.stale.contains(Unit::START.index()));
+//! # Ok::<(), cfa_c::LoadError>(())
+//! ```
+//!
+//! | Modules | Contents |
+//! |---|---|
+//! | `classes`, `heap` | the classes of objects; the invariants of all fields |
+//! | `entries` | the flags at the entries of units |
+//! | `exposure` | the objects that numbers may point to |
+//! | `relations`, `variants`, `description` | invariants between two fields; tagged unions; their text |
+//! | `owners` | the fields that hold the only pointers to their objects |
+//! | `divisions` | pools and arenas |
+//! | `absorption` | the join of two copies |
+
+mod absorption;
+mod classes;
+mod description;
+mod divisions;
+mod entries;
+mod exposure;
+mod heap;
+mod owners;
+mod relations;
+mod variants;
+
+pub use absorption::{Conflict, Renaming};
+pub use classes::{ClassData, Kind, Site};
+pub use divisions::{Arena, Division, Divisions};
+pub use entries::UnitFlags;
+pub use heap::{Field, Heap, Source};
+pub use relations::RelationId;
+pub use variants::UNTRACKED;
