@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Passes of increasing precision, each of which only adds to the results of the earlier ones.
 
+use std::collections::BTreeSet;
 use std::path::Path;
 use std::sync::Arc;
 
@@ -196,6 +197,8 @@ pub struct Analyser<D: Interpretable> {
     test: Test<D>,
     forks: Option<Forks<D>>,
     unit_forks: Option<UnitForks<D>>,
+    /// The targets for whose sake no unit is [analysed again](Self::refine_open_units).
+    pub(crate) ignored: BTreeSet<NodeId>,
 }
 
 impl<D: Interpretable> Analyser<D> {
@@ -223,6 +226,7 @@ impl<D: Interpretable> Analyser<D> {
             test: SelfCheck::test_induction,
             forks: None,
             unit_forks: None,
+            ignored: BTreeSet::new(),
         }
     }
 
@@ -263,6 +267,12 @@ impl<D: Interpretable> Analyser<D> {
         Self { unit_forks: Some(UnitForks::new(group_steps, workers)), ..self }
     }
 
+    /// Lets no unit be [analysed again](Self::refine_open_units) only because one of these targets is open.
+    #[must_use]
+    pub fn ignoring(self, ignored: BTreeSet<NodeId>) -> Self {
+        Self { ignored, ..self }
+    }
+
     /// A copy of an analyser whose last pass has found a fixpoint of units, in which some of those are
     /// [analysed again](Self::resume) with another precision.
     pub(crate) fn reopened(&self, units: &[Unit], precision: Precision) -> Self
@@ -282,6 +292,7 @@ impl<D: Interpretable> Analyser<D> {
             test: self.test,
             forks: None,
             unit_forks: None,
+            ignored: BTreeSet::new(),
         }
     }
 

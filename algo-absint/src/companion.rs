@@ -86,7 +86,8 @@ where
             copy.resume(cx, limited, &Request::default())?;
             Ok(copy.findings)
         };
-        let groups = groups(rounds.open_units(&self.findings));
+        let open = self.findings.open_except(&self.functions.cfg, &self.ignored);
+        let groups = groups(rounds.open_units(&open));
         for result in Threads::new(workers).map(cx, groups, refine) {
             match result {
                 Ok(findings) => self.findings.meet(&findings),

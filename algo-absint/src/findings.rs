@@ -501,6 +501,24 @@ impl Findings {
         }
     }
 
+    /// The obligations that are not proved, without those of the guards with some targets.
+    pub(crate) fn open_except(
+        &self,
+        cfg: &Cfg,
+        ignored: &BTreeSet<NodeId>,
+    ) -> FxHashSet<Obligation> {
+        let open = self.obligations.iter().filter(|(_, alarm)| alarm.is_some());
+        let mut open = FxHashSet::from_iter(open.map(|(&obligation, _)| obligation));
+        if let Cfg::Module(ir) = cfg {
+            let is_ignored =
+                |guard: &cfa::Guard| guard.target.is_some_and(|it| ignored.contains(&it));
+            for entry in ir.guards.iter().filter(|(guard, _)| is_ignored(guard)) {
+                open.remove(&obligation(&ir.module, entry));
+            }
+        }
+        open
+    }
+
     /// The alarms by the targets of their guards.
     pub(crate) fn alarms<'f>(&'f self, cfg: &Cfg) -> FxHashMap<NodeId, &'f Alarm> {
         let Cfg::Module(ir) = cfg else { return FxHashMap::default() };

@@ -16,7 +16,7 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::Precision;
 use crate::blocks::{Block, Body, Position};
-use crate::findings::{Findings, Log};
+use crate::findings::{Log, Obligation};
 use crate::fixpoint::Seeds;
 use crate::iterator::{Frontier, Pass};
 use crate::rounds::UnitForks;
@@ -92,9 +92,9 @@ impl<D: Interpretable> Rounds<D> {
         Self { last, first_calls, visited, active, seeds, costs, precision, focus }
     }
 
-    /// The units that have an open check, each with the steps of its last analysis.
-    pub(crate) fn open_units(&self, findings: &Findings) -> Vec<(Unit, u64)> {
-        let is_open = |obligation| findings.obligations[obligation].is_some();
+    /// The units that have one of some `open` checks, each with the steps of its last analysis.
+    pub(crate) fn open_units(&self, open: &FxHashSet<Obligation>) -> Vec<(Unit, u64)> {
+        let is_open = |obligation| open.contains(obligation);
         let open = self.last.iter().filter(|(_, last)| last.log.alarms.keys().any(is_open));
         open.map(|(&unit, last)| (unit, last.steps)).collect()
     }

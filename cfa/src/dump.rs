@@ -547,3 +547,13 @@ fn binop(op: BinOp) -> &'static str {
         BinOp::BitXor => "^",
     }
 }
+
+impl Module {
+    /// The operation of an edge as in a dump, which has names in place of numbers.
+    pub fn operation_text(&self, edge: usize) -> String {
+        let Self { exprs, vars, funcs, objects, graph, .. } = self;
+        Printer { exprs, vars, funcs, objects, regions: &[] }
+            .display_op(&graph.edges[edge].op)
+            .to_string()
+    }
+}

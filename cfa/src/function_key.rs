@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Identities of functions that do not depend on the rest of the program.
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::sync::Arc;
 
 use crate::ids::FuncId;
-use crate::ir::{Function, Linkage};
+use crate::ir::{Function, Linkage, Span};
 use crate::program::Program;
 
 /// Identifies a function across versions of a program. Unlike a [`FuncId`], it is unchanged by
@@ -38,5 +39,32 @@ impl Program {
             Linkage::External => None,
         };
         FunctionKey { unit, name: name.clone() }
+    }
+}
+
+/// The definitions of the functions of a program, by their places.
+#[derive(Debug)]
+pub struct Definitions {
+    /// By the file and the offset at which each starts: the function, and the offset of its end.
+    by_start: BTreeMap<(u32, u32), (FuncId, u32)>,
+}
+
+impl Definitions {
+    /// Those of a program. Of several functions with one definition, the first counts.
+    pub fn of(program: &Program) -> Self {
+        let defined = program.funcs.iter().enumerate().rev().filter(|(_, it)| it.body.is_some());
+        let mut by_start = BTreeMap::new();
+        for (index, Function { span, .. }) in defined.filter(|(_, it)| it.span.start < it.span.end)
+        {
+            by_start.insert((span.file, span.start), (FuncId::new(index), span.end));
+        }
+        Self { by_start }
+    }
+
+    /// The function in whose definition a span starts.
+    pub fn function_at(&self, at: Span) -> Option<FuncId> {
+        let (_, &(func, end)) =
+            self.by_start.range((at.file, 0)..=(at.file, at.start)).next_back()?;
+        (at.start < end).then_some(func)
     }
 }

@@ -2,6 +2,8 @@
 //! Typed indices of the entities of a [`crate::Program`], printed as in the dumps: `n3`, `e7`,
 //! `v2`.
 
+use serde::{Deserialize, Serialize};
+
 /// Declares a typed `u32` index that is displayed with a prefix.
 #[macro_export]
 macro_rules! entity {
@@ -33,9 +35,9 @@ macro_rules! entity {
 }
 
 entity!(/** A program location. */ NodeId, "n");
-entity!(/** A control-flow edge. */ EdgeId, "e");
-entity!(/** A variable of the program, or a temporary of the lowering. */ VarId, "v");
-entity!(/** A function, with or without a body. */ FuncId, "f");
+entity!(/** A control-flow edge. */ #[derive(Serialize, Deserialize)] EdgeId, "e");
+entity!(/** A variable of the program, or a temporary of the lowering. */ #[derive(Serialize, Deserialize)] VarId, "v");
+entity!(/** A function, with or without a body. */ #[derive(Serialize, Deserialize)] FuncId, "f");
 entity!(/** A side-effect-free expression. */ ExprId, "x");
 entity!(/** A loop of the control-flow graph. */ LoopId, "l");
 entity!(/** A declared object. */ ObjectId, "o");

@@ -13,6 +13,7 @@ use std::sync::Arc;
 
 pub use numeric::machine::{BinOp, CmpOp, FloatFn, FloatOp, FloatTy, IntTy, UnOp};
 
+use serde::{Deserialize, Serialize};
 use smallvec::smallvec;
 
 use crate::ids::{EdgeId, ExprId, FuncId, NodeId, ObjectId, RegionId, VarId};
@@ -168,7 +169,7 @@ impl HavocOrigin {
 }
 
 /// The origin of an allocation.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub enum AllocKind {
     /// `malloc` and its relatives.
     Heap,

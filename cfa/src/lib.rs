@@ -62,7 +62,7 @@ pub use construct::Construct;
 pub use derivation::{Derivation, UnsequencedEdges};
 pub use eval::{Undefined, eval};
 pub use exprs::Exprs;
-pub use function_key::FunctionKey;
+pub use function_key::{Definitions, FunctionKey};
 pub use ids::{BlockId, EdgeId, ExprId, FuncId, LoopId, NodeId, ObjectId, RegionId, VarId};
 pub use ir::{
     AllocKind, BinOp, Body, CmpOp, Edge, Expr, ExprKind, FloatFn, FloatOp, FloatTy, Function,

@@ -437,6 +437,10 @@ pub(crate) struct InputArgs {
     /// When to run the system's C preprocessor (`cc -E`).
     #[arg(long, value_name = "WHEN", default_value = "auto", help_heading = "Compiling")]
     pub(crate) preprocess: Preprocess,
+    /// A directory that keeps the preprocessed files and the invariants of a run, so that the run after an
+    /// edit is faster. It may be shared, also with projects.
+    #[arg(long, value_name = "DIR", value_parser = crate::cache::RunCache::open, help_heading = "Compiling")]
+    pub(crate) cache: Option<crate::cache::RunCache>,
     /// The semantics of calls to undefined functions. cpa-loopabs abstracts loops with such calls
     /// only with `skip`. The default is `havoc`, and with --spec the convention of SV-COMP.
     #[arg(long, value_name = "MEANING", help_heading = "Environment")]

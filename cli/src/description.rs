@@ -75,7 +75,7 @@ fn describe(linkable: &Linkable<'_>, args: &Args, config: &Config) -> Descriptio
         text: project::digest(sources.iter().flat_map(|it| [&it.name, &it.text])),
         unreached: code.unreached,
         system_headers: code.system_headers,
-        dependencies: dependencies(input, &markers, args, config),
+        dependencies: dependencies(input, args, config),
     }
 }
 
@@ -251,17 +251,17 @@ fn entered_files(text: &str) -> impl Iterator<Item = EnteredFile> {
     })
 }
 
+/// The names of the files that the preprocessor has read for a text.
+pub(crate) fn read_files(text: &str) -> impl Iterator<Item = String> {
+    entered_files(text).map(|file| file.name).filter(|name| !is_built_in(name))
+}
+
 /// `None` if they are not all known.
-fn dependencies(
-    input: &Input,
-    markers: &[EnteredFile],
-    args: &Args,
-    config: &Config,
-) -> Option<Dependencies> {
+fn dependencies(input: &Input, args: &Args, config: &Config) -> Option<Dependencies> {
     let named = input.named_files.clone()?.into_iter().chain(files_with_options(args, config));
     let mut files =
         named.map(|path| path.to_str().map(String::from)).collect::<Option<BTreeSet<_>>>()?;
-    files.extend(markers.iter().map(|it| it.name.clone()).filter(|name| !is_built_in(name)));
+    files.extend(input.sources.iter().flat_map(|source| read_files(&source.text)));
     let mut found = Dependencies { files, ..Dependencies::default() };
     let compilers = input.units.iter().map(|unit| &unit.compiler).dedup();
     for compiler in compilers {
@@ -271,7 +271,7 @@ fn dependencies(
 }
 
 /// Adds the programs of a compiler and the directories that it searches, from its output with `-v`.
-fn add_compiler(compiler: &Compiler, found: &mut Dependencies) -> Option<()> {
+pub(crate) fn add_compiler(compiler: &Compiler, found: &mut Dependencies) -> Option<()> {
     let messages = compiler.verbose_messages().ok()?;
     let (before, list) = messages.split_once("#include \"...\" search starts here:")?;
     let list = list.split_once("End of search list.")?.0;

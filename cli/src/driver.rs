@@ -99,7 +99,7 @@ fn run_project(arguments: Vec<String>) -> u8 {
     exit_code(own_path().and_then(|verifier| project::run(&args, &verifier)))
 }
 
-fn own_path() -> Result<PathBuf, String> {
+pub(crate) fn own_path() -> Result<PathBuf, String> {
     std::env::current_exe().map_err(|error| format!("cannot find itself: {error}"))
 }
 

@@ -48,7 +48,7 @@ pub(crate) struct Ledger {
     /// One for each check. They are found before the analysis, to keep the time after it short.
     sites: Arc<[Site]>,
     /// One for each check; a cancellation until it gets another.
-    outcomes: BTreeMap<CheckId, Arc<Outcome>>,
+    pub(crate) outcomes: BTreeMap<CheckId, Arc<Outcome>>,
     pub(crate) unreachable: BTreeSet<CheckId>,
     pub(crate) infeasible: BTreeSet<EdgeId>,
     pub(crate) alarms: BTreeMap<CheckId, Alarm>,

@@ -10,7 +10,7 @@
 //! | [`driver`], `args`, `help`, `limits`, `crash` | the process of `cpa-verify` and its watchdog |
 //! | `input`, `compiler` | sources, build flags, task definitions and the property |
 //! | `entry` | generated harnesses and the inputs of fuzz targets |
-//! | `description` | what a proof reaches and reads, for the cache of a project |
+//! | `description`, `cache` | what a proof reaches and reads, for the cache of a project; what that keeps of one run |
 //! | `since` | the comparison with a git revision |
 //! | `session` | one invocation, from the input to the summary |
 //! | `monitor`, `progress`, `queries` | the observer: status line, graphs, SMT logs |
@@ -21,6 +21,7 @@
 //! | [`patching`] | `cpa-loopabs` |
 
 mod args;
+mod cache;
 mod causes;
 mod compiler;
 mod confirm;

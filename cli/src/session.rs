@@ -16,7 +16,8 @@ use report::verdict::VerdictLine;
 use verifier::resources::memory_used;
 use verifier::schedule::Schedule;
 use verifier::{
-    Activity, Config, Preemption, SearchReport, SelfCheck, Tested, Until, Verification, Verifier,
+    Activity, Config, Increment, Preemption, SearchReport, SelfCheck, Tested, Until, Verification,
+    Verifier,
 };
 
 use crate::args::{Args, Dump, DumpFormat, SourceLine};
@@ -56,6 +57,8 @@ pub(crate) struct Session {
     substituted: OnceLock<Decisions>,
     /// With `--self-check`, known once the program is loaded.
     self_check: OnceLock<Arc<SelfCheck>>,
+    /// The same with `--cache`.
+    increment: OnceLock<Arc<Increment>>,
 }
 
 impl Session {
@@ -98,6 +101,7 @@ impl Session {
             caller: OnceLock::new(),
             substituted: OnceLock::new(),
             self_check: OnceLock::new(),
+            increment: OnceLock::new(),
         })
     }
 
@@ -185,6 +189,7 @@ impl Session {
             self_check: self.self_check.get().cloned(),
             skipped_functions: Vec::new(),
             time_before: self.limits.cpu_time(),
+            increment: None,
         }
     }
 
@@ -310,6 +315,11 @@ impl Session {
         ledger.read_reviews().map_err(Failure::Input)?;
         let checks = ledger.checks.clone();
         *self.monitor.ledger() = Some(ledger);
+        if let Some(cache) = &args.input.cache {
+            let earlier = cache.record(input, &self.config);
+            let increment = Increment::new(program, &checks, self.config.time_cpu, earlier);
+            self.increment.get_or_init(|| Arc::new(increment));
+        }
         if args.self_check {
             self.begin_phase(Phase::Validation, "finding runs for the self-check");
             let check = self.verifier().prepare_self_check(program, &self.cancel);
@@ -317,6 +327,7 @@ impl Session {
         }
         self.begin_phase(Phase::Verifier(Activity::Search), "analysing");
         let mut verifier = self.verifier();
+        verifier.increment = self.increment.get().cloned();
         verifier.skipped_functions = self.input.skipped_functions(program);
         if args.self_check {
             let Config { time_cpu, time_wall, .. } = &mut verifier.config;
@@ -400,6 +411,7 @@ impl Session {
             self.begin_phase(Phase::Validation, "checking for vacuity");
             vacuity::check(self, program, &mut summary)?;
         }
+        summary.notes.extend(self.increment.get().and_then(|it| it.note()).map(String::from));
         if let Some(check) = self.self_check.get() {
             let Tested { passes, invariants, runs, states } = check.tested();
             summary.notes.push(format!(
@@ -435,7 +447,25 @@ impl Session {
             summary.reason.is_some() || summary.checks.iter().any(|it| it.doubt().is_some());
         summary.times = if args.explain_unknown && is_open { self.times() } else { Vec::new() };
         summary.advice.retain(|_| args.explain_unknown);
+        self.keep_record(ledger);
         Ok(Reply::Result(summary.into()))
+    }
+
+    /// Leaves the record of the analysis in the cache, unless that was cut short by anything but its time limit.
+    fn keep_record(&self, ledger: &Ledger) {
+        let is_cut_short = self.cancel.is_cancelled() && self.stop() != Stop::Timeout
+            || ledger.violations > 0 && self.until() == Until::FirstViolation;
+        if let (Some(cache), Some(increment)) = (&self.args.input.cache, self.increment.get())
+            && !is_cut_short
+            && let Some(record) = increment.record(
+                &ledger.checks,
+                |id| &*ledger.outcomes[&id],
+                &ledger.alarms,
+                &ledger.facts,
+            )
+        {
+            cache.keep_record(&self.input, &self.config, &record);
+        }
     }
 
     fn validate(&self, program: &Arc<Program>, path: &Path) -> Result<Summary, Failure> {

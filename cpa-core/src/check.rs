@@ -19,7 +19,7 @@ impl fmt::Display for CheckId {
 }
 
 /// What a check forbids.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum CheckKind {
     /// Calling the named error function or assertion handler.
     Call(Arc<str>),

@@ -184,7 +184,7 @@ impl Passes for MemoryDomain {
     }
 
     fn decides(&self, fault: Fault) -> bool {
-        !matches!(fault, Fault::MemoryLeak | Fault::UnfreedMemory | Fault::UninitializedRead)
+        !fault.is_leak() && fault != Fault::UninitializedRead
     }
 
     fn conditions(&self, state: &State, func: FuncId, exprs: &mut Exprs) -> Vec<ExprId> {

@@ -137,8 +137,12 @@ impl<'a> Run<'a> {
         tests.retain(|test| !self.decisions.proved_targets.contains(test));
 
         let time = cx.remaining().map_or(DEAD_CODE_TIME, |left| DEAD_CODE_TIME.min(left / 2));
-        let mut verifier =
-            Verifier { self_check: None, skipped_functions: Vec::new(), ..self.verifier.clone() };
+        let mut verifier = Verifier {
+            self_check: None,
+            increment: None,
+            skipped_functions: Vec::new(),
+            ..self.verifier.clone()
+        };
         verifier.config.time_cpu = Some(time);
         if verifier.config.time_wall.is_some() {
             verifier.config.time_wall = cx.remaining();

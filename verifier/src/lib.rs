@@ -50,6 +50,7 @@ pub mod domains;
 pub mod engines;
 mod error;
 pub mod features;
+mod increment;
 mod inspection;
 mod observer;
 mod obstacles;
@@ -70,6 +71,7 @@ pub use algo_absint::{Alarm, CallStatus, Cause as AlarmCause, SelfCheck, Tested}
 pub use cfa_interp::{Need, PossibleViolation};
 pub use config::Config;
 pub use error::Error;
+pub use increment::{Increment, Record};
 pub use observer::{Activity, Observer, QueryLog};
 pub use portfolio::Preemption;
 pub use results::{Outlook, SearchReport, StageReport, Verification, object_invariants};

@@ -26,6 +26,8 @@ use crate::{Activity, Alarm, AlarmCause, Error, SearchReport};
 
 /// The time of which a turn gets its share, if there is more.
 const MAX_TIME: Duration = Duration::from_secs(600);
+/// The part of the remaining time for the checks of edited functions that an earlier run has left open.
+const SHARE_OF_EDIT: f64 = 0.05;
 /// The time that it takes to slice a program and to start all stages on it.
 struct SetUp {
     /// It is no concern up to this many edges.
@@ -93,6 +95,7 @@ impl Run<'_> {
         opening: &Opening,
         features: &BTreeSet<Feature>,
     ) -> Result<(), Error> {
+        self.set_aside = self.expectations().map(|it| it.open.clone()).unwrap_or_default();
         self.passes.awaited = opening.passes();
         let stage = self.schedule.stages.iter().find(|stage| stage.name == opening.stage);
         self.make_resident(cx, stage.expect("a schedule has the stage of its opening").clone());
@@ -131,7 +134,7 @@ impl Run<'_> {
                     self.read_passes();
                     break;
                 }
-            } else {
+            } else if !self.expects_more_passes() {
                 // The passes beside a search use as much CPU time again.
                 let factor = if self.has_core_for_passes() { 2 } else { 1 };
                 if self.is_too_large(share) {
@@ -147,6 +150,27 @@ impl Run<'_> {
             }
         }
         self.passes.awaited = 0;
+        self.search_pending(cx, opening)?;
+        self.search_edited(cx, opening)
+    }
+
+    /// In a run that resumes, searches the checks of edited functions that were open before, and gives
+    /// all that it has set aside their reason.
+    fn search_edited(&mut self, cx: &Cx, opening: &Opening) -> Result<(), Error> {
+        let Some(expectations) = self.expectations() else { return Ok(()) };
+        if self.pending().is_empty() {
+            self.set_aside = &expectations.open - &expectations.edited;
+            let left = cx.remaining().unwrap_or(Duration::MAX).min(MAX_TIME);
+            self.search_pending(&cx.share(left.mul_f64(SHARE_OF_EDIT)), opening)?;
+        }
+        let left_open = self.decisions.open().filter(|check| expectations.open.contains(&check.id));
+        let stop = Stop::GaveUp("the cached run has not decided it either".into());
+        self.decisions.report(&Vec::from_iter(left_open), &Outcome::unknown(Reason::Stopped(stop)));
+        Ok(())
+    }
+
+    /// Searches the pending checks with all stages or, if they cannot be set up in time, with one.
+    fn search_pending(&mut self, cx: &Cx, opening: &Opening) -> Result<(), Error> {
         if self.is_finished() {
             Ok(())
         } else if self.is_too_large(cx.remaining().unwrap_or(Duration::MAX)) {
@@ -167,9 +191,14 @@ impl Run<'_> {
         self.facts.results::<PassResult>().last().map_or(0, |result| result.passes)
     }
 
+    /// Whether the run resumes from one in which more passes have ended, so that a search can wait for those.
+    fn expects_more_passes(&self) -> bool {
+        self.expectations().is_some_and(|it| self.facts.results::<PassResult>().count() < it.passes)
+    }
+
     /// Whether no further pass or search is of use.
     pub(crate) fn is_finished(&self) -> bool {
-        !self.searches.is_empty() && self.decisions.open().next().is_none() || self.is_refuted()
+        !self.searches.is_empty() && self.pending().is_empty() || self.is_refuted()
     }
 
     /// Reports the checks that a new pass has proved, and describes the others.
@@ -297,7 +326,7 @@ impl Run<'_> {
     fn is_too_large(&self, time: Duration) -> bool {
         let program = self.decisions.program;
         let is_bounded = program.options.unwinding.default.is_some();
-        let has_many = !is_bounded && self.decisions.open().nth(MANY_CHECKS).is_some();
+        let has_many = !is_bounded && self.pending().len() > MANY_CHECKS;
         let set_up = if has_many { SET_UP_FOR_MANY } else { SET_UP_FOR_FEW };
         let edges = program.edges.len();
         edges > set_up.small_program && time < set_up.time_per_edge * edges as u32
@@ -323,7 +352,7 @@ impl Run<'_> {
                 return Ok(());
             }
         };
-        let mut open = Vec::from_iter(self.decisions.open());
+        let mut open = self.pending();
         // An earlier reason says more.
         open.retain(|check| {
             let earlier = self.decisions.outcomes[&check.id].verdict();
@@ -335,7 +364,7 @@ impl Run<'_> {
 
     /// Searches the open checks on the program without the guards that are proved.
     fn search_rest(&mut self, cx: &Cx) -> Result<(), Error> {
-        let (program, open) = (self.decisions.program, Vec::from_iter(self.decisions.open()));
+        let (program, open) = (self.decisions.program, self.pending());
         self.verifier.observer.begins(Activity::Slicing);
         let residual = match self.feasible() {
             Some(feasible) => {

@@ -13,7 +13,7 @@ use crate::features::{Feature, features, run_features};
 use crate::resources::Meter;
 use crate::schedule::Schedule;
 use crate::search::Run;
-use crate::{Config, Error, Observer, Preemption, SearchReport, Verification};
+use crate::{Config, Error, Increment, Observer, Preemption, SearchReport, Verification};
 
 /// Timeout for finding invariants after a proof.
 const INVARIANT_TIMEOUT: Duration = Duration::from_secs(2);
@@ -52,6 +52,8 @@ pub struct Verifier {
     /// The part of the user's time limit that has gone before the run, as for loading the program.
     /// The share that a schedule guarantees to the search is one of the whole limit.
     pub time_before: Duration,
+    /// Lets the run on its program and checks resume from an earlier one, or prepare later ones.
+    pub increment: Option<Arc<Increment>>,
 }
 
 impl Verifier {
@@ -67,6 +69,7 @@ impl Verifier {
             self_check: None,
             skipped_functions: Vec::new(),
             time_before: Duration::ZERO,
+            increment: None,
         }
     }
 

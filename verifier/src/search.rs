@@ -18,6 +18,7 @@ use itertools::Itertools;
 use crate::config::Technique;
 use crate::decisions::{Decisions, under_assumptions};
 use crate::features::Feature;
+use crate::increment::Expectations;
 use crate::opening::Passes;
 use crate::portfolio::{Ending, Handover, Portfolio, Problem};
 use crate::resources::{Meter, trim_heap};
@@ -73,6 +74,8 @@ pub(crate) struct Run<'a> {
     /// The first possible violation of each check that has one.
     pub(crate) possible: BTreeMap<CheckId, Arc<PossibleViolation>>,
     pub(crate) outlook: Outlook,
+    /// The checks that get no search, since the run from which this one resumes has left them open.
+    pub(crate) set_aside: BTreeSet<CheckId>,
 }
 
 impl<'a> Run<'a> {
@@ -98,7 +101,18 @@ impl<'a> Run<'a> {
             obstructed: None,
             possible: BTreeMap::new(),
             outlook: Outlook::default(),
+            set_aside: BTreeSet::new(),
         })
+    }
+
+    /// What is known about the checks, if the run resumes from an earlier one.
+    pub(crate) fn expectations(&self) -> Option<&'a Expectations> {
+        self.verifier.increment.as_ref()?.expectations.as_ref()
+    }
+
+    /// The open checks that the run still works on.
+    pub(crate) fn pending(&self) -> Vec<&'a Check> {
+        self.decisions.open().filter(|check| !self.set_aside.contains(&check.id)).collect()
     }
 
     /// What abstract interpretation has left of the program.
@@ -264,7 +278,7 @@ impl<'a> Run<'a> {
     /// Searches the open checks with one stage, on the program as it is. Returns whether the stage was
     /// cut short while it could still find something.
     pub(crate) fn search_with(&mut self, cx: &Cx, stage: Stage) -> Result<bool, Error> {
-        let (program, mut open) = (self.decisions.program, Vec::from_iter(self.decisions.open()));
+        let (program, mut open) = (self.decisions.program, self.pending());
         let problem =
             Problem::new(cx, &self.decisions, program, program, &open, self.verifier.until);
         self.verifier.observer.begins(Activity::Search);

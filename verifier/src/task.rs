@@ -16,7 +16,7 @@ use cpa_predicate::{Manager, Settings};
 use invgen::SpareCore;
 
 use crate::config::BddChoice;
-use crate::{Config, Error, Observer};
+use crate::{Config, Error, Increment, Observer};
 
 /// A reachability problem with the configuration of a single analysis.
 #[derive(Clone)]
@@ -34,14 +34,25 @@ pub struct Task {
     pub(crate) spare_core: Option<SpareCore>,
     pub(crate) self_check: Option<Arc<SelfCheck>>,
     pub(crate) wanted: Wanted,
+    pub(crate) increment: Option<Arc<Increment>>,
 }
 
 impl Task {
     /// A task without an observer.
     pub fn new(program: Arc<Program>, targets: BTreeSet<NodeId>, config: Config) -> Self {
-        let (notes, spare_core, self_check, wanted) = Default::default();
+        let (notes, spare_core, self_check, wanted, increment) = Default::default();
         let observer = Arc::new(());
-        Self { program, targets, config, observer, notes, spare_core, self_check, wanted }
+        Self {
+            program,
+            targets,
+            config,
+            observer,
+            notes,
+            spare_core,
+            self_check,
+            wanted,
+            increment,
+        }
     }
 
     /// The engine that runs the passes of an analyser of the program.

@@ -17,6 +17,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("smt-itp", &["numeric", "smt", "smt-z3", "smt-algebra", "smt-bv"]),
     ("cfa", &["numeric"]),
     ("cfa-analysis", &["numeric", "cfa"]),
+    ("cfa-outline", &["cfa"]),
     ("cfa-shadow", &["cfa", "cfa-analysis"]),
     ("cfa-passes", &["cfa", "cfa-analysis", "cfa-shadow"]),
     ("cpa-core", &["numeric", "cfa", "cfa-analysis"]),
@@ -69,7 +70,15 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("cpa-heap-tables", &["cfa", "cfa-analysis", "cpa-heap-values"]),
     (
         "cpa-heap-unknowns",
-        &["cfa", "cfa-analysis", "cpa-core", "cpa-heap-tables", "cpa-heap-values", "numeric"],
+        &[
+            "cfa",
+            "cfa-analysis",
+            "cfa-outline",
+            "cpa-core",
+            "cpa-heap-tables",
+            "cpa-heap-values",
+            "numeric",
+        ],
     ),
     (
         "cpa-heap",
@@ -83,6 +92,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
             "cpa-heap-values",
             "cpa-heap-tables",
             "cpa-heap-unknowns",
+            "cfa-outline",
         ],
     ),
     ("cpa-memory", &["numeric", "cfa", "cfa-analysis", "cpa-core", "cfa-interp"]),
@@ -144,6 +154,7 @@ const ALLOWED: &[(&str, &[&str])] = &[
     (
         "verifier",
         &[
+            "cfa-outline",
             "numeric",
             "smt",
             "smt-z3",

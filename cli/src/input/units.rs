@@ -8,13 +8,14 @@ use verifier::Config;
 use super::target::{self, Measurements, Target};
 use super::{Remarks, flags, line_directives, read};
 use crate::args::{InputArgs, Preprocess};
+use crate::cache::RunCache;
 use crate::compiler::Compiler;
 
 /// The comment after `#include "FILE"` by which a harness takes the place of that file.
 pub(crate) const REPLACES: &str = "/* cpa-verify: replaces this file */";
 
 /// A source file and how it is compiled.
-#[derive(Clone)]
+#[derive(Clone, Debug)]
 pub(crate) struct Unit {
     pub(crate) path: PathBuf,
     pub(crate) compiler: Compiler,
@@ -60,7 +61,7 @@ pub(super) fn read_all(
     let target =
         target::decide(&mut units, args, preprocesses, &mut Measurements::default(), remarks)?;
     let outputs = c_syntax::parallel::map(config.cores, units.len(), |index| {
-        texts[index].is_preprocessed.then(|| units[index].preprocess())
+        texts[index].is_preprocessed.then(|| units[index].preprocess(args.cache.as_ref()))
     });
     for (text, output) in texts.iter_mut().zip(outputs) {
         if let Some(output) = output {
@@ -158,8 +159,14 @@ impl Unit {
     }
 
     /// The output of the preprocessor.
-    pub(super) fn preprocess(&self) -> Result<String, String> {
-        let output = self.compiler.preprocess(&self.path)?;
-        Ok(c_syntax::expand_embedded_data(line_directives::resolve_paths(output, &self.directory)))
+    pub(super) fn preprocess(&self, cache: Option<&RunCache>) -> Result<String, String> {
+        let preprocess = || {
+            Ok(line_directives::resolve_paths(
+                self.compiler.preprocess(&self.path)?,
+                &self.directory,
+            ))
+        };
+        let text = cache.map_or_else(preprocess, |cache| cache.preprocessed(self, preprocess))?;
+        Ok(c_syntax::expand_embedded_data(text))
     }
 }

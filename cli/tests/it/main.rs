@@ -5,6 +5,7 @@ mod checks;
 mod compilers;
 mod confirm;
 mod folder;
+mod incremental;
 mod inputs;
 mod layouts;
 mod output;

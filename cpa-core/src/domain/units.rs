@@ -6,11 +6,14 @@
 //! grown that its last analysis has read. Once none is, those analyses cover all executions.
 
 use cfa::{EdgeId, FuncId, NodeId, Program, Span};
+use serde::{Deserialize, Serialize};
 
 use super::Modular;
 
 /// The number of a unit.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Debug)]
+#[derive(
+    Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Debug, Serialize, Deserialize,
+)]
 pub struct Unit(u32);
 
 impl Unit {

@@ -14,7 +14,7 @@ use rustc_hash::FxHashMap;
 
 use crate::classes::Site;
 use crate::entries::UnitFlags;
-use crate::heap::Heap;
+use crate::heap::{Field, Heap};
 
 /// Two heaps have made guesses that exclude each other.
 pub struct Conflict;
@@ -105,17 +105,19 @@ impl Renaming {
 }
 
 impl Heap {
+    /// Whether neither heap has changed its pools and arenas since their ancestor. Otherwise their parts
+    /// cannot be matched, and none of the following may be called.
+    pub fn has_divisions_of(&self, other: &Self) -> bool {
+        !self.divisions.have_changed && !other.divisions.have_changed
+    }
+
     /// The class here for one of another heap, which is added if it is new. `units` has the number here for
     /// each unit of that heap, at least up to the one that has allocated the class.
     pub fn class_for(&mut self, other: &Self, class: Class, units: &[Unit]) -> Class {
         let data = other.class(class);
         // Both have the declared objects, and the same pools.
         let Some(site) = &data.site else { return class };
-        let site = Site { unit: units[site.unit.index()], ..site.clone() };
-        match self.sites.get(&site) {
-            Some(&known) => known,
-            None => self.add_class_like(data, site),
-        }
+        self.class_of_site(Site { unit: units[site.unit.index()], ..site.clone() })
     }
 
     /// The field here for one of another heap, which is added or extended if need be.
@@ -143,12 +145,8 @@ impl Heap {
     /// Makes all unknowns include those of another heap. `units` has the number here for each of its units.
     ///
     /// # Errors
-    /// If they have different tags for a class, or either has changed its divisions since their ancestor.
-    /// Some unknowns may then have grown, which is sound.
+    /// If they have different tags for a class. Some unknowns may then have grown, which is sound.
     pub fn absorb(&mut self, other: &Self, units: Vec<Unit>) -> Result<Renaming, Conflict> {
-        if self.divisions.have_changed || other.divisions.have_changed {
-            return Err(Conflict);
-        }
         let classes = (0..other.classes.len() as u32).map(Class);
         let classes = classes.map(|class| self.class_for(other, class, &units)).collect();
         let (fields, sets) = Default::default();
@@ -169,41 +167,53 @@ impl Heap {
                 self.absorb_tag(renaming.place(tag.place), tag.unchecked)?;
             }
         }
-        for field in (0..other.fields.len() as u32).map(FieldId) {
-            self.absorb_field(other, field, &mut renaming);
+        for (index, data) in other.fields.iter().enumerate() {
+            let hull = renaming.hull(data.hull, &mut self.sets, &other.sets);
+            let mut variants = data.variants.clone();
+            for Variant { classes, .. } in &mut variants {
+                *classes = renaming.set(*classes, &mut self.sets, &other.sets);
+            }
+            self.absorb_field(renaming.fields[index], data, hull, variants);
         }
         for relation in &other.relations {
             self.absorb_relation(relation.fields.map(|field| renaming.field(field)), relation);
         }
-        self.absorb_exposure(other, &renaming);
+        let exposed = other.exposure.classes.iter().map(|&class| renaming.class(class));
+        self.absorb_exposure(exposed, other.exposure.is_total, other.exposure.is_transitive);
         self.has_given_up |= other.has_given_up;
         Ok(renaming)
     }
 
-    fn absorb_field(&mut self, other: &Self, field: FieldId, renaming: &mut Renaming) {
-        let (data, own) = (other.field(field), renaming.field(field));
-        let hull = renaming.hull(data.hull, &mut self.sets, &other.sets);
-        self.absorb_invariant(own, &hull, data);
-        if data.is_written {
+    /// Makes a field include its counterpart in another heap, whose `hull` and `variants` are restated for this.
+    pub(crate) fn absorb_field(
+        &mut self,
+        own: FieldId,
+        other: &Field,
+        hull: Hull,
+        variants: Vec<Variant>,
+    ) {
+        self.absorb_invariant(own, &hull, other);
+        if other.is_written {
             self.note_write(own);
         }
-        if data.is_borrowing {
+        if other.is_borrowing {
             self.note_borrowing(own);
         }
-        for &variant in &data.variants {
-            let classes = renaming.set(variant.classes, &mut self.sets, &other.sets);
-            self.add_variant(own, Variant { classes, ..variant });
-        }
+        variants.into_iter().for_each(|variant| self.add_variant(own, variant));
     }
 
-    fn absorb_exposure(&mut self, other: &Self, renaming: &Renaming) {
-        if other.exposure.is_total {
+    /// Exposes what another heap has exposed.
+    pub(crate) fn absorb_exposure(
+        &mut self,
+        classes: impl Iterator<Item = Class>,
+        is_total: bool,
+        is_transitive: bool,
+    ) {
+        if is_total {
             self.expose_all();
         }
-        for &class in &other.exposure.classes {
-            self.expose_class(renaming.class(class));
-        }
-        if other.exposure.is_transitive {
+        classes.for_each(|class| self.expose_class(class));
+        if is_transitive {
             self.expose_transitively();
         }
     }

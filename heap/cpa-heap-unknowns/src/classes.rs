@@ -10,11 +10,12 @@ use cpa_heap_values::initialisers::Initialisers;
 use cpa_heap_values::tags::Tag;
 use cpa_heap_values::targets::{Class, END, Place};
 use numeric::Interval;
+use serde::{Deserialize, Serialize};
 
 use crate::heap::{Heap, LAST_LANDMARKS};
 
 /// How the objects of a class are created.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Kind {
     /// By a declaration, static or local.
     Declared,
@@ -31,13 +32,15 @@ pub enum Kind {
 }
 
 /// What is known of a class as a whole.
-#[derive(Clone)]
+#[derive(Clone, Serialize, Deserialize)]
 pub struct ClassData {
     /// How its objects are created.
     pub kind: Kind,
     /// `None` for the global variables.
+    #[serde(skip)]
     pub origin: Option<Origin>,
     /// The edge that allocates its objects.
+    #[serde(skip)]
     pub allocation: Option<EdgeId>,
     pub(crate) site: Option<Site>,
     /// The classes of the pools or arenas of which its objects are parts.
@@ -59,13 +62,19 @@ pub struct ClassData {
     pub is_renewed: bool,
     /// The least offset of a zero byte that is relied on to end a string.
     first_terminator: i64,
+    #[serde(skip)]
     pub(crate) readers: Readers,
     /// Its fields so far. [`Heap::fields_of`] is for a caller that depends on all of them.
+    #[serde(skip)]
     pub fields: Vec<FieldId>,
+    #[serde(skip)]
     pub(crate) field_readers: Readers,
+    #[serde(skip)]
     pub(crate) extent_readers: Readers,
     /// The fields that may point to it.
+    #[serde(skip)]
     pub holders: Vec<FieldId>,
+    #[serde(skip)]
     pub(crate) holder_readers: Readers,
     pub(crate) status: Option<FieldId>,
     pub(crate) is_exposed: bool,
@@ -76,7 +85,7 @@ pub struct ClassData {
 }
 
 /// What tells the classes of allocated objects apart.
-#[derive(Clone, PartialEq, Eq, Hash)]
+#[derive(Clone, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub struct Site {
     /// The edge that allocates.
     pub edge: EdgeId,
@@ -84,12 +93,14 @@ pub struct Site {
     pub unit: Unit,
     /// The active calls in that unit, from the innermost on.
     pub calls: Vec<EdgeId>,
+    /// What the edge allocates.
+    pub how: AllocKind,
 }
 
 impl Site {
     /// The site for all objects of an edge.
-    pub fn of(edge: EdgeId) -> Self {
-        Self { edge, unit: Unit::START, calls: Vec::new() }
+    pub fn of(edge: EdgeId, how: AllocKind) -> Self {
+        Self { edge, unit: Unit::START, calls: Vec::new(), how }
     }
 }
 
@@ -121,6 +132,12 @@ impl ClassData {
             has_relations: false,
             tag: None,
         }
+    }
+
+    /// A copy of what is saved of it.
+    pub(crate) fn without_readers(&self) -> Self {
+        let (readers, field_readers, extent_readers, holder_readers) = Default::default();
+        Self { readers, field_readers, extent_readers, holder_readers, ..self.clone() }
     }
 
     /// The sizes of its objects so far, for a message.
@@ -204,9 +221,9 @@ impl Heap {
     }
 
     /// The site of the current edge, within some active calls.
-    pub fn site(&self, calls: &[EdgeId]) -> Site {
+    pub fn site(&self, calls: &[EdgeId], how: AllocKind) -> Site {
         let calls = calls.iter().copied().rev().take(MAX_WRAPPERS).collect();
-        Site { unit: self.schedule.current, calls, ..Site::of(self.edge) }
+        Site { unit: self.schedule.current, calls, ..Site::of(self.edge, how) }
     }
 
     fn add_class(&mut self, data: ClassData) -> Class {
@@ -215,18 +232,6 @@ impl Heap {
         self.classes.push(data);
         self.schedule.wake(&mut self.census_readers);
         class
-    }
-
-    /// A new class without objects for a site, like the one that another heap has for it.
-    pub(crate) fn add_class_like(&mut self, other: &ClassData, site: Site) -> Class {
-        self.add_class(ClassData {
-            allocation: other.allocation,
-            site: Some(site),
-            alignment: other.alignment,
-            is_read_only: other.is_read_only,
-            is_vector: other.is_vector,
-            ..ClassData::new(other.kind, other.origin, NO_SIZE)
-        })
     }
 
     /// Makes the unknowns of a class as a whole include those of its counterpart in another heap.
@@ -256,7 +261,7 @@ impl Heap {
 
     /// The class of the blocks that the current edge carves from an arena, within some active calls.
     pub fn class_of_blocks(&mut self, calls: &[EdgeId]) -> Class {
-        let class = self.class_of_site(self.site(calls), AllocKind::Heap);
+        let class = self.class_of_site(self.site(calls, AllocKind::Heap));
         let data = &mut self.classes[class.index()];
         self.divisions.have_changed |= data.kind != Kind::Block;
         (data.kind, data.alignment) = (Kind::Block, 1);
@@ -264,11 +269,11 @@ impl Heap {
     }
 
     /// The class of the objects of a site.
-    pub fn class_of_site(&mut self, site: Site, how: AllocKind) -> Class {
+    pub fn class_of_site(&mut self, site: Site) -> Class {
         if let Some(&class) = self.sites.get(&site) {
             return class;
         }
-        let module = self.module();
+        let (module, how) = (self.module(), site.how);
         let kind = match how {
             _ if Some(module.func_of(site.edge.index())) == module.stream_allocator => Kind::Stream,
             AllocKind::Heap => Kind::Heap,

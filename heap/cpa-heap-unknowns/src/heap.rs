@@ -17,6 +17,7 @@ use cpa_heap_values::targets::{Class, Place, TargetSets};
 use cpa_heap_values::templates::Relation;
 use numeric::Interval;
 use rustc_hash::FxHashMap;
+use serde::{Deserialize, Serialize};
 
 use crate::classes::{ClassData, Kind, Site, declared_classes};
 use crate::divisions::Divisions;
@@ -58,7 +59,7 @@ impl Source {
 }
 
 /// What is known of some bytes in all objects of a class.
-#[derive(Clone)]
+#[derive(Clone, Serialize, Deserialize)]
 pub struct Field {
     /// Its `bytes` are 0 for the status of a class.
     pub place: Place,
@@ -67,25 +68,40 @@ pub struct Field {
     /// Its invariant. [`Heap::hull`] is for a caller that depends on it.
     pub hull: Hull,
     /// The weight of its growths by each edge.
+    #[serde(skip)]
     growths: FxHashMap<EdgeId, u32>,
     extensions: u32,
+    #[serde(skip)]
     pub(crate) readers: Readers,
     /// The fields that share bytes with it, itself included.
+    #[serde(skip)]
     overlapping: Vec<FieldId>,
+    #[serde(skip)]
     pub(crate) overlap_readers: Readers,
     /// Whether the program may write to it after its initialiser.
     pub(crate) is_written: bool,
     /// Its relations, with those that have been given up.
+    #[serde(skip)]
     pub relations: Vec<RelationId>,
     /// Whether it may point to an object that another field owns.
     pub(crate) is_borrowing: bool,
+    #[serde(skip)]
     pub(crate) ownership_readers: Readers,
     /// Empty unless its class has a tag.
     pub variants: Vec<Variant>,
     /// An expression of the user that reads it, if its class has relations.
+    #[serde(skip)]
     pub(crate) read_at: Option<Span>,
     /// For each flag, the first edge that has set it.
-    causes: [Option<EdgeId>; 8],
+    pub(crate) causes: [Option<EdgeId>; 8],
+}
+
+impl Field {
+    /// A copy of what is saved of it.
+    pub(crate) fn without_readers(&self) -> Self {
+        let (growths, readers, overlap_readers, ownership_readers, read_at) = Default::default();
+        Self { growths, readers, overlap_readers, ownership_readers, read_at, ..self.clone() }
+    }
 }
 
 /// All unknowns of one pass, other than the entry and exit states of its units.

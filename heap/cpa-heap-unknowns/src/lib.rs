@@ -33,7 +33,7 @@
 //! | `relations`, `variants`, `description` | invariants between two fields; tagged unions; their text |
 //! | `owners` | the fields that hold the only pointers to their objects |
 //! | `divisions` | pools and arenas |
-//! | `absorption` | the join of two copies |
+//! | `absorption`, `saved` | the join of two copies; the unknowns as plain data, for an edited program |
 
 mod absorption;
 mod classes;
@@ -44,6 +44,7 @@ mod exposure;
 mod heap;
 mod owners;
 mod relations;
+mod saved;
 mod variants;
 
 pub use absorption::{Conflict, Renaming};
@@ -52,4 +53,5 @@ pub use divisions::{Arena, Division, Divisions};
 pub use entries::UnitFlags;
 pub use heap::{Field, Heap, Source};
 pub use relations::RelationId;
+pub use saved::{Restoration, SavedHeap};
 pub use variants::UNTRACKED;

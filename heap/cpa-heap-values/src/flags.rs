@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 bitflags::bitflags! {
     /// What a field or a pointer may hold.
-    #[derive(Clone, Copy, PartialEq, Eq, Hash, Default, Debug)]
+    #[derive(Clone, Copy, PartialEq, Eq, Hash, Default, Debug, Serialize, Deserialize)]
     pub struct Flags: u8 {
         /// Zero, or a null pointer.
         const ZERO = 1;
@@ -36,6 +36,8 @@ bitflags::bitflags! {
     }
 }
 
+use serde::{Deserialize, Serialize};
+
 /// The flags of the pseudo-field that describes a class as a whole.
 impl Flags {
     /// One of its objects has been allocated.
@@ -59,7 +61,7 @@ impl Flags {
 }
 
 /// A set of bytes at the same offsets in all objects of a class, or the state of the class itself.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct FieldId(pub u32);
 
 impl FieldId {
@@ -77,7 +79,7 @@ impl FieldId {
 }
 
 /// Flags for each field. It has no trailing zeros, and is copied on write.
-#[derive(Clone, PartialEq, Eq, Default, Debug)]
+#[derive(Clone, PartialEq, Eq, Default, Debug, Serialize, Deserialize)]
 pub struct FlagVector(Arc<Vec<u64>>);
 
 impl FlagVector {
@@ -104,6 +106,12 @@ impl FlagVector {
     pub fn get(&self, field: FieldId) -> Flags {
         let (word, shift) = field.position();
         Flags::from_bits_retain((self.word(word) >> shift) as u8)
+    }
+
+    /// The fields that have a flag, in ascending order, each with its flags.
+    pub fn iter(&self) -> impl Iterator<Item = (FieldId, Flags)> {
+        let fields = (0..8 * self.0.len() as u32).map(FieldId);
+        fields.map(|field| (field, self.get(field))).filter(|(_, flags)| !flags.is_empty())
     }
 
     /// Replaces the flags of a field.
@@ -169,6 +177,14 @@ impl FlagVector {
     }
 }
 
+impl FromIterator<(FieldId, Flags)> for FlagVector {
+    fn from_iter<I: IntoIterator<Item = (FieldId, Flags)>>(all: I) -> Self {
+        let mut vector = Self::default();
+        all.into_iter().for_each(|(field, flags)| vector.add(field, flags));
+        vector
+    }
+}
+
 fn trim(words: &mut Vec<u64>) {
     while words.last() == Some(&0) {
         words.pop();
@@ -176,7 +192,7 @@ fn trim(words: &mut Vec<u64>) {
 }
 
 /// How the flags have changed since the entry of a function.
-#[derive(Clone, PartialEq, Eq, Default, Debug)]
+#[derive(Clone, PartialEq, Eq, Default, Debug, Serialize, Deserialize)]
 pub struct Changes {
     /// The flags that may have been set since.
     pub set: FlagVector,

@@ -4,12 +4,13 @@
 use cfa::IntTy;
 use linear_forms::numbers::{HUGE, Range};
 use numeric::Interval;
+use serde::{Deserialize, Serialize};
 
 use crate::flags::Flags;
 use crate::targets::{Offsets, Target, TargetSet, TargetSets};
 
 /// The values of a field other than zero and those that [`Flags`] describe.
-#[derive(Clone, Copy, PartialEq, Debug)]
+#[derive(Clone, Copy, PartialEq, Debug, Serialize, Deserialize)]
 pub struct Hull {
     /// The integers; `None` if it holds none.
     pub numbers: Option<Range>,

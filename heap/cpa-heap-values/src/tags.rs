@@ -3,13 +3,14 @@
 
 use cfa::IntTy;
 use numeric::Interval;
+use serde::{Deserialize, Serialize};
 
 use crate::flags::Flags;
 use crate::hull::Values;
 use crate::targets::{Place, TargetSet};
 
 /// The tag of the objects of a class, or of each element if they are arrays.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Serialize, Deserialize)]
 pub struct Tag {
     /// Where it is stored.
     pub place: Place,
@@ -18,7 +19,7 @@ pub struct Tag {
 }
 
 /// What a field may hold if its tag has one of some values.
-#[derive(Clone, Copy, PartialEq)]
+#[derive(Clone, Copy, PartialEq, Serialize, Deserialize)]
 pub struct Variant {
     /// The values of the tag.
     pub tags: Interval,

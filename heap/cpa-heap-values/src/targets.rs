@@ -7,6 +7,7 @@ use indexmap::IndexSet;
 use num_integer::gcd;
 use numeric::Interval;
 use rustc_hash::{FxBuildHasher, FxHashMap};
+use serde::{Deserialize, Serialize};
 
 /// An offset beyond all objects.
 pub const END: i64 = 1 << 62;
@@ -16,7 +17,7 @@ const MAX_OFFSETS: usize = 16;
 const MIN_DISTANCE: i128 = 4;
 
 /// A declared object, or all objects of an allocation site.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Class(pub u32);
 
 impl Class {
@@ -37,7 +38,7 @@ impl Class {
 }
 
 /// The numbers of an interval that are congruent to `phase` modulo `stride`.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Offsets {
     /// In bytes. Finite bounds are members.
     pub range: Interval,
@@ -120,7 +121,7 @@ impl Offsets {
 ///
 /// With `struct { char *text; short marks[4]; } table[3]`, the place of `table[i].marks[j]` has the offsets
 /// 8, 24 and 40, and at each of them a run of 4 elements of 2 bytes.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub struct Place {
     /// The class whose objects have the bytes.
     pub class: Class,
@@ -234,7 +235,7 @@ impl Place {
 }
 
 /// Where a pointer may point within the objects of a class.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Target {
     /// The class of the object.
     pub class: Class,
@@ -243,7 +244,7 @@ pub struct Target {
 }
 
 /// The number of a set of targets in [`TargetSets`].
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Default, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Default, Debug, Serialize, Deserialize)]
 pub struct TargetSet(u32);
 
 impl TargetSet {
@@ -258,7 +259,8 @@ impl TargetSet {
 }
 
 /// All sets of targets, each stored once.
-#[derive(Clone)]
+#[derive(Clone, Serialize, Deserialize)]
+#[serde(from = "Vec<Vec<Target>>", into = "Vec<Vec<Target>>")]
 pub struct TargetSets {
     /// Each is sorted.
     sets: IndexSet<Arc<[Target]>, FxBuildHasher>,
@@ -274,6 +276,21 @@ impl Default for TargetSets {
         let (sets, digests, unions, moves) = Default::default();
         let mut all = Self { sets, digests, unions, moves };
         all.of(Vec::new());
+        all
+    }
+}
+
+/// The sets by their numbers.
+impl From<TargetSets> for Vec<Vec<Target>> {
+    fn from(all: TargetSets) -> Self {
+        all.sets.iter().map(|set| set.to_vec()).collect()
+    }
+}
+
+impl From<Vec<Vec<Target>>> for TargetSets {
+    fn from(sets: Vec<Vec<Target>>) -> Self {
+        let mut all = Self::default();
+        sets.into_iter().for_each(|set| _ = all.number_of(set));
         all
     }
 }

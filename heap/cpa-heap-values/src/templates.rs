@@ -7,6 +7,7 @@ use cfa::IntTy;
 use linear_forms::form::Form;
 use linear_forms::numbers::Numbers;
 use numeric::Interval;
+use serde::{Deserialize, Serialize};
 
 use crate::flags::{FieldId, Flags};
 use crate::hull::Values;
@@ -17,7 +18,7 @@ pub const MAX_EXCESS: i128 = 1 << 12;
 const MAX_GROWTHS: u32 = 4;
 
 /// What a relation compares.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Template {
     /// The types of the lesser field and of the greater one.
     pub types: [IntTy; 2],
@@ -26,7 +27,7 @@ pub struct Template {
 }
 
 /// What the two fields of a relation hold.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Compared {
     /// Two numbers.
     Numbers,
@@ -88,7 +89,7 @@ impl Quantity {
 }
 
 /// An upper bound of a quantity in all objects.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub enum Bound {
     /// No object has the quantity so far.
     Vacuous,
@@ -99,7 +100,7 @@ pub enum Bound {
 }
 
 /// What is known about two fields.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Bounds {
     /// By how much the lesser field exceeds the greater one, or its elements the room of the pointer.
     pub excess: Bound,
@@ -171,7 +172,7 @@ impl Bounds {
 }
 
 /// A relation between two scalar fields, of one class or of two declared objects.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub struct Relation {
     /// The lesser and the greater one.
     pub fields: [FieldId; 2],

@@ -14,6 +14,7 @@ use linear_forms::generalisation::Purpose;
 use linear_forms::numbers::Infeasible;
 use rustc_hash::FxHashMap;
 
+use crate::saved::FixpointStore;
 use crate::state::{Cell, Frame, State, Value};
 use crate::transfer::Transfer;
 use crate::units::{Key, UnitData};
@@ -48,6 +49,7 @@ pub struct HeapDomain {
     pub(crate) contexts: FxHashMap<FuncId, usize>,
     /// The units whose analysis is suspended, each with the edge of its call.
     pub(crate) active: Vec<(Unit, EdgeId)>,
+    pub(crate) store: Option<Arc<FixpointStore>>,
 }
 
 impl HeapDomain {
@@ -68,8 +70,10 @@ impl HeapDomain {
             by_key: FxHashMap::default(),
             contexts: FxHashMap::default(),
             active: Vec::new(),
+            store: None,
         };
         domain.unit_with(Key::Start);
+        domain.units[Unit::START.index()].is_called = true;
         domain.heap.schedule.stale.grow_and_insert(Unit::START.index());
         domain
     }
@@ -324,8 +328,10 @@ impl Passes for HeapDomain {
     }
 
     fn begin_pass(&mut self, setting: Setting) {
-        *self = Self::empty(Arc::clone(&self.heap.ir), Arc::clone(&self.heap.tables));
+        let empty = Self::empty(Arc::clone(&self.heap.ir), Arc::clone(&self.heap.tables));
+        *self = empty.with_store(self.store.take());
         self.heap.is_coarse = setting.detail == Detail::Coarse;
+        self.restore();
     }
 
     fn is_valid(&self) -> bool {
@@ -333,7 +339,7 @@ impl Passes for HeapDomain {
     }
 
     fn decides(&self, fault: Fault) -> bool {
-        !matches!(fault, Fault::MemoryLeak | Fault::UnfreedMemory | Fault::UninitializedRead)
+        !fault.is_leak() && fault != Fault::UninitializedRead
     }
 
     fn units(&mut self) -> Option<&mut dyn Units<State>> {

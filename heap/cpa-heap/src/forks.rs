@@ -71,7 +71,7 @@ impl Merge<'_> {
             }
         }
         data.entry = Some(Arc::new(entry));
-        data.news.has_entry_grown = true;
+        (data.is_called, data.news.has_entry_grown) = (true, true);
         heap.schedule.stale.insert(own.index());
         is_equal
     }
@@ -138,6 +138,9 @@ impl ParallelUnits for HeapDomain {
     }
 
     fn merge(&mut self, fork: Self, states: Vec<&mut State>) -> Option<Merged> {
+        if !self.heap.has_divisions_of(&fork.heap) {
+            return None;
+        }
         let units = self.units_for(&fork);
         let renaming = self.heap.absorb(&fork.heap, units.clone()).ok()?;
         let mut merge = Merge { receiver: self, fork, renaming };

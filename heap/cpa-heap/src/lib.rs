@@ -48,7 +48,7 @@
 //! | `unpacking`, `cursors` | how states guess, assume and check the invariants between two fields |
 //! | `checks`, `transfer`, `library` | alarms; edges; summaries of string functions |
 //! | `join` | anti-unification |
-//! | `units`, `forks` | the entry and exit states of functions; the merge of copies of the fixpoint |
+//! | `units`, `forks`, `saved` | the entry and exit states of functions; the merge of copies of the fixpoint; its use for an edited program |
 //! | `membership` | for the self-check: the meaning of states |
 
 mod blocks;
@@ -66,6 +66,7 @@ mod lifetimes;
 mod membership;
 mod ownership;
 mod parts;
+mod saved;
 mod sentinels;
 mod state;
 mod strings;
@@ -75,4 +76,5 @@ mod unpacking;
 mod variants;
 
 pub use domain::HeapDomain;
+pub use saved::{FixpointStore, SavedFixpoint};
 pub use state::State;

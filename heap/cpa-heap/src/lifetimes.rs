@@ -247,7 +247,7 @@ impl State {
                 unreachable!("it allocates")
             };
             debug_assert!(matches!(kind, AllocKind::Stack | AllocKind::VariableLength));
-            let class = heap.class_of_site(Site::of(edge), kind);
+            let class = heap.class_of_site(Site::of(edge, kind));
             let status = heap.status(class);
             if !self.changes.set.get(status).contains(Flags::ALLOCATED) {
                 continue;

@@ -10,11 +10,12 @@ use cpa_heap_values::targets::{Class, Offsets, TargetSet};
 use linear_forms::form::Form;
 use linear_forms::numbers::{FAR, HUGE, Infeasible, Numbers, Range};
 use numeric::Interval;
+use serde::{Deserialize, Serialize};
 
 use crate::parts::Claim;
 
 /// An index into the objects of one state.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug, Serialize, Deserialize)]
 pub(crate) struct ObjectIndex(pub(crate) u32);
 
 impl ObjectIndex {
@@ -24,7 +25,7 @@ impl ObjectIndex {
 }
 
 /// A number, or a pointer into an object.
-#[derive(Clone, Copy, PartialEq, Debug)]
+#[derive(Clone, Copy, PartialEq, Debug, Serialize, Deserialize)]
 pub(crate) struct Value {
     pub(crate) object: Option<ObjectIndex>,
     /// The number modulo `2^bits`, or the exact distance in bytes from the anchor of the object.
@@ -57,7 +58,7 @@ impl Value {
 }
 
 /// Who else may refer to an object. Each case says more than those before it.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub(crate) enum Sharing {
     Shared,
     /// It was allocated in this activation of the unit, so the variables of its callers do not.
@@ -67,7 +68,7 @@ pub(crate) enum Sharing {
 }
 
 /// The contents of a new object, which are not yet reflected in the flags of its fields.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) struct Pending {
     /// What the bytes hold that no dirty cell covers.
     pub(crate) flags: Flags,
@@ -76,7 +77,7 @@ pub(crate) struct Pending {
 }
 
 /// One pointer, the *anchor*, and its object. The forms say nothing if it has none.
-#[derive(Clone, Copy, PartialEq, Debug)]
+#[derive(Clone, Copy, PartialEq, Debug, Serialize, Deserialize)]
 pub(crate) struct Object {
     /// Where the anchor may point.
     pub(crate) targets: TargetSet,
@@ -103,7 +104,7 @@ pub(crate) struct Object {
 }
 
 /// Where a pointer comes from. It has no meaning, and so any two are equal.
-#[derive(Clone, Copy, Default, Debug)]
+#[derive(Clone, Copy, Default, Debug, Serialize, Deserialize)]
 pub(crate) struct Provenance {
     /// The field from which it was loaded.
     pub(crate) field: Option<FieldId>,
@@ -155,7 +156,7 @@ pub(crate) fn worst(flags: Flags) -> Flags {
 }
 
 /// The fact that some bytes hold a value, if their object exists.
-#[derive(Clone, Copy, PartialEq, Debug)]
+#[derive(Clone, Copy, PartialEq, Debug, Serialize, Deserialize)]
 pub(crate) struct Cell {
     pub(crate) object: ObjectIndex,
     /// Their distance from its anchor.
@@ -181,7 +182,7 @@ pub(crate) type Frame = Vec<(VarId, Value)>;
 
 /// The concrete states in which all these facts hold, and in which each field of each live object holds
 /// a value that its flags and its invariant allow, unless a dirty cell or pending contents cover it.
-#[derive(Clone, PartialEq, Debug)]
+#[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 pub struct State {
     /// The unit in whose analysis it occurs. Its changes are relative to the entry of that.
     pub(crate) unit: Unit,
@@ -191,8 +192,10 @@ pub struct State {
     /// The latest one comes last.
     pub(crate) cells: Vec<Cell>,
     pub(crate) numbers: Numbers,
+    #[serde(skip)]
     pub(crate) operations: Vec<Operation>,
     pub(crate) changes: Changes,
+    #[serde(skip)]
     pub(crate) claim: Option<Claim>,
 }
 

@@ -164,10 +164,10 @@ impl Transfer<'_, '_> {
     fn allocate(&mut self, state: &mut State, size: Form, kind: AllocKind) -> Value {
         let heap = &mut *self.heap;
         let site = match kind {
-            AllocKind::Stack | AllocKind::VariableLength => Site::of(heap.edge),
-            _ => heap.site(self.env.calls),
+            AllocKind::Stack | AllocKind::VariableLength => Site::of(heap.edge, kind),
+            _ => heap.site(self.env.calls, kind),
         };
-        let class = heap.class_of_site(site, kind);
+        let class = heap.class_of_site(site);
         let flags = match kind {
             // Each element that the program may read gets a string, or is the null pointer at the end.
             AllocKind::Arguments => Flags::empty(),

@@ -14,6 +14,7 @@ use linear_forms::generalisation::Purpose;
 use linear_forms::numbers::Infeasible;
 use numeric::Interval;
 use rustc_hash::FxHashMap;
+use serde::{Deserialize, Serialize};
 
 use crate::HeapDomain;
 use crate::state::{Cell, Frame, Object, ObjectIndex, Sharing, State, Value};
@@ -34,7 +35,7 @@ const MAX_VARIADIC_EDGES: usize = 40_000;
 const MAX_NULL_CONTEXT_EDGES: usize = 100;
 
 /// What tells the calls of a function apart about one argument.
-#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) enum Passed {
     /// A declared object that may change, or an allocated structure of one class; and for a member of
     /// one, its offset.
@@ -46,7 +47,7 @@ pub(crate) enum Passed {
 pub(crate) type Context = smallvec::SmallVec<[Passed; 4]>;
 
 /// What tells a unit from all others.
-#[derive(Clone, Default, PartialEq, Eq, Hash)]
+#[derive(Clone, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
 pub(crate) enum Key {
     /// The start of the program.
     #[default]
@@ -58,7 +59,7 @@ pub(crate) enum Key {
 }
 
 impl Key {
-    fn func(&self) -> Option<FuncId> {
+    pub(crate) fn func(&self) -> Option<FuncId> {
         match *self {
             Self::Start => None,
             Self::Function { func, .. } | Self::Model { func, .. } => Some(func),
@@ -79,6 +80,8 @@ pub(crate) struct News {
 #[derive(Clone, Default)]
 pub(crate) struct UnitData {
     pub(crate) key: Key,
+    /// Whether this pass has reached a call of it. Until then, any states that it has are saved ones.
+    pub(crate) is_called: bool,
     /// It has one frame, for the parameters, and no changes.
     pub(crate) entry: Option<Arc<State>>,
     /// How often each call has made it grow.
@@ -584,16 +587,18 @@ impl Units<State> for HeapDomain {
         state.remember_saved_globals(heap, func);
         let cells = state.export(heap, data.uses.as_ref());
         heap.note_call(unit, &state.changes);
+        let mut has_grown = !std::mem::replace(&mut data.is_called, true);
         // That is soon so for the dispatcher of signal handlers, which is called after most steps.
-        if state.frame().is_empty() && data.entry.as_deref().is_some_and(State::is_vacuous) {
+        if !has_grown
+            && state.frame().is_empty()
+            && data.entry.as_deref().is_some_and(State::is_vacuous)
+        {
             return unit;
         }
         let mut new = state.exported(heap, cells);
-        let mut has_grown = false;
         match &mut data.entry {
             None => {
                 data.entry = Some(Arc::new(new.collected(heap, Purpose::Interface(None))));
-                has_grown = true;
             }
             Some(entry) if entry.includes(heap, &mut new, true) => {}
             Some(entry) => {
@@ -656,18 +661,20 @@ impl Units<State> for HeapDomain {
     }
 
     fn end_round(&mut self) {
-        // The call that gives another unit an entry state makes that stale again.
+        // Its first call makes a unit stale again.
         for (index, data) in self.units.iter().enumerate() {
-            if data.entry.is_none() && data.key != Key::Start {
+            if !data.is_called {
                 self.heap.schedule.stale.remove(index);
             }
         }
         self.heap.end_round();
+        if self.heap.schedule.stale.is_clear() && !self.heap.has_given_up {
+            self.save();
+        }
     }
 
     fn stale(&self) -> Vec<Unit> {
-        let is_called =
-            |unit: &Unit| *unit == Unit::START || self.units[unit.index()].entry.is_some();
+        let is_called = |unit: &Unit| self.units[unit.index()].is_called;
         let stale = self.heap.schedule.stale.ones().map(Unit::new).filter(is_called);
         if self.heap.has_given_up { Vec::new() } else { stale.collect() }
     }

@@ -5,9 +5,10 @@ use std::fmt;
 use std::hash::{Hash, Hasher};
 
 use num_integer::{div_ceil, gcd};
+use serde::{Deserialize, Serialize};
 
 /// A name for an integer. It is an index into the table of one state, and means nothing in another.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Symbol(pub u32);
 
 impl Symbol {
@@ -24,7 +25,7 @@ pub const MAX_COEFFICIENT: i128 = 1 << 24;
 const MAX_CONSTANT: i128 = 1 << 118;
 
 /// A sum of up to four multiples of symbols, and a constant.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
 pub struct Form {
     /// In ascending order of the symbols, padded with zero coefficients.
     terms: [(Symbol, i32); CAPACITY],

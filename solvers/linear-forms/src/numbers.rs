@@ -7,6 +7,7 @@ use cfa::{EdgeId, IntTy};
 use itertools::Itertools;
 use num_integer::{div_floor, gcd};
 use numeric::Interval;
+use serde::{Deserialize, Serialize};
 
 use crate::form::{Form, Symbol};
 
@@ -24,7 +25,7 @@ pub const FAR: i128 = 1 << 66;
 pub struct Infeasible;
 
 /// A set of integers.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub struct Range {
     /// The least and the greatest of them.
     pub interval: Interval,
@@ -145,7 +146,7 @@ impl Range {
 }
 
 /// The constraints on the symbols of a state.
-#[derive(Clone, PartialEq, Default, Debug)]
+#[derive(Clone, PartialEq, Default, Debug, Serialize, Deserialize)]
 pub struct Numbers {
     /// Indexed by the symbols.
     pub ranges: Vec<Range>,

@@ -7,6 +7,8 @@
 use std::fmt;
 use std::ops::{Add, Mul, Neg, Sub};
 
+use serde::{Deserialize, Serialize};
+
 use crate::machine::{BinOp, CmpOp, IntTy, UnOp, Undefined, binary_value};
 
 const INFINITY: i128 = i128::MAX;
@@ -15,7 +17,7 @@ const INFINITY: i128 = i128::MAX;
 ///
 /// Arithmetic on an empty interval gives an arbitrary interval. `Ord` is lexicographic; the
 /// lattice order is [`Interval::leq`].
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct Interval {
     /// The lower bound; `-i128::MAX` means unbounded.
     pub low: i128,

@@ -3,11 +3,12 @@
 
 use std::fmt;
 
+use serde::{Deserialize, Serialize};
 use thiserror::Error;
 
 /// An integer type of the machine: its width in bits and its signedness. Values are kept in the
 /// range of the type, and all arithmetic wraps around (two's complement), also the signed one.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct IntTy {
     /// Width in bits: 8, 16, 32 or 64.
     pub bits: u32,

@@ -5,6 +5,7 @@
 //! its text, so a damaged or misplaced entry is a miss. Writers need no lock: all results for one key
 //! are valid.
 
+use std::collections::BTreeMap;
 use std::fs::{self, File};
 use std::io::{self, Read, Write};
 use std::path::{Path, PathBuf};
@@ -16,6 +17,9 @@ use serde::de::DeserializeOwned;
 
 use crate::description::Dependencies;
 use crate::snapshot::{Digests, Snapshot};
+
+/// The compiler may heed the environment variables whose names have one of these parts.
+const COMPILER_VARIABLES: [&str; 6] = ["PATH", "FLAGS", "CC", "CLANG", "SDK", "SYSROOT"];
 
 /// The SHA-256 of a list of byte strings, in hexadecimal. Different lists have different encodings.
 pub fn digest(parts: impl IntoIterator<Item = impl AsRef<[u8]>>) -> String {
@@ -33,33 +37,51 @@ pub(crate) fn shared_temporary(directory: &Path) -> io::Result<tempfile::NamedTe
     tempfile::Builder::new().permissions(permissions).tempfile_in(directory)
 }
 
-pub(crate) struct Cache {
+/// A directory with the results of one build of the verifier, among those of others.
+pub struct Cache {
     directory: PathBuf,
     /// Identifies the build of the verifier.
     verifier: String,
 }
 
 impl Cache {
-    pub(crate) fn open(directory: &Path, verifier: &Path) -> Result<Self, String> {
+    /// Opens a directory for the build of an executable, and creates it if need be.
+    ///
+    /// # Errors
+    /// If it cannot be created, or the executable cannot be read.
+    pub fn open(directory: &Path, verifier: &Path) -> Result<Self, String> {
         let at = |path: &Path, error| format!("{}: {error}", path.display());
         fs::create_dir_all(directory).map_err(|error| at(directory, error))?;
         let verifier = build_id(verifier).map_err(|error| at(verifier, error))?;
         Ok(Self { directory: directory.into(), verifier })
     }
 
+    pub(crate) fn directory(&self) -> &Path {
+        &self.directory
+    }
+
     /// The key for some inputs and this build of the verifier.
-    pub(crate) fn key<const N: usize>(&self, inputs: [&str; N]) -> String {
+    pub fn key<const N: usize>(&self, inputs: [&str; N]) -> String {
         digest(inputs.into_iter().chain([self.verifier.as_str()]))
     }
 
-    pub(crate) fn get<T: DeserializeOwned>(&self, key: &str) -> Option<T> {
+    /// The same for one input and the environment variables that a compiler may read.
+    pub fn key_in_environment(&self, input: &str) -> String {
+        let variables = BTreeMap::from_iter(std::env::vars_os().filter(|(name, _)| {
+            COMPILER_VARIABLES.iter().any(|part| name.to_string_lossy().contains(part))
+        }));
+        self.key([input, &format!("{variables:?}")])
+    }
+
+    /// The value for a key; `None` if there is none, or it is damaged.
+    pub fn get<T: DeserializeOwned>(&self, key: &str) -> Option<T> {
         let entry = fs::read_to_string(self.directory.join(key)).ok()?;
         let (checksum, text) = entry.split_once('\n')?;
         serde_json::from_str((checksum == digest([key, text])).then_some(text)?).ok()
     }
 
     /// Stores a value, or warns.
-    pub(crate) fn put(&self, key: &str, value: &impl Serialize) {
+    pub fn put(&self, key: &str, value: &impl Serialize) {
         let write = || {
             let text = serde_json::to_string(value)?;
             let mut file = shared_temporary(&self.directory)?;
@@ -73,7 +95,7 @@ impl Cache {
     }
 
     /// The value of [`Cache::put_current`], unless its dependencies have changed.
-    pub(crate) fn get_current<T: DeserializeOwned>(
+    pub fn get_current<T: DeserializeOwned>(
         &self,
         key: &str,
         directory: &Path,
@@ -84,7 +106,7 @@ impl Cache {
     }
 
     /// Stores the result of a command in `directory`, unless a dependency has changed since its start.
-    pub(crate) fn put_current(
+    pub fn put_current(
         &self,
         key: &str,
         directory: &Path,

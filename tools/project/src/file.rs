@@ -104,7 +104,7 @@ const MARKERS: [&str; 2] = ["cbmc-proof.txt", "cbmc-batch.yaml"];
 const UNPREPARED: [&str; 2] = ["Makefile.json", "Configurations.json"];
 
 /// The names that `make` looks for, in its order.
-const MAKEFILES: [&str; 3] = ["GNUmakefile", "makefile", "Makefile"];
+pub(crate) const MAKEFILES: [&str; 3] = ["GNUmakefile", "makefile", "Makefile"];
 
 /// The directories of the proofs at or below one. A Makefile above other proofs counts only with a marker.
 /// Links are followed, except to what has been `visited` or lies above that.

@@ -53,14 +53,14 @@ use rayon::iter::{IntoParallelIterator, ParallelBridge, ParallelIterator};
 use report::verdict::{EXIT_OPEN, EXIT_VIOLATED};
 
 use crate::acceptance::Acceptance;
-use crate::cache::Cache;
-pub use crate::cache::digest;
+pub use crate::cache::{Cache, digest};
 pub use crate::description::{Body, Dependencies, Description, Layout};
 use crate::file::Proof;
 pub use crate::interruption::Interruption;
 pub use crate::litani::{LITANI_OPTION, run_litani_job};
 use crate::outcome::{Outcome, Verdict};
 use crate::runner::{NOT_RUN, Runner};
+pub use crate::snapshot::Digests;
 
 /// Runs the proofs of a project file in parallel.
 ///

@@ -43,13 +43,15 @@ pub(crate) fn query(
 ) -> Result<Answer, String> {
     let absolute = directory.canonicalize().unwrap_or_else(|_| directory.into());
     let cache = cache.map(|it| (it, it.key(["make", &format!("{absolute:?} {arguments:?}")])));
-    let environment = std::collections::BTreeMap::from_iter(std::env::vars_os());
-    let environment = digest([format!("{environment:?}")]);
+    let environment = || {
+        let variables = std::collections::BTreeMap::from_iter(std::env::vars_os());
+        digest([format!("{variables:?}")])
+    };
     // Another Makefile may generate a file at any time, so no digest is kept.
     if let Some((cache, key)) = &cache
         && let Some((known, output)) =
             cache.get_current::<(String, String)>(key, directory, &Digests::default())
-        && known == environment
+        && known == environment()
     {
         return Ok(Answer { output, generated: Vec::new() });
     }
@@ -62,7 +64,7 @@ pub(crate) fn query(
         && let Some(mut dependencies) = dependencies(directory, &output)
     {
         dependencies.candidates.retain(|name| !is_ignored(name));
-        cache.put_current(&key, directory, dependencies, start, &(environment, &output));
+        cache.put_current(&key, directory, dependencies, start, &(environment(), &output));
     }
     Ok(Answer { output, generated })
 }
@@ -85,7 +87,7 @@ fn dependencies(directory: &Path, trace: &str) -> Option<Dependencies> {
         };
     }
     // The prerequisites of generated Makefiles, and the names that take precedence.
-    let others = named(&trace, "Considering target file '").chain(["GNUmakefile", "makefile"]);
+    let others = named(&trace, "Considering target file '").chain(crate::file::MAKEFILES);
     found.candidates.extend(others.map(String::from));
     (!found.files.is_empty()).then_some(found)
 }

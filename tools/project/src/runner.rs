@@ -6,7 +6,6 @@
 //! verifier prints before it starts the analysis. The limits are a part of the keys only for a result with an
 //! open check.
 
-use std::collections::BTreeMap;
 use std::fs::File;
 use std::io::{self, BufRead, BufReader, Read, Write};
 use std::path::Path;
@@ -24,9 +23,6 @@ use crate::interruption::{Interruption, was_interrupted};
 use crate::outcome::{Outcome, Output};
 use crate::relocation::Relocation;
 use crate::snapshot::{Digests, change_time};
-
-/// The compiler may heed the environment variables whose names have one of these parts.
-const COMPILER_VARIABLES: [&str; 6] = ["PATH", "FLAGS", "CC", "CLANG", "SDK", "SYSROOT"];
 
 /// The error of a proof whose turn comes after a signal.
 pub(crate) const NOT_RUN: &str = "not run, because of a signal";
@@ -76,7 +72,8 @@ impl Runner<'_> {
     fn output(&self, proof: &Proof, is_cached: &mut bool) -> Result<Output, String> {
         let (directory, (limits, arguments)) =
             (&proof.directory, proof.limits_and_other_arguments());
-        let first_level = self.cache.map(|cache| (cache, key_of_arguments(cache, &arguments)));
+        let first_level =
+            self.cache.map(|cache| (cache, cache.key_in_environment(&format!("{arguments:?}"))));
         let known = first_level.as_ref().and_then(|(cache, key)| {
             let get = |key: String| cache.get_current(&key, directory, &self.digests);
             keys(key, &limits).into_iter().find_map(get)
@@ -134,6 +131,9 @@ impl Runner<'_> {
         if self.writes_reports || self.cache.is_some() {
             command.arg("--report").arg(scratch.path().join(REPORT)).arg("--describe");
         }
+        if let Some(cache) = self.cache {
+            command.arg("--cache").arg(std::path::absolute(cache.directory())?);
+        }
         if !proof.arguments.iter().any(|it| it.starts_with("--cores")) {
             command.arg("--cores=1");
         }
@@ -159,13 +159,6 @@ fn keys(key: &str, limits: &str) -> [String; 2] {
 /// The one of those [`keys`] under which an output is kept.
 fn key_for<'k>([general, limited]: &'k [String; 2], output: &Output) -> &'k str {
     if output.is_finished() { general } else { limited }
-}
-
-fn key_of_arguments(cache: &Cache, arguments: &[&str]) -> String {
-    let variables = BTreeMap::from_iter(std::env::vars_os().filter(|(name, _)| {
-        COMPILER_VARIABLES.iter().any(|part| name.to_string_lossy().contains(part))
-    }));
-    cache.key([&format!("{arguments:?} {variables:?}")])
 }
 
 /// The files that the verifier writes to its scratch directory.

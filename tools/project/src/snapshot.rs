@@ -25,7 +25,7 @@ const CLOCK_MACROS: [&str; 3] = ["__DATE__", "__TIME__", "__TIMESTAMP__"];
 
 /// The digests of files, each of which is read once. That of an absent file is empty.
 #[derive(Default)]
-pub(crate) struct Digests(Mutex<HashMap<PathBuf, String>>);
+pub struct Digests(Mutex<HashMap<PathBuf, String>>);
 
 impl Digests {
     fn of(&self, path: &Path) -> String {
@@ -99,7 +99,7 @@ impl Dependencies {
 
     /// Adds the headers that the preprocessor may have looked for while reading the files. Returns
     /// `None` if its output may depend on anything else.
-    pub(crate) fn with_headers(mut self, directory: &Path) -> Option<Self> {
+    pub fn with_headers(mut self, directory: &Path) -> Option<Self> {
         for file in &self.files {
             let bytes = fs::read(directory.join(file)).ok()?;
             let text = spliced(&String::from_utf8_lossy(&bytes));
@@ -109,7 +109,8 @@ impl Dependencies {
             let parent = Path::new(file).parent()?;
             // What looks like a comment may be a part of a literal, so both readings count.
             let uncommented = without_comments(&text);
-            for reference in text.lines().chain(uncommented.lines()).flat_map(references) {
+            let lines = text.lines().chain(uncommented.lines());
+            for reference in lines.filter(|line| line.contains('#')).flat_map(references) {
                 match reference {
                     Reference::Angled(name) => _ = self.headers.insert(name.into()),
                     Reference::Quoted(name) => {
@@ -197,6 +198,9 @@ fn references(line: &str) -> Vec<Reference<'_>> {
         "define" if operand.trim_start().starts_with("__has_") => return Vec::new(),
         _ => Vec::new(),
     };
+    if !line.contains("__has_") {
+        return found;
+    }
     for operator in ["__has_include", "__has_embed"] {
         // A macro for the bare operator hides its operands.
         if line.contains("define")

@@ -50,8 +50,7 @@ pub struct SourceMap<'a> {
     files: RefCell<BTreeMap<String, Lines>>,
     /// By source and first byte.
     alignments: RefCell<BTreeMap<(u32, usize), Rc<Alignment>>>,
-    /// The functions with a body, by source and first byte.
-    definitions: BTreeMap<(u32, u32), FuncId>,
+    definitions: cfa::Definitions,
 }
 
 /// A line, and the text that the preprocessor has made of it.
@@ -66,19 +65,13 @@ struct Alignment {
 impl<'a> SourceMap<'a> {
     /// The map of a program.
     pub fn new(program: &'a Program) -> Self {
-        // Of several functions with one definition, the first counts.
-        let defined = program.funcs.iter().enumerate().rev().filter(|(_, it)| it.body.is_some());
-        let mut definitions = BTreeMap::new();
-        for (index, func) in defined.filter(|(_, it)| it.span.start < it.span.end) {
-            definitions.insert((func.span.file, func.span.start), FuncId::new(index));
-        }
+        let definitions = cfa::Definitions::of(program);
         Self { program, files: RefCell::default(), alignments: RefCell::default(), definitions }
     }
 
     /// The function in whose definition a span starts.
     pub fn function_at(&self, at: Span) -> Option<FuncId> {
-        let (_, &func) = self.definitions.range((at.file, 0)..=(at.file, at.start)).next_back()?;
-        (at.start < self.program.func(func).span.end).then_some(func)
+        self.definitions.function_at(at)
     }
 
     /// The lines of a file that a location names; none if it cannot be read.

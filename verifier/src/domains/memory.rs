@@ -4,22 +4,30 @@
 use std::sync::Arc;
 
 use algo_absint::Analyser;
-use cpa_core::Engine;
+use cpa_core::{Engine, Workers};
 use cpa_heap::HeapDomain;
 use cpa_memory::MemoryDomain;
 
 use crate::Task;
 
 pub(super) fn interpret(task: &Task) -> Option<Box<dyn Engine>> {
-    let (program, self_check) = (Arc::clone(&task.program), task.self_check.clone());
     let workers = task.spare_core.as_ref().map(|core| core.workers.clone());
-    let (group_steps, heap_workers) = (task.config.absint_group_steps.into(), workers.clone());
-    let heap = move || {
-        let analyser = Analyser::with_domain(&program, HeapDomain::of(&program)?)
-            .with_unit_forks(group_steps, heap_workers);
-        Some(analyser.compared_with_runs().checked_by(self_check.as_ref()))
+    let heap = {
+        let (task, workers) = (task.clone(), workers.clone());
+        move || heap_analyser(&task, workers)
     };
     let memory = Analyser::with_domain(&task.program, MemoryDomain::of(&task.program));
     let memory = memory.in_forks(workers.clone()).compared_with_runs();
     Some(Box::new(task.abstract_interpreter(memory).with_companion(heap, workers)))
+}
+
+fn heap_analyser(task: &Task, workers: Option<Workers>) -> Option<Analyser<HeapDomain>> {
+    let increment = task.increment.as_deref();
+    let store = increment.map(|increment| Arc::clone(&increment.store));
+    let expectations = increment.and_then(|increment| increment.expectations.as_ref());
+    let analyser =
+        Analyser::with_domain(&task.program, HeapDomain::of(&task.program)?.with_store(store))
+            .with_unit_forks(task.config.absint_group_steps.into(), workers)
+            .ignoring(expectations.map(|it| it.ignored.clone()).unwrap_or_default());
+    Some(analyser.compared_with_runs().checked_by(task.self_check.as_ref()))
 }

@@ -188,6 +188,7 @@ impl Worker {
         let mut task = Task::new(program.clone(), Default::default(), config.clone());
         task.observer = verifier.observer.clone();
         task.self_check = verifier.self_check.clone();
+        task.increment = verifier.increment.clone();
         task.wanted = self.wanted.clone();
         // Invariants are tested even if nobody asks for them.
         task.wanted.invariants |= task.self_check.is_some();

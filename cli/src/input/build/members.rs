@@ -161,7 +161,7 @@ impl<'a> Reader<'a> {
     fn preprocess(&self, unit: &Unit) -> Result<Text, String> {
         let mut text = unit.read(self.args.preprocess)?;
         if text.is_preprocessed {
-            text.text = unit.preprocess()?;
+            text.text = unit.preprocess(self.args.cache.as_ref())?;
         }
         Ok(text)
     }

@@ -71,3 +71,10 @@ fn extent_of_an_array() {
         "table[values[nondet_int() & 1]] = 1;",
     );
 }
+
+/// The fork that divides the pool cannot be merged, and must leave no unit for its part behind.
+#[test]
+fn pool_that_one_fork_divides() {
+    let declarations = "char pool[71]; int at, table[4]; void set(int *p) { *p = 1; }";
+    stays_open(declarations, "set((int *)((uintptr_t)pool + 7 & ~7ul)); at = 4;", "table[at] = 1;");
+}

@@ -3,6 +3,7 @@
 
 mod forks;
 mod proofs;
+mod saved;
 
 use std::collections::BTreeSet;
 use std::path::Path;

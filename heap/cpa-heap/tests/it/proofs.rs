@@ -3,6 +3,7 @@
 
 use algo_absint::UNITS;
 
+use crate::saved::before_and_after;
 use crate::{open_lines, open_lines_with_forks};
 
 /// `@` in the text is replaced by `safe`, and then by `faulty`.
@@ -12,6 +13,8 @@ fn check(text: &str, safe: &str, faulty: &str) {
     assert!(!open(faulty).is_empty(), "the faulty twin is proved");
     let in_forks = open_lines_with_forks(&text.replace('@', faulty), None);
     assert!(!in_forks.is_empty(), "the faulty twin is proved in forks");
+    let [_, edited] = before_and_after(&text.replace('@', safe), &text.replace('@', faulty));
+    assert!(!edited.open.is_empty(), "the faulty twin is proved after the safe one");
 }
 
 #[test]

@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: Apache-2.0
+//! What a run with `--cache` takes over from an earlier one, and that no edit goes unnoticed.
+
+use std::fs;
+use std::os::unix::fs::PermissionsExt;
+use std::path::Path;
+use std::process::Command;
+use std::time::Duration;
+
+use serde_json::Value;
+
+/// Only the heap domain proves the access in `last`. Nothing decides the division in `unknown`.
+const PROGRAM: &str = "#include \"sizes.h\"
+void *calloc(unsigned long, unsigned long);
+int nondet_int(void), getpgrp(void);
+struct node { struct node *next; int *data; } *head;
+void push(void) {
+  struct node *node = calloc(1, sizeof *node);
+  int *data = calloc(LENGTH, sizeof *data);
+  if (node && data) { node->next = head; node->data = data; head = node; }
+}
+void last(void) {
+  for (struct node *at = head; at; at = at->next) at->data[3] = 1;
+}
+int unknown(void) { return 100 / (getpgrp() - 1); }
+int main(void) {
+  while (nondet_int()) push();
+  last();
+  return nondet_int() ? unknown() : 0;
+}
+";
+
+/// The index in the second line is open because of the first.
+const LOSS: &str = "int table[4], positions[4]; void set(int at) { positions[at & 3] = getpgrp(); }
+int unknown(void) { set(nondet_int()); return table[positions[nondet_int() & 3]]; }";
+
+/// Notes each call for `a.c` in the file `calls`.
+const COMPILER: &str =
+    "#!/bin/sh\ncase \"$*\" in *' a.c '*) echo >> calls;; esac\nexec cc \"$@\"\n";
+
+fn create() -> tempfile::TempDir {
+    let folder = tempfile::tempdir().unwrap();
+    for (name, text) in
+        [("a.c", PROGRAM), ("sizes.h", "#define LENGTH 4\n"), ("counting-cc", COMPILER)]
+    {
+        fs::write(folder.path().join(name), text).unwrap();
+    }
+    let executable = fs::Permissions::from_mode(0o755);
+    fs::set_permissions(folder.path().join("counting-cc"), executable).unwrap();
+    folder
+}
+
+fn edit(root: &Path, file: &str, old: &str, new: &str) {
+    let text = fs::read_to_string(root.join(file)).unwrap();
+    assert!(text.contains(old));
+    fs::write(root.join(file), text.replace(old, new)).unwrap();
+}
+
+/// What a run says about the cached one, and the lines with open and with violated checks.
+#[derive(PartialEq, Debug)]
+struct Run {
+    note: String,
+    open: Vec<u64>,
+    violated: Vec<u64>,
+}
+
+fn run(root: &Path, limit: &str) -> Run {
+    // A file that has only just been written may change again without a new time stamp.
+    std::thread::sleep(Duration::from_millis(50));
+    let mut command = Command::new(env!("CARGO_BIN_EXE_cpa-verify"));
+    command.args(["a.c", "--64", "--json", "--cache", "cache", "--cc", "./counting-cc"]);
+    let output = command.args(["--timelimit", limit]).current_dir(root).output().unwrap();
+    let result: Value = serde_json::from_slice(&output.stdout).unwrap();
+    let lines = |status: &str| {
+        let checks = result["checks"].as_array().unwrap().iter();
+        let checks = checks.filter(|check| check["status"] == status);
+        let mut lines = Vec::from_iter(checks.map(|check| check["line"].as_u64().unwrap()));
+        lines.dedup();
+        lines
+    };
+    let mut notes = result["notes"].as_array().unwrap().iter().filter_map(Value::as_str);
+    let note = notes.find(|note| note.contains("cached run")).unwrap_or_default().into();
+    Run { note, open: lines("unknown"), violated: lines("violated") }
+}
+
+#[test]
+fn a_run_resumes_and_finds_what_an_edit_breaks_elsewhere() {
+    let folder = create();
+    let root = folder.path();
+    assert_eq!(run(root, "60s"), Run { note: String::new(), open: vec![13], violated: vec![] });
+
+    edit(root, "a.c", "void push(void) {", "int pushes;\nvoid push(void) { pushes = 1;");
+    let resumed = run(root, "60s");
+    assert!(resumed.note.contains("has resumed"), "{resumed:?}");
+    assert_eq!((resumed.open, resumed.violated), (vec![14], vec![]));
+
+    edit(root, "sizes.h", "4", "3");
+    let resumed = run(root, "60s");
+    assert!(resumed.note.contains("has resumed"), "{resumed:?}");
+    assert_eq!(resumed.violated, [12]);
+
+    // The smaller size has not stayed in the cache.
+    edit(root, "sizes.h", "3", "4");
+    let resumed = run(root, "60s");
+    assert_eq!((resumed.open, resumed.violated), (vec![14], vec![]));
+}
+
+#[test]
+fn an_open_check_can_be_mended_and_more_time_starts_from_nothing() {
+    let folder = create();
+    let root = folder.path();
+    run(root, "60s");
+    assert!(run(root, "90s").note.ends_with("the cached run had less time"));
+
+    edit(root, "a.c", "getpgrp() - 1", "getpgrp() | 1");
+    let mended = run(root, "30s");
+    assert!(mended.note.contains("has resumed") && mended.open.is_empty(), "{mended:?}");
+}
+
+#[test]
+fn an_edit_where_knowledge_was_lost_starts_from_nothing() {
+    let folder = create();
+    let root = folder.path();
+    edit(root, "a.c", "int unknown(void) { return 100 / (getpgrp() - 1); }", LOSS);
+    assert_eq!(run(root, "60s").open, [14]);
+
+    edit(root, "a.c", "= getpgrp()", "= getpgrp() & 3");
+    let mended = run(root, "60s");
+    assert!(mended.note.contains("from nothing: 'set' has changed"), "{mended:?}");
+    assert!(mended.open.is_empty());
+}
+
+#[test]
+fn a_unit_is_preprocessed_again_only_after_a_change() {
+    let folder = create();
+    let root = folder.path();
+    let calls = || {
+        run(root, "60s");
+        fs::read(root.join("calls")).unwrap().len()
+    };
+    assert_eq!([calls(), calls()], [1, 1]);
+    edit(root, "sizes.h", "4", "5");
+    assert_eq!([calls(), calls()], [2, 2]);
+}

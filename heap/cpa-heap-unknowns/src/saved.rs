@@ -1,0 +1,197 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The unknowns of a fixpoint as plain data, from which a pass over an edited program can start.
+//!
+//! Any start is sound, since each unit that is called is analysed again, and extends the unknowns as it
+//! needs. So whatever has no counterpart in the edited program is simply left out. What follows from the
+//! text of the program, such as the kind of a class or the first values of a field, is computed anew.
+
+use cfa::EdgeId;
+use cfa_outline::Correspondence;
+use cpa_core::domain::Unit;
+use cpa_heap_values::flags::{FieldId, FlagVector};
+use cpa_heap_values::hull::Hull;
+use cpa_heap_values::tags::Variant;
+use cpa_heap_values::targets::{Class, Place, Target, TargetSet, TargetSets};
+use cpa_heap_values::templates::Relation;
+use serde::{Deserialize, Serialize};
+
+use crate::classes::{ClassData, Kind, Site};
+use crate::divisions::Division;
+use crate::heap::{Field, Heap};
+
+/// The unknowns of a [`Heap`], without their readers.
+#[derive(Clone, Serialize, Deserialize)]
+pub struct SavedHeap {
+    classes: Vec<ClassData>,
+    fields: Vec<Field>,
+    relations: Vec<Relation>,
+    /// The classes whose division has been abandoned.
+    abandoned: Vec<Class>,
+    is_exposure_total: bool,
+    is_exposure_transitive: bool,
+    /// Only those that the fields and the saved states refer to.
+    sets: TargetSets,
+}
+
+impl SavedHeap {
+    /// The unknowns of a heap.
+    pub fn of(heap: &Heap) -> Self {
+        let divisions = heap.divisions.of.iter();
+        let abandoned = divisions.filter(|(_, division)| matches!(division, Division::Abandoned));
+        let mut saved = Self {
+            classes: heap.classes.iter().map(ClassData::without_readers).collect(),
+            fields: Vec::new(),
+            relations: heap.relations.clone(),
+            abandoned: abandoned.map(|(&class, _)| class).collect(),
+            is_exposure_total: heap.exposure.is_total,
+            is_exposure_transitive: heap.exposure.is_transitive,
+            sets: TargetSets::default(),
+        };
+        for mut field in heap.fields.iter().map(Field::without_readers) {
+            let of_variants = field.variants.iter_mut().map(|variant| &mut variant.classes);
+            for set in of_variants.chain([&mut field.hull.targets, &mut field.hull.fragments]) {
+                *set = saved.add_set(heap, *set);
+            }
+            saved.fields.push(field);
+        }
+        saved
+    }
+
+    /// The number under which a set of that heap is saved.
+    pub fn add_set(&mut self, heap: &Heap, set: TargetSet) -> TargetSet {
+        self.sets.copy(heap.sets.get(set), |class| class)
+    }
+}
+
+/// The restoration of a [`SavedHeap`] into the heap for an edited program. First come the units, in their
+/// order, then [the unknowns](Self::restore_unknowns), and then states can be restated.
+pub struct Restoration<'a> {
+    saved: &'a SavedHeap,
+    /// What has become of the program.
+    pub edit: &'a Correspondence,
+    /// For each saved unit so far, its counterpart.
+    pub units: Vec<Option<Unit>>,
+    classes: Vec<Option<Class>>,
+    fields: Vec<Option<FieldId>>,
+}
+
+impl<'a> Restoration<'a> {
+    /// One that has restored nothing.
+    pub fn new(saved: &'a SavedHeap, edit: &'a Correspondence) -> Self {
+        Self { saved, edit, units: Vec::new(), classes: Vec::new(), fields: Vec::new() }
+    }
+
+    /// The counterpart of a class, which is added if need be. The unit that allocates it must be among the
+    /// [`units`](Self::units). The parts of pools and arenas have none.
+    pub fn add_class(&self, heap: &mut Heap, class: Class) -> Option<Class> {
+        let data = &self.saved.classes[class.index()];
+        if class == Class::GLOBALS {
+            return Some(class);
+        }
+        if data.kind == Kind::Block || !data.wholes.is_empty() {
+            return None;
+        }
+        let Some(site) = &data.site else {
+            let own = Class::declared(self.edit.object(cfa::ObjectId::new(class.index() - 1))?);
+            return (heap.class(own).is_fixed == data.is_fixed).then_some(own);
+        };
+        let calls = site.calls.iter().map(|&call| self.edit.edge(call)).collect::<Option<_>>()?;
+        let (edge, unit) = (self.edit.edge(site.edge)?, self.units[site.unit.index()]?);
+        Some(heap.class_of_site(Site { edge, unit, calls, how: site.how }))
+    }
+
+    /// The counterpart of a class, once the unknowns are restored.
+    pub fn class(&self, class: Class) -> Option<Class> {
+        self.classes[class.index()]
+    }
+
+    /// The same for a field.
+    pub fn field(&self, field: FieldId) -> Option<FieldId> {
+        self.fields[field.index()]
+    }
+
+    /// The same for an edge that is blamed for something.
+    pub fn cause(&self, edge: Option<EdgeId>) -> Option<EdgeId> {
+        self.edit.edge(edge?)
+    }
+
+    /// The offset in [`Class::GLOBALS`] of the variable that has had an offset there.
+    pub fn offset_of_variable(&self, offset: i64) -> Option<i64> {
+        self.edit.variable(Heap::variable_at(offset)).map(Heap::offset_of_variable)
+    }
+
+    fn place(&self, place: Place) -> Option<Place> {
+        if place.class != Class::GLOBALS {
+            return Some(Place { class: self.class(place.class)?, ..place });
+        }
+        let offset = self.offset_of_variable(place.first).filter(|_| place.is_scalar())?;
+        Some(Place::scalar(Class::GLOBALS, offset, place.bytes))
+    }
+
+    /// Whether each target of a saved set has a counterpart.
+    pub fn is_complete(&self, set: TargetSet) -> bool {
+        self.saved.sets.get(set).iter().all(|target| self.class(target.class).is_some())
+    }
+
+    /// The set of those targets of a saved one that have a counterpart.
+    pub fn set(&self, heap: &mut Heap, set: TargetSet) -> TargetSet {
+        let restored =
+            |target: &Target| Some(Target { class: self.class(target.class)?, ..*target });
+        heap.sets.of(self.saved.sets.get(set).iter().filter_map(restored).collect())
+    }
+
+    /// The same flags for the fields that have a counterpart.
+    pub fn flags(&self, flags: &FlagVector) -> FlagVector {
+        flags.iter().filter_map(|(field, flags)| Some((self.field(field)?, flags))).collect()
+    }
+
+    /// Makes the unknowns of a heap include the saved ones, as far as those have a counterpart.
+    pub fn restore_unknowns(&mut self, heap: &mut Heap) {
+        let saved = self.saved;
+        let classes = (0..saved.classes.len() as u32).map(Class);
+        self.classes = classes.map(|class| self.add_class(heap, class)).collect();
+        for (data, &class) in saved.classes.iter().zip(&self.classes) {
+            let Some(class) = class else { continue };
+            heap.absorb_class(class, data);
+            if let Some(tag) = data.tag {
+                // A new heap has no other tag.
+                _ = heap.absorb_tag(Place { class, ..tag.place }, tag.unchecked);
+            }
+        }
+        let fields = (0..saved.fields.len() as u32).map(FieldId);
+        self.fields = fields.map(|field| self.restore_field(heap, field)).collect();
+        for relation in &saved.relations {
+            if let [Some(lesser), Some(greater)] = relation.fields.map(|field| self.field(field)) {
+                heap.absorb_relation([lesser, greater], relation);
+            }
+        }
+        for whole in saved.abandoned.iter().filter_map(|&whole| self.class(whole)) {
+            heap.divisions.of.insert(whole, Division::Abandoned);
+        }
+        let exposed = saved.classes.iter().zip(&self.classes).filter(|(data, _)| data.is_exposed);
+        let exposed = exposed.filter_map(|(_, &class)| class);
+        heap.absorb_exposure(exposed, saved.is_exposure_total, saved.is_exposure_transitive);
+    }
+
+    fn restore_field(&self, heap: &mut Heap, field: FieldId) -> Option<FieldId> {
+        let mut data = self.saved.fields[field.index()].clone();
+        let own = if data.place.bytes == 0 {
+            let is_status = self.saved.classes[data.place.class.index()].status == Some(field);
+            heap.status(self.class(data.place.class).filter(|_| is_status)?)
+        } else {
+            let (first_place, place) = (self.place(data.first_place)?, self.place(data.place)?);
+            let own = heap.add_field(first_place);
+            heap.extend_place(own, place);
+            own
+        };
+        let Hull { numbers, targets, fragments, .. } = &mut data.hull;
+        (*targets, *fragments) = (self.set(heap, *targets), self.set(heap, *fragments));
+        numbers.iter_mut().for_each(|range| range.store = self.cause(range.store));
+        data.causes = data.causes.map(|cause| self.cause(cause));
+        for Variant { classes, .. } in &mut data.variants {
+            *classes = self.set(heap, *classes);
+        }
+        heap.absorb_field(own, &data, data.hull, data.variants.clone());
+        Some(own)
+    }
+}

@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Passes that start from the fixpoint of another version of their program.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use algo_absint::{Analyser, Precision, UNITS};
+use cfa_outline::{Correspondence, Outline};
+use cpa_core::Cx;
+use cpa_heap::{FixpointStore, HeapDomain};
+
+use crate::{lines_left_by, load};
+
+/// What a pass leaves open, and its steps.
+pub(crate) struct Effect {
+    pub(crate) open: BTreeSet<u32>,
+    steps: u64,
+}
+
+/// The effects of a pass over one text, and of one over another that starts from its stored fixpoint.
+pub(crate) fn before_and_after(old: &str, new: &str) -> [Effect; 2] {
+    let [(old, _), (new, _)] = [old, new].map(load);
+    let pass = |program, store: &Arc<FixpointStore>| {
+        let domain = HeapDomain::of(Arc::as_ref(program)).unwrap().with_store(Some(store.clone()));
+        let mut analyser = Analyser::with_domain(program, domain);
+        analyser.refine(&Cx::unlimited(), Precision { inlined: 0, ..UNITS }).unwrap();
+        Effect { open: lines_left_by(program, &analyser), steps: analyser.steps() }
+    };
+    let store = Arc::new(FixpointStore::empty(&old));
+    let before = pass(&old, &store);
+    let stored = serde_json::to_string(&store.fixpoints()).unwrap();
+    let edit = Correspondence::between(&Outline::of(&old), &Outline::of(&new));
+    let store = FixpointStore::of_earlier(&new, edit, serde_json::from_str(&stored).unwrap());
+    [before, pass(&new, &Arc::new(store))]
+}
+
+#[test]
+fn an_edit_that_renumbers_all_needs_a_fraction_of_the_steps() {
+    let text = "@ struct buffer { char *bytes; size_t length, capacity; } all; int count;
+        void grow(struct buffer *b) {
+          size_t capacity = b->capacity < 999 ? 2 * b->capacity + 8 : (exit(1), 0);
+          char *bytes = realloc(b->bytes, capacity);
+          if (!bytes) exit(1);
+          b->bytes = bytes; b->capacity = capacity;
+        }
+        void add(struct buffer *b) { if (b->length == b->capacity) grow(b); b->bytes[b->length++] = 1; }
+        void tally(void) { if (count < 9) count++; }
+        int main(void) { while (nondet_int()) { add(&all); tally(); } $ }";
+    let old = text.replace(['@', '$'], "");
+    let added = "int first; char more[4]; void added(int at) { more[at] = first; }";
+    let [before, after] =
+        before_and_after(&old, &text.replace('@', added).replace('$', "added(1);"));
+    assert_eq!(after.open, before.open);
+    assert!(2 * after.steps < before.steps, "{} of {}", after.steps, before.steps);
+}
+
+#[test]
+fn a_function_that_is_no_longer_called_has_no_alarm() {
+    let text = "int table[4];
+        void set(int at) { table[at] = 1; }
+        int never;
+        int main(void) { if (@) set(nondet_int()); }";
+    let [before, after] =
+        before_and_after(&text.replace('@', "nondet_int()"), &text.replace('@', "never"));
+    assert_eq!((before.open, after.open), ([2].into(), [].into()));
+}

@@ -1,0 +1,204 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Incremental analysis: a run on an edited program resumes from the [`Record`] of an earlier one.
+//!
+//! Its heap passes start from the recorded fixpoints, and it ends as soon as it has decided all that the
+//! earlier run has decided. It takes over no proof and no violation, so a record cannot make a result wrong.
+//!
+//! It may leave a check open that a run from nothing decides: the invariants of the earlier version still
+//! count as possible, and the checks that were open then get a short search at most. So a run does not resume
+//! after the edit of a function in which the analysis had lost what an open check needs.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+use algo_absint::PassResult;
+use cfa::{FuncId, NodeId, Program};
+use cfa_outline::{Correspondence, Name, Namer, Outline};
+use cpa_core::{Check, CheckId, Facts, Outcome, Reason, Verdict};
+use cpa_heap::{FixpointStore, SavedFixpoint};
+use serde::{Deserialize, Serialize};
+
+use crate::Alarm;
+
+/// A run does not resume if more functions were edited or added, as by the change of a structure.
+const MAX_EDITED_FUNCTIONS: usize = 8;
+
+/// What a run from nothing leaves for the runs on later versions of its program. It means something only
+/// to the same build.
+#[derive(Serialize, Deserialize)]
+pub struct Record {
+    outline: Outline,
+    fixpoints: Vec<Arc<SavedFixpoint>>,
+    /// Its CPU time limit.
+    time_limit: Option<Duration>,
+    /// The number of its passes that have ended.
+    passes: usize,
+    decided: BTreeSet<Name>,
+    open: BTreeSet<Name>,
+    /// The functions that have those.
+    unsettled: BTreeSet<FuncId>,
+    /// The functions that have the [origin](Alarm::origin) of an open check.
+    blamed: BTreeSet<FuncId>,
+}
+
+impl Record {
+    /// Why a run after an edit must start from nothing, if so.
+    fn obstacle(
+        &self,
+        program: &Program,
+        edit: &Correspondence,
+        time_limit: Option<Duration>,
+    ) -> Option<String> {
+        let unlimited = |limit: Option<Duration>| limit.unwrap_or(Duration::MAX);
+        if !self.open.is_empty() && unlimited(time_limit) > unlimited(self.time_limit) {
+            return Some("the cached run had less time".into());
+        }
+        let edited = edit.edited_functions().filter(|&func| is_users(program, func)).count();
+        if edited > MAX_EDITED_FUNCTIONS {
+            return Some(format!("{edited} functions have changed since the cached run"));
+        }
+        let mut blamed = self.blamed.iter().filter_map(|&func| edit.function(func));
+        let func = blamed.find(|&func| !edit.is_unchanged(func))?;
+        let name = &program.func(func).name;
+        Some(format!("'{name}' has changed, where the cached run had lost what open checks need"))
+    }
+}
+
+fn is_users(program: &Program, func: FuncId) -> bool {
+    let function = &program.derivation.module.funcs[func.index()];
+    function.body.is_some() && program.is_users(function.span)
+}
+
+/// What a run that resumes knows about its checks.
+#[derive(Default)]
+pub(crate) struct Expectations {
+    /// Those that were open, and the new ones in edited functions that had such checks. The run does not wait
+    /// for them.
+    pub(crate) open: BTreeSet<CheckId>,
+    /// Those of them in edited functions. They get a short search at the end.
+    pub(crate) edited: BTreeSet<CheckId>,
+    /// The targets of the others.
+    pub(crate) ignored: BTreeSet<NodeId>,
+    /// The number of passes that had ended. No search starts before as many have, if there is time for them.
+    pub(crate) passes: usize,
+}
+
+/// The part of one run that concerns earlier and later ones.
+pub struct Increment {
+    outline: Outline,
+    time_limit: Option<Duration>,
+    /// By the checks, in their order.
+    names: Vec<Name>,
+    definitions: cfa::Definitions,
+    pub(crate) store: Arc<FixpointStore>,
+    /// `None` unless the run resumes.
+    pub(crate) expectations: Option<Expectations>,
+    note: Option<String>,
+}
+
+impl Increment {
+    /// Prepares a run on the `checks` of a program with a CPU time limit. It resumes from an `earlier` one
+    /// with the same options, unless that would lose too much.
+    pub fn new(
+        program: &Program,
+        checks: &[Check],
+        time_limit: Option<Duration>,
+        earlier: Option<Record>,
+    ) -> Self {
+        let (definitions, mut namer) = (cfa::Definitions::of(program), Namer::default());
+        let name = |check: &Check| {
+            let func = definitions.function_at(check.span).map(|func| &program.func(func).name);
+            let words = Vec::from_iter(program.text(check.span).split_whitespace());
+            namer.name((func, &check.kind, words.concat()))
+        };
+        let mut increment = Self {
+            outline: Outline::of(program),
+            time_limit,
+            names: checks.iter().map(name).collect(),
+            definitions,
+            store: Arc::new(FixpointStore::empty(program)),
+            expectations: None,
+            note: None,
+        };
+        if let Some(earlier) = earlier {
+            increment.resume(program, checks, earlier);
+        }
+        increment
+    }
+
+    fn resume(&mut self, program: &Program, checks: &[Check], earlier: Record) {
+        let edit = Correspondence::between(&earlier.outline, &self.outline);
+        if let Some(why) = earlier.obstacle(program, &edit, self.time_limit) {
+            self.note = Some(format!("the analysis has started from nothing: {why}"));
+            return;
+        }
+        let mut expectations = Expectations { passes: earlier.passes, ..Expectations::default() };
+        let unsettled = earlier.unsettled.iter().filter_map(|&func| edit.function(func));
+        let unsettled = BTreeSet::from_iter(unsettled);
+        for (check, name) in checks.iter().zip(&self.names) {
+            let edited =
+                self.definitions.function_at(check.span).filter(|&it| !edit.is_unchanged(it));
+            if edited.is_some_and(|func| unsettled.contains(&func))
+                && !earlier.decided.contains(name)
+            {
+                expectations.open.insert(check.id);
+                expectations.edited.insert(check.id);
+            } else if earlier.open.contains(name) {
+                expectations.open.insert(check.id);
+                expectations.ignored.extend(&check.targets);
+            }
+        }
+        let mut note = "the analysis has resumed from the cached run".to_owned();
+        if !expectations.open.is_empty() {
+            note += ", and has spent little or no time on the checks that were open then; a \
+                     run with a longer --timelimit, or without --cache, starts from nothing";
+        }
+        self.store = Arc::new(FixpointStore::of_earlier(program, edit, earlier.fixpoints));
+        (self.expectations, self.note) = (Some(expectations), Some(note));
+    }
+
+    /// What the user should know about the use of an earlier run, if there was one.
+    pub fn note(&self) -> Option<&str> {
+        self.note.as_deref()
+    }
+
+    /// The record of the run, given the outcome of each of its `checks`, the alarms of the open ones, and its
+    /// facts. There is none if it has resumed, so that what one edit has made possible does not outlive it.
+    pub fn record<'o>(
+        &self,
+        checks: &[Check],
+        outcome: impl Fn(CheckId) -> &'o Outcome,
+        alarms: &BTreeMap<CheckId, Alarm>,
+        facts: &Facts,
+    ) -> Option<Record> {
+        if self.expectations.is_some() {
+            return None;
+        }
+        let (decided, open, unsettled, blamed) = Default::default();
+        let mut record = Record {
+            outline: self.outline.clone(),
+            fixpoints: self.store.fixpoints(),
+            time_limit: self.time_limit,
+            passes: facts.results::<PassResult>().count(),
+            decided,
+            open,
+            unsettled,
+            blamed,
+        };
+        for (check, &name) in checks.iter().zip(&self.names) {
+            // A blocked check has a proof.
+            if let Verdict::True | Verdict::False(_) | Verdict::Unknown(Reason::Blocked(_)) =
+                outcome(check.id).verdict()
+            {
+                record.decided.insert(name);
+                continue;
+            }
+            record.open.insert(name);
+            record.unsettled.extend(self.definitions.function_at(check.span));
+            let origin = alarms.get(&check.id).and_then(|alarm| alarm.origin);
+            record.blamed.extend(origin.and_then(|span| self.definitions.function_at(span)));
+        }
+        Some(record)
+    }
+}
