@@ -80,7 +80,7 @@ pub(crate) struct Expectations {
     pub(crate) edited: BTreeSet<CheckId>,
     /// The targets of the others.
     pub(crate) ignored: BTreeSet<NodeId>,
-    /// The number of passes that had ended. No search starts before as many have, if there is time for them.
+    /// The number of passes that had ended. They are repeated before any search.
     pub(crate) passes: usize,
 }
 

@@ -26,6 +26,8 @@ use crate::{Activity, Alarm, AlarmCause, Error, SearchReport};
 
 /// The time of which a turn gets its share, if there is more.
 const MAX_TIME: Duration = Duration::from_secs(600);
+/// The part of the time within which a run that resumes may repeat the passes of the earlier one.
+const SHARE_OF_REPETITION: f64 = 0.7;
 /// The part of the remaining time for the checks of edited functions that an earlier run has left open.
 const SHARE_OF_EDIT: f64 = 0.05;
 /// The time that it takes to slice a program and to start all stages on it.
@@ -59,6 +61,8 @@ pub(crate) struct Passes<'a> {
     /// The number of passes that a turn has asked for. Later ones race with the other stages of a
     /// search, so they only prove targets, and do not decide which code counts as dead.
     requested: usize,
+    /// While the passes of an earlier run are repeated, the number of their results.
+    repeated: Option<usize>,
     /// The result of the latest requested pass.
     pub(crate) latest: Option<Arc<PassResult>>,
     /// The checks that they have proved.
@@ -106,7 +110,11 @@ impl Run<'_> {
             let handover = HANDOVER_PER_EDGE * self.decisions.program.edges.len() as u32;
             (whole.mul_f64(opening.search) + handover).min(limit.mul_f64(MAX_GUARANTEE))
         });
+        self.repeat_passes(cx, opening)?;
         for turn in opening.turns(features) {
+            if self.has_read_all_passes(opening) || self.is_finished() {
+                break;
+            }
             let left = cx.remaining().unwrap_or(Duration::MAX);
             let share = left.min(MAX_TIME).mul_f64(turn.share);
             let owed = match self.passes.fallback {
@@ -134,7 +142,7 @@ impl Run<'_> {
                     self.read_passes();
                     break;
                 }
-            } else if !self.expects_more_passes() {
+            } else {
                 // The passes beside a search use as much CPU time again.
                 let factor = if self.has_core_for_passes() { 2 } else { 1 };
                 if self.is_too_large(share) {
@@ -143,10 +151,6 @@ impl Run<'_> {
                 } else {
                     self.search_rest(&cx.share(share * factor))?;
                 }
-            }
-            let read = self.passes.latest.as_ref().map_or(0, |result| result.passes);
-            if read >= opening.passes() || self.is_finished() {
-                break;
             }
         }
         self.passes.awaited = 0;
@@ -180,6 +184,10 @@ impl Run<'_> {
         }
     }
 
+    fn has_read_all_passes(&self, opening: &Opening) -> bool {
+        self.passes.latest.as_ref().is_some_and(|result| result.passes >= opening.passes())
+    }
+
     /// The time that a turn gets at least, for the size of the program.
     fn least_time(&self, turn: &Turn) -> Duration {
         let edges = self.decisions.program.edges.len().min(SET_UP_FOR_MANY.small_program);
@@ -191,9 +199,27 @@ impl Run<'_> {
         self.facts.results::<PassResult>().last().map_or(0, |result| result.passes)
     }
 
-    /// Whether the run resumes from one in which more passes have ended, so that a search can wait for those.
-    fn expects_more_passes(&self) -> bool {
-        self.expectations().is_some_and(|it| self.facts.results::<PassResult>().count() < it.passes)
+    /// In a run that resumes, lets as many passes end as have in the earlier run. They are fast, and leave
+    /// little to search.
+    fn repeat_passes(&mut self, cx: &Cx, opening: &Opening) -> Result<(), Error> {
+        let Some(expectations) = self.expectations().filter(|it| it.passes > 0) else {
+            return Ok(());
+        };
+        self.passes.requested = opening.passes();
+        self.passes.repeated = Some(expectations.passes);
+        let left = cx.remaining().unwrap_or(Duration::MAX).min(MAX_TIME);
+        let result =
+            self.run_resident(&cx.share(left.mul_f64(SHARE_OF_REPETITION)), opening.passes());
+        self.passes.repeated = None;
+        self.passes.requested = self.completed_passes();
+        result
+    }
+
+    /// Whether [that](Self::repeat_passes) is under way, and all those passes have ended.
+    pub(crate) fn has_repeated_passes(&self) -> bool {
+        self.passes
+            .repeated
+            .is_some_and(|count| self.facts.results::<PassResult>().count() >= count)
     }
 
     /// Whether no further pass or search is of use.

@@ -151,8 +151,8 @@ impl Portfolio<'_, '_> {
                     run.schedule.opening.as_ref().map(|opening| opening.stage.clone());
             }
         }
-        let ends_opening = run.passes.awaited > 0 && run.is_finished();
-        if self.goal.is_some_and(|goal| run.completed_passes() >= goal || ends_opening) {
+        let ends_turn = run.passes.awaited > 0 && run.is_finished() || run.has_repeated_passes();
+        if self.goal.is_some_and(|goal| run.completed_passes() >= goal || ends_turn) {
             self.ending = Some(Ending::Finished);
         }
     }
