@@ -78,11 +78,15 @@ where
     /// If the run is cancelled, or a self-check fails.
     pub fn refine_open_units(&mut self, cx: &Cx, workers: Option<Workers>) -> Result<(), Stop> {
         let Some(rounds) = &self.rounds else { return Ok(()) };
+        // What a unit changes in the others does not cost less if its group is small.
+        let least_steps = rounds.steps() / GROUPS;
         let refine = |cx: &Cx, group: Group| {
             cx.check()?;
             let mut copy = self.reopened(&group.units, OPEN_UNITS);
-            let limited =
-                Precision { max_steps: MIN_GROUP_STEPS + GROUP_EFFORT * group.steps, ..UNITS };
+            let limited = Precision {
+                max_steps: MIN_GROUP_STEPS + GROUP_EFFORT * group.steps.max(least_steps),
+                ..UNITS
+            };
             copy.resume(cx, limited, &Request::default())?;
             Ok(copy.findings)
         };

@@ -99,6 +99,11 @@ impl<D: Interpretable> Rounds<D> {
         open.map(|(&unit, last)| (unit, last.steps)).collect()
     }
 
+    /// The steps of the last analyses of all units.
+    pub(crate) fn steps(&self) -> u64 {
+        self.last.values().map(|last| last.steps).sum()
+    }
+
     /// A copy of a fixpoint from which another pass goes on, with more precision in some units.
     pub(crate) fn reopened(&self, units: &[Unit], precision: Precision) -> Self {
         let focus = FxHashMap::from_iter(units.iter().map(|&unit| (unit, precision)));

@@ -9,7 +9,7 @@ use crate::{open_lines, open_lines_with_forks};
 /// `@` in the text is replaced by `safe`, and then by `faulty`.
 fn check(text: &str, safe: &str, faulty: &str) {
     let open = |hole| Vec::from_iter(open_lines(&text.replace('@', hole), UNITS));
-    assert_eq!(open(safe), [], "these lines are open");
+    assert_eq!(open(safe), Vec::<u32>::new(), "these lines are open");
     assert!(!open(faulty).is_empty(), "the faulty twin is proved");
     let in_forks = open_lines_with_forks(&text.replace('@', faulty), None);
     assert!(!in_forks.is_empty(), "the faulty twin is proved in forks");
