@@ -21,8 +21,8 @@ pub(crate) struct RunCache(Arc<Shared>);
 struct Shared {
     cache: Cache,
     digests: Digests,
-    /// The programs and header directories of each compiler so far; `None` if they are not known.
-    compilers: Mutex<Vec<(Compiler, Option<Dependencies>)>>,
+    /// What each compiler so far says with `-v`. That also shows the options which a wrapper adds.
+    messages: Mutex<Vec<(Compiler, String)>>,
 }
 
 /// Its place has no effect on a result, so it is no part of a description.
@@ -39,7 +39,7 @@ impl RunCache {
         Ok(Self(Arc::new(Shared {
             cache,
             digests: Digests::default(),
-            compilers: Mutex::default(),
+            messages: Mutex::default(),
         })))
     }
 
@@ -50,31 +50,29 @@ impl RunCache {
         unit: &Unit,
         preprocess: impl FnOnce() -> Result<String, String>,
     ) -> Result<String, String> {
+        let Some(messages) = self.messages(&unit.compiler) else { return preprocess() };
         let (Shared { cache, digests, .. }, here) = (&*self.0, Path::new(""));
-        let key = cache.key_in_environment(&format!("unit {:?} {unit:?}", std::env::current_dir()));
+        let key = cache
+            .key_in_environment(&format!("unit {:?} {unit:?} {messages}", std::env::current_dir()));
         if let Some(text) = cache.get_current(&key, here, digests) {
             return Ok(text);
         }
         let start = SystemTime::now();
         let text = preprocess()?;
-        if let Some(dependencies) = self.dependencies(unit, &text) {
+        if let Some(dependencies) = dependencies(unit, &messages, &text) {
             cache.put_current(&key, here, dependencies, start, &text);
         }
         Ok(text)
     }
 
-    /// All that a preprocessed text depends on; `None` if that is not known.
-    fn dependencies(&self, unit: &Unit, text: &str) -> Option<Dependencies> {
-        let mut compilers = self.0.compilers.lock().ok()?;
-        if compilers.iter().all(|(known, _)| *known != unit.compiler) {
-            let mut found = Dependencies::default();
-            let is_known = add_compiler(&unit.compiler, &mut found).is_some();
-            compilers.push((unit.compiler.clone(), is_known.then_some(found)));
+    fn messages(&self, compiler: &Compiler) -> Option<String> {
+        let mut all = self.0.messages.lock().ok()?;
+        if let Some((_, known)) = all.iter().find(|(known, _)| known == compiler) {
+            return Some(known.clone());
         }
-        let mut found = compilers.iter().find(|(known, _)| *known == unit.compiler)?.1.clone()?;
-        drop(compilers);
-        found.files.extend(read_files(text).chain([unit.path.to_str()?.into()]));
-        found.with_headers(Path::new(""))
+        let messages = compiler.verbose_messages().ok()?;
+        all.push((compiler.clone(), messages.clone()));
+        Some(messages)
     }
 
     /// The key of the record for some files and options. It leaves out their contents and the limits.
@@ -97,4 +95,12 @@ impl RunCache {
     pub(crate) fn keep_record(&self, input: &Input, config: &Config, record: &Record) {
         self.0.cache.put(&self.key_of_record(input, config), record);
     }
+}
+
+/// All that the preprocessed `text` of a unit depends on; `None` if that is not known.
+fn dependencies(unit: &Unit, messages: &str, text: &str) -> Option<Dependencies> {
+    let files = read_files(text).chain([unit.path.to_str()?.into()]).collect();
+    let mut found = Dependencies { files, ..Dependencies::default() };
+    add_compiler(&unit.compiler, messages, &mut found)?;
+    found.with_headers(Path::new(""))
 }

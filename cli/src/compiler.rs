@@ -185,11 +185,13 @@ impl Compiler {
             text => text,
         };
         if output.status.success() {
-            return Ok(read(if let Mode::Explain = mode {
-                &output.stderr
-            } else {
-                &output.stdout
-            }));
+            return Ok(match mode {
+                // They are to be the same in each run.
+                Mode::Explain => {
+                    read(&output.stderr).replace(prefix.trim_end_matches('/'), "<scratch>")
+                }
+                _ => read(&output.stdout),
+            });
         }
         Err(first_error(&read(&output.stderr)))
     }

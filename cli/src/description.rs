@@ -265,14 +265,20 @@ fn dependencies(input: &Input, args: &Args, config: &Config) -> Option<Dependenc
     let mut found = Dependencies { files, ..Dependencies::default() };
     let compilers = input.units.iter().map(|unit| &unit.compiler).dedup();
     for compiler in compilers {
-        add_compiler(compiler, &mut found)?;
+        add_compiler(compiler, &compiler.verbose_messages().ok()?, &mut found)?;
     }
     Some(found)
 }
 
-/// Adds the programs of a compiler and the directories that it searches, from its output with `-v`.
-pub(crate) fn add_compiler(compiler: &Compiler, found: &mut Dependencies) -> Option<()> {
-    let messages = compiler.verbose_messages().ok()?;
+/// Adds the programs of a compiler and the directories that it searches, from its `messages` with `-v`.
+pub(crate) fn add_compiler(
+    compiler: &Compiler,
+    messages: &str,
+    found: &mut Dependencies,
+) -> Option<()> {
+    if compiler.preprocessor.iter().any(|option| project::has_hidden_input(option)) {
+        return None;
+    }
     let (before, list) = messages.split_once("#include \"...\" search starts here:")?;
     let list = list.split_once("End of search list.")?.0;
     let ignored = before.lines().filter(|line| line.starts_with("ignoring "));

@@ -316,7 +316,9 @@ impl Session {
         let checks = ledger.checks.clone();
         *self.monitor.ledger() = Some(ledger);
         if let Some(cache) = &args.input.cache {
-            let earlier = cache.record(input, &self.config);
+            // A project keeps the result of a proof for good, so each open check must have had all the time.
+            let earlier =
+                cache.record(input, &self.config).filter(|it| !args.describe || it.is_complete());
             let increment = Increment::new(program, &checks, self.config.time_cpu, earlier);
             self.increment.get_or_init(|| Arc::new(increment));
         }
@@ -411,7 +413,8 @@ impl Session {
             self.begin_phase(Phase::Validation, "checking for vacuity");
             vacuity::check(self, program, &mut summary)?;
         }
-        summary.notes.extend(self.increment.get().and_then(|it| it.note()).map(String::from));
+        summary.resumption = self.increment.get().and_then(|it| it.note()).map(String::from);
+        summary.notes.extend(summary.resumption.clone());
         if let Some(check) = self.self_check.get() {
             let Tested { passes, invariants, runs, states } = check.tested();
             summary.notes.push(format!(
@@ -458,6 +461,7 @@ impl Session {
         if let (Some(cache), Some(increment)) = (&self.args.input.cache, self.increment.get())
             && !is_cut_short
             && let Some(record) = increment.record(
+                &ledger.program,
                 &ledger.checks,
                 |id| &*ledger.outcomes[&id],
                 &ledger.alarms,

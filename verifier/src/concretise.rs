@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Counterexample concretisation: executes the original program on the inputs of a counterexample
-//! that was found in a slice or in a CFA with loop summaries.
+//! that was found in a slice, in a CFA with loop summaries, or in an earlier version.
 //!
 //! Inputs are matched by their source and consumed in order. For a slice the source is the edge;
 //! otherwise it is the input function or the uninitialised variable. Missing inputs are 0. Only an
@@ -12,7 +12,9 @@ use std::rc::Rc;
 use cfa::{EdgeId, HavocOrigin, IntTy, NodeId, Op, Program};
 use cfa_interp::{Code, End, InputRequest, Inputs, Interpreter, Setup, Storage};
 use cfa_interp::{PossibleViolation, replay};
+use cfa_outline::Name;
 use cpa_core::{Counterexample, Cx, Stop};
+use serde::{Deserialize, Serialize};
 
 /// The memory limit of the execution, in bytes.
 const MAX_BYTES: usize = 1 << 30;
@@ -83,9 +85,7 @@ impl Concretisation<'_> {
             memory: BTreeMap::new(),
             asked: Vec::new(),
         };
-        let listed = run.inputs.iter().map(|(step, value)| (run.steps[*step].edge(), *value));
-        let rest = run.rest.iter().flat_map(|rest| rest.inputs.iter().copied());
-        for (edge, value) in listed.chain(rest) {
+        for (edge, value) in inputs(run) {
             if let Some(source) = source_in_cex(edge) {
                 vector.values.entry(source).or_default().push_back(value);
             }
@@ -95,20 +95,78 @@ impl Concretisation<'_> {
                 vector.memory.insert(addr, *byte);
             }
         }
-        let memory = vector.memory.clone();
+        vector.execute(cx, to, targets, exact)
+    }
+}
+
+/// The inputs of a counterexample in order, each with the edge that reads it.
+fn inputs(run: &Counterexample) -> impl Iterator<Item = (EdgeId, i128)> {
+    let listed = run.inputs.iter().map(|(step, value)| (run.steps[*step].edge(), *value));
+    listed.chain(run.rest.iter().flat_map(|rest| rest.inputs.iter().copied()))
+}
+
+/// The inputs of a counterexample, to be tried on a later version of its program.
+#[derive(Serialize, Deserialize)]
+pub(crate) struct SavedRun {
+    values: BTreeMap<Name, VecDeque<i128>>,
+    memory: BTreeMap<u64, u8>,
+}
+
+impl SavedRun {
+    pub(crate) fn of(program: &Program, run: &Counterexample) -> Self {
+        let mut values = BTreeMap::<Name, VecDeque<i128>>::new();
+        for (edge, value) in inputs(run) {
+            values.entry(Self::source(program, edge)).or_default().push_back(value);
+        }
+        Self { values, memory: run.memory.clone() }
+    }
+
+    /// What an edge that reads an input has in common with its counterpart in another version.
+    fn source(program: &Program, edge: EdgeId) -> Name {
+        let edge = program.edge(edge);
+        let variable = edge.op.written().map(|var| program.var(var)).filter(|var| !var.temporary);
+        let function = &program.func(program.node(edge.src).func).name;
+        Name::of((function, program.text(edge.span), variable.map(|var| &var.name)))
+    }
+
+    /// A replayed counterexample, if the inputs lead to one of some targets in a short execution.
+    pub(crate) fn tried_on(
+        self,
+        cx: &Cx,
+        program: &Program,
+        targets: &BTreeSet<NodeId>,
+    ) -> Option<Counterexample> {
+        let Self { values, memory } = self;
+        let source_in_original = |edge| Some(Self::source(program, edge));
+        let vector = TestVector { source_in_original, values, memory, asked: Vec::new() };
+        let run = vector.execute(cx, program, targets, false).ok()??;
+        replay(program, &run, run.end(program)).is_ok().then_some(run)
+    }
+}
+
+impl<S: Ord, F: Fn(EdgeId) -> Option<S>> TestVector<S, F> {
+    /// The execution with these inputs, if it ends at a target. It gets more time if it is to be `exact`.
+    fn execute(
+        mut self,
+        cx: &Cx,
+        to: &Program,
+        targets: &BTreeSet<NodeId>,
+        exact: bool,
+    ) -> Result<Option<Counterexample>, Stop> {
+        let memory = self.memory.clone();
         let setup = Setup { chooses_unmodelled: true, ..Setup::new(targets, Storage::Inputs) };
         let Ok(code) = Code::new(to, &setup) else { return Ok(None) };
         let mut machine = Interpreter::new(Rc::new(code), MAX_BYTES);
         let mut end = None;
         for _ in 0..if exact { LONG_RUN } else { SHORT_RUN } {
             cx.check()?;
-            end = machine.run(&mut vector, BATCH);
+            end = machine.run(&mut self, BATCH);
             if end.is_some() {
                 break;
             }
         }
         let Some(End::Target(target)) = end else { return Ok(None) };
-        cfa_interp::counterexample(cx, to, target, &vector.asked, memory, MAX_BYTES, u64::MAX)
+        cfa_interp::counterexample(cx, to, target, &self.asked, memory, MAX_BYTES, u64::MAX)
     }
 }
 

@@ -2,14 +2,14 @@
 //! Incremental analysis: a run on an edited program resumes from the [`Record`] of an earlier one.
 //!
 //! Its heap passes start from the recorded fixpoints, and it ends as soon as it has decided all that the
-//! earlier run has decided. It takes over no proof and no violation, so a record cannot make a result wrong.
+//! earlier run has decided. It takes over no proof, and of a violation only the inputs, so a record cannot make a result wrong.
 //!
 //! It may leave a check open that a run from nothing decides: the invariants of the earlier version still
-//! count as possible, and the checks that were open then get a short search at most. So a run does not resume
+//! count as possible, and the checks that were open then get only a short search. So a run does not resume
 //! after the edit of a function in which the analysis had lost what an open check needs.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use algo_absint::PassResult;
@@ -20,9 +20,12 @@ use cpa_heap::{FixpointStore, SavedFixpoint};
 use serde::{Deserialize, Serialize};
 
 use crate::Alarm;
+use crate::concretise::SavedRun;
 
 /// A run does not resume if more functions were edited or added, as by the change of a structure.
 const MAX_EDITED_FUNCTIONS: usize = 8;
+/// The most counterexamples in a record. Each costs a compilation of the program for the interpreter.
+const MAX_VIOLATIONS: usize = 16;
 
 /// What a run from nothing leaves for the runs on later versions of its program. It means something only
 /// to the same build.
@@ -35,6 +38,7 @@ pub struct Record {
     /// The number of its passes that have ended.
     passes: usize,
     decided: BTreeSet<Name>,
+    violations: Vec<SavedRun>,
     open: BTreeSet<Name>,
     /// The functions that have those.
     unsettled: BTreeSet<FuncId>,
@@ -43,6 +47,11 @@ pub struct Record {
 }
 
 impl Record {
+    /// Whether the run has decided all checks. One that resumes from it then sets none aside.
+    pub fn is_complete(&self) -> bool {
+        self.open.is_empty()
+    }
+
     /// Why a run after an edit must start from nothing, if so.
     fn obstacle(
         &self,
@@ -50,8 +59,11 @@ impl Record {
         edit: &Correspondence,
         time_limit: Option<Duration>,
     ) -> Option<String> {
+        if program.options.unwinding != cfa::Unwinding::default() {
+            return Some("no cached run shortens the search within an unwinding bound".into());
+        }
         let unlimited = |limit: Option<Duration>| limit.unwrap_or(Duration::MAX);
-        if !self.open.is_empty() && unlimited(time_limit) > unlimited(self.time_limit) {
+        if !self.is_complete() && unlimited(time_limit) > unlimited(self.time_limit) {
             return Some("the cached run had less time".into());
         }
         let edited = edit.edited_functions().filter(|&func| is_users(program, func)).count();
@@ -61,7 +73,7 @@ impl Record {
         let mut blamed = self.blamed.iter().filter_map(|&func| edit.function(func));
         let func = blamed.find(|&func| !edit.is_unchanged(func))?;
         let name = &program.func(func).name;
-        Some(format!("'{name}' has changed, where the cached run had lost what open checks need"))
+        Some(format!("'{name}' was edited, which may mend open checks elsewhere"))
     }
 }
 
@@ -76,12 +88,19 @@ pub(crate) struct Expectations {
     /// Those that were open, and the new ones in edited functions that had such checks. The run does not wait
     /// for them.
     pub(crate) open: BTreeSet<CheckId>,
-    /// Those of them in edited functions. They get a short search at the end.
-    pub(crate) edited: BTreeSet<CheckId>,
-    /// The targets of the others.
+    /// The targets of those of them that are not in edited functions.
     pub(crate) ignored: BTreeSet<NodeId>,
     /// The number of passes that had ended. They are repeated before any search.
     pub(crate) passes: usize,
+    /// The inputs of the earlier violations that no stage has tried yet.
+    violations: Mutex<Vec<SavedRun>>,
+}
+
+impl Expectations {
+    /// Takes one of those inputs.
+    pub(crate) fn next_violation(&self) -> Option<SavedRun> {
+        self.violations.lock().ok()?.pop()
+    }
 }
 
 /// The part of one run that concerns earlier and later ones.
@@ -143,15 +162,15 @@ impl Increment {
                 && !earlier.decided.contains(name)
             {
                 expectations.open.insert(check.id);
-                expectations.edited.insert(check.id);
             } else if earlier.open.contains(name) {
                 expectations.open.insert(check.id);
                 expectations.ignored.extend(&check.targets);
             }
         }
+        expectations.violations = Mutex::new(earlier.violations);
         let mut note = "the analysis has resumed from the cached run".to_owned();
         if !expectations.open.is_empty() {
-            note += ", and has spent little or no time on the checks that were open then; a \
+            note += ", and has made only a short search for the checks that were open then; a \
                      run with a longer --timelimit, or without --cache, starts from nothing";
         }
         self.store = Arc::new(FixpointStore::of_earlier(program, edit, earlier.fixpoints));
@@ -167,6 +186,7 @@ impl Increment {
     /// facts. There is none if it has resumed, so that what one edit has made possible does not outlive it.
     pub fn record<'o>(
         &self,
+        program: &Program,
         checks: &[Check],
         outcome: impl Fn(CheckId) -> &'o Outcome,
         alarms: &BTreeMap<CheckId, Alarm>,
@@ -175,18 +195,24 @@ impl Increment {
         if self.expectations.is_some() {
             return None;
         }
-        let (decided, open, unsettled, blamed) = Default::default();
+        let (decided, violations, open, unsettled, blamed) = Default::default();
         let mut record = Record {
             outline: self.outline.clone(),
             fixpoints: self.store.fixpoints(),
             time_limit: self.time_limit,
             passes: facts.results::<PassResult>().count(),
             decided,
+            violations,
             open,
             unsettled,
             blamed,
         };
         for (check, &name) in checks.iter().zip(&self.names) {
+            if let Verdict::False(run) = outcome(check.id).verdict()
+                && record.violations.len() < MAX_VIOLATIONS
+            {
+                record.violations.push(SavedRun::of(program, run));
+            }
             // A blocked check has a proof.
             if let Verdict::True | Verdict::False(_) | Verdict::Unknown(Reason::Blocked(_)) =
                 outcome(check.id).verdict()

@@ -28,8 +28,8 @@ use crate::{Activity, Alarm, AlarmCause, Error, SearchReport};
 const MAX_TIME: Duration = Duration::from_secs(600);
 /// The part of the time within which a run that resumes may repeat the passes of the earlier one.
 const SHARE_OF_REPETITION: f64 = 0.7;
-/// The part of the remaining time for the checks of edited functions that an earlier run has left open.
-const SHARE_OF_EDIT: f64 = 0.05;
+/// The part of the remaining time for the checks that an earlier run has left open.
+const SHARE_OF_SET_ASIDE: f64 = 0.05;
 /// The time that it takes to slice a program and to start all stages on it.
 struct SetUp {
     /// It is no concern up to this many edges.
@@ -111,8 +111,10 @@ impl Run<'_> {
             (whole.mul_f64(opening.search) + handover).min(limit.mul_f64(MAX_GUARANTEE))
         });
         self.repeat_passes(cx, opening)?;
+        // A run that has left checks open has taken all turns, so further passes would only take the search's time.
+        let has_all_passes = !self.set_aside.is_empty() && self.completed_passes() > 0;
         for turn in opening.turns(features) {
-            if self.has_read_all_passes(opening) || self.is_finished() {
+            if has_all_passes || self.has_read_all_passes(opening) || self.is_finished() {
                 break;
             }
             let left = cx.remaining().unwrap_or(Duration::MAX);
@@ -155,21 +157,30 @@ impl Run<'_> {
         }
         self.passes.awaited = 0;
         self.search_pending(cx, opening)?;
-        self.search_edited(cx, opening)
+        self.search_set_aside(cx, opening)
     }
 
-    /// In a run that resumes, searches the checks of edited functions that were open before, and gives
-    /// all that it has set aside their reason.
-    fn search_edited(&mut self, cx: &Cx, opening: &Opening) -> Result<(), Error> {
-        let Some(expectations) = self.expectations() else { return Ok(()) };
-        if self.pending().is_empty() {
-            self.set_aside = &expectations.open - &expectations.edited;
-            let left = cx.remaining().unwrap_or(Duration::MAX).min(MAX_TIME);
-            self.search_pending(&cx.share(left.mul_f64(SHARE_OF_EDIT)), opening)?;
+    /// In a run that resumes, gives the checks that it has set aside a short search. An edit anywhere may have
+    /// made one of them fail.
+    fn search_set_aside(&mut self, cx: &Cx, opening: &Opening) -> Result<(), Error> {
+        let set_aside = std::mem::take(&mut self.set_aside);
+        if set_aside.is_empty() {
+            return Ok(());
         }
-        let left_open = self.decisions.open().filter(|check| expectations.open.contains(&check.id));
-        let stop = Stop::GaveUp("the cached run has not decided it either".into());
-        self.decisions.report(&Vec::from_iter(left_open), &Outcome::unknown(Reason::Stopped(stop)));
+        let left = cx.remaining().unwrap_or(Duration::MAX).min(MAX_TIME);
+        self.search_pending(&cx.share(left.mul_f64(SHARE_OF_SET_ASIDE)), opening)?;
+        let is_cut_short = |check: &&Check| {
+            let verdict = self.decisions.outcomes[&check.id].verdict();
+            set_aside.contains(&check.id)
+                && matches!(
+                    verdict,
+                    Verdict::Unknown(Reason::Skipped | Reason::Stopped(Stop::Timeout))
+                )
+        };
+        let cut_short = Vec::from_iter(self.decisions.open().filter(is_cut_short));
+        let stop =
+            Stop::GaveUp("a run that resumes from the cache makes only a short search".into());
+        self.decisions.report(&cut_short, &Outcome::unknown(Reason::Stopped(stop)));
         Ok(())
     }
 

@@ -74,7 +74,7 @@ pub(crate) struct Run<'a> {
     /// The first possible violation of each check that has one.
     pub(crate) possible: BTreeMap<CheckId, Arc<PossibleViolation>>,
     pub(crate) outlook: Outlook,
-    /// The checks that get no search, since the run from which this one resumes has left them open.
+    /// The checks that get only a short search at the end, since the run from which this one resumes has left them open.
     pub(crate) set_aside: BTreeSet<CheckId>,
 }
 

@@ -126,7 +126,7 @@ fn an_edit_where_knowledge_was_lost_starts_from_nothing() {
 
     edit(root, "a.c", "= getpgrp()", "= getpgrp() & 3");
     let mended = run(root, "60s");
-    assert!(mended.note.contains("from nothing: 'set' has changed"), "{mended:?}");
+    assert!(mended.note.contains("from nothing: 'set' was edited"), "{mended:?}");
     assert!(mended.open.is_empty());
 }
 
@@ -141,4 +141,59 @@ fn a_unit_is_preprocessed_again_only_after_a_change() {
     assert_eq!([calls(), calls()], [1, 1]);
     edit(root, "sizes.h", "4", "5");
     assert_eq!([calls(), calls()], [2, 2]);
+}
+
+#[test]
+fn an_open_check_is_searched_again_after_an_edit_of_its_caller() {
+    let folder = create();
+    let root = folder.path();
+    edit(
+        root,
+        "a.c",
+        "unknown(void) { return 100 / (getpgrp() - 1)",
+        "unknown(int x) { return 100 / (x - 1)",
+    );
+    edit(root, "a.c", "unknown()", "unknown(getpgrp())");
+    assert_eq!(run(root, "60s").open, [13]);
+    edit(root, "a.c", "unknown(getpgrp())", "unknown(1)");
+    assert_eq!(run(root, "60s").violated, [13]);
+}
+
+#[test]
+fn the_options_that_a_wrapper_adds_count() {
+    let folder = create();
+    let root = folder.path();
+    edit(root, "counting-cc", "exec cc", "exec cc $(cat options)");
+    edit(root, "sizes.h", "4", "OPTION");
+    for (options, violated) in [("-DOPTION=4", vec![]), ("-DOPTION=3", vec![11])] {
+        fs::write(root.join("options"), options).unwrap();
+        assert_eq!(run(root, "60s").violated, violated);
+    }
+}
+
+#[test]
+fn the_inputs_of_a_violation_are_tried_again() {
+    let folder = create();
+    let root = folder.path();
+    edit(root, "a.c", "(getpgrp() - 1)", "(nondet_int() * 2654435761u != 305419896u)");
+    assert_eq!(run(root, "60s").violated, [13]);
+    edit(root, "a.c", "void push(void) {", "int pushes; void push(void) { pushes = 1;");
+    let mut command = Command::new(env!("CARGO_BIN_EXE_cpa-verify"));
+    command.args([
+        "a.c",
+        "--64",
+        "--cache",
+        "cache",
+        "--cc",
+        "./counting-cc",
+        "--timelimit",
+        "60s",
+    ]);
+    let output =
+        command.args(["--cores", "1", "--stop-on-fail"]).current_dir(root).output().unwrap();
+    let printed = String::from_utf8(output.stdout).unwrap();
+    assert!(
+        printed.contains("has resumed") && printed.contains("Found by: execution"),
+        "{printed}"
+    );
 }

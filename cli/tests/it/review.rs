@@ -42,6 +42,15 @@ fn a_defect_that_moves_to_a_line_with_the_same_text_is_new() {
 }
 
 #[test]
+fn what_a_certain_fault_blocks_is_only_counted() {
+    let lines =
+        |index| program(&[index, "sum ^= a[i];", "sum ^= b[input() & 3];", "sum ^= a[sum & 3];"]);
+    let (code, printed) = change(&lines("i = 3;"), &lines("i = 4;"));
+    assert!(code == Some(10) && printed.contains("1 line is new or worse"), "{printed}");
+    assert!(printed.contains("Further checks that are now blocked"), "{printed}");
+}
+
+#[test]
 fn a_static_local_may_be_renamed() {
     let text = program(&["static int table[4];", "sum ^= table[i];"]);
     assert_eq!(change(&text, &text.replace("table", "entries")).0, Some(0));

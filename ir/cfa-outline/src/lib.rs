@@ -33,7 +33,8 @@ use serde::{Deserialize, Serialize};
 pub struct Name(u64);
 
 impl Name {
-    fn of(description: impl Hash) -> Self {
+    /// The name that all entities with a description share.
+    pub fn of(description: impl Hash) -> Self {
         let mut hasher = DefaultHasher::new();
         description.hash(&mut hasher);
         Self(hasher.finish())

@@ -42,7 +42,7 @@ pub struct Body {
 }
 
 /// The parts of the file system that decide the output of a command.
-#[derive(Clone, Serialize, Deserialize, Default, Debug)]
+#[derive(Serialize, Deserialize, Default, Debug)]
 pub struct Dependencies {
     /// The files that it has read.
     pub files: BTreeSet<String>,

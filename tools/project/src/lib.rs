@@ -60,7 +60,7 @@ pub use crate::interruption::Interruption;
 pub use crate::litani::{LITANI_OPTION, run_litani_job};
 use crate::outcome::{Outcome, Verdict};
 use crate::runner::{NOT_RUN, Runner};
-pub use crate::snapshot::Digests;
+pub use crate::snapshot::{Digests, has_hidden_input};
 
 /// Runs the proofs of a project file in parallel.
 ///

@@ -23,6 +23,17 @@ const COARSE_TICK: Duration = Duration::from_secs(2);
 /// Macros whose values no file determines.
 const CLOCK_MACROS: [&str; 3] = ["__DATE__", "__TIME__", "__TIMESTAMP__"];
 
+/// Whether an option of the preprocessor may define a macro that reads the clock or tests for a file.
+pub fn has_hidden_input(option: &str) -> bool {
+    CLOCK_MACROS.iter().chain(&["__has_include", "__has_embed"]).any(|name| option.contains(name))
+}
+
+/// Whether a text may have `#pragma once`.
+fn has_pragma_once(text: &str) -> bool {
+    text.contains("once")
+        && text.lines().any(|line| line.contains("ragma") && line.contains("once"))
+}
+
 /// The digests of files, each of which is read once. That of an absent file is empty.
 #[derive(Default)]
 pub struct Digests(Mutex<HashMap<PathBuf, String>>);
@@ -33,7 +44,13 @@ impl Digests {
         if let Some(found) = known.get(path) {
             return found.clone();
         }
-        let found = fs::read(path).map(|bytes| report::witness::file_hash(&bytes));
+        let found = fs::read(path).map(|bytes| {
+            // gcc takes two such files for one if they have the same contents and the same time.
+            let has_identity = has_pragma_once(&String::from_utf8_lossy(&bytes));
+            let time =
+                fs::metadata(path).ok().filter(|_| has_identity).map(|status| status.mtime());
+            format!("{} {time:?}", report::witness::file_hash(&bytes))
+        });
         known.entry(path.into()).or_insert(found.unwrap_or_default()).clone()
     }
 }
@@ -100,12 +117,14 @@ impl Dependencies {
     /// Adds the headers that the preprocessor may have looked for while reading the files. Returns
     /// `None` if its output may depend on anything else.
     pub fn with_headers(mut self, directory: &Path) -> Option<Self> {
+        let (mut has_computed_include, mut has_once) = (false, false);
         for file in &self.files {
             let bytes = fs::read(directory.join(file)).ok()?;
             let text = spliced(&String::from_utf8_lossy(&bytes));
             if CLOCK_MACROS.iter().any(|name| text.contains(name)) {
                 return None;
             }
+            has_once |= has_pragma_once(&text);
             let parent = Path::new(file).parent()?;
             // What looks like a comment may be a part of a literal, so both readings count.
             let uncommented = without_comments(&text);
@@ -118,11 +137,16 @@ impl Dependencies {
                         self.candidates.insert(parent.join(name).to_str()?.into());
                     }
                     Reference::ComputedInclude => {
-                        _ = self.directories.insert(parent.to_str()?.into())
+                        has_computed_include = true;
+                        self.directories.insert(parent.to_str()?.into());
                     }
                     Reference::Unknown => return None,
                 }
             }
+        }
+        // A file that is skipped leaves no line marker, so its name would not be known.
+        if has_computed_include && has_once {
+            return None;
         }
         // These include the names that macros or options have given.
         for (file, searched) in
@@ -196,6 +220,10 @@ fn references(line: &str) -> Vec<Reference<'_>> {
         "embed" => vec![literal(operand).unwrap_or(Reference::Unknown)],
         // The fallback for compilers that lack the operator.
         "define" if operand.trim_start().starts_with("__has_") => return Vec::new(),
+        // A condition has no use for a string but to test for a file, however it spells the operator.
+        "if" | "elif" if !line.contains("__has_include") => {
+            operand.split('"').skip(1).step_by(2).map(Reference::Quoted).collect()
+        }
         _ => Vec::new(),
     };
     if !line.contains("__has_") {
@@ -229,6 +257,7 @@ mod tests {
             references("#if defined __has_include && __has_include (\"c.h\")"),
             [Reference::Quoted("c.h")]
         );
+        assert_eq!(references("#if JOIN(__has_, include)(\"d.h\")"), [Reference::Quoted("d.h")]);
         assert_eq!(references("#define HAS(x) __has_include(x)"), [Reference::Unknown]);
         assert_eq!(references("#define HAS __has_include"), [Reference::Unknown]);
         assert_eq!(references("#define __has_include(x) 0"), []);

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use baseline::{Baseline, Finding, Severity};
 use cpa_core::CheckId;
 
-use crate::checks::CheckResult;
+use crate::checks::{CheckResult, Status};
 use crate::summary::Summary;
 use crate::verdict::VerdictLine;
 
@@ -15,6 +15,8 @@ use crate::verdict::VerdictLine;
 pub struct Change {
     /// The checks that are new or worse.
     pub worse: BTreeSet<CheckId>,
+    /// The number of further checks that are now blocked, if some of those can be the reason.
+    pub blocked: usize,
     /// The greatest severity among them, or that of a run which fails anew without a check that says why.
     pub severity: Option<Severity>,
     /// The findings of the baseline that the run does not have.
@@ -49,8 +51,16 @@ impl Summary {
         let (checks, findings): (Vec<_>, Vec<_>) = self.findings().into_iter().unzip();
         let comparison = baseline.compare(&findings);
         let worse = (0..findings.len()).filter(|&at| comparison.is_worse[at]);
+        let all = BTreeSet::from_iter(worse.clone().filter_map(|at| checks[at]));
+        let is_blocked = |check: &CheckResult| matches!(check.status, Status::Blocked(_));
+        let causes =
+            self.checks.iter().filter(|check| all.contains(&check.id) && !is_blocked(check));
+        let causes = BTreeSet::from_iter(causes.map(|check| check.id));
+        // One certain fault blocks all that follows it, and would be lost among that.
+        let (shown, total) = (if causes.is_empty() { all.clone() } else { causes }, all.len());
         self.change = Some(Change {
-            worse: worse.clone().filter_map(|at| checks[at]).collect(),
+            blocked: total - shown.len(),
+            worse: shown,
             severity: worse.map(|at| findings[at].severity).max(),
             obsolete: comparison.obsolete,
         });

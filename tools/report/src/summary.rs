@@ -37,6 +37,8 @@ pub struct Summary {
     pub found_by: Option<String>,
     /// Notes on how the configuration was applied.
     pub notes: Vec<String>,
+    /// The one of those that says what was used of a cached run. A review shows it too.
+    pub resumption: Option<String>,
     /// The assumptions under which the verdict holds.
     pub assumptions: Vec<String>,
     /// The contracts that are enforced, or that replace calls.

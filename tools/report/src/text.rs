@@ -91,11 +91,15 @@ impl Summary {
         let (review, mut lines) = (Review::new(&worse.checks), worse.diagnostics(style));
         if !style.quiet {
             lines.extend(review.open_lines(style));
+            if change.blocked > 0 {
+                lines.push(format!("Further checks that are now blocked: {}", change.blocked));
+            }
             let limit = if style.lists_open() { usize::MAX } else { MAX_LINES };
             let obsolete = baseline::describe_obsolete(&change.obsolete, limit);
             let gap = (!obsolete.is_empty()).then(String::new);
             lines.extend(obsolete.into_iter().chain(gap));
         }
+        lines.extend(self.resumption.iter().map(|note| format!("Note: {note}")));
         lines.push(match (review.total().checked, &self.reason) {
             (0, Some(reason)) if change.severity.is_some() => {
                 format!("Worse than the baseline: {reason}")

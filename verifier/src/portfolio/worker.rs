@@ -13,14 +13,15 @@ use std::time::{Duration, Instant};
 use algo_absint::Wanted;
 use cfa::Program;
 use cpa_core::{
-    Budget, CancelToken, Convergence, Counterexample, Cx, Engine, Invariants, Outcome, Progress,
-    Reason, Stop, Verdict, Workers,
+    Assurance, Budget, CancelToken, Convergence, Counterexample, Cx, Engine, Invariants, Outcome,
+    Progress, Reason, Stop, Verdict, Workers,
 };
 use invgen::SpareCore;
 use smt::solver::ThreadClock;
 
 use super::Problem;
 use super::preemption::Gate;
+use crate::config::Technique;
 use crate::resources::{Meter, RunBudget, stack_size, thread_time};
 use crate::schedule::Stage;
 use crate::{Error, StageReport, Task, Verifier};
@@ -212,7 +213,7 @@ impl Worker {
             }
         });
         let outcome = loop {
-            let outcome = engine.run(cx);
+            let outcome = self.repeat_violation(cx).unwrap_or_else(|| engine.run(cx));
             self.test_proofs(cx, &outcome)?;
             if let ControlFlow::Break(outcome) = self.publish(cx, outcome) {
                 break outcome;
@@ -236,6 +237,17 @@ impl Worker {
             cpu_time: thread_time() + self.signals.helper_time(),
         };
         Ok((report, invariants))
+    }
+
+    /// A violation with the inputs of one from an earlier run, if this is a stage that executes the program.
+    fn repeat_violation(&self, cx: &Cx) -> Option<Outcome> {
+        let increment = self.verifier.increment.as_ref();
+        let increment =
+            increment.filter(|_| self.stage.config.algorithm == Technique::Execution)?;
+        let (expectations, program) = (increment.expectations.as_ref()?, self.program());
+        let mut saved = std::iter::from_fn(|| expectations.next_violation());
+        let run = saved.find_map(|run| run.tried_on(cx, program, &self.problem.facts.open()))?;
+        Some(Outcome::conclude(Verdict::False(run), Assurance::full(), program.assumptions.clone()))
     }
 
     /// Fails if the inputs of a violation contradict a proof.
