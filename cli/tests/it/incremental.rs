@@ -79,7 +79,7 @@ fn run(root: &Path, limit: &str) -> Run {
         lines
     };
     let mut notes = result["notes"].as_array().unwrap().iter().filter_map(Value::as_str);
-    let note = notes.find(|note| note.contains("cached run")).unwrap_or_default().into();
+    let note = notes.find(|note| note.starts_with("the analysis has ")).unwrap_or_default().into();
     Run { note, open: lines("unknown"), violated: lines("violated") }
 }
 

@@ -14,10 +14,11 @@ use linear_forms::generalisation::Purpose;
 use linear_forms::numbers::Infeasible;
 use rustc_hash::FxHashMap;
 
+use crate::keys::Key;
 use crate::saved::FixpointStore;
 use crate::state::{Cell, Frame, State, Value};
 use crate::transfer::Transfer;
-use crate::units::{Key, UnitData};
+use crate::units::UnitData;
 
 /// The domain relies on an execution ending at each of these.
 const REQUIRED_CHECKS: [Fault; 9] = [

@@ -14,8 +14,9 @@ use cpa_heap_values::flags::FlagVector;
 use linear_forms::generalisation::Purpose;
 
 use crate::HeapDomain;
+use crate::keys::{Key, Passed};
 use crate::state::State;
-use crate::units::{Key, News, Passed};
+use crate::units::News;
 
 impl State {
     /// Restates a state of a fork for a heap that has absorbed it.

@@ -48,7 +48,8 @@
 //! | `unpacking`, `cursors` | how states guess, assume and check the invariants between two fields |
 //! | `checks`, `transfer`, `library` | alarms; edges; summaries of string functions |
 //! | `join` | anti-unification |
-//! | `units`, `forks`, `saved` | the entry and exit states of functions; the merge of copies of the fixpoint; its use for an edited program |
+//! | `keys`, `units` | the calls that share a unit; the entry and exit states of functions |
+//! | `forks`, `saved` | the merge of copies of the fixpoint; its use for an edited program |
 //! | `membership` | for the self-check: the meaning of states |
 
 mod blocks;
@@ -61,6 +62,7 @@ mod domain;
 mod eval;
 mod forks;
 mod join;
+mod keys;
 mod library;
 mod lifetimes;
 mod membership;

@@ -18,8 +18,8 @@ use linear_forms::form::Form;
 use serde::{Deserialize, Serialize};
 
 use crate::HeapDomain;
+use crate::keys::{Context, Key, Passed};
 use crate::state::{Provenance, State};
-use crate::units::{Context, Key, Passed};
 
 /// The summary of a unit.
 #[derive(Clone, Serialize, Deserialize)]

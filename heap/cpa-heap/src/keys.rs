@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Which calls of a function share a unit.
+
+use cfa::{EdgeId, FuncId, Scope, VarId};
+use cpa_core::domain::Unit;
+use cpa_heap_values::flags::Flags;
+use cpa_heap_values::targets::{Class, Place};
+use serde::{Deserialize, Serialize};
+
+use crate::HeapDomain;
+use crate::state::{State, Value};
+use crate::units::UnitData;
+
+/// The most edges of all units of a function but one, which serves the other calls.
+const MAX_CLONED_EDGES: usize = 600;
+/// The same for a call that passes a temporary object, as one with variable arguments does. A join of
+/// those would lose their types.
+const MAX_VARIADIC_EDGES: usize = 40_000;
+/// The most edges of a function whose calls are told apart by null pointers.
+const MAX_NULL_CONTEXT_EDGES: usize = 100;
+
+/// What tells the calls of a function apart about one argument.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) enum Passed {
+    /// A declared object that may change, or an allocated structure of one class; and for a member of
+    /// one, its offset.
+    Object(Class, Option<i128>),
+    /// A pointer that may be null, for this parameter.
+    Null(VarId),
+}
+
+pub(crate) type Context = smallvec::SmallVec<[Passed; 4]>;
+
+/// What tells a unit from all others.
+#[derive(Clone, Default, PartialEq, Eq, Hash, Serialize, Deserialize)]
+pub(crate) enum Key {
+    /// The start of the program.
+    #[default]
+    Start,
+    /// A function, for the calls that have a context.
+    Function { func: FuncId, context: Context },
+    /// A library model, for one call by the user in the unit `owner`.
+    Model { func: FuncId, call: EdgeId, owner: Unit },
+}
+
+impl Key {
+    pub(crate) fn func(&self) -> Option<FuncId> {
+        match *self {
+            Self::Start => None,
+            Self::Function { func, .. } | Self::Model { func, .. } => Some(func),
+        }
+    }
+}
+
+impl HeapDomain {
+    /// The unit for an entry state. The calls of a function get one for each combination of
+    /// objects that they pass, so `grow(&line, &line_size)` and `grow(&name, &name_size)` stay apart.
+    pub(crate) fn unit_of(&mut self, func: FuncId, entry: &State) -> Unit {
+        let (heap, size) = (&self.heap, self.heap.tables.sizes[func.index()]);
+        let passed = |&(param, value): &(VarId, Value)| {
+            if !heap.tables.manages_objects.contains(func.index()) {
+                let class = entry.object(value.object?).declared?;
+                return (!heap.class(class).is_fixed).then_some(Passed::Object(class, None));
+            }
+            if size <= MAX_NULL_CONTEXT_EDGES
+                && heap.tables.is_pointer[param.index()]
+                && entry.pointer_flags(&value).contains(Flags::ZERO)
+            {
+                return Some(Passed::Null(param));
+            }
+            let object = entry.object(value.object?);
+            let is_structure =
+                |&class: &Class| object.room.as_constant().is_some() && heap.is_ownable(class);
+            let class =
+                object.declared.or(heap.sets.only_class(object.targets).filter(is_structure))?;
+            let offset = object.before.plus(1, &value.form).and_then(|offset| offset.as_constant());
+            // One that breaks a relation would otherwise break those of the others too.
+            let is_member = |&offset: &i128| {
+                let place = Place::scalar(class, offset as i64, (heap.word.bits / 8).into());
+                heap.known_field(place).is_some_and(|field| !heap.field(field).relations.is_empty())
+            };
+            (!heap.class(class).is_fixed).then_some(Passed::Object(class, offset.filter(is_member)))
+        };
+        let is_parameter =
+            |entry: &&(VarId, Value)| heap.module().vars[entry.0.index()].scope != Scope::Global;
+        let context =
+            Context::from_iter(entry.frame().iter().filter(is_parameter).filter_map(passed));
+        let is_temporary = |&passed: &Passed| {
+            let Passed::Object(class, _) = passed else { return false };
+            let object = self.heap.class(class).declared();
+            let object = object.map(|object| &self.heap.module().objects[object.index()]);
+            object.is_some_and(|object| object.scope != Scope::Global && object.visible.is_none())
+        };
+        let has_temporary = context.iter().any(is_temporary);
+        let most = if has_temporary { MAX_VARIADIC_EDGES } else { MAX_CLONED_EDGES };
+        let key = Key::Function { func, context };
+        let known = self.contexts.get(&func).copied().unwrap_or(0);
+        if !self.by_key.contains_key(&key) && (known + 1) * size > most {
+            return self.unit_with(Key::Function { func, context: Context::new() });
+        }
+        self.unit_with(key)
+    }
+
+    /// The unit with a key, which is added if it is new.
+    pub(crate) fn unit_with(&mut self, key: Key) -> Unit {
+        if let Some(&known) = self.by_key.get(&key) {
+            return known;
+        }
+        let unit = Unit::new(self.units.len());
+        if let Key::Function { func, .. } = key {
+            *self.contexts.entry(func).or_default() += 1;
+        }
+        self.by_key.insert(key.clone(), unit);
+        self.units.push(UnitData { key, ..UnitData::default() });
+        self.heap.add_unit();
+        unit
+    }
+}
