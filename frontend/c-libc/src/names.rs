@@ -131,6 +131,9 @@ pub fn inspects_string(model: &str) -> bool {
 /// The model that runs the handler of a signal that arrives.
 pub const DELIVER_SIGNAL: &str = "__deliver_signal";
 
+/// The model that blocks signals for the duration of a handler, and afterwards restores the earlier mask.
+pub const MASK_FOR_HANDLER: &str = "__mask_for_handler";
+
 /// The model that runs the handler of `SIGABRT`, before `abort` ends the process.
 pub const HANDLE_ABORT: &str = "__handle_abort";
 

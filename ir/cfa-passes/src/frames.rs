@@ -5,8 +5,14 @@
 //! allocated when it began. Addresses grow in the reference placement, so the objects above that one
 //! are newer than the frame, and may be written. For that, all locals in memory are allocated dynamically.
 
+use std::ops::Range;
+
+use cfa::builder::Adjacency;
 use cfa::objects::Query;
-use cfa::{AllocKind, BinOp, CmpOp, ExprId, Module, Op, RegionId, Scope, VarId};
+use cfa::{
+    AllocKind, BinOp, CmpOp, ExprId, ExprKind, Module, NodeId, ObjectId, Op, RegionId, Scope, VarId,
+};
+use itertools::Itertools;
 
 use crate::builder::Builder;
 use crate::iteration::Plans;
@@ -50,6 +56,8 @@ pub enum FrameKind {
 pub struct Frame {
     /// What it belongs to.
     pub kind: FrameKind,
+    /// For a loop, the node from which the targets get any values that satisfy the invariant.
+    pub havoc: Option<NodeId>,
     /// The index of the edge after which it is the current one.
     pub begin: usize,
     /// The indices of the edges after which the one before is current again.
@@ -124,13 +132,22 @@ pub(crate) fn instrument(module: &mut Module, annotations: &mut Annotations, sit
     let counts = frames.frames.iter().map(|frame| frame.permits.len());
     let slots = Slots::new(module, &frames, counts.fold(plans.most_targets(contracts), usize::max));
     plans.apply(module, contracts, &slots, &mut frames, sites);
+    let always_permitted = AlwaysPermitted::of(module, &frames.frames);
+    // A handler must see neither targets that violate their invariant, nor one half of a frame.
+    let atomic = &mut annotations.interrupts.atomic;
     // Where one edge ends several frames, the code that is inserted last runs first.
     for frame in &frames.frames {
         let mut restoring = Vec::new();
-        Builder::after(module, frame.begin, |code| restoring = slots.begin(code, frame));
+        Builder::after(module, frame.begin, |code| {
+            let first = frame.havoc.unwrap_or(code.current);
+            restoring = slots.begin(code, frame);
+            atomic.push([first, code.current]);
+        });
         for &end in &frame.ends {
             Builder::after(module, end, |code| {
-                restoring.iter().for_each(|op| code.emit(op.clone()))
+                let first = code.current;
+                restoring.iter().for_each(|op| code.emit(op.clone()));
+                atomic.push([first, code.current]);
             });
         }
     }
@@ -138,8 +155,78 @@ pub(crate) fn instrument(module: &mut Module, annotations: &mut Annotations, sit
         let Op::Assign { var, mut value } = module.graph.edges[edge].op else {
             unreachable!("the front end emits an assignment for each test");
         };
-        Builder::before(module, edge, |code| value = slots.is_outside(code, needed));
+        if always_permitted.includes(module, needed) {
+            value = module.exprs.truth_const(false);
+        } else {
+            Builder::before(module, edge, |code| value = slots.is_outside(code, needed));
+        }
         module.graph.edges[edge].op = Op::Assign { var, value };
+    }
+}
+
+/// Some bytes of an object with static storage.
+struct StaticBytes {
+    object: ObjectId,
+    offsets: Range<i128>,
+}
+
+impl StaticBytes {
+    /// `None` unless the address and the size are such constants.
+    fn at(module: &Module, start: ExprId, size: ExprId) -> Option<Self> {
+        let (object, offset) = module.exprs.as_address(start)?;
+        let (first, size) = (i128::from(offset), module.exprs.as_const(size)?);
+        let is_static = module.objects[object.index()].scope == Scope::Global;
+        is_static.then_some(Self { object, offsets: first..first + size })
+    }
+
+    fn includes(&self, other: &Self) -> bool {
+        self.object == other.object
+            && self.offsets.start <= other.offsets.start
+            && other.offsets.end <= self.offsets.end
+    }
+}
+
+/// For each frame, the static bytes that it certainly lists. A write to bytes that all of them list needs no
+/// test. That is so for the writes of a handler, which may run in any frame.
+struct AlwaysPermitted(Vec<Vec<StaticBytes>>);
+
+impl AlwaysPermitted {
+    fn of(module: &Module, frames: &[Frame]) -> Self {
+        let ends = module.graph.edges.iter().map(|edge| edge.dst.index());
+        let entering = Adjacency::with_items(module.graph.len(), ends.zip(0..));
+        let listed = |frame: &Frame, permit: &Permit| {
+            let value = |id| value_after(module, &entering, frame.begin, id);
+            StaticBytes::at(module, value(permit.start)?, value(permit.size?)?)
+        };
+        let of_frame =
+            |frame: &Frame| frame.permits.iter().filter_map(|it| listed(frame, it)).collect();
+        Self(frames.iter().map(of_frame).collect())
+    }
+
+    fn includes(&self, module: &Module, needed: Permit) -> bool {
+        let written = needed.size.and_then(|size| StaticBytes::at(module, needed.start, size));
+        written.is_some_and(|written| {
+            self.0.iter().all(|listed| listed.iter().any(|bytes| bytes.includes(&written)))
+        })
+    }
+}
+
+/// The constant that an expression is after an edge, if it is one or a local with one reaching definition.
+fn value_after(module: &Module, entering: &Adjacency, edge: usize, id: ExprId) -> Option<ExprId> {
+    let var = match module.exprs.get(id).kind {
+        ExprKind::Var(var) if module.vars[var.index()].scope != Scope::Global => var,
+        _ => return module.exprs.is_constant(id).then_some(id),
+    };
+    let edges = &module.graph.edges;
+    let defines = |at: usize| edges[at].op.written() == Some(var);
+    let earlier = |at: usize| {
+        let all = if defines(at) { &[] } else { entering.of(edges[at].src.index()) };
+        all.iter().map(|&at| at as usize)
+    };
+    let definitions = cfa::reachable([edge], earlier).into_iter().filter(|&at| defines(at));
+    match edges[definitions.exactly_one().ok()?].op {
+        Op::Assign { value, .. } if module.exprs.is_constant(value) => Some(value),
+        _ => None,
     }
 }
 

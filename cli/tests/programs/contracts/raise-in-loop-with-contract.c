@@ -1,6 +1,5 @@
-// expect: UNKNOWN
-// run: --timelimit 8s --apply-loop-contracts
-// output: not supported
+// expect: TRUE
+// run: --apply-loop-contracts
 #include <assert.h>
 #include <signal.h>
 static volatile sig_atomic_t hit;

@@ -227,6 +227,9 @@ static void __call_detailed(void *handler, int number) {
 
 static int __has_handler(int number) { return *__plain_handler(number) || *__detailed_handler(number); }
 
+// Called in pairs, of which the second call undoes the first. So a loop with a contract may run a handler.
+static void __mask_for_handler(unsigned long long mask) { *__blocked_signals() = mask; }
+
 // Ends the atomic operation of its caller, and runs the handler of a signal as SA_NODEFER and
 // SA_RESETHAND say. It runs with the signals in `mask` blocked too. If it leaves by `longjmp`, all
 // stay blocked. If it returns, signals are held.
@@ -234,7 +237,7 @@ static void __run_handler(int number, unsigned long long mask) {
   void *plain = *__plain_handler(number), *detailed = *__detailed_handler(number);
   unsigned flags = *__signal_flags(number);
   unsigned long long blocked = *__blocked_signals();
-  *__blocked_signals() = mask | __blocked_by(number, flags, *__handler_mask(number));
+  __mask_for_handler(mask | __blocked_by(number, flags, *__handler_mask(number)));
   if (*__handled_signals() & *__nesting_signals()) __admit_signals();
   else __hold_signals();
   if (flags & 0x80000000) *__plain_handler(number) = 0, *__detailed_handler(number) = 0;
@@ -242,7 +245,7 @@ static void __run_handler(int number, unsigned long long mask) {
   if (plain) ((void (*)(int))plain)(number);
   else if (detailed) __call_detailed(detailed, number);
   __hold_signals();
-  *__blocked_signals() = blocked;
+  __mask_for_handler(blocked);
 }
 
 // Ends the atomic operation of its caller, and delivers one of the pending signals that are not in

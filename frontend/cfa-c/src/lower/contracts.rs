@@ -22,7 +22,7 @@
 //! | `assume_contract("f", "c")`, `unsupported("what")` | an assumption; an unsupported edge |
 
 use c_expand::{Assumption, Emitter};
-use c_libc::names::{DELIVER_SIGNAL, LONGJMP, NORETURN};
+use c_libc::names::{DELIVER_SIGNAL, LONGJMP, MASK_FOR_HANDLER, NORETURN};
 use cfa::objects::{CopyShape, Query};
 use cfa::{AllocKind, ExprId, Fault, HavocOrigin, ObjectOp, Op, Operands, Role, Scope};
 use cfa_passes::{BitField, Frame, FrameKind, FrameState, FrameTest, Frames, Permit};
@@ -131,7 +131,8 @@ impl<'a> Lower<'a> {
                 let (kind, begin) = (FrameKind::Call, self.marker(range));
                 let frames = &mut self.frames(range).frames;
                 let index = frames.len();
-                frames.push(Frame { kind, begin, ends: Vec::new(), permits, unless: None });
+                let ends = Vec::new();
+                frames.push(Frame { kind, havoc: None, begin, ends, permits, unless: None });
                 self.open_contracts.frames.push(index);
             }
             ("frame_pop", []) => {
@@ -410,6 +411,11 @@ impl<'a> Lower<'a> {
     /// No contract of a caller can list a static local. Its value is arbitrary when a function is
     /// checked, but a loop would have to change it.
     pub(super) fn needs_permission(&mut self, role: Role, range: Range) -> bool {
+        // The mask is as before when the handler returns. Only `longjmp` can leave it otherwise.
+        let is_mask = self.file >= self.library && &*self.cx.name == MASK_FOR_HANDLER;
+        if is_mask && !self.libc.program.has_jump_target {
+            return false;
+        }
         let is_private = role == Role::StaticLocal;
         if is_private && self.is_in_frames(role) {
             self.refuse_in_loop("write to a static local", range);

@@ -336,10 +336,11 @@ fn cut(
     });
     let has_globals = contract.is_inferred
         && variables.iter().any(|var| module.vars[var.index()].scope == Scope::Global);
-    let mut again = None;
+    let (mut again, mut havoc) = (None, None);
     Builder::after(module, contract.havoc, |code| {
         again = is_first.map(|var| (var, code.fresh()));
         again.iter().for_each(|&(_, node)| code.flow_to(node));
+        havoc = Some(code.current);
         if has_globals {
             let is_outside = slots.forbids_variables(code);
             code.unsupported_if(is_outside, OUTSIDE_ENCLOSING_FRAME);
@@ -397,6 +398,7 @@ fn cut(
     });
     Frame {
         kind: if contract.is_inferred { FrameKind::InferredLoop } else { FrameKind::Loop },
+        havoc,
         begin: contract.begin,
         ends,
         permits: targets.iter().map(Target::permit).collect(),
