@@ -9,7 +9,7 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
 
-use cfa::{EdgeId, FuncId, NodeId, Op};
+use cfa::{EdgeId, FuncId, FunctionRole, NodeId, Op};
 use cpa_core::domain::{Interpretable, Level, Unit, Units};
 use cpa_core::{PartitionKey, Stop};
 use rustc_hash::{FxHashMap, FxHashSet};
@@ -235,6 +235,10 @@ impl<D: Interpretable> Pass<'_, D> {
         // A recursive call costs as much as any other that is not inlined.
         self.rounds.costs.insert(func, u64::MAX);
         let cost = self.cost_of_body(func, |pass, callee| {
+            // Handlers do not make an allocator any less of one.
+            if pass.cfg.func(callee).role == FunctionRole::Dispatcher {
+                return Some(0);
+            }
             let is_inlined = pass.cfg.is_model(callee) || pass.is_small(callee);
             Some(pass.inlined_cost(callee)).filter(|&cost| is_inlined && cost < u64::MAX)
         });
@@ -254,6 +258,14 @@ impl<D: Interpretable> Pass<'_, D> {
         !self.units().is_allocator(func) && self.inlined_cost(func) > MAX_INLINED_MODEL
     }
 
+    /// Whether a function itself calls one that the user has written.
+    fn calls_back(&self, func: FuncId) -> bool {
+        let is_users = |&callee: &FuncId| {
+            !self.cfg.is_model(callee) && self.cfg.func(callee).role != FunctionRole::Dispatcher
+        };
+        self.functions.calls.callees(func).iter().any(is_users)
+    }
+
     /// The states at the exit of a function, from one at its entry. The last of the calls is its own.
     pub(crate) fn exits_of_unit(
         &mut self,
@@ -270,7 +282,8 @@ impl<D: Interpretable> Pass<'_, D> {
         let is_active = self.calls.iter().filter(|edge| calls_it(edge)).count() > 1
             || self.rounds.active.last().is_some_and(|active| active.func == func);
         let is_users_call = !self.cfg.is_model(self.cfg.func_of(self.cfg.edge(call).src));
-        let has_own_unit = is_model && is_users_call && self.is_costly_model(func);
+        let has_own_unit =
+            is_model && (is_users_call || self.calls_back(func)) && self.is_costly_model(func);
         let is_inlined = is_model || self.calls.len() <= MAX_INLINING && self.is_small(func);
         if is_inlined && !is_active && !has_own_unit {
             let mut exits = self.run(self.functions.body(func), 0, vec![entry])?;

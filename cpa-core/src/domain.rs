@@ -40,7 +40,7 @@ pub use self::cfg::{Cfg, operands};
 pub use self::globals::{Globals, Lattice, Unknown};
 pub use self::product::Product;
 pub use self::query::{Bounds, Query, Question};
-pub use self::schedule::{Readers, Schedule, Takeover};
+pub use self::schedule::{AdoptedAnalyses, Readers, Schedule};
 pub use self::simple::Simple;
 pub use self::units::{Merged, ParallelUnits, Unit, Units};
 use crate::PartitionKey;

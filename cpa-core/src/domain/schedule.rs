@@ -32,12 +32,12 @@ pub struct Schedule {
 }
 
 /// The analyses that one schedule has taken over from another.
-pub struct Takeover {
+pub struct AdoptedAnalyses {
     /// By the index of each unit there, its latest analysis and what that has become, if it is one of them.
     analyses: Vec<Option<(Analysis, Analysis)>>,
 }
 
-impl Takeover {
+impl AdoptedAnalyses {
     /// Adds those of them that have read an unknown there to the readers of its counterpart.
     pub fn add_readers(&self, Readers(own): &mut Readers, Readers(theirs): &Readers) {
         for reader in theirs {
@@ -66,14 +66,14 @@ impl Schedule {
 
     /// Makes the latest analyses of some units in a `fork` the latest ones here. Each pair has the number of
     /// a unit there and here. It is then stale if it is so there, and has no reads until they are added.
-    pub fn take_over(&mut self, fork: &Self, units: &[(Unit, Unit)]) -> Takeover {
+    pub fn adopt(&mut self, fork: &Self, units: &[(Unit, Unit)]) -> AdoptedAnalyses {
         let mut analyses = vec![None; fork.counts.len()];
         for &(theirs, own) in units {
             self.counts[own.index()] += 1;
             self.stale.set(own.index(), fork.stale.contains(theirs.index()));
             analyses[theirs.index()] = Some((fork.latest(theirs), self.latest(own)));
         }
-        Takeover { analyses }
+        AdoptedAnalyses { analyses }
     }
 
     fn latest(&self, unit: Unit) -> Analysis {

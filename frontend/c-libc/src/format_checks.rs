@@ -11,7 +11,7 @@ use c_formats::Literal;
 use c_sema::types::{Type, int};
 use c_syntax::ast::{Expr, ExprRef};
 use c_syntax::strings;
-use cfa::objects::Check;
+use cfa::objects::{Check, Query};
 use cfa::{BinOp, ExprId, Fault, IntTy, MachineModel, Op, Operands, plain_name};
 
 use crate::caller::fail;
@@ -26,8 +26,10 @@ const OPAQUE_TARGET: &str = "a format that may have '%n', with an argument that 
 /// How a format uses an argument.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Argument {
-    /// An integer or pointer of so many bits after promotion.
+    /// An integer of so many bits after promotion.
     Integer(u32),
+    /// The pointer of `%p`. The program may compute its address from the output.
+    Pointer,
     Float {
         long: bool,
     },
@@ -44,6 +46,7 @@ impl Argument {
     pub(crate) fn ty(self, machine: MachineModel) -> Type {
         match self {
             Self::Integer(bits) => int(bits, true),
+            Self::Pointer => Type::Pointer(Type::Void.into()),
             Self::Float { long: true } if machine.long_double.size > 8 => {
                 Type::long_double(machine)
             }
@@ -102,7 +105,7 @@ pub(crate) fn arguments(mut format: &[u8], machine: MachineModel) -> Option<Vec<
             }
             b'c' | b'C' => Argument::Integer(machine.int_bits),
             b'n' => Argument::Count(Size::of(length)?.bits(machine)),
-            b'p' => Argument::Integer(machine.pointer_bits),
+            b'p' => Argument::Pointer,
             b'd' | b'i' | b'o' | b'u' | b'x' | b'X' => {
                 let size = if length == b"L" { Size::LongLong } else { Size::of(length)? };
                 Argument::Integer(size.bits(machine).max(machine.int_bits))
@@ -132,8 +135,9 @@ pub(crate) fn check_format(out: &mut impl Caller, call: &Call<'_>, values: &[Val
     let printing = Printing { call, values, at, source, checks_memory };
     let format =
         Format { pointer: word_argument(out, values, at), possible: out.possible_formats(format) };
-    let stores = |literal| contains_percent_n(&printing.text(literal));
-    let has_effect = printing.may_store(out) || format.possible.literals.iter().any(stores);
+    let machine = out.machine();
+    let acts = |literal| has_side_effect(&printing.text(literal), machine);
+    let has_effect = printing.may_store(out) || format.possible.literals.iter().any(acts);
     if !out.is_in_function() || !(checks_memory || has_effect) {
         return;
     }
@@ -152,6 +156,12 @@ pub(crate) fn check_format(out: &mut impl Caller, call: &Call<'_>, values: &[Val
         }
         _ => printing.by_cases(out, &format),
     }
+}
+
+/// Whether a format stores a count, or exposes an address.
+fn has_side_effect(format: &[u8], machine: MachineModel) -> bool {
+    contains_percent_n(format)
+        || arguments(format, machine).is_some_and(|all| all.contains(&Argument::Pointer))
 }
 
 /// Marks a call whose arguments cannot be checked.
@@ -211,7 +221,7 @@ impl Printing<'_> {
     fn demands(&self, literal: &Literal, machine: MachineModel) -> Demands {
         let text = self.text(literal);
         let has_percent_n = contains_percent_n(&text);
-        if !self.checks_memory && !has_percent_n {
+        if !self.checks_memory && !has_side_effect(&text, machine) {
             return Demands::Known(Vec::new());
         }
         arguments(&text, machine).map_or(Demands::Unknown { has_percent_n }, Demands::Known)
@@ -243,7 +253,8 @@ impl Printing<'_> {
                 arguments.get(position + 1),
                 Some(Argument::String { precision: Count::Argument, .. })
             );
-            values.push(if argument.is_dereferenced() || is_precision {
+            let is_used = argument.is_dereferenced() || *argument == Argument::Pointer;
+            values.push(if is_used || is_precision {
                 variadic::argument_at(out, list, position, ty)
             } else {
                 Val::opaque(ty.clone())
@@ -291,6 +302,10 @@ impl Printing<'_> {
                     out.refuse(OPAQUE_TARGET);
                     Some(())
                 }
+                (Argument::Pointer, Some(&Val::Int(pointer, Type::Pointer(_)))) => {
+                    out.query(Query::Object, pointer);
+                    Some(())
+                }
                 _ if !self.checks_memory => Some(()),
                 (_, None)
                 | (Argument::Count(_), _)
@@ -298,7 +313,10 @@ impl Printing<'_> {
                     fail(out, Fault::Precondition);
                     out.is_selected(Fault::Precondition).then_some(())
                 }
-                (Argument::Integer(_) | Argument::Float { .. }, Some(value)) => {
+                (
+                    Argument::Integer(_) | Argument::Pointer | Argument::Float { .. },
+                    Some(value),
+                ) => {
                     if !has_class(out, value, argument) {
                         fail(out, Fault::Precondition);
                     }
@@ -474,6 +492,9 @@ fn has_class(out: &mut impl Caller, value: &Val, argument: Argument) -> bool {
         ) => {
             let is_ambiguous = out.machine().long_double.size <= 8;
             matches!(argument, Argument::Float { long } if is_ambiguous || long == (*size > 8))
+        }
+        (_, Argument::Pointer) => {
+            has_class(out, value, Argument::Integer(out.machine().pointer_bits))
         }
         (Val::Int(value, _), Argument::Integer(bits)) => {
             out.exprs().ty(*value).bits.max(out.machine().int_bits) == bits

@@ -5,7 +5,7 @@
 //! recognised by its site, and a field by the place with which it was created. The join then makes the
 //! same changes that a store would make, and so the same units become stale.
 
-use cpa_core::domain::{Readers, Takeover, Unit};
+use cpa_core::domain::{AdoptedAnalyses, Readers, Unit};
 use cpa_heap_values::flags::{Changes, FieldId, FlagVector, Flags};
 use cpa_heap_values::hull::{Hull, Values};
 use cpa_heap_values::tags::Variant;
@@ -231,8 +231,8 @@ impl Heap {
     }
 
     /// Makes the analyses that are taken over from an absorbed heap the readers of what they have read there.
-    pub fn adopt_readers(&mut self, other: &Self, renaming: &Renaming, takeover: &Takeover) {
-        let adopt = |own: &mut Readers, theirs: &Readers| takeover.add_readers(own, theirs);
+    pub fn adopt_readers(&mut self, other: &Self, renaming: &Renaming, analyses: &AdoptedAnalyses) {
+        let adopt = |own: &mut Readers, theirs: &Readers| analyses.add_readers(own, theirs);
         for (theirs, own) in other.fields.iter().zip(&renaming.fields) {
             let own = &mut self.fields[own.index()];
             adopt(&mut own.readers, &theirs.readers);

@@ -50,6 +50,12 @@ impl Heap {
         self.exposure.is_total || self.class(class).is_exposed
     }
 
+    /// Whether a pointer with some flags may have any object, also after a copy of its bytes. Its targets then
+    /// say nothing more.
+    pub fn may_point_anywhere(&self, flags: Flags) -> bool {
+        flags.intersects(Flags::WILD) && self.exposure.is_total
+    }
+
     /// Lets numbers be the addresses of all objects.
     pub fn expose_all(&mut self) {
         if !std::mem::replace(&mut self.exposure.is_total, true) {

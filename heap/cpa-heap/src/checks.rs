@@ -601,6 +601,8 @@ impl State {
                     && self.is_inside(heap, object, &pointer.form, &bytes);
                 is_valid.then_some(Form::constant(1))
             }
+            // That number is its address.
+            Query::Object => Some(self.as_number(heap, pointer)),
             _ => None,
         };
         Ok(form.map_or_else(|| self.any_number(ty), |form| Value::number(form, ty)))

@@ -16,7 +16,7 @@ use linear_forms::generalisation::Purpose;
 use crate::HeapDomain;
 use crate::keys::{Key, Passed};
 use crate::state::State;
-use crate::units::News;
+use crate::units::Updates;
 
 impl State {
     /// Restates a state of a fork for a heap that has absorbed it.
@@ -46,11 +46,12 @@ impl Merge<'_> {
         state
     }
 
-    /// Makes the entry state of a unit include that in the fork. Returns whether the two are then equal.
+    /// Makes the entry state of a unit include that in the fork. Returns whether the analysis in the fork holds
+    /// for all of it.
     fn merge_entry(&mut self, theirs: Unit, own: Unit) -> bool {
-        let has_grown_here = self.receiver.units[own.index()].news.has_entry_grown;
+        let has_grown_here = self.receiver.units[own.index()].updates.has_entry_grown;
         let data = &mut self.fork.units[theirs.index()];
-        let Some(entry) = data.entry.take().filter(|_| data.news.has_entry_grown) else {
+        let Some(entry) = data.entry.take().filter(|_| data.updates.has_entry_grown) else {
             return !has_grown_here;
         };
         let growths = std::mem::take(&mut data.growths);
@@ -60,21 +61,21 @@ impl Merge<'_> {
             let known = data.growths.entry(edge).or_default();
             *known = count.max(*known);
         }
-        let mut is_equal = true;
+        let mut is_covered = true;
         if let Some(known) = data.entry.as_deref().filter(|_| has_grown_here) {
-            is_equal = entry.includes(heap, &mut known.clone(), true);
+            is_covered = entry.includes(heap, &mut known.clone(), true);
             if known.includes(heap, &mut entry, true) {
-                return is_equal;
+                return is_covered;
             }
-            if !is_equal {
+            if !is_covered {
                 entry =
                     State::join(heap, [&mut known.clone(), &mut entry], Purpose::Interface(None));
             }
         }
         data.entry = Some(Arc::new(entry));
-        (data.is_called, data.news.has_entry_grown) = (true, true);
+        (data.is_called, data.updates.has_entry_grown) = (true, true);
         heap.schedule.stale.insert(own.index());
-        is_equal
+        is_covered
     }
 
     /// Whether the callers of a unit have read the same in the fork as they would here.
@@ -95,15 +96,15 @@ impl Merge<'_> {
     /// Replaces the results of the last analysis of a unit by those in the fork.
     fn adopt_exits(&mut self, theirs: Unit, own: Unit) {
         let data = &mut self.fork.units[theirs.index()];
-        let (news, exit_growths) = (data.news, data.exit_growths);
-        self.receiver.units[own.index()].news.is_analysed = true;
-        if !news.have_exits_changed {
+        let (updates, exit_growths) = (data.updates, data.exit_growths);
+        self.receiver.units[own.index()].updates.is_analysed = true;
+        if !updates.have_exits_changed {
             return;
         }
         let (exits, uses) = self.renamed_exits(theirs);
         let data = &mut self.receiver.units[own.index()];
         (data.exits, data.uses, data.exit_growths) = (Arc::new(exits), uses, exit_growths);
-        data.news.have_exits_changed = true;
+        data.updates.have_exits_changed = true;
         self.receiver.heap.schedule.wake(&mut data.callers);
     }
 }
@@ -133,7 +134,7 @@ impl HeapDomain {
 
 impl ParallelUnits for HeapDomain {
     fn split(&mut self, count: usize) -> Vec<Self> {
-        self.units.iter_mut().for_each(|data| data.news = News::default());
+        self.units.iter_mut().for_each(|data| data.updates = Updates::default());
         self.heap.divisions.have_changed = false;
         vec![self.clone(); count]
     }
@@ -151,14 +152,14 @@ impl ParallelUnits for HeapDomain {
         }
         let (mut adopted, mut entry_flags) = (Vec::new(), Vec::new());
         for (theirs, &own) in (0..).map(Unit::new).zip(&units) {
-            let their_news = merge.fork.units[theirs.index()].news;
-            let own_news = merge.receiver.units[own.index()].news;
+            let their_updates = merge.fork.units[theirs.index()].updates;
+            let own_updates = merge.receiver.units[own.index()].updates;
             if !merge.merge_entry(theirs, own) {
                 merge.fork.heap.schedule.stale.insert(theirs.index());
             }
             let flags = &merge.fork.heap.flags[theirs.index()];
             // If both have found and analysed a new unit, the receiver keeps its own analysis.
-            if their_news.is_analysed && !own_news.is_analysed {
+            if their_updates.is_analysed && !own_updates.is_analysed {
                 let mut flags = merge.renaming.unit_flags(flags);
                 let known = &mut merge.receiver.heap.flags[own.index()];
                 flags.used = flags.used.union(&known.used);
@@ -168,7 +169,7 @@ impl ParallelUnits for HeapDomain {
                 continue;
             }
             entry_flags.push((own, merge.renaming.flags(&flags.entry)));
-            if (their_news.have_exits_changed || own_news.have_exits_changed)
+            if (their_updates.have_exits_changed || own_updates.have_exits_changed)
                 && !merge.has_same_exits(theirs, own)
             {
                 merge.fork.heap.schedule.wake(&mut merge.fork.units[theirs.index()].callers);
@@ -179,10 +180,10 @@ impl ParallelUnits for HeapDomain {
         if fork.heap.absorb(&self.heap, units_in_fork).is_err() {
             fork.heap.schedule.stale.insert_range(..);
         }
-        let takeover = self.heap.schedule.take_over(&fork.heap.schedule, &adopted);
-        self.heap.adopt_readers(&fork.heap, &renaming, &takeover);
+        let analyses = self.heap.schedule.adopt(&fork.heap.schedule, &adopted);
+        self.heap.adopt_readers(&fork.heap, &renaming, &analyses);
         for (theirs, own) in fork.units.iter().zip(&units) {
-            takeover.add_readers(&mut self.units[own.index()].callers, &theirs.callers);
+            analyses.add_readers(&mut self.units[own.index()].callers, &theirs.callers);
         }
         for (unit, flags) in entry_flags {
             self.heap.extend_entry(unit, flags);

@@ -372,7 +372,7 @@ impl State {
         };
         let mut flags = self.pointer_flags(&value);
         let targets = self.targets_at(heap, index, &value.form);
-        if targets.is_empty() {
+        if targets.is_empty() || heap.may_point_anywhere(flags) {
             return Values::only(flags - Flags::DANGLING - Flags::SUPERSEDED);
         }
         flags |= Flags::VALUE;
@@ -441,7 +441,8 @@ impl State {
 
     fn pointer_instance(&mut self, heap: &mut Heap, flags: Flags, hull: &Hull, ty: IntTy) -> Value {
         let mut object = Object::without_targets(flags - Flags::UNTERMINATED, None);
-        if hull.targets.is_empty() {
+        if hull.targets.is_empty() || heap.may_point_anywhere(flags) {
+            object.flags -= Flags::DANGLING | Flags::SUPERSEDED;
             return Value::pointer(self.add_object(object), Form::ZERO, ty);
         }
         let offset = self.any_offset(heap.sets.offsets(hull.targets));

@@ -28,7 +28,7 @@ const FEW_PASSED_CELLS: usize = 2;
 
 /// What has happened to a unit since the fixpoint was last split.
 #[derive(Clone, Copy, Default)]
-pub(crate) struct News {
+pub(crate) struct Updates {
     pub(crate) is_analysed: bool,
     pub(crate) has_entry_grown: bool,
     /// Whether its exit states have changed, or the fields that it uses.
@@ -51,7 +51,7 @@ pub(crate) struct UnitData {
     /// The fields that it has used, as its callers know them. `None` before its first analysis.
     pub(crate) uses: Option<FlagVector>,
     pub(crate) callers: Readers,
-    pub(crate) news: News,
+    pub(crate) updates: Updates,
 }
 
 impl State {
@@ -507,7 +507,7 @@ impl Units<State> for HeapDomain {
             }
         }
         if has_grown {
-            data.news.has_entry_grown = true;
+            data.updates.has_entry_grown = true;
             heap.schedule.stale.grow_and_insert(unit.index());
         }
         unit
@@ -582,7 +582,7 @@ impl Units<State> for HeapDomain {
         heap.flags[unit.index()].first_new_relation = heap.next_relation();
         self.active.push((heap.schedule.begin(unit), heap.edge));
         let data = &mut self.units[unit.index()];
-        data.news.is_analysed = true;
+        data.updates.is_analysed = true;
         let Some(mut state) = data.entry.as_deref().cloned() else {
             return (None, State::empty(2));
         };
@@ -633,7 +633,7 @@ impl Units<State> for HeapDomain {
         let uses = Some(heap.flags[unit.index()].used.clone());
         if exits != *data.exits || uses != data.uses {
             (data.exits, data.uses) = (Arc::new(exits), uses);
-            data.news.have_exits_changed = true;
+            data.updates.have_exits_changed = true;
             heap.schedule.wake(&mut data.callers);
         }
         (heap.schedule.current, heap.edge) = self.active.pop().expect("the unit was begun");

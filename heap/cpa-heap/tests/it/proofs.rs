@@ -522,3 +522,26 @@ fn member_of_a_cleared_local_is_never_indeterminate() {
         }";
     check(text, "memset(options, 0, sizeof *options)", "memset(options, 0, sizeof options->other)");
 }
+
+#[test]
+fn allocation_wrapper_beside_a_handler_that_jumps() {
+    let text = "void (*signal(int, void (*)(int)))(int), longjmp(long *, int); int _setjmp(long *);
+        long top[32]; struct box { int *value; } *box; int last;
+        void handler(int number) { longjmp(top, 1); }
+        void fail(const char *format, ...) { longjmp(top, 1); }
+        void *allocate(size_t size) {
+          void *block = malloc(size);
+          if (!block) fail(\"no memory for %zu bytes\", size);
+          return block;
+        }
+        int main(void) {
+          if (_setjmp(top)) return 1;
+          signal(2, handler);
+          struct box *made = allocate(sizeof *made);
+          made->value = &last;
+          box = made;
+          while (nondet_int()) memset(@, 1, 8);
+          return *box->value;
+        }";
+    check(text, "allocate(8)", "box");
+}
