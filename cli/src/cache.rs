@@ -65,7 +65,8 @@ impl RunCache {
         Ok(text)
     }
 
-    fn messages(&self, compiler: &Compiler) -> Option<String> {
+    /// What a compiler says with `-v`. It is asked only once.
+    pub(crate) fn messages(&self, compiler: &Compiler) -> Option<String> {
         let mut all = self.0.messages.lock().ok()?;
         if let Some((_, known)) = all.iter().find(|(known, _)| known == compiler) {
             return Some(known.clone());

@@ -265,7 +265,11 @@ fn dependencies(input: &Input, args: &Args, config: &Config) -> Option<Dependenc
     let mut found = Dependencies { files, ..Dependencies::default() };
     let compilers = input.units.iter().map(|unit| &unit.compiler).dedup();
     for compiler in compilers {
-        add_compiler(compiler, &compiler.verbose_messages().ok()?, &mut found)?;
+        let messages = match &args.input.cache {
+            Some(cache) => cache.messages(compiler),
+            None => compiler.verbose_messages().ok(),
+        };
+        add_compiler(compiler, &messages?, &mut found)?;
     }
     Some(found)
 }

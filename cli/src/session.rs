@@ -10,14 +10,14 @@ use c_sema::substitution::Decisions;
 use cfa::{Program, Property, SummarizedCfa};
 use cfa_analysis::Blocks;
 use cfa_c::Kept;
-use cpa_core::{CancelToken, Check, Metric, Outcome, Reason, Statistics, Stop};
+use cpa_core::{CancelToken, Check, Metric, Outcome, Reason, Statistics, Stop, Verdict};
 use report::summary::Summary;
 use report::verdict::VerdictLine;
 use verifier::resources::memory_used;
 use verifier::schedule::Schedule;
 use verifier::{
-    Activity, Config, Increment, Preemption, SearchReport, SelfCheck, Tested, Until, Verification,
-    Verifier,
+    Activity, Config, IncrementalRun, Preemption, Record, SearchReport, SelfCheck, Tested, Until,
+    Verification, Verifier,
 };
 
 use crate::args::{Args, Dump, DumpFormat, SourceLine};
@@ -35,7 +35,7 @@ use crate::{Failure, description, dump, limits, output, vacuity};
 const STATISTICS_GRACE: Duration = Duration::from_millis(500);
 
 /// The part of a time limit that `--self-check` keeps for validating the witness.
-const VALIDATION_PART: f64 = 0.15;
+const VALIDATION_PART: f64 = 0.25;
 
 /// What is printed on standard output.
 pub(crate) enum Reply {
@@ -58,7 +58,7 @@ pub(crate) struct Session {
     /// With `--self-check`, known once the program is loaded.
     self_check: OnceLock<Arc<SelfCheck>>,
     /// The same with `--cache`.
-    increment: OnceLock<Arc<Increment>>,
+    incremental: OnceLock<Arc<IncrementalRun>>,
 }
 
 impl Session {
@@ -101,7 +101,7 @@ impl Session {
             caller: OnceLock::new(),
             substituted: OnceLock::new(),
             self_check: OnceLock::new(),
-            increment: OnceLock::new(),
+            incremental: OnceLock::new(),
         })
     }
 
@@ -189,7 +189,7 @@ impl Session {
             self_check: self.self_check.get().cloned(),
             skipped_functions: Vec::new(),
             time_before: self.limits.cpu_time(),
-            increment: None,
+            incremental: None,
         }
     }
 
@@ -315,12 +315,13 @@ impl Session {
         ledger.read_reviews().map_err(Failure::Input)?;
         let checks = ledger.checks.clone();
         *self.monitor.ledger() = Some(ledger);
-        if let Some(cache) = &args.input.cache {
-            // A project keeps the result of a proof for good, so each open check must have had all the time.
-            let earlier =
-                cache.record(input, &self.config).filter(|it| !args.describe || it.is_complete());
-            let increment = Increment::new(program, &checks, self.config.time_cpu, earlier);
-            self.increment.get_or_init(|| Arc::new(increment));
+        // No record shortens the search within an unwinding bound.
+        if let Some(cache) = &args.input.cache
+            && program.options.unwinding == cfa::Unwinding::default()
+        {
+            let earlier = cache.record(input, &self.config).filter(|it| self.can_resume_from(it));
+            let incremental = IncrementalRun::new(program, &checks, self.config.time_cpu, earlier);
+            self.incremental.get_or_init(|| Arc::new(incremental));
         }
         if args.self_check {
             self.begin_phase(Phase::Validation, "finding runs for the self-check");
@@ -329,7 +330,7 @@ impl Session {
         }
         self.begin_phase(Phase::Verifier(Activity::Search), "analysing");
         let mut verifier = self.verifier();
-        verifier.increment = self.increment.get().cloned();
+        verifier.incremental = self.incremental.get().cloned();
         verifier.skipped_functions = self.input.skipped_functions(program);
         if args.self_check {
             let Config { time_cpu, time_wall, .. } = &mut verifier.config;
@@ -413,7 +414,7 @@ impl Session {
             self.begin_phase(Phase::Validation, "checking for vacuity");
             vacuity::check(self, program, &mut summary)?;
         }
-        summary.resumption = self.increment.get().and_then(|it| it.note()).map(String::from);
+        summary.resumption = self.incremental.get().and_then(|it| it.note()).map(String::from);
         summary.notes.extend(summary.resumption.clone());
         if let Some(check) = self.self_check.get() {
             let Tested { passes, invariants, runs, states } = check.tested();
@@ -428,7 +429,11 @@ impl Session {
         }
         if args.self_check {
             self.begin_phase(Phase::Validation, "validating the witness");
-            results.self_check(&Validator { session: self, program }, &mut summary)?;
+            let hint = match results.search.outcome.verdict() {
+                Verdict::False(run) => Some(run),
+                Verdict::True | Verdict::Unknown(_) => None,
+            };
+            results.self_check(&Validator { session: self, program, hint }, &mut summary)?;
         }
         self.begin_phase(Phase::Output, "writing the results");
         summary.times = self.times();
@@ -454,19 +459,25 @@ impl Session {
         Ok(Reply::Result(summary.into()))
     }
 
+    /// A project keeps the result of a proof for good, so each of its open checks must have had all the time.
+    fn can_resume_from(&self, record: &Record) -> bool {
+        !self.args.describe || record.is_complete()
+    }
+
     /// Leaves the record of the analysis in the cache, unless that was cut short by anything but its time limit.
     fn keep_record(&self, ledger: &Ledger) {
         let is_cut_short = self.cancel.is_cancelled() && self.stop() != Stop::Timeout
             || ledger.violations > 0 && self.until() == Until::FirstViolation;
-        if let (Some(cache), Some(increment)) = (&self.args.input.cache, self.increment.get())
+        if let (Some(cache), Some(incremental)) = (&self.args.input.cache, self.incremental.get())
             && !is_cut_short
-            && let Some(record) = increment.record(
+            && let Some(record) = incremental.record(
                 &ledger.program,
                 &ledger.checks,
                 |id| &*ledger.outcomes[&id],
                 &ledger.alarms,
                 &ledger.facts,
             )
+            && self.can_resume_from(&record)
         {
             cache.keep_record(&self.input, &self.config, &record);
         }
@@ -477,7 +488,8 @@ impl Session {
         let malformed =
             |why| Failure::Input(format!("Cannot parse witness {}:\n  {why}", path.display()));
         let witness = validate::read(&text, &self.args.programs).map_err(malformed)?;
-        let (verdict, text) = match (Validator { session: self, program }).check(&witness)? {
+        let validator = Validator { session: self, program, hint: None };
+        let (verdict, text) = match validator.check(&witness)? {
             Validity::Proof { inductive: true } => (
                 VerdictLine::True,
                 "accepted: its invariants are inductive and imply the property".into(),

@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use c_syntax::tokens::tokenize;
 use cfa::{Contract, Options, Program, Property, Source, Span};
-use cpa_core::{Check, Verdict};
+use cpa_core::{Check, Counterexample, Verdict};
 use report::instrument::{VIOLATED, same_file, with_checks};
 use report::lint::{self, Waypoint, Witness};
 use report::observer::{Orders, Product};
@@ -41,6 +41,9 @@ pub(crate) enum Validity {
 pub(crate) struct Validator<'a> {
     pub session: &'a Session,
     pub program: &'a Arc<Program>,
+    /// An execution whose inputs are tried before any search. A witness cannot state all inputs: it has no
+    /// waypoint for the arguments of `main`, or for the arrival of a signal.
+    pub hint: Option<&'a Counterexample>,
 }
 
 /// Parses a witness; a stale file hash is a warning. The error has one line per problem.
@@ -220,7 +223,16 @@ impl Validator<'_> {
         let Session { input, cancel, .. } = self.session;
         let mut checks = self.conclusive(program);
         checks.retain(|check| product.is_target(program, check));
-        let result = self.session.verifier().verify(program, &checks, cancel)?;
+        let verifier = self.session.verifier();
+        let targets = checks.iter().flat_map(|check| &check.targets).copied().collect();
+        if let Some(hint) = self.hint
+            && let Some(run) = verifier.repeat(self.program, hint, program, &targets, cancel)
+            && let Some(check) = checks.iter().find(|it| it.targets.contains(&run.end(program)))
+            && product.is_complete(program, check, &run)
+        {
+            return Ok(Validity::Violation(input.violated(program, run.end(program))));
+        }
+        let result = verifier.verify(program, &checks, cancel)?;
         let violated =
             checks.iter().find_map(|check| match result.checks.get(&check.id)?.verdict() {
                 Verdict::False(run) => Some((check, run)),

@@ -139,7 +139,7 @@ impl<'a> Run<'a> {
         let time = cx.remaining().map_or(DEAD_CODE_TIME, |left| DEAD_CODE_TIME.min(left / 2));
         let mut verifier = Verifier {
             self_check: None,
-            increment: None,
+            incremental: None,
             skipped_functions: Vec::new(),
             ..self.verifier.clone()
         };

@@ -50,7 +50,7 @@ pub mod domains;
 pub mod engines;
 mod error;
 pub mod features;
-mod increment;
+mod incremental;
 mod inspection;
 mod observer;
 mod obstacles;
@@ -71,7 +71,7 @@ pub use algo_absint::{Alarm, CallStatus, Cause as AlarmCause, SelfCheck, Tested}
 pub use cfa_interp::{Need, PossibleViolation};
 pub use config::Config;
 pub use error::Error;
-pub use increment::{Increment, Record};
+pub use incremental::{IncrementalRun, Record};
 pub use observer::{Activity, Observer, QueryLog};
 pub use portfolio::Preemption;
 pub use results::{Outlook, SearchReport, StageReport, Verification, object_invariants};

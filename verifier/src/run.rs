@@ -7,13 +7,14 @@ use std::time::Duration;
 
 use algo_absint::{INVARIANT_PASS, PassResult, SelfCheck};
 use cfa::{NodeId, Program, Slice};
-use cpa_core::{CancelToken, Check, Cx, Facts, Outcome, Verdict};
+use cpa_core::{CancelToken, Check, Counterexample, Cx, Facts, Outcome, Verdict};
 
+use crate::concretise::SavedRun;
 use crate::features::{Feature, features, run_features};
 use crate::resources::Meter;
 use crate::schedule::Schedule;
 use crate::search::Run;
-use crate::{Config, Error, Increment, Observer, Preemption, SearchReport, Verification};
+use crate::{Config, Error, IncrementalRun, Observer, Preemption, SearchReport, Verification};
 
 /// Timeout for finding invariants after a proof.
 const INVARIANT_TIMEOUT: Duration = Duration::from_secs(2);
@@ -53,7 +54,7 @@ pub struct Verifier {
     /// The share that a schedule guarantees to the search is one of the whole limit.
     pub time_before: Duration,
     /// Lets the run on its program and checks resume from an earlier one, or prepare later ones.
-    pub increment: Option<Arc<Increment>>,
+    pub incremental: Option<Arc<IncrementalRun>>,
 }
 
 impl Verifier {
@@ -69,7 +70,7 @@ impl Verifier {
             self_check: None,
             skipped_functions: Vec::new(),
             time_before: Duration::ZERO,
-            increment: None,
+            incremental: None,
         }
     }
 
@@ -130,6 +131,21 @@ impl Verifier {
             facts,
             cpu_time: cx.elapsed(),
         })
+    }
+
+    /// Executes the program `to` on the inputs of a counterexample of `from`, which has about the same source
+    /// text. Returns the replayed execution, if it soon reaches one of the `targets`.
+    pub fn repeat(
+        &self,
+        from: &Program,
+        run: &Counterexample,
+        to: &Program,
+        targets: &BTreeSet<NodeId>,
+        cancel: &CancelToken,
+    ) -> Option<Counterexample> {
+        let meter = Meter::new(&self.config);
+        let cx = Cx::new(Box::new(meter.attach()), cancel.clone());
+        SavedRun::of(from, run).tried_on(&cx, to, targets)
     }
 
     /// Describes which stages would run on `program`, and why the others would not.

@@ -18,7 +18,7 @@ use itertools::Itertools;
 use crate::config::Technique;
 use crate::decisions::{Decisions, under_assumptions};
 use crate::features::Feature;
-use crate::increment::Expectations;
+use crate::incremental::Expectations;
 use crate::opening::Passes;
 use crate::portfolio::{Ending, Handover, Portfolio, Problem};
 use crate::resources::{Meter, trim_heap};
@@ -107,7 +107,7 @@ impl<'a> Run<'a> {
 
     /// What is known about the checks, if the run resumes from an earlier one.
     pub(crate) fn expectations(&self) -> Option<&'a Expectations> {
-        self.verifier.increment.as_ref()?.expectations.as_ref()
+        self.verifier.incremental.as_ref()?.expectations.as_ref()
     }
 
     /// The open checks that the run still works on.

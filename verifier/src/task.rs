@@ -16,7 +16,7 @@ use cpa_predicate::{Manager, Settings};
 use invgen::SpareCore;
 
 use crate::config::BddChoice;
-use crate::{Config, Error, Increment, Observer};
+use crate::{Config, Error, IncrementalRun, Observer};
 
 /// A reachability problem with the configuration of a single analysis.
 #[derive(Clone)]
@@ -34,13 +34,13 @@ pub struct Task {
     pub(crate) spare_core: Option<SpareCore>,
     pub(crate) self_check: Option<Arc<SelfCheck>>,
     pub(crate) wanted: Wanted,
-    pub(crate) increment: Option<Arc<Increment>>,
+    pub(crate) incremental: Option<Arc<IncrementalRun>>,
 }
 
 impl Task {
     /// A task without an observer.
     pub fn new(program: Arc<Program>, targets: BTreeSet<NodeId>, config: Config) -> Self {
-        let (notes, spare_core, self_check, wanted, increment) = Default::default();
+        let (notes, spare_core, self_check, wanted, incremental) = Default::default();
         let observer = Arc::new(());
         Self {
             program,
@@ -51,7 +51,7 @@ impl Task {
             spare_core,
             self_check,
             wanted,
-            increment,
+            incremental,
         }
     }
 

@@ -22,9 +22,9 @@ pub(super) fn interpret(task: &Task) -> Option<Box<dyn Engine>> {
 }
 
 fn heap_analyser(task: &Task, workers: Option<Workers>) -> Option<Analyser<HeapDomain>> {
-    let increment = task.increment.as_deref();
-    let store = increment.map(|increment| Arc::clone(&increment.store));
-    let expectations = increment.and_then(|increment| increment.expectations.as_ref());
+    let incremental = task.incremental.as_deref();
+    let store = incremental.map(|incremental| Arc::clone(&incremental.store));
+    let expectations = incremental.and_then(|incremental| incremental.expectations.as_ref());
     let analyser =
         Analyser::with_domain(&task.program, HeapDomain::of(&task.program)?.with_store(store))
             .with_unit_forks(task.config.absint_group_steps.into(), workers)

@@ -189,7 +189,7 @@ impl Worker {
         let mut task = Task::new(program.clone(), Default::default(), config.clone());
         task.observer = verifier.observer.clone();
         task.self_check = verifier.self_check.clone();
-        task.increment = verifier.increment.clone();
+        task.incremental = verifier.incremental.clone();
         task.wanted = self.wanted.clone();
         // Invariants are tested even if nobody asks for them.
         task.wanted.invariants |= task.self_check.is_some();
@@ -241,10 +241,10 @@ impl Worker {
 
     /// A violation with the inputs of one from an earlier run, if this is a stage that executes the program.
     fn repeat_violation(&self, cx: &Cx) -> Option<Outcome> {
-        let increment = self.verifier.increment.as_ref();
-        let increment =
-            increment.filter(|_| self.stage.config.algorithm == Technique::Execution)?;
-        let (expectations, program) = (increment.expectations.as_ref()?, self.program());
+        let incremental = self.verifier.incremental.as_ref();
+        let incremental =
+            incremental.filter(|_| self.stage.config.algorithm == Technique::Execution)?;
+        let (expectations, program) = (incremental.expectations.as_ref()?, self.program());
         let mut saved = std::iter::from_fn(|| expectations.next_violation());
         let run = saved.find_map(|run| run.tried_on(cx, program, &self.problem.facts.open()))?;
         Some(Outcome::conclude(Verdict::False(run), Assurance::full(), program.assumptions.clone()))

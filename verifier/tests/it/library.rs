@@ -269,3 +269,25 @@ fn the_invariant_generator_ends_with_its_run() {
     verifier.config.cores = 2;
     assert_stopped(verify(&verifier, text, &cancel), Stop::Cancelled);
 }
+
+#[test]
+fn inputs_of_a_violation_are_repeated_on_a_similar_program() {
+    let load = |condition: &str| {
+        let text = format!(
+            "{HEADER}int main(void) {{ int x = __VERIFIER_nondet_int(); if ({condition}) reach_error(); }}"
+        );
+        task(&text, "main").0
+    };
+    let (verifier, cancel) = (Verifier::new(config("bmc", &[])), CancelToken::new());
+    let first = load("x == 1234");
+    let checks = Check::all(&first, &Property::default_errors());
+    let result = verifier.verify(&first, &checks, &cancel).unwrap();
+    let Verdict::False(run) = result.outcome.verdict() else { panic!("it is not refuted") };
+    let is_repeated = |condition| {
+        let other = load(condition);
+        let targets = other.targets(&Property::default_errors());
+        verifier.repeat(&first, run, &other, &targets, &cancel).is_some()
+    };
+    assert!(is_repeated("x > 1000"));
+    assert!(!is_repeated("x > 2000"));
+}

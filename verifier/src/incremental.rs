@@ -59,9 +59,6 @@ impl Record {
         edit: &Correspondence,
         time_limit: Option<Duration>,
     ) -> Option<String> {
-        if program.options.unwinding != cfa::Unwinding::default() {
-            return Some("no cached run shortens the search within an unwinding bound".into());
-        }
         let unlimited = |limit: Option<Duration>| limit.unwrap_or(Duration::MAX);
         if !self.is_complete() && unlimited(time_limit) > unlimited(self.time_limit) {
             return Some("the cached run had less time".into());
@@ -104,7 +101,7 @@ impl Expectations {
 }
 
 /// The part of one run that concerns earlier and later ones.
-pub struct Increment {
+pub struct IncrementalRun {
     outline: Outline,
     time_limit: Option<Duration>,
     /// By the checks, in their order.
@@ -116,7 +113,7 @@ pub struct Increment {
     note: Option<String>,
 }
 
-impl Increment {
+impl IncrementalRun {
     /// Prepares a run on the `checks` of a program with a CPU time limit. It resumes from an `earlier` one
     /// with the same options, unless that would lose too much.
     pub fn new(
@@ -131,7 +128,7 @@ impl Increment {
             let words = Vec::from_iter(program.text(check.span).split_whitespace());
             namer.name((func, &check.kind, words.concat()))
         };
-        let mut increment = Self {
+        let mut incremental = Self {
             outline: Outline::of(program),
             time_limit,
             names: checks.iter().map(name).collect(),
@@ -141,9 +138,9 @@ impl Increment {
             note: None,
         };
         if let Some(earlier) = earlier {
-            increment.resume(program, checks, earlier);
+            incremental.resume(program, checks, earlier);
         }
-        increment
+        incremental
     }
 
     fn resume(&mut self, program: &Program, checks: &[Check], earlier: Record) {
