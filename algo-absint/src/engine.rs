@@ -6,7 +6,7 @@ use std::path::PathBuf;
 use std::sync::Arc;
 
 use cfa::{NodeId, Op};
-use cpa_core::domain::Interpretable;
+use cpa_core::domain::{Cfg, Interpretable};
 use cpa_core::{
     Assurance, Cx, Engine, Facts, Invariants, Outcome, Progress, Reason, Statistics, Stop, Verdict,
     Workers,
@@ -46,6 +46,8 @@ pub struct PassResult {
     /// Conditions between the fields of objects, in C, each with a place that it concerns. They hold
     /// except while an object is being changed.
     pub object_invariants: Vec<(cfa::Span, String)>,
+    /// The ranking functions that are proved, as phrases, each with the place of its loop or recursion.
+    pub rankings: Vec<(cfa::Span, String)>,
     /// The states at the [wanted line](Wanted::line), each as a list of facts in terms of the source.
     /// There is none in dead code. `None` if the line has no code that may run.
     pub states: Option<Vec<Vec<String>>>,
@@ -187,6 +189,10 @@ impl<D: Interpretable> AbstractInterpreter<D> {
         let analyser = &self.analyser;
         let (alarms, feasible) = (analyser.alarms(), analyser.feasible());
         let doubtful_accesses = analyser.findings.doubtful_accesses(&analyser.functions.cfg);
+        let rankings = match &analyser.functions.cfg {
+            Cfg::Module(ir) => analyser.findings.described_rankings(&analyser.program, ir),
+            Cfg::Program(_) => Vec::new(),
+        };
         let result = Arc::new(PassResult {
             domain: D::NAME,
             passes,
@@ -195,6 +201,7 @@ impl<D: Interpretable> AbstractInterpreter<D> {
             doubtful_accesses,
             invariants,
             object_invariants: analyser.findings.object_invariants.clone(),
+            rankings,
             states,
         });
         self.facts.publish(Arc::clone(&result));

@@ -329,7 +329,7 @@ fn may_start_thread(module: &Module) -> bool {
     )
 }
 
-fn obligation(module: &Module, (guard, edge): &(cfa::Guard, usize)) -> Obligation {
+pub(crate) fn obligation(module: &Module, (guard, edge): &(cfa::Guard, usize)) -> Obligation {
     let is_in_model = *edge < module.graph.edges.len() && module.is_model(module.func_of(*edge));
     Obligation {
         edge: EdgeId::new(*edge),
@@ -489,6 +489,7 @@ impl Findings {
                 None => *slot = None,
             }
         }
+        self.prove_ranked_cycles(ir);
     }
 
     /// Intersects with the findings of a copy that has gone through further passes.

@@ -45,6 +45,7 @@ mod forks;
 mod iterator;
 mod memoization;
 mod modular;
+mod rankings;
 mod rounds;
 mod self_check;
 mod skeleton;

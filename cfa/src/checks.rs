@@ -11,6 +11,7 @@ use std::str::FromStr;
 
 use crate::ids::{ExprId, NodeId};
 use crate::ir::Span;
+use crate::termination::{CycleId, ProbeId};
 
 /// A group of checks that users select by name.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -47,11 +48,13 @@ pub enum Category {
     PointerPrimitive,
     /// Heap objects that are not freed when the program ends, even if they are still reachable.
     Cleanup,
+    /// Loops and recursions that do not end.
+    Termination,
 }
 
 impl Category {
     /// All categories with their names on the command line.
-    pub const ALL: [(Self, &str); 16] = [
+    pub const ALL: [(Self, &str); 17] = [
         (Self::Assertions, "assertions"),
         (Self::Memory, "memory"),
         (Self::Overflow, "overflow"),
@@ -68,6 +71,7 @@ impl Category {
         (Self::Alignment, "alignment"),
         (Self::PointerPrimitive, "pointer-primitive"),
         (Self::Cleanup, "cleanup"),
+        (Self::Termination, "termination"),
     ];
 
     /// The categories that are checked unless the user selects others.
@@ -77,7 +81,7 @@ impl Category {
     /// The faults that the category selects.
     pub fn faults(self) -> impl Iterator<Item = Fault> {
         Fault::ALL.iter().copied().filter(move |&fault| match fault {
-            Fault::UnwindingBound | Fault::OutsideFrame => false,
+            Fault::UnwindingBound | Fault::OutsideFrame | Fault::NoProgress => false,
             Fault::DivisionOverflow if self == Self::Overflow => true,
             _ => fault.category() == self,
         })
@@ -176,6 +180,8 @@ faults! {
     PointerLeavesObject: PointerArithmetic, "pointer-leaves-object", 823, "pointer arithmetic that leaves its object";
     MisalignedAccess: Alignment, "misaligned-access", 758, "access through a misaligned pointer";
     InvalidPrimitive: PointerPrimitive, "invalid-primitive", 824, "pointer primitive whose operand is neither null nor valid";
+    NonTermination: Termination, "non-termination", 835, "loop or recursion that does not end";
+    NoProgress: Termination, "no-progress", 835, "iteration that a guessed ranking function does not allow";
 }
 
 impl Fault {
@@ -255,13 +261,17 @@ pub enum Operands {
         /// The number of bytes; 0 for a deallocation.
         bytes: ExprId,
     },
+    /// The loop or recursion of a [`Fault::NonTermination`].
+    Cycle(CycleId),
+    /// The condition of a [`Fault::NoProgress`].
+    Probe(ProbeId),
 }
 
 impl Operands {
     /// The expressions, to be replaced by others of the same types.
     pub fn exprs_mut(&mut self) -> Vec<&mut ExprId> {
         match self {
-            Self::None => Vec::new(),
+            Self::None | Self::Cycle(_) | Self::Probe(_) => Vec::new(),
             Self::Value(value) | Self::Conversion { value, .. } => vec![value],
             Self::Binary(_, one, other) | Self::Index { index: one, length: other } => {
                 vec![one, other]

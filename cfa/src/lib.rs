@@ -55,6 +55,7 @@ mod slice;
 mod step;
 mod summarized;
 mod table;
+pub mod termination;
 pub mod verify;
 
 pub use checks::{Category, Fault, Faults, Guard, Operands};

@@ -265,6 +265,17 @@ impl UniqueNames {
     }
 }
 
+/// The named locations of a module. A pass that copies code copies them too.
+#[derive(Clone, Default)]
+pub struct Sites {
+    /// The call sites, with the names of their functions.
+    pub calls: Vec<(Arc<str>, NodeId, Span)>,
+    /// The labels.
+    pub labels: Vec<(Arc<str>, NodeId)>,
+    /// The marks.
+    pub marks: Vec<(crate::Mark, NodeId, Span)>,
+}
+
 /// A whole program in the object-level IR.
 ///
 /// Passes modify edges in place and append new ones, so an index into `graph.edges` denotes the same

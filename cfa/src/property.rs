@@ -13,12 +13,12 @@ use crate::program::Program;
 
 /// The SV-COMP formulas about faults. `valid-deref` bounds accesses by whole objects and permits any
 /// pointer arithmetic.
-const FORMULAS: [(&str, &[Fault]); 5] = {
+const FORMULAS: [(&str, &[Fault]); 6] = {
     use Fault::*;
     [
-        ("valid-free", &[InvalidFree, DoubleFree, UnknownPointer]),
+        ("G valid-free", &[InvalidFree, DoubleFree, UnknownPointer]),
         (
-            "valid-deref",
+            "G valid-deref",
             &[
                 NullDereference,
                 InvalidPointer,
@@ -31,9 +31,10 @@ const FORMULAS: [(&str, &[Fault]); 5] = {
                 WriteToConstant,
             ],
         ),
-        ("valid-memtrack", &[MemoryLeak]),
-        ("valid-memcleanup", &[UnfreedMemory]),
-        ("! overflow", &[SignedOverflow, DivisionOverflow, ShiftOverflow]),
+        ("G valid-memtrack", &[MemoryLeak]),
+        ("G valid-memcleanup", &[UnfreedMemory]),
+        ("G ! overflow", &[SignedOverflow, DivisionOverflow, ShiftOverflow]),
+        ("F end", &[NonTermination]),
     ]
 };
 
@@ -41,7 +42,11 @@ impl Fault {
     /// The SV-COMP property or subproperty that the fault violates, if there is one.
     pub fn subproperty(self) -> Option<&'static str> {
         let (formula, _) = FORMULAS.iter().find(|(_, faults)| faults.contains(&self))?;
-        Some(if *formula == "! overflow" { "no-overflow" } else { formula })
+        Some(match *formula {
+            "G ! overflow" => "no-overflow",
+            "F end" => "termination",
+            formula => formula.trim_start_matches("G "),
+        })
     }
 }
 
@@ -63,7 +68,7 @@ pub struct Property {
 pub enum PropertyError {
     /// A property that is known but not supported.
     #[error(
-        "property {0} is not supported; use unreach-call, valid-memsafety, valid-memcleanup or no-overflow"
+        "property {0} is not supported; use unreach-call, valid-memsafety, valid-memcleanup, no-overflow or termination"
     )]
     NotSupported(String),
     /// A syntax error.
@@ -104,9 +109,8 @@ impl Property {
                     return Err(malformed());
                 }
                 property.labels.push(label.to_owned());
-            } else if let Some((_, faults)) = FORMULAS
-                .iter()
-                .find(|(formula, _)| format!("G{}", formula.replace(' ', "")) == body)
+            } else if let Some((_, faults)) =
+                FORMULAS.iter().find(|(formula, _)| formula.replace(' ', "") == body)
             {
                 property.faults.extend(*faults);
             } else {
@@ -149,7 +153,7 @@ impl fmt::Display for Property {
         let labels = self.labels.iter().map(|name| format!("G ! label({name})"));
         let formulas =
             FORMULAS.iter().filter(|(_, all)| all.iter().all(|f| self.faults.contains(f)));
-        let formulas = formulas.map(|(formula, _)| format!("G {formula}"));
+        let formulas = formulas.map(|(formula, _)| formula.to_string());
         let all: Vec<String> = calls
             .chain(labels)
             .chain(formulas)
@@ -167,7 +171,6 @@ fn is_name(text: &str) -> bool {
 fn property_name(ltl: &str) -> String {
     match ltl {
         "G!data-race" => "no-data-race".into(),
-        "Fend" => "termination".into(),
         other => other.into(),
     }
 }
@@ -208,8 +211,12 @@ mod tests {
         assert_eq!(property.to_string(), "CHECK( init(main()), LTL(G ! call(reach_error())) )");
         let property = Property::parse("CHECK( init(main()), LTL(G ! label(ERROR)) )").unwrap();
         assert_eq!(property.labels, ["ERROR"]);
-        for (formula, name) in [("! overflow", "no-overflow"), ("valid-deref", "valid-memsafety")] {
-            let text = format!("CHECK( init(main()), LTL(G {formula}) )");
+        for (formula, name) in [
+            ("G ! overflow", "no-overflow"),
+            ("G valid-deref", "valid-memsafety"),
+            ("F end", "termination"),
+        ] {
+            let text = format!("CHECK( init(main()), LTL({formula}) )");
             let property = Property::parse(&text).unwrap();
             assert_eq!((property.name(), property.to_string()), (name, text));
         }
@@ -217,8 +224,8 @@ mod tests {
 
     #[test]
     fn names_what_is_not_supported() {
-        let error = Property::parse("CHECK( init(main()), LTL(F end) )").unwrap_err();
-        assert_eq!(error, PropertyError::NotSupported("termination".into()));
+        let error = Property::parse("CHECK( init(main()), LTL(G ! data-race) )").unwrap_err();
+        assert_eq!(error, PropertyError::NotSupported("no-data-race".into()));
         assert!(matches!(Property::parse("hello"), Err(PropertyError::Malformed(_))));
         assert!(matches!(Property::parse(""), Err(PropertyError::Malformed(_))));
     }

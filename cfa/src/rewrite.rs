@@ -293,6 +293,7 @@ impl<T: Copy> Rewriter<T> {
             guards,
             // Statuses are reported for the original program.
             unsequenced: Vec::new(),
+            rankings: Vec::new(),
             input_edges: FxHashMap::default(),
             lowered: None,
         };

@@ -293,9 +293,11 @@ fn loop_bound(text: &str) -> Result<(String, u32, u32), &'static str> {
 /// The categories that an item of `--checks` selects.
 fn categories(name: &str) -> Result<BTreeSet<Category>, String> {
     Ok(match name {
-        // Most programs leave it to the system to free what they still use at their end.
+        // Many correct programs leave it to the system to free what they still use, or run for ever.
         "all" => {
-            Category::ALL.iter().map(|it| it.0).filter(|&it| it != Category::Cleanup).collect()
+            let is_optional =
+                |it: &Category| matches!(it, Category::Cleanup | Category::Termination);
+            Category::ALL.iter().map(|it| it.0).filter(|it| !is_optional(it)).collect()
         }
         "default" => Category::DEFAULT.into(),
         _ => [name.parse().map_err(|expected| format!("{expected}, default, all"))?].into(),
@@ -315,8 +317,8 @@ pub(crate) struct InputArgs {
     pub(crate) spec: Option<PathBuf>,
     /// What to check, separated by commas: assertions, memory, overflow, division, shift (these five
     /// by default), leaks, uninitialized, unsigned-overflow, conversion, cast, float-overflow, nan,
-    /// pointer-arithmetic, alignment, pointer-primitive, cleanup; also `default`, and `all` for all
-    /// but cleanup.
+    /// pointer-arithmetic, alignment, pointer-primitive, cleanup, termination; also `default`, and `all`
+    /// for all but the last two.
     #[arg(long, value_name = "LIST", value_delimiter = ',', conflicts_with = "spec")]
     #[arg(value_parser = categories, help_heading = "What to check")]
     pub(crate) checks: Vec<BTreeSet<Category>>,

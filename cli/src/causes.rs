@@ -62,6 +62,10 @@ causes! {
     REACHABLE: "reachable", "an assertion or error call is not excluded",
         "verify its function alone with --function NAME, or state the precondition that it \
          relies on with cpa_assume (see --print-header).";
+    NO_RANKING: "no-ranking", "a loop or recursion is not shown to end",
+        "look for an iteration that makes no progress, or a counter that may wrap around. A loop \
+         that waits for input ends only if that does. With --checks default,termination, a proof \
+         may rely on the other checks.";
     UNCONFIRMED: "unconfirmed", "a counterexample was found but not reproduced",
         "look for reads of uninitialised memory with --checks uninitialized, and give it a value.";
     IMPRECISE: "imprecise", "the analysis ended without a result",
@@ -98,6 +102,7 @@ pub(crate) fn cause(
         (CheckKind::Fault(Fault::UncheckedCall), _) => &UNSUPPORTED,
         (CheckKind::Fault(Fault::UnwindingBound), _) => &UNWINDING,
         (_, Reason::Bounded(_) | Reason::BoundExceeded(_) | Reason::Skipped) => of_reason(reason),
+        (CheckKind::Fault(Fault::NonTermination), _) if alarm.is_some() => &NO_RANKING,
         _ => alarm.unwrap_or(of_reason(reason)),
     }
 }

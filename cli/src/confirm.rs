@@ -26,6 +26,8 @@ use crate::results::Results;
 
 /// The wall-time limit of the compiler and of the compiled program.
 const LIMIT: Duration = Duration::from_secs(20);
+/// The same for a program that is expected to hang. The interpreter has seen its state repeat much sooner.
+const HANG: Duration = Duration::from_secs(2);
 /// A minimal runtime for bare-metal targets, and for hosts without a 32-bit C library.
 const FREESTANDING: &str = include_str!("freestanding.c");
 
@@ -130,7 +132,8 @@ fn execute(
         .env("ASAN_OPTIONS", format!("symbolize={symbolize}"))
         .env_remove("UBSAN_OPTIONS")
         .env_remove("LSAN_OPTIONS");
-    let (status, messages) = run(command, &folder)?;
+    let limit = if harness.fault == Some(Fault::NonTermination) { HANG } else { LIMIT };
+    let (status, messages) = run(command, &folder, limit)?;
     Ok(NativeRun { status, messages, how })
 }
 
@@ -143,6 +146,9 @@ impl NativeRun {
         let ending = match status.map(|status| status.code()) {
             Some(Some(REACHED)) if harness.fault.is_none() => {
                 return Ok(format!("the program reaches the error ({how})"));
+            }
+            None if harness.fault == Some(Fault::NonTermination) => {
+                return Ok(format!("the program still runs after {} s ({how})", HANG.as_secs()));
             }
             Some(Some(EXHAUSTED)) => "asks for other inputs".into(),
             Some(Some(code)) => format!("ends with exit code {code}"),
@@ -319,7 +325,7 @@ fn compile(
                     .arg(output)
                     .args(inputs)
                     .args(more);
-                let (status, messages) = run(command, folder)?;
+                let (status, messages) = run(command, folder, LIMIT)?;
                 let succeeded = status.is_some_and(|status| status.success());
                 if succeeded { Ok(()) } else { Err(first_error(&messages)) }
             };
@@ -359,7 +365,11 @@ fn compile(
 }
 
 /// Runs a command. Returns its exit status (`None` on timeout) and its standard error.
-fn run(mut command: Command, folder: &WorkDir) -> Result<(Option<ExitStatus>, String), String> {
+fn run(
+    mut command: Command,
+    folder: &WorkDir,
+    limit: Duration,
+) -> Result<(Option<ExitStatus>, String), String> {
     let messages = folder.0.path().join("messages");
     let file = fs::File::create(&messages)
         .map_err(|error| format!("cannot write {}: {error}", messages.display()))?;
@@ -370,7 +380,7 @@ fn run(mut command: Command, folder: &WorkDir) -> Result<(Option<ExitStatus>, St
     let status = loop {
         match child.try_wait().map_err(|error| format!("cannot wait for {name}: {error}"))? {
             Some(status) => break Some(status),
-            None if start.elapsed() > LIMIT => {
+            None if start.elapsed() > limit => {
                 let _ = child.kill();
                 let _ = child.wait();
                 break None;

@@ -192,6 +192,16 @@ impl Input {
             peels_loops: args.peel_first_iteration,
             substituted: substitutions.changed_names().map(String::from).collect(),
         };
+        if property.faults.contains(&Fault::NonTermination) {
+            if purpose == Purpose::Rewriting {
+                return Err("loop abstraction does not preserve termination; use cpa-verify".into());
+            }
+            if !contracts.is_empty() {
+                return Err("termination cannot be checked with contracts, which hide loops and \
+                            calls; omit them, or give each loop a clause 'decreases'"
+                    .into());
+            }
+        }
         property.faults.extend((!contracts.is_empty()).then_some(Fault::OutsideFrame));
         let checks_overflow = property.faults.contains(&Fault::SignedOverflow);
         let mut unused = vec![Vec::new(); sources.len()];

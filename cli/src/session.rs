@@ -70,6 +70,7 @@ impl Session {
             let missing = "--dump queries requires --output-path".to_owned();
             query_directory = Some(args.output_path.clone().ok_or(missing)?);
         }
+        let asks_for_witness = args.witness.is_some() || args.self_check;
         let mut args = output::with_default_paths(args);
         let named = args.programs.clone();
         let witness =
@@ -80,6 +81,13 @@ impl Session {
         let purpose = if has_witness { Purpose::Witness } else { Purpose::Verification };
         let mut input =
             Input::read(&args.programs, &args.input, &config, purpose).map_err(Failure::Input)?;
+        if input.property.faults.contains(&cfa::Fault::NonTermination) {
+            if args.validate_witness.is_some() || asks_for_witness {
+                let text = "there are no witnesses for termination; omit the option that needs one";
+                return Err(Failure::Usage(text.into()));
+            }
+            args.witness = None;
+        }
         input.named_files.take_if(|_| args.programs != named);
         args.programs = input.units.iter().map(|unit| unit.path.clone()).collect();
         let monitor = Arc::new(Monitor {
@@ -405,6 +413,7 @@ impl Session {
         let mut summary = results.summary()?;
         let of_objects = verifier::object_invariants(&ledger.facts).into_iter();
         summary.invariants.extend(of_objects.map(|(span, text)| (program.location(span), text)));
+        summary.rankings = rankings(ledger);
         results.execute(&mut summary)?;
         if cfa::Mark::Cover.sites(program).next().is_some() {
             self.begin_phase(Phase::Validation, "searching for the coverage goals");
@@ -551,6 +560,19 @@ fn require_calls(
         }
     }
     Ok(())
+}
+
+/// The ranking functions of the checks that are proved. The loops of one macro share a check, and a bound
+/// of `--unwind` may make any counter seem to be one.
+fn rankings(ledger: &Ledger) -> Vec<(cfa::Location, String)> {
+    let is_proved = |check: &&Check| {
+        check.kind == cpa_core::CheckKind::Fault(cfa::Fault::NonTermination)
+            && *ledger.verdict(check.id) == Verdict::True
+    };
+    let proved = Vec::from_iter(ledger.checks.iter().filter(is_proved).map(|check| check.span));
+    let all = verifier::rankings(&ledger.facts).into_iter();
+    let shown = all.filter(|(span, _)| proved.contains(span));
+    shown.map(|(span, text)| (ledger.program.location(span), text)).collect()
 }
 
 #[cfg(test)]

@@ -74,7 +74,7 @@ pub use error::Error;
 pub use incremental::{IncrementalRun, Record};
 pub use observer::{Activity, Observer, QueryLog};
 pub use portfolio::Preemption;
-pub use results::{Outlook, SearchReport, StageReport, Verification, object_invariants};
+pub use results::{Outlook, SearchReport, StageReport, Verification, object_invariants, rankings};
 pub use run::{Until, Verifier};
 pub use task::Task;
 pub use undefined::checks_after_calls;

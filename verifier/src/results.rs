@@ -47,6 +47,12 @@ pub fn object_invariants(facts: &Facts) -> Vec<(cfa::Span, String)> {
     latest.map(|result| result.object_invariants.clone()).unwrap_or_default()
 }
 
+/// The ranking functions that it has proved: each a phrase, with the place of its loop or recursion.
+pub fn rankings(facts: &Facts) -> Vec<(cfa::Span, String)> {
+    let latest = facts.results::<algo_absint::PassResult>().last();
+    latest.map(|result| result.rankings.clone()).unwrap_or_default()
+}
+
 impl Verification {
     /// The search that explains [`Verification::outcome`] best, with that outcome.
     pub fn into_decisive(mut self) -> SearchReport {

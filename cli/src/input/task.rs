@@ -75,8 +75,12 @@ fn apply(
         None => {}
     }
     if args.spec.is_none() && args.checks.is_empty() && !properties.is_empty() {
-        let mut files = properties.iter().map(|entry| directory.join(&entry.property_file));
-        let found = files.find(|file| read(file).is_ok_and(|text| Property::parse(&text).is_ok()));
+        let files = properties.iter().map(|entry| directory.join(&entry.property_file));
+        let parsed =
+            files.filter_map(|file| Some((Property::parse(&read(&file).ok()?).ok()?, file)));
+        let safety_first =
+            parsed.min_by_key(|(it, _)| it.faults.contains(&cfa::Fault::NonTermination));
+        let found = safety_first.map(|(_, file)| file);
         args.spec =
             Some(found.ok_or("no property is readable and supported; pass --spec or --checks")?);
     }

@@ -94,6 +94,11 @@ fn the_program_of_the_architecture() {
 }
 
 #[test]
+fn termination() {
+    check_in(".", include_str!("../../../docs/termination.md"));
+}
+
+#[test]
 fn programs_of_a_build() {
     check(include_str!("builds.md"));
 }

@@ -6,8 +6,7 @@
 
 use cfa::{BinOp, ExprId, Exprs, IntTy, Module, Op};
 use cfa_analysis::memory::Partition;
-
-use crate::copies::Expansions;
+use cfa_orders::Expansions;
 
 /// Reverses the bytes of the accesses among the first `count` edges, unless all accesses of their
 /// memory have the same width and alignment.

@@ -1,21 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Expansion of copies and fills into loads and stores.
 
-use std::collections::BTreeMap;
 use std::ops::Range;
 
 use cfa::objects::CopyShape;
 use cfa::{
     BinOp, CmpOp, ExprId, Filling, HavocOrigin, IntTy, Module, ObjectOp, Op, Region, RegionId,
 };
+use cfa_orders::Expansions;
 
 use crate::builder::Builder;
 
 /// The most iterations that are unrolled.
 const MAX_UNROLLED: i128 = 64;
-
-/// The edges that each expanded operation has become.
-pub(crate) type Expansions = BTreeMap<usize, Range<usize>>;
 
 /// Expands fills and the copies of units, which the points-to analysis then sees as accesses.
 pub(crate) fn expand_units(module: &mut Module) -> Expansions {

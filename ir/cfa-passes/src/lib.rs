@@ -24,12 +24,13 @@
 //! | `tail_recursion` | turns tail calls into loops |
 //! | `firmware` | turns reads of device memory into inputs; lets interrupt and signal handlers run |
 //! | `lifetimes` | marks the ends of blocks; allocates escaping locals dynamically |
+//! | `termination` | adds the checks of loops and recursions, and the probes of their ranking functions |
 //! | `copies` | expands copies and fills into loads and stores |
 //! | `byte_order` | reverses the bytes of accesses on a big-endian target, where that can be observed |
 //! | `stubs` | generates the writes of undefined functions. Counterexamples are replayed on the graph at this point |
 //! | `placement` | over-approximates what depends on the addresses of objects |
 //! | `regions` | assigns regions and removes dead stores |
-//! | `orders` | encodes unspecified evaluation orders |
+//! | [`cfa_orders`] | encodes unspecified evaluation orders |
 //! | `literals` | lets pointers into literals that may overlap compare equal |
 //! | `linker_symbols` | makes the uses of undefined objects unsupported that only a linker gives a meaning |
 //! | `nans` | makes the observed bits of NaNs nondeterministic |
@@ -54,13 +55,13 @@ mod literals;
 mod long_jumps;
 mod lowered;
 mod nans;
-mod orders;
 mod overflows;
 mod placement;
 mod regions;
 mod stubs;
 mod survey;
 mod tail_recursion;
+mod termination;
 mod undefined_variables;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -77,7 +78,9 @@ use rustc_hash::{FxHashMap, FxHashSet};
 
 pub use assertions::Failure;
 pub use callbacks::{AssumedCall, Callbacks, Effects, OpaqueCall};
+pub use cfa::objects::Sites;
 pub use cfa_analysis::memory::{Assumption, Escape};
+pub use cfa_orders::{Operand, Sequencing, UNSPECIFIED_ORDER, Unsequenced, is_shared};
 pub use cfa_shadow::{Local, Scopes};
 pub use firmware::Interrupts;
 pub use frames::{BitField, Frame, FrameKind, FrameState, FrameTest, Frames, Permit};
@@ -85,7 +88,6 @@ pub use linker_symbols::describe_undefined;
 pub use literals::{Literal, OVERLAP_OF_LITERALS};
 pub use long_jumps::{JumpCall, LongJumps};
 pub use lowered::Lowered;
-pub use orders::{Operand, Sequencing, UNSPECIFIED_ORDER, Unsequenced, is_shared};
 pub use regions::ArgumentVector;
 pub use stubs::{Stub, StubArgument};
 pub use undefined_variables::{UndefinedVariables, write_undefined_variables};
@@ -119,6 +121,8 @@ pub struct Annotations {
     pub lvalues: FxHashMap<ExprId, BTreeMap<(u32, u32), u32>>,
     /// The library models whose accesses are covered by checks at their calls.
     pub prechecked: FxHashSet<FuncId>,
+    /// The loads that a pass has added behind a test of their addresses. They get no checks.
+    valid_loads: Vec<usize>,
     /// The vector `argv`, if its elements below `argc` are known to be non-null.
     pub arguments: Option<ArgumentVector>,
     /// The edge that terminates `argv`, if its strings are to be objects.
@@ -137,17 +141,6 @@ pub struct Annotations {
     pub isolated: bool,
     /// Whether all variables that a pointer from the environment may point to are objects.
     pub externals_in_memory: bool,
-}
-
-/// The named locations of a module. A pass that copies code copies them too.
-#[derive(Clone, Default)]
-pub struct Sites {
-    /// The call sites, with the names of their functions.
-    pub calls: Vec<(Arc<str>, NodeId, Span)>,
-    /// The labels.
-    pub labels: Vec<(Arc<str>, NodeId)>,
-    /// The marks.
-    pub marks: Vec<(cfa::Mark, NodeId, Span)>,
 }
 
 /// A module without objects and checks, and what the passes have found.
@@ -176,6 +169,8 @@ struct Flattened {
     one_order: Option<Span>,
     /// The operands that are not analysed in both orders.
     unsequenced: Vec<cfa::UnsequencedEdges>,
+    /// See [`cfa::Derivation::rankings`].
+    rankings: Vec<cfa::termination::Ranking>,
     /// Further assumptions.
     assumptions: Vec<String>,
 }
@@ -210,7 +205,9 @@ fn run(
     let asks_liveness = |edge: &cfa::Edge| {
         matches!(edge.op.as_object(), Some(ObjectOp::Query { query: Query::Accessible { .. }, .. }))
     };
+    let checks_termination = options.faults.contains(&Fault::NonTermination);
     let tracks_lifetimes = options.faults.contains(&Fault::UseAfterScope)
+        || checks_termination
         || module.graph.edges.iter().any(asks_liveness);
     if tracks_lifetimes {
         let edges = 0..module.graph.edges.len();
@@ -231,6 +228,11 @@ fn run(
         lifetimes::mark_ends(&mut module, &annotations.scopes, landings);
         dynamic.extend(lifetimes::escaping_objects(&module, &annotations, options)?);
     }
+    let mut rankings = Vec::new();
+    if checks_termination {
+        rankings = termination::instrument(&mut module, &mut annotations, options);
+        assumptions.push(termination::ASSUMPTION.into());
+    }
     if !dynamic.is_empty() {
         dynamic.sort();
         dynamic.dedup();
@@ -240,7 +242,7 @@ fn run(
     }
     let mut flattened = flatten(module, &annotations, sites, options, tracks_lifetimes)?;
     flattened.assumptions.extend(assumptions);
-    Ok(flattened)
+    Ok(Flattened { rankings, ..flattened })
 }
 
 /// The passes that use the points-to analysis.
@@ -278,6 +280,7 @@ fn flatten(
     }
     stubs::define(&mut module, &annotations.stubs, annotations.frame_state, &partition);
     let mut valid = FxHashSet::from_iter(first_generated..module.graph.edges.len());
+    valid.extend(&annotations.valid_loads);
     let mut replay_graph = module.graph.clone();
     for (at, edge) in &block_ops {
         replay_graph.edges[*at] = edge.clone();
@@ -289,7 +292,7 @@ fn flatten(
     let scratch =
         regions::guard_unknown_accesses(&mut module, &partition.unknown, &annotations.public);
     let sequencing = &annotations.sequencing;
-    let assumed = orders::resolve(
+    let assumed = cfa_orders::resolve(
         &mut module,
         sequencing,
         &mut sites,
@@ -360,6 +363,7 @@ fn flatten(
         placement: partition.placement.assumptions,
         one_order: assumed.one_order,
         unsequenced: assumed.unsequenced,
+        rankings: Vec::new(),
         assumptions: instrumentation.assumptions,
     })
 }

@@ -3,8 +3,9 @@
 
 use cfa::{Module, Options};
 use cfa_analysis::memory::{self, Partition};
+use cfa_orders::Expansions;
 
-use crate::copies::{self, Expansions};
+use crate::copies;
 use crate::{Annotations, NeedsExternalsInMemory, regions, stubs};
 
 pub(crate) struct Survey {

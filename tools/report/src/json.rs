@@ -122,6 +122,8 @@ impl Summary {
             self.statistics.iter().map(|(label, value)| json!({"label": label, "value": value}));
         let invariants =
             self.invariants.iter().map(|(at, text)| json!({"location": place(at), "value": text}));
+        let rankings =
+            self.rankings.iter().map(|(at, text)| json!({"location": place(at), "value": text}));
         let times = (self.times.iter())
             .map(|(name, time)| json!({"name": name, "cpu_seconds": time.as_secs_f64()}));
         let head = json!({
@@ -143,6 +145,7 @@ impl Summary {
             "assumed_contracts": self.assumed_contracts(),
             "counterexample": self.violation().map(counterexample),
             "goals": Value::from_iter(self.goals.iter().map(goal)),
+            "rankings": Vec::from_iter(rankings),
             "invariants": Value::from_iter(invariants),
             "statistics": Value::from_iter(statistics),
             "times": Value::from_iter(times),

@@ -55,6 +55,7 @@ fn phrases(fault: Fault) -> &'static [&'static str] {
         | Fault::OutsideFrame => &[],
         Fault::IncompatibleCall | Fault::IncompatibleObject | Fault::InvalidPrimitive => &[],
         Fault::LossyCast | Fault::FloatOverflow | Fault::NotANumber => &[],
+        Fault::NonTermination | Fault::NoProgress => &[],
         Fault::UseAfterFree => &["heap-use-after-free", "use-after-poison"],
         Fault::UseAfterScope => &["stack-use-after-"],
         Fault::OutOfBoundsRead | Fault::OutOfBoundsWrite | Fault::OutOfBoundsPointer => &[

@@ -63,6 +63,8 @@ pub struct Summary {
     pub goals: Vec<Goal>,
     /// Loop invariants, if requested, and the invariants of objects.
     pub invariants: Vec<(Location, String)>,
+    /// Why loops and recursions end, as phrases such as "`i` increases".
+    pub rankings: Vec<(Location, String)>,
 }
 
 /// A specification that is guessed from a prototype, for the user to review.

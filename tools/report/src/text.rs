@@ -59,6 +59,7 @@ impl Summary {
         if !style.quiet {
             let review = Review::new(&self.checks);
             lines.extend(self.decided(style));
+            lines.extend(self.reasons_to_end(style));
             lines.extend(review.open_lines(style));
             lines.extend(review.losses(style));
             lines.extend(review::drafts(&self.drafts, style));
@@ -132,6 +133,17 @@ impl Summary {
     fn decided(&self, style: Style) -> Vec<String> {
         let listed = self.checks.iter().filter(|check| style.verbose && !check.needs_review());
         let mut lines = Vec::from_iter(listed.map(|check| check.entry(None)));
+        lines.extend((!lines.is_empty()).then(String::new));
+        lines
+    }
+
+    /// The ranking functions.
+    fn reasons_to_end(&self, style: Style) -> Vec<String> {
+        let shown = self.rankings.iter().take(style.limit());
+        let mut lines = Vec::from_iter(shown.map(|(at, why)| format!("{at}: ends, as {why}")));
+        if let more @ 1.. = self.rankings.len() - lines.len() {
+            lines.push(format!("... and {more} more (all with --verbose)"));
+        }
         lines.extend((!lines.is_empty()).then(String::new));
         lines
     }

@@ -182,7 +182,8 @@ impl Explainer<'_> {
                 format!("the length is {}", self.value(length)?)
             }
             (_, Operands::Value(value)) => format!("the operand is {}", self.value(value)?),
-            (_, Operands::None) => return None,
+            (_, Operands::Cycle(_)) => "its state repeats, so it goes on for ever".into(),
+            (_, Operands::None | Operands::Probe(_)) => return None,
         })
     }
 

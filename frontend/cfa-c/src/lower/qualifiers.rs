@@ -60,6 +60,11 @@ impl<'a> Lower<'a> {
                 Assumption::VolatileOutsideDevices
             };
             self.rely_on(assumption, self.expr_range(at));
+            // A loop that polls the object waits for a change, so it is not reported as a hang.
+            if self.checks.has(cfa::Fault::NonTermination) {
+                let origin = cfa::HavocOrigin::Unmodelled { what: "a volatile access".into() };
+                self.any_integer(origin, cfa::IntTy::INT, self.expr_range(at));
+            }
         }
     }
 

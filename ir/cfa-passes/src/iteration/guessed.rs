@@ -60,8 +60,8 @@ pub struct Places {
 /// Whether loops may get guessed contracts. They would neither fit into the frames of other contracts
 /// nor describe the state of these checks, and their own state is initialised after any constructors.
 pub(crate) fn permits_guesses(Lowered { module, annotations, options, .. }: &Lowered) -> bool {
-    use Fault::{MemoryLeak, UnfreedMemory, UninitializedRead, UnwindingBound};
-    let stateful = [MemoryLeak, UnfreedMemory, UninitializedRead, UnwindingBound];
+    use Fault::{MemoryLeak, NonTermination, UnfreedMemory, UninitializedRead, UnwindingBound};
+    let stateful = [MemoryLeak, NonTermination, UnfreedMemory, UninitializedRead, UnwindingBound];
     let is_call = |at: usize| matches!(module.graph.edges[at].op, Op::Call { .. });
     annotations.frames.is_none()
         && !stateful.iter().any(|fault| options.faults.contains(fault))

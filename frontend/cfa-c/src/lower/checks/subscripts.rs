@@ -40,7 +40,7 @@ impl Lower<'_> {
     /// Records the source of an lvalue, which its accesses are attributed to.
     pub(in crate::lower) fn note_lvalue(&mut self, at: ExprRef, lvalue: &Lvalue) {
         if let Place::Memory(address) = lvalue.place
-            && self.checks.has_memory()
+            && (self.checks.has_memory() || self.checks.has(Fault::NonTermination))
         {
             let span = self.span(self.expr_range(at));
             self.annotations

@@ -12,10 +12,11 @@
 mod comparators;
 mod permutations;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 use std::sync::Arc;
 
+use cfa::objects::Sites;
 use cfa::{
     ExprKind, FuncId, Module, NodeId, Object, ObjectId, Op, Options, Region, RegionId, Scope, Span,
     VarId,
@@ -28,8 +29,9 @@ use itertools::Itertools;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use self::permutations::Neighbours;
-use crate::Sites;
-use crate::copies::Expansions;
+
+/// The edges that each expanded copy or fill has become.
+pub type Expansions = BTreeMap<usize, Range<usize>>;
 
 /// The diagnostic for a choice between evaluation orders.
 pub const UNSPECIFIED_ORDER: &str = "unspecified order of evaluation";
@@ -40,7 +42,7 @@ pub struct Sequencing {
     /// The operands, in the order in which their evaluation ends.
     pub pairs: Vec<Unsequenced>,
     /// The edges of all such operands, also of those without calls.
-    pub(crate) edges: Vec<cfa::UnsequencedEdges>,
+    pub edges: Vec<cfa::UnsequencedEdges>,
     /// The models of `qsort` and `bsearch` that are called, each with its variant for any order.
     pub sorts: Vec<(FuncId, FuncId)>,
     /// The functions that end the process, if what follows is checked.
@@ -54,9 +56,9 @@ pub struct Sequencing {
     /// The globals for instrumentation, whose accesses cause no conflict.
     pub ghost_state: Vec<VarId>,
     /// The functions that run handlers. Their calls are no part of an operand.
-    pub(crate) dispatchers: Vec<FuncId>,
+    pub dispatchers: Vec<FuncId>,
     /// The copies and fills that were expanded early.
-    pub(crate) expanded: Expansions,
+    pub expanded: Expansions,
 }
 
 impl Sequencing {
@@ -126,13 +128,13 @@ struct Orders<'m> {
 
 /// What the pass assumes.
 #[derive(Default)]
-pub(crate) struct Assumed {
+pub struct Assumed {
     /// The first expression of which only one order is analysed.
-    pub(crate) one_order: Option<Span>,
+    pub one_order: Option<Span>,
     /// Whether an operand may end the process before a later one is checked.
-    pub(crate) exits_come_first: bool,
+    pub exits_come_first: bool,
     /// The operands that are not analysed in both orders.
-    pub(crate) unsequenced: Vec<cfa::UnsequencedEdges>,
+    pub unsequenced: Vec<cfa::UnsequencedEdges>,
 }
 
 /// What the pass has done about the orders of some operands that conflict.
@@ -148,7 +150,7 @@ enum Resolution {
 /// Encodes all orders of conflicting operands where possible. Where loop sites are kept, nothing is
 /// copied. The other conflicts are unsupported if the options require all orders. The `scratch`
 /// variables carry no value from one operand to another.
-pub(crate) fn resolve(
+pub fn resolve(
     module: &mut Module,
     sequencing: &Sequencing,
     sites: &mut Sites,

@@ -1,0 +1,6 @@
+// expect: FALSE
+// run: --checks termination
+// output: non-termination
+int main(void) {
+  for (;;) {}
+}

@@ -1,0 +1,7 @@
+// expect: UNKNOWN
+// run: --checks termination --timelimit 3s --checks default
+// output: a loop or recursion is not shown to end
+// no-output: ends, as
+#include <stdlib.h>
+static void again(void) { atexit(again); }
+int main(void) { atexit(again); }

@@ -1,0 +1,9 @@
+// expect: UNKNOWN
+// run: --checks termination --timelimit 3s
+// output: a loop or recursion is not shown to end
+// no-output: ends, as
+#include <unistd.h>
+int main(void) {
+  alarm(1);
+  for (;;) {}
+}
