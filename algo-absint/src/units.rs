@@ -258,12 +258,14 @@ impl<D: Interpretable> Pass<'_, D> {
         !self.units().is_allocator(func) && self.inlined_cost(func) > MAX_INLINED_MODEL
     }
 
-    /// Whether a function itself calls one that the user has written.
-    fn calls_back(&self, func: FuncId) -> bool {
-        let is_users = |&callee: &FuncId| {
-            !self.cfg.is_model(callee) && self.cfg.func(callee).role != FunctionRole::Dispatcher
-        };
-        self.functions.calls.callees(func).iter().any(is_users)
+    /// Whether a model calls the user's code between points at which handlers run, as that for a signal does.
+    /// Each iteration of its caller would otherwise repeat all those points.
+    fn is_interrupted_around_callback(&self, func: FuncId) -> bool {
+        let is_dispatcher =
+            |&callee: &FuncId| self.cfg.func(callee).role == FunctionRole::Dispatcher;
+        let callees = self.functions.calls.callees(func);
+        callees.iter().any(is_dispatcher)
+            && callees.iter().any(|callee| !self.cfg.is_model(*callee) && !is_dispatcher(callee))
     }
 
     /// The states at the exit of a function, from one at its entry. The last of the calls is its own.
@@ -282,8 +284,9 @@ impl<D: Interpretable> Pass<'_, D> {
         let is_active = self.calls.iter().filter(|edge| calls_it(edge)).count() > 1
             || self.rounds.active.last().is_some_and(|active| active.func == func);
         let is_users_call = !self.cfg.is_model(self.cfg.func_of(self.cfg.edge(call).src));
-        let has_own_unit =
-            is_model && (is_users_call || self.calls_back(func)) && self.is_costly_model(func);
+        let has_own_unit = is_model
+            && (is_users_call || self.is_interrupted_around_callback(func))
+            && self.is_costly_model(func);
         let is_inlined = is_model || self.calls.len() <= MAX_INLINING && self.is_small(func);
         if is_inlined && !is_active && !has_own_unit {
             let mut exits = self.run(self.functions.body(func), 0, vec![entry])?;

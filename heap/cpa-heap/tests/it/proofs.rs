@@ -543,5 +543,7 @@ fn allocation_wrapper_beside_a_handler_that_jumps() {
           while (nondet_int()) memset(@, 1, 8);
           return *box->value;
         }";
-    check(text, "allocate(8)", "box");
+    let is_last_access_open = |hole| open_lines(&text.replace('@', hole), UNITS).contains(&17);
+    assert!(!is_last_access_open("allocate(8)"));
+    assert!(is_last_access_open("box"));
 }
