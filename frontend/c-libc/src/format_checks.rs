@@ -194,14 +194,6 @@ impl Printing<'_> {
         self.call.name.ends_with("wprintf")
     }
 
-    /// Whether the output goes to a buffer, or to a stream or descriptor other than a standard one.
-    fn may_be_read_back(&self) -> bool {
-        let Call { ast, args, name, .. } = *self.call;
-        name.contains("printf")
-            && self.at > 0
-            && !matches!(ast.expr(args[0]), Expr::Ident("stdout" | "stderr"))
-    }
-
     fn by_cases(&self, out: &mut impl Caller, format: &Format) {
         let machine = out.machine();
         let classify = |literal: &Literal| Some(self.demands(literal, machine));
@@ -310,9 +302,7 @@ impl Printing<'_> {
                     out.refuse(OPAQUE_TARGET);
                     Some(())
                 }
-                (Argument::Pointer, Some(&Val::Int(pointer, Type::Pointer(_))))
-                    if self.may_be_read_back() =>
-                {
+                (Argument::Pointer, Some(&Val::Int(pointer, Type::Pointer(_)))) => {
                     out.query(Query::Object, pointer);
                     Some(())
                 }
