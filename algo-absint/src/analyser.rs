@@ -127,6 +127,9 @@ const PATHS: Precision = Precision {
     ..PEELED
 };
 
+/// The precision for a domain without summaries: each function that is not recursive is inlined.
+pub const INLINING: Precision = Precision { inlined: u64::MAX, max_steps: 20_000_000, ..MODES };
+
 /// Precisions of increasing cost. A later one does not always prove what an earlier one does.
 pub const PRECISIONS: [Precision; 9] = [
     MODULAR,

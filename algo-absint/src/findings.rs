@@ -116,6 +116,16 @@ fn describe(known: Known, program: &Program, module: &Module) -> String {
             let place = program.location(module.graph.edges[edge.index()].span);
             format!("the pointer {what} since {place}")
         }
+        Known::Race { other, locks } => {
+            let place = |edge: EdgeId| program.location(module.graph.edges[edge.index()].span);
+            let [own, others] = locks.map(|call| {
+                call.map_or("no lock".into(), |call| format!("the lock of {}", place(call)))
+            });
+            format!(
+                "it holds {own}, and may race with the access at {}, which holds {others}",
+                place(other)
+            )
+        }
         Known::Value(value) => format!("operand {}", is(value)),
         Known::Operands(op, [left, right]) => {
             format!("left operand of `{op}` {}, right operand {}", is(left), is(right))

@@ -51,7 +51,9 @@ mod self_check;
 mod skeleton;
 mod units;
 
-pub use analyser::{Analyser, COARSE_UNITS, Nesting, PRECISIONS, Precision, UNITS, WHOLE};
+pub use analyser::{
+    Analyser, COARSE_UNITS, INLINING, Nesting, PRECISIONS, Precision, UNITS, WHOLE,
+};
 pub use configurable::{ModuleCpa, ModuleState};
 pub use cpa_core::domain::Cause;
 pub use engine::{AbstractInterpreter, INVARIANT_PASS, PassResult, Wanted};

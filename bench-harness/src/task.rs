@@ -98,8 +98,14 @@ pub(crate) fn definitions(files: &[PathBuf]) -> Result<Vec<PathBuf>> {
 }
 
 /// The supported properties, in order of preference.
-pub(crate) const PROPERTIES: [&str; 4] =
-    ["unreach-call", "valid-memsafety", "no-overflow", "valid-memcleanup"];
+pub(crate) const PROPERTIES: [&str; 6] = [
+    "unreach-call",
+    "valid-memsafety",
+    "no-overflow",
+    "valid-memcleanup",
+    "no-data-race",
+    "termination",
+];
 
 /// The supported property that most of the tasks have.
 pub(crate) fn default_property(files: &[PathBuf]) -> Result<String> {

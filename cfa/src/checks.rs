@@ -12,6 +12,7 @@ use std::str::FromStr;
 use crate::ids::{ExprId, NodeId};
 use crate::ir::Span;
 use crate::termination::{CycleId, ProbeId};
+use crate::threads::SharedAccess;
 
 /// A group of checks that users select by name.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -50,11 +51,15 @@ pub enum Category {
     Cleanup,
     /// Loops and recursions that do not end.
     Termination,
+    /// Conflicting accesses of two threads that nothing orders.
+    DataRace,
+    /// Threads that wait for ever.
+    Deadlock,
 }
 
 impl Category {
     /// All categories with their names on the command line.
-    pub const ALL: [(Self, &str); 17] = [
+    pub const ALL: [(Self, &str); 19] = [
         (Self::Assertions, "assertions"),
         (Self::Memory, "memory"),
         (Self::Overflow, "overflow"),
@@ -72,11 +77,20 @@ impl Category {
         (Self::PointerPrimitive, "pointer-primitive"),
         (Self::Cleanup, "cleanup"),
         (Self::Termination, "termination"),
+        (Self::DataRace, "data-race"),
+        (Self::Deadlock, "deadlock"),
     ];
 
     /// The categories that are checked unless the user selects others.
-    pub const DEFAULT: [Self; 5] =
-        [Self::Assertions, Self::Memory, Self::Overflow, Self::Division, Self::Shift];
+    pub const DEFAULT: [Self; 7] = [
+        Self::Assertions,
+        Self::Memory,
+        Self::Overflow,
+        Self::Division,
+        Self::Shift,
+        Self::DataRace,
+        Self::Deadlock,
+    ];
 
     /// The faults that the category selects.
     pub fn faults(self) -> impl Iterator<Item = Fault> {
@@ -182,6 +196,8 @@ faults! {
     InvalidPrimitive: PointerPrimitive, "invalid-primitive", 824, "pointer primitive whose operand is neither null nor valid";
     NonTermination: Termination, "non-termination", 835, "loop or recursion that does not end";
     NoProgress: Termination, "no-progress", 835, "iteration that a guessed ranking function does not allow";
+    DataRace: DataRace, "data-race", 362, "data race";
+    Deadlock: Deadlock, "deadlock", 833, "deadlock";
 }
 
 impl Fault {
@@ -197,7 +213,7 @@ impl Fault {
     /// Whether an execution ends at the fault, unless its guard says otherwise.
     pub fn is_fatal(self) -> bool {
         Category::DEFAULT.contains(&self.category())
-            && !matches!(self, Self::UnknownPointer | Self::UncheckedCall)
+            && !matches!(self, Self::UnknownPointer | Self::UncheckedCall | Self::DataRace)
     }
 
     /// Whether reaching the target is an error. Otherwise it only shows that an operation cannot be
@@ -265,6 +281,8 @@ pub enum Operands {
     Cycle(CycleId),
     /// The condition of a [`Fault::NoProgress`].
     Probe(ProbeId),
+    /// The access of a [`Fault::DataRace`].
+    Shared(SharedAccess),
 }
 
 impl Operands {
@@ -277,6 +295,7 @@ impl Operands {
                 vec![one, other]
             }
             Self::Access { address, base, bytes } => vec![address, base, bytes],
+            Self::Shared(SharedAccess { address, bytes, .. }) => vec![address, bytes],
         }
     }
 }

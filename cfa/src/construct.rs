@@ -24,7 +24,10 @@ pub enum Construct {
     /// The last case of a call through a pointer, in which it equals no function of a suitable
     /// type. Only undefined behaviour or a pointer from the environment leads there.
     InvalidCallee,
-    /// A construct that may start a thread or let a handler run.
+    /// The start of a thread by the models of the library. The analyses of [threads](crate::threads) pass
+    /// over it; for all others it is an interfering call.
+    Spawn,
+    /// Any other construct that may start a thread or let a handler run.
     Interfering(Box<Construct>),
     /// A call with the reason why it has no model, as a noun phrase: "a switch of contexts".
     Explained(Box<Construct>, Arc<str>),
@@ -35,7 +38,7 @@ pub enum Construct {
 impl Construct {
     /// Whether functions of the program may run because of it, then or at any later time.
     pub fn may_interfere(&self) -> bool {
-        matches!(self, Self::Callback { .. } | Self::Interfering(_))
+        matches!(self, Self::Callback { .. } | Self::Spawn | Self::Interfering(_))
     }
 
     /// The same construct, after which functions of the program may run at any time.
@@ -60,7 +63,7 @@ impl Construct {
             Self::UndefinedCall(name)
             | Self::UnmodelledCall(name)
             | Self::Callback { function: name, .. } => !returns_twice(name),
-            Self::InvalidCallee => true,
+            Self::InvalidCallee | Self::Spawn => true,
             Self::Interfering(construct) | Self::Explained(construct, _) => construct.is_call(),
             Self::Other(_) => false,
         }
@@ -75,7 +78,7 @@ impl Construct {
             Self::UnmodelledCall(name) => is_dynamic_linking(name),
             // Apart from its callback, that function is assumed to keep to its arguments.
             Self::Callback { .. } => false,
-            Self::Interfering(_) | Self::Explained(..) | Self::Other(_) => false,
+            Self::Spawn | Self::Interfering(_) | Self::Explained(..) | Self::Other(_) => false,
         }
     }
 
@@ -109,6 +112,7 @@ impl fmt::Display for Construct {
             Self::InvalidCallee => {
                 f.write_str("call through an invalid or incompatible function pointer")
             }
+            Self::Spawn => f.write_str("the start of a thread whose code no analysis has covered"),
             Self::Interfering(construct) => construct.fmt(f),
             Self::Explained(construct, reason) => write!(f, "{construct} ({reason})"),
             Self::Other(text) => f.write_str(text),

@@ -13,7 +13,7 @@
 //! - IR: [`ir`], [`ids`], [`exprs`], `program`, `step`, `table`; [`verify`] checks its invariants.
 //! - The module of a program: [`objects`], `derivation`.
 //! - Semantics: [`mod@eval`], `machine_model`, `libc`, [`assertions`], [`checks`], [`property`],
-//!   [`firmware`].
+//!   [`firmware`], [`threads`].
 //! - Analyses: [`loops`], [`liveness`], [`postdominators`], `reachability`, `scc`, `relevance`.
 //! - Transformations: [`builder`], `rewrite`, `slice`, `path_program`, `summarized`.
 //! - Source mapping: [`location`], [`encoding`], [`names`], [`sites`], [`cexpr`], [`dump`].
@@ -56,6 +56,7 @@ mod step;
 mod summarized;
 mod table;
 pub mod termination;
+pub mod threads;
 pub mod verify;
 
 pub use checks::{Category, Fault, Faults, Guard, Operands};

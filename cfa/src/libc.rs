@@ -22,6 +22,14 @@ pub enum Choice {
     /// Where a string of the library ends. The program can observe that only through unmodelled
     /// values, so a counterexample holds for every choice and does not show it.
     StringLength,
+    /// Whether a thread cannot be created.
+    ThreadFailure,
+    /// Whether the wait for a condition ends without a signal.
+    SpuriousWakeUp,
+    /// Whether a wait ends by its deadline.
+    Timeout,
+    /// Which of the waiting threads a signal wakes. A schedule shows that by itself.
+    WokenThread,
 }
 
 impl Choice {
@@ -36,6 +44,10 @@ impl Choice {
             Self::Implementation => "__choose_implementation",
             Self::PosixlyCorrect => "__choose_posixly_correct",
             Self::StringLength => "__choose_string_length",
+            Self::ThreadFailure => "__choose_thread_failure",
+            Self::SpuriousWakeUp => "__choose_spurious_wake_up",
+            Self::Timeout => "__choose_timeout",
+            Self::WokenThread => "__choose_woken_thread",
         }
     }
 
@@ -50,6 +62,10 @@ impl Choice {
             Self::Implementation,
             Self::PosixlyCorrect,
             Self::StringLength,
+            Self::ThreadFailure,
+            Self::SpuriousWakeUp,
+            Self::Timeout,
+            Self::WokenThread,
         ];
         all.into_iter().find(|choice| choice.function() == function)
     }
@@ -66,6 +82,12 @@ impl Choice {
             Self::AllocationFailure => format!("the allocation {outcome}"),
             Self::OpenFailure => format!("opening the file {outcome}"),
             Self::OutputFailure => format!("the output {outcome}"),
+            Self::ThreadFailure => format!("creating the thread {outcome}"),
+            Self::SpuriousWakeUp if value == 0 => "the thread waits for a signal".to_owned(),
+            Self::SpuriousWakeUp => "the thread wakes up without a signal".to_owned(),
+            Self::Timeout if value == 0 => "the wait ends in time".to_owned(),
+            Self::Timeout => "the wait times out".to_owned(),
+            Self::WokenThread => "the signal wakes a thread that has not waited first".to_owned(),
             Self::PartialOutput => format!("at most {value} items are written"),
             Self::StringLength => format!("a string has at most {value} characters"),
             Self::TimeZone if value == 0 => "the time zone agrees with UTC".to_owned(),
@@ -116,5 +138,14 @@ pub fn sends_bytes(name: &str) -> bool {
 /// Whether a call of a function of the library may return a second time, after its caller has gone on.
 pub fn returns_twice(name: &str) -> bool {
     let name = plain_name(name).trim_start_matches('_');
-    matches!(name, "setjmp" | "sigsetjmp" | "savectx" | "vfork" | "getcontext" | "swapcontext")
+    matches!(
+        name,
+        "setjmp"
+            | "sigsetjmp"
+            | "sigsetjmp_cancel"
+            | "savectx"
+            | "vfork"
+            | "getcontext"
+            | "swapcontext"
+    )
 }

@@ -4,41 +4,72 @@
 //! It is intraprocedural, since locals whose address is taken reside in memory. The return variable
 //! is live at the exit.
 
-use crate::ids::{EdgeId, FuncId, NodeId, VarId};
-use crate::ir::Scope;
+use crate::builder::Adjacency;
+use crate::ids::{EdgeId, ExprId, FuncId, NodeId, VarId};
+use crate::ir::{Edge, Function, Op, Scope, ShortList, Var};
+use crate::objects::{Module, ObjectOp};
 use crate::program::Program;
 use crate::reachability::reachable;
 use rustc_hash::{FxHashMap, FxHashSet};
 
-/// Calls `visit` with each local, and the nodes at which it is live. The
-/// backward search from its uses takes time proportional to that range.
+/// Calls `visit` with each local, and the nodes at which it is live. The backward search from its uses takes
+/// time proportional to that range. `read_by` gives the variables that an operation reads.
 fn live_ranges(
-    program: &Program,
+    (edges, nodes): (&[Edge], usize),
+    (vars, funcs): (&[Var], &[Function]),
+    read_by: impl Fn(&Op) -> Vec<VarId>,
     mut visit: impl FnMut(VarId, &[NodeId], &dyn Fn(NodeId) -> bool),
 ) {
-    let mut uses = vec![Vec::new(); program.vars.len()];
-    for edge in &program.edges {
-        program.read_by(&edge.op).iter().for_each(|var| uses[var.index()].push(edge.src));
+    let mut uses = vec![Vec::new(); vars.len()];
+    for edge in edges {
+        read_by(&edge.op).iter().for_each(|var| uses[var.index()].push(edge.src));
     }
-    for (ret, body) in program.funcs.iter().filter_map(|func| func.ret.zip(func.body)) {
+    for (ret, body) in funcs.iter().filter_map(|func| func.ret.zip(func.body)) {
         uses[ret.index()].push(body.exit);
     }
-    let mut last_live = vec![None; program.nodes.len()];
+    let by_destination = edges.iter().enumerate().map(|(at, edge)| (edge.dst.index(), at));
+    let entering = Adjacency::with_items(nodes, by_destination);
+    let overwrites = |op: &Op, var| {
+        op.written() == Some(var)
+            && !matches!(op.as_object(), Some(ObjectOp::When(..) | ObjectOp::UnlessSameObject(..)))
+    };
+    let mut last_live = vec![None; nodes];
     for (var, mut open) in
-        (0..).map(VarId::new).zip(uses).filter(|(var, _)| program.var(*var).scope != Scope::Global)
+        (0..).map(VarId::new).zip(uses).filter(|(var, _)| vars[var.index()].scope != Scope::Global)
     {
         let mut range = Vec::new();
         while let Some(node) = open.pop() {
             if last_live[node.index()].replace(var) != Some(var) {
                 range.push(node);
-                let entering = program.node(node).entering.iter().map(|&edge| program.edge(edge));
+                let entering = entering.of(node.index()).iter().map(|&at| &edges[at as usize]);
                 open.extend(
-                    entering.filter(|edge| edge.op.written() != Some(var)).map(|edge| edge.src),
+                    entering.filter(|edge| !overwrites(&edge.op, var)).map(|edge| edge.src),
                 );
             }
         }
         visit(var, &range, &|node| last_live[node.index()] == Some(var));
     }
+}
+
+/// The same for a program.
+fn live_ranges_in(program: &Program, visit: impl FnMut(VarId, &[NodeId], &dyn Fn(NodeId) -> bool)) {
+    let (graph, names) =
+        ((&program.edges[..], program.nodes.len()), (&program.vars[..], &program.funcs[..]));
+    live_ranges(graph, names, |op| program.read_by(op), visit);
+}
+
+/// The live locals at each node of a module, given the expressions that an operation evaluates.
+pub fn live_locals(
+    module: &Module,
+    operands: impl Fn(&Op) -> ShortList<ExprId>,
+) -> Vec<Vec<VarId>> {
+    let mut live = vec![Vec::new(); module.graph.len()];
+    let read_by = |op: &Op| operands(op).into_iter().flat_map(|it| module.exprs.vars(it)).collect();
+    let graph = (&module.graph.edges[..], module.graph.len());
+    live_ranges(graph, (&module.vars, &module.funcs), read_by, |var, range, _| {
+        range.iter().for_each(|node| live[node.index()].push(var));
+    });
+    live
 }
 
 /// The locals that die on each edge, and the unused parameters of each function.
@@ -57,7 +88,7 @@ impl DeadVars {
         }
         let (mut edges, mut params) =
             (vec![Vec::new(); program.edges.len()], vec![Vec::new(); program.funcs.len()]);
-        live_ranges(program, |var, range, is_live| {
+        live_ranges_in(program, |var, range, is_live| {
             let leaving = range.iter().flat_map(|&node| &program.node(node).leaving);
             for &edge in leaving
                 .chain(&writes[var.index()])
@@ -99,7 +130,7 @@ impl Current {
         let finished =
             |node| (node, written_last(program, &locals[program.node(node).func.index()], node));
         let mut current: FxHashMap<_, _> = nodes.into_iter().map(finished).collect();
-        live_ranges(program, |var, range, _| {
+        live_ranges_in(program, |var, range, _| {
             range.iter().for_each(|node| {
                 current.get_mut(node).into_iter().for_each(|vars| _ = vars.insert(var))
             })

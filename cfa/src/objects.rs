@@ -311,6 +311,8 @@ pub struct Module {
     pub standard_streams: Vec<ObjectId>,
     /// The function whose allocations are streams.
     pub stream_allocator: Option<FuncId>,
+    /// The objects that are declared `_Thread_local`.
+    pub thread_locals: Vec<ObjectId>,
     /// The addresses of device memory.
     pub device_memory: Vec<std::ops::RangeInclusive<u64>>,
 }

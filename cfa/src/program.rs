@@ -150,6 +150,19 @@ impl Default for Options {
     }
 }
 
+impl Options {
+    /// The options by which a program is lowered, given whether it starts threads. What a function of the
+    /// library reads appears only in the checks of memory, so the checks of races need those.
+    #[must_use]
+    pub fn for_threads(&self, has_threads: bool) -> Self {
+        let mut options = self.clone();
+        if has_threads && self.faults.contains(&crate::Fault::DataRace) {
+            options.faults.extend(crate::Category::Memory.faults());
+        }
+        options
+    }
+}
+
 /// A program as control-flow automata.
 #[derive(Clone, Debug)]
 pub struct Program {

@@ -13,7 +13,7 @@ use crate::program::Program;
 
 /// The SV-COMP formulas about faults. `valid-deref` bounds accesses by whole objects and permits any
 /// pointer arithmetic.
-const FORMULAS: [(&str, &[Fault]); 6] = {
+const FORMULAS: [(&str, &[Fault]); 7] = {
     use Fault::*;
     [
         ("G valid-free", &[InvalidFree, DoubleFree, UnknownPointer]),
@@ -35,6 +35,7 @@ const FORMULAS: [(&str, &[Fault]); 6] = {
         ("G valid-memcleanup", &[UnfreedMemory]),
         ("G ! overflow", &[SignedOverflow, DivisionOverflow, ShiftOverflow]),
         ("F end", &[NonTermination]),
+        ("G ! data-race", &[DataRace]),
     ]
 };
 
@@ -45,6 +46,7 @@ impl Fault {
         Some(match *formula {
             "G ! overflow" => "no-overflow",
             "F end" => "termination",
+            "G ! data-race" => "no-data-race",
             formula => formula.trim_start_matches("G "),
         })
     }
@@ -68,7 +70,7 @@ pub struct Property {
 pub enum PropertyError {
     /// A property that is known but not supported.
     #[error(
-        "property {0} is not supported; use unreach-call, valid-memsafety, valid-memcleanup, no-overflow or termination"
+        "property {0} is not supported; use unreach-call, valid-memsafety, valid-memcleanup, no-overflow, no-data-race or termination"
     )]
     NotSupported(String),
     /// A syntax error.
@@ -114,7 +116,7 @@ impl Property {
             {
                 property.faults.extend(*faults);
             } else {
-                return Err(PropertyError::NotSupported(property_name(body)));
+                return Err(PropertyError::NotSupported(body.into()));
             }
         }
         if property == Property::default() {
@@ -167,14 +169,6 @@ fn is_name(text: &str) -> bool {
     !text.is_empty() && text.bytes().all(|b| b.is_ascii_alphanumeric() || b == b'_')
 }
 
-/// The competition's name of a property.
-fn property_name(ltl: &str) -> String {
-    match ltl {
-        "G!data-race" => "no-data-race".into(),
-        other => other.into(),
-    }
-}
-
 impl Program {
     /// Whether the program was loaded with guards for more than assertions.
     pub fn checks_run_time_errors(&self) -> bool {
@@ -215,6 +209,7 @@ mod tests {
             ("G ! overflow", "no-overflow"),
             ("G valid-deref", "valid-memsafety"),
             ("F end", "termination"),
+            ("G ! data-race", "no-data-race"),
         ] {
             let text = format!("CHECK( init(main()), LTL({formula}) )");
             let property = Property::parse(&text).unwrap();
@@ -224,8 +219,8 @@ mod tests {
 
     #[test]
     fn names_what_is_not_supported() {
-        let error = Property::parse("CHECK( init(main()), LTL(G ! data-race) )").unwrap_err();
-        assert_eq!(error, PropertyError::NotSupported("no-data-race".into()));
+        let error = Property::parse("CHECK( init(main()), LTL(G def-behavior) )").unwrap_err();
+        assert_eq!(error, PropertyError::NotSupported("Gdef-behavior".into()));
         assert!(matches!(Property::parse("hello"), Err(PropertyError::Malformed(_))));
         assert!(matches!(Property::parse(""), Err(PropertyError::Malformed(_))));
     }

@@ -42,13 +42,15 @@ pub enum FunctionRole {
     Enforcement(Contract),
     /// It does what a contract permits, in place of a function.
     Replacement(Contract),
+    /// It is an operation on threads, of which the models of the library are made.
+    Primitive(crate::threads::Primitive),
 }
 
 impl FunctionRole {
     /// The contract that is enforced, or that replaces calls.
     pub fn contract(&self) -> Option<&Contract> {
         match self {
-            Self::Ordinary | Self::Dispatcher => None,
+            Self::Ordinary | Self::Dispatcher | Self::Primitive(_) => None,
             Self::Enforcement(contract) | Self::Replacement(contract) => Some(contract),
         }
     }

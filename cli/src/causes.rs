@@ -66,6 +66,12 @@ causes! {
         "look for an iteration that makes no progress, or a counter that may wrap around. A loop \
          that waits for input ends only if that does. With --checks default,termination, a proof \
          may rely on the other checks.";
+    UNPROTECTED: "unprotected", "two accesses are not shown to have a lock in common",
+        "look at what orders the two accesses. If that is neither a lock nor a join, let a harness \
+         start few threads on small inputs, so that all schedules can be tried.";
+    MAY_WAIT: "may-wait", "a wait is not shown to end",
+        "check that locks are taken in one order and that each wait is woken, or let a harness start \
+         few threads on small inputs, so that all schedules can be tried.";
     UNCONFIRMED: "unconfirmed", "a counterexample was found but not reproduced",
         "look for reads of uninitialised memory with --checks uninitialized, and give it a value.";
     IMPRECISE: "imprecise", "the analysis ended without a result",
@@ -103,6 +109,8 @@ pub(crate) fn cause(
         (CheckKind::Fault(Fault::UnwindingBound), _) => &UNWINDING,
         (_, Reason::Bounded(_) | Reason::BoundExceeded(_) | Reason::Skipped) => of_reason(reason),
         (CheckKind::Fault(Fault::NonTermination), _) if alarm.is_some() => &NO_RANKING,
+        (CheckKind::Fault(Fault::DataRace), _) if alarm.is_some() => &UNPROTECTED,
+        (CheckKind::Fault(Fault::Deadlock), _) if alarm.is_some() => &MAY_WAIT,
         _ => alarm.unwrap_or(of_reason(reason)),
     }
 }
@@ -152,7 +160,7 @@ fn of_construct(construct: &Construct) -> &'static Cause {
             of_construct(construct)
         }
         Construct::InvalidCallee => &INVALID_CALLEE,
-        Construct::Other(_) => &UNSUPPORTED,
+        Construct::Spawn | Construct::Other(_) => &UNSUPPORTED,
     }
 }
 

@@ -130,11 +130,16 @@ fn execute(
     let symbolize = u8::from(purpose == Purpose::Settle);
     command
         .env("ASAN_OPTIONS", format!("symbolize={symbolize}"))
+        .env("TSAN_OPTIONS", "halt_on_error=1:report_thread_leaks=0:detect_deadlocks=0")
         .env_remove("UBSAN_OPTIONS")
         .env_remove("LSAN_OPTIONS");
-    let limit = if harness.fault == Some(Fault::NonTermination) { HANG } else { LIMIT };
+    let limit = if is_hang(harness) { HANG } else { LIMIT };
     let (status, messages) = run(command, &folder, limit)?;
     Ok(NativeRun { status, messages, how })
+}
+
+fn is_hang(harness: &Harness) -> bool {
+    matches!(harness.fault, Some(Fault::NonTermination | Fault::Deadlock))
 }
 
 impl NativeRun {
@@ -147,7 +152,7 @@ impl NativeRun {
             Some(Some(REACHED)) if harness.fault.is_none() => {
                 return Ok(format!("the program reaches the error ({how})"));
             }
-            None if harness.fault == Some(Fault::NonTermination) => {
+            None if is_hang(harness) => {
                 return Ok(format!("the program still runs after {} s ({how})", HANG.as_secs()));
             }
             Some(Some(EXHAUSTED)) => "asks for other inputs".into(),
@@ -334,6 +339,12 @@ fn compile(
                 let source = std::mem::replace(file, file.with_extension("o"));
                 let standard = unit.compiler.standard.iter().map(|it| format!("-std={it}"));
                 invoke(&[source], file, &Vec::from_iter(standard.chain(["-c".into()])))?;
+            }
+            if harness.fault == Some(Fault::DataRace) {
+                // The races within the harness are not the program's.
+                let source = files[0].clone();
+                files[0].set_extension("o");
+                invoke(&[source], &files[0], &["-fno-sanitize=thread".into(), "-c".into()])?;
             }
             let library = match machine.architecture {
                 _ if extra.is_empty() => Some("-lm".into()),

@@ -21,6 +21,7 @@ use std::fs;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 
+use c_link::Kept;
 use c_sema::substitution::{Decisions, Selector, Substitutions};
 use c_syntax::ast::Ast;
 use c_syntax::check_pragmas::CheckPragmas;
@@ -31,7 +32,7 @@ use cfa::location::LineTable;
 use cfa::{
     Allocation, Category, Fault, NodeId, Options, Program, Property, Source, UndefinedFunctions,
 };
-use cfa_c::{Kept, LoadError};
+use cfa_c::LoadError;
 use report::summary::Summary;
 use report::verdict::VerdictLine;
 use verifier::Config;
@@ -293,7 +294,7 @@ impl Input {
         mut then: impl FnMut(Parsed<'_>) -> Result<T, Failure>,
     ) -> Result<T, Failure> {
         let mut attempt = |skipped: &[Skipped]| {
-            let mut asts = cfa_c::parse(sources, options, skipped)?;
+            let mut asts = c_link::parse(sources, options, skipped)?;
             for (ast, unit) in asts.iter_mut().zip(&self.units) {
                 if unit.compiler.has_common_symbols() {
                     c_sema::symbols::make_common(ast);
@@ -320,7 +321,7 @@ impl Input {
             return attempt(unused);
         }
         let roots = [c_harness::FUZZ_TARGET, c_harness::FUZZ_INITIALISER];
-        attempt(&cfa_c::with_unused_bodies(sources, options, &roots, unused)?)
+        attempt(&c_link::with_unused_bodies(sources, options, &roots, unused)?)
             .or_else(|_| attempt(unused))
     }
 
@@ -341,7 +342,7 @@ impl Input {
             &options,
             Kept::Reachable,
             |Parsed { sources, asts, options, .. }| {
-                Ok(Arc::new(cfa_c::link(sources, &options, asts, Kept::Reachable)?.lower()?))
+                Ok(Arc::new(cfa_c::lower(c_link::link(sources, &options, asts, Kept::Reachable)?)?))
             },
         )
     }
@@ -391,7 +392,7 @@ impl Input {
 
     /// The answer to `--list-contracts`.
     pub(crate) fn enforceable(&self) -> Result<Vec<String>, Failure> {
-        let asts = cfa_c::parse(&self.sources, &self.options, &[])?;
+        let asts = c_link::parse(&self.sources, &self.options, &[])?;
         Ok(c_contracts::enforceable(&self.sources, &asts, &self.options)?)
     }
 

@@ -196,7 +196,9 @@ impl Results<'_> {
         summary: &mut Summary,
     ) -> Result<(), Failure> {
         let program = self.program;
-        if let Some(path) = &self.args.witness {
+        if self.args.witness.is_some() && run.interleaving.is_some() {
+            summary.notes.push("no witness is written: it would lack the schedule".into());
+        } else if let Some(path) = &self.args.witness {
             let write_witness = match self.args.witness_format {
                 WitnessFormat::GraphMl => graphml::violation,
                 WitnessFormat::V2_0 | WitnessFormat::V2_1 => witness::violation,
@@ -301,6 +303,10 @@ impl Results<'_> {
         validator: &Validator<'_>,
         summary: &mut Summary,
     ) -> Result<(), Failure> {
+        if self.program.derivation.module.has_threads() {
+            summary.notes.push("the self-check does not test what is decided about threads".into());
+            return Ok(());
+        }
         let metadata = self.metadata()?;
         let verdict = self.search.outcome.verdict();
         let text = match verdict {

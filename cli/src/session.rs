@@ -6,10 +6,10 @@ use std::path::Path;
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
+use c_link::Kept;
 use c_sema::substitution::Decisions;
 use cfa::{Program, Property, SummarizedCfa};
 use cfa_analysis::Blocks;
-use cfa_c::Kept;
 use cpa_core::{CancelToken, Check, Metric, Outcome, Reason, Statistics, Stop, Verdict};
 use report::summary::Summary;
 use report::verdict::VerdictLine;
@@ -414,6 +414,8 @@ impl Session {
         let of_objects = verifier::object_invariants(&ledger.facts).into_iter();
         summary.invariants.extend(of_objects.map(|(span, text)| (program.location(span), text)));
         summary.rankings = rankings(ledger);
+        let shared = verifier::shared_objects(&ledger.facts).into_iter();
+        summary.shared_objects = shared.map(|object| (object.name, object.protections)).collect();
         results.execute(&mut summary)?;
         if cfa::Mark::Cover.sites(program).next().is_some() {
             self.begin_phase(Phase::Validation, "searching for the coverage goals");

@@ -45,6 +45,7 @@ pub mod erased;
 pub mod evaluator;
 pub mod exploration;
 pub mod facts;
+pub mod interleaving;
 pub mod invariants;
 pub mod location;
 pub mod loopbound;

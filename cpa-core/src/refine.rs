@@ -25,6 +25,8 @@ pub struct Counterexample {
     pub memory: BTreeMap<u64, u8>,
     /// The part of a very long run that is not listed step by step.
     pub rest: Option<Rest>,
+    /// What its threads do, if it has several. It then lists no steps, and all inputs are in its `rest`.
+    pub interleaving: Option<std::sync::Arc<crate::interleaving::Interleaving>>,
 }
 
 impl Counterexample {

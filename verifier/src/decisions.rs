@@ -105,14 +105,8 @@ impl<'a> Decisions<'a> {
     /// why the check is unknown.
     pub(crate) fn reached(&mut self, check: &Check, violation: &Outcome) {
         self.settled.insert(check.id);
-        let Some(construct) = check.kind.limitation() else {
+        let Some(reason) = limitation_reached(self.program, check) else {
             return self.report(&[check], violation);
-        };
-        let place = self.program.location(check.span).to_string();
-        let reason = if is_bound(check) {
-            Reason::BoundExceeded(place)
-        } else {
-            Reason::Unsupported { construct, place }
         };
         if let CheckKind::Unsupported(_) = check.kind {
             self.obstacle.get_or_insert_with(|| reason.clone());
@@ -176,7 +170,17 @@ impl<'a> Decisions<'a> {
     }
 }
 
-fn is_bound(check: &Check) -> bool {
+/// Why a check is unknown when an execution reaches its target; `None` if that is a violation.
+pub(crate) fn limitation_reached(program: &Program, check: &Check) -> Option<Reason> {
+    let (construct, place) = (check.kind.limitation()?, program.location(check.span).to_string());
+    Some(if is_bound(check) {
+        Reason::BoundExceeded(place)
+    } else {
+        Reason::Unsupported { construct, place }
+    })
+}
+
+pub(crate) fn is_bound(check: &Check) -> bool {
     check.kind == CheckKind::Fault(Fault::UnwindingBound)
 }
 

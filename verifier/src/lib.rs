@@ -35,6 +35,7 @@
 //! | `blocked`, `paths`, `undefined` | dead code that only a failing check cuts off; what may follow a location, or a call of a function without a body |
 //! | `unsequenced` | checks that an open one in another operand of their expression may hide |
 //! | `opening` | the turns in which abstract interpretation proves most checks at once; the time that they leave to the search |
+//! | `threads` | the turns of the analyses of a program that starts threads |
 //! | `inspection` | its self-check, and its states at a line |
 //! | `portfolio` | time slicing of stages, one thread each |
 //! | [`engines`] | builds the engine that a configuration describes |
@@ -63,6 +64,7 @@ mod run;
 pub mod schedule;
 mod search;
 mod task;
+mod threads;
 mod undefined;
 mod unsequenced;
 mod vacuity;
@@ -77,5 +79,6 @@ pub use portfolio::Preemption;
 pub use results::{Outlook, SearchReport, StageReport, Verification, object_invariants, rankings};
 pub use run::{Until, Verifier};
 pub use task::Task;
+pub use threads::shared_objects;
 pub use undefined::checks_after_calls;
 pub use vacuity::{Condition, Vacuity};

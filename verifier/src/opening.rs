@@ -12,7 +12,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use algo_absint::{PRECISIONS, PassResult};
-use cfa::NodeId;
+use cfa::{Fault, NodeId};
 use cpa_core::domain::Domain;
 use cpa_core::{Check, CheckId, CheckKind, Cx, Outcome, Reason, Stop, Verdict};
 use cpa_memory::MemoryDomain;
@@ -308,6 +308,10 @@ impl Run<'_> {
         let modular = self.facts.results().find(is_modular);
         let mut found = Vec::new();
         for check in proved {
+            // The condition of such a guard says nothing about other threads.
+            if matches!(check.kind, CheckKind::Fault(Fault::DataRace | Fault::Deadlock)) {
+                continue;
+            }
             // Behind a call that no execution makes, every target counts as unreachable.
             let is_proved_by = |pass: &Arc<PassResult>| {
                 let reaches = |node| pass.feasible.reaches(program, node);

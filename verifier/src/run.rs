@@ -14,6 +14,7 @@ use crate::features::{Feature, features, run_features};
 use crate::resources::Meter;
 use crate::schedule::Schedule;
 use crate::search::Run;
+use crate::threads;
 use crate::{Config, Error, IncrementalRun, Observer, Preemption, SearchReport, Verification};
 
 /// Timeout for finding invariants after a proof.
@@ -98,14 +99,31 @@ impl Verifier {
         known: &Facts,
         cancel: &CancelToken,
     ) -> Result<Verification, Error> {
-        let all = Vec::from_iter(checks);
         let meter = Meter::new(&self.config);
         let cx = Cx::new(Box::new(meter.attach()), cancel.clone());
-        let mut run = Run::new(self, &meter, program, checks, known)?;
-        let decided = run.follow_schedule(&cx, &all).and_then(|()| run.add_invariants(&cx));
+        // A preset names one analysis, which is then the only one.
+        if threads::applies(program) && Schedule::of(&self.config)?.opening.is_some() {
+            self.verify_threads(&cx, &meter, program, checks, known)
+        } else {
+            self.verify_sequential(&cx, &meter, program, checks, known)
+        }
+    }
+
+    /// Follows the schedule of the configuration, whose stages know nothing of threads.
+    pub(crate) fn verify_sequential(
+        &self,
+        cx: &Cx,
+        meter: &Arc<Meter>,
+        program: &Arc<Program>,
+        checks: &[Check],
+        known: &Facts,
+    ) -> Result<Verification, Error> {
+        let all = Vec::from_iter(checks);
+        let mut run = Run::new(self, meter, program, checks, known)?;
+        let decided = run.follow_schedule(cx, &all).and_then(|()| run.add_invariants(cx));
         run.stop_resident();
         decided?;
-        run.block_at_the_end(&cx)?;
+        run.block_at_the_end(cx)?;
         let outcome = run.outcome();
         let Run { decisions, mut searches, unreachable, facts, passes, possible, outlook, .. } =
             run;

@@ -10,6 +10,7 @@ mod fuzz;
 mod fuzz_checks;
 mod fuzz_invariants;
 mod fuzz_loops;
+mod fuzz_threads;
 mod generate;
 mod graph;
 mod licences;
@@ -51,6 +52,9 @@ const USAGE: &str = "usage: cargo xtask tidy           check the rules of docs/A
        cargo xtask fuzz-pointers VERIFIER N [FIRST]
                                   compare verdicts with ASan and UBSan on N random programs
                                   with pointer idioms, in ILP32 and LP64
+       cargo xtask fuzz-threads VERIFIER N [FIRST [COMPILER]]
+                                  compare each check with exhaustive scheduling on N random
+                                  programs with threads, and with COMPILER's ThreadSanitizer
        cargo xtask execute SET    compare the interpreter with gcc on the tasks of a set
        cargo xtask fuzz N [FIRST [PRESET..]]
                                   the same on N random programs; the verifier proves
@@ -89,6 +93,9 @@ fn main() -> ExitCode {
         }
         ["fuzz-pointers", verifier, count] => fuzz_pointers(verifier, count, "0"),
         ["fuzz-pointers", verifier, count, first] => fuzz_pointers(verifier, count, first),
+        ["fuzz-threads", verifier, count, ref rest @ ..] if rest.len() <= 2 => {
+            fuzz_threads(verifier, count, rest)
+        }
         ["tidy"] => tidy(&root()),
         ["dist"] => dist::build(&root()),
         ["docs"] => docs::write(&root()),
@@ -120,6 +127,11 @@ fn fuzz_link(verifier: &str, count: &str, first: &str) -> Result<String, String>
 
 fn fuzz_pointers(verifier: &str, count: &str, first: &str) -> Result<String, String> {
     fuzz_checks::pointers::compare(Path::new(verifier), number(count)?, number(first)?)
+}
+
+fn fuzz_threads(verifier: &str, count: &str, rest: &[&str]) -> Result<String, String> {
+    let first = number(rest.first().unwrap_or(&"0"))?;
+    fuzz_threads::compare(Path::new(verifier), number(count)?, first, rest.get(1).copied())
 }
 
 fn fuzz(count: &str, first: &str, presets: &[&str]) -> Result<String, String> {

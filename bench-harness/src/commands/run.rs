@@ -31,7 +31,8 @@ pub(crate) struct RunArgs {
     set: Vec<PathBuf>,
 
     /// Which property of the tasks to check. By default the one that most tasks have among
-    /// unreach-call, valid-memsafety, no-overflow and valid-memcleanup; the first in case of a tie
+    /// unreach-call, valid-memsafety, no-overflow, valid-memcleanup, no-data-race and termination; the
+    /// first in case of a tie
     #[arg(long, value_name = "NAME")]
     property: Option<String>,
     #[command(flatten)]

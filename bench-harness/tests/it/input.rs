@@ -57,7 +57,9 @@ fn definitions() {
     );
     assert!(run("ILP32", "ILP64").contains("unknown variant `ILP64`, expected `ILP32` or `LP64`"));
     assert_eq!(run(": C\n", ": Java\n"), "cpa-bench: FOLDER/a/one.yml: the language is not C\n");
-    assert!(run("unreach-call", "termination").ends_with("cpa-bench: no task is left to run\n"));
+    assert!(
+        run("unreach-call", "coverage-branches").ends_with("cpa-bench: no task is left to run\n")
+    );
     assert!(
         run("expected_verdict: true", "expected_verdict: maybe")
             .contains("invalid type: string \"maybe\", expected a boolean")

@@ -99,6 +99,11 @@ fn termination() {
 }
 
 #[test]
+fn threads() {
+    check_in(".", include_str!("../../../docs/threads.md"));
+}
+
+#[test]
 fn programs_of_a_build() {
     check(include_str!("builds.md"));
 }

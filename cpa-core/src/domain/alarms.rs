@@ -106,6 +106,13 @@ pub enum Known {
         /// The number of elements.
         length: Interval,
     },
+    /// An access that may race.
+    Race {
+        /// The other access, or the call of the library that makes it.
+        other: EdgeId,
+        /// For this access and for that one, the call that has taken one of its locks, if it holds any.
+        locks: [Option<EdgeId>; 2],
+    },
     /// An access to memory. All numbers count bytes.
     Access {
         /// Its offset in the object.
@@ -125,7 +132,7 @@ impl Known {
     pub fn join(self, other: Self) -> Self {
         match (self, other) {
             (Self::Lost(a, _), Self::Lost(b, _)) if a < b => other,
-            (Self::Lost(..), _) => self,
+            (Self::Lost(..) | Self::Race { .. }, _) => self,
             (_, Self::Lost(..)) => other,
             (Self::Value(a), Self::Value(b)) => Self::Value(a.join(b)),
             (Self::Operands(op, a), Self::Operands(_, b)) => {

@@ -25,6 +25,9 @@ pub struct Bits {
     pub preceding: u32,
     /// The width in bits.
     pub width: u32,
+    /// The memory location that it shares with the bit-fields next to it: its offset from the unit, and its
+    /// size, in bytes.
+    pub location: (i64, u64),
 }
 
 impl Bits {
@@ -50,12 +53,31 @@ impl Bits {
         if (is_packed || has_padding) && bytes <= 8 {
             let unit = IntTy { bits: 8 * bytes.next_power_of_two(), signed: false };
             let shift = shift_in(machine, 8 * bytes, preceding, width);
-            return Some((bit / 8, Self { unit, bytes: Some(bytes), shift, preceding, width }));
+            return Some((
+                bit / 8,
+                Self {
+                    unit,
+                    bytes: Some(bytes),
+                    shift,
+                    preceding,
+                    width,
+                    location: (0, bytes.into()),
+                },
+            ));
         }
         let (unit, step) = smallest?;
         let unit = IntTy { bits: unit as u32, signed: false };
         let shift = shift_in(machine, unit.bits, (bit % step) as u32, width);
-        Some((bit / step * step / 8, Self { unit, bytes: None, shift, preceding, width }))
+        let location = (0, (unit.bits / 8).into());
+        Some((bit / step * step / 8, Self { unit, bytes: None, shift, preceding, width, location }))
+    }
+
+    /// Sets the memory location, given the first `bit` of the field and the `bytes` of the location in
+    /// their record.
+    pub fn share_location(&mut self, machine: MachineModel, bit: u64, bytes: std::ops::Range<u64>) {
+        let whole = self.bytes.map_or(self.unit.bits, |bytes| 8 * bytes);
+        let unit = (bit - u64::from(shift_in(machine, whole, self.shift, self.width))) / 8;
+        self.location = (bytes.start as i64 - unit as i64, bytes.end - bytes.start);
     }
 }
 

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
-//! The builtins `__sync_*`, `__atomic_*` and clang's `__c11_atomic_*`, which are plain accesses in a
-//! sequential program.
+//! The builtins `__sync_*`, `__atomic_*` and clang's `__c11_atomic_*`, which are plain accesses. In a
+//! program with threads, primitives around them give their memory orders.
 
 use c_expand::{Assumption, Val};
 use c_sema::types::{Type, int};
 use c_syntax::ast::Binary;
+use cfa::threads::{MemoryOrder, Primitive};
 use cfa::{Architecture, BinOp, CmpOp, ExprId, Exprs, IntTy, UnOp};
 
 use crate::caller::{any_result, or_unsupported};
@@ -111,9 +112,39 @@ pub fn atomic(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
     let (access, least) = known(call.name)?;
     let values = out.values(&[]);
     out.call_site(call.name);
-    let result =
-        if values.len() < least { None } else { perform(out, call.name, &access, &values) };
+    if values.len() < least {
+        return Some(or_unsupported(out, call.name, None));
+    }
+    let is_access =
+        !matches!(access, Access::Nothing | Access::IsLockFree) && call.name != "__c11_atomic_init";
+    if is_access {
+        let [order, failure_order] = memory_orders(out, call.name, &access, &values);
+        let arguments = vec![values[0].clone(), order, failure_order];
+        out.call_model(Primitive::BeginAtomic.function(), arguments);
+    } else if matches!(access, Access::Nothing) && !call.name.ends_with("signal_fence") {
+        let [order, _] = memory_orders(out, call.name, &access, &values);
+        out.call_model(Primitive::Fence.function(), vec![order]);
+    }
+    let result = perform(out, call.name, &access, &values);
+    if is_access {
+        out.call_model(Primitive::EndAtomic.function(), Vec::new());
+    }
     Some(or_unsupported(out, call.name, result))
+}
+
+/// The memory order of a call, and the one that applies if it does not write.
+fn memory_orders(out: &mut impl Caller, name: &str, access: &Access, values: &[Val]) -> [Val; 2] {
+    let fixed = match name {
+        "__sync_lock_test_and_set" => MemoryOrder::ACQUIRE,
+        "__sync_lock_release" => MemoryOrder::RELEASE,
+        _ if name.starts_with("__sync_") => MemoryOrder::SEQUENTIAL,
+        _ => {
+            let last = values.len() - 1;
+            let first = if matches!(access, Access::SwapBy(_)) { last - 1 } else { last };
+            return [values[first].clone(), values[last].clone()];
+        }
+    };
+    [(); 2].map(|()| out.int_constant(fixed.0.into()))
 }
 
 fn perform(out: &mut impl Caller, name: &str, access: &Access, values: &[Val]) -> Option<Val> {

@@ -13,7 +13,8 @@
 //! entries say `changes process`. `ASSIGNED_STREAM` holds if the program may assign `stdin`, `stdout` or
 //! `stderr`, `ASSIGNED_OPTIND` likewise, `ENCODED_STREAM` if a mode of `fopen` may contain `ccs=`, and
 //! `W_OPTION` if an option string of `getopt_long` may contain `W;`. `OWN_BUFFER` holds if the program may
-//! give a stream a buffer.
+//! give a stream a buffer, `ANY_EXIT_HANDLER` if code may run when the process ends, and
+//! `UNMODELLED_SYNCHRONISATION` if threads may wait for each other in ways that no model shows.
 
 use c_sema::symbols::Symbols;
 use c_syntax::ast::{Ast, Expr, ExprRef, Unary};
@@ -24,6 +25,7 @@ use rustc_hash::FxHashSet;
 use crate::aliases::target_of;
 use crate::format::literal_format;
 use crate::locale::is_null;
+use crate::threads::UNMODELLED_SYNCHRONISATION;
 use crate::{modelled_functions, names};
 
 const CONDITION: &str = "IF_USED(";
@@ -118,6 +120,7 @@ impl<'a> Uses<'a> {
             names.extend(may_pass(ast, &OPENING, 1, b"ccs=").then_some("ENCODED_STREAM"));
             names.extend(may_pass(ast, &["getopt_long"], 2, b"W;").then_some("W_OPTION"));
             names.extend(lends_buffer(ast).then_some("OWN_BUFFER"));
+            names.extend(ast.hooks.iter().any(|(_, it)| it.at_exit).then_some("ANY_EXIT_HANDLER"));
         }
         Self { names, functions, forks: called.contains(&names::MAY_BECOME_CHILD) }
     }
@@ -146,6 +149,10 @@ impl<'a> Uses<'a> {
         match name {
             "ANY_WITHOUT_MODEL" => self.lacks_model(),
             "ANY_FORK" => self.forks,
+            "ANY_EXIT_HANDLER" if self.names.contains("atexit") => true,
+            "UNMODELLED_SYNCHRONISATION" => {
+                UNMODELLED_SYNCHRONISATION.split_whitespace().any(|name| self.names.contains(name))
+            }
             _ => self.names.contains(name),
         }
     }

@@ -24,6 +24,7 @@
 //! | `__is_writable(start, size)` | whether a range lies within a live, writable object |
 //! | `__overwrite(start, size, "what")` | checks a range, and gives it unmodelled contents |
 //! | `__touch(buffer, size)` | nothing; a test harness contains the model, and reads the buffer so that a sanitizer checks it |
+//! | `__deadlock()` | a check that fails wherever it is reached |
 //! | `__unsupported("what")` | an unsupported edge |
 //! | `__interfering("what")` | the same for a construct that may also change memory at any later time |
 
@@ -32,11 +33,11 @@ use c_sema::types::Type;
 use cfa::firmware::External;
 use cfa::objects::{Check, CopyShape, Query};
 use cfa::{
-    AllocKind, Choice, CmpOp, Construct, ExprId, Filling, HavocOrigin, IntTy, ObjectOp, Op,
+    AllocKind, Choice, CmpOp, Construct, ExprId, Fault, Filling, HavocOrigin, IntTy, ObjectOp, Op,
     RegionId,
 };
 
-use crate::caller::{clobber_errno, over_approximate};
+use crate::caller::{clobber_errno, fail, over_approximate};
 use crate::names::nondet_type;
 use crate::{Call, Caller, called_name, literal_format};
 
@@ -61,6 +62,7 @@ pub fn intrinsic(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
     let text = || String::from_utf8(literal_format(call.ast, *call.args.first()?)?).ok();
     match call.name {
         "__touch" => {}
+        "__deadlock" => fail(out, Fault::Deadlock),
         "__clobber_errno" => clobber_errno(out),
         "__set_errno" => {
             let values = out.values(&[]);
@@ -177,7 +179,11 @@ pub(crate) fn choose(out: &mut impl Caller, choice: Choice) -> Val {
         Choice::AllocationFailure
         | Choice::OpenFailure
         | Choice::OutputFailure
-        | Choice::PosixlyCorrect => Type::Bool,
+        | Choice::PosixlyCorrect
+        | Choice::ThreadFailure
+        | Choice::SpuriousWakeUp
+        | Choice::Timeout => Type::Bool,
+        Choice::WokenThread => Type::Int(IntTy { bits: 16, signed: false }),
         Choice::PartialOutput | Choice::StringLength => Type::Int(machine.size_type()),
         Choice::TimeZone | Choice::Implementation => Type::int(machine),
     };

@@ -22,6 +22,7 @@
 //! | `streams` | the modes and descriptors of streams, which counterexamples must respect |
 //! | `stubs` | the models that a test harness puts in place of the system's functions |
 //! | [`names`], `results` | facts about functions and variables; how a program uses results |
+//! | `threads` | the models for a program that starts threads |
 //! | `locale` | the programs that may leave the locale "C" |
 //! | `macros` | the expansions of `errno` and of the macros of `<ctype.h>` |
 //! | `startup` | the arguments of the entry function |
@@ -72,6 +73,7 @@ mod sscanf;
 mod startup;
 mod streams;
 mod stubs;
+mod threads;
 mod translations;
 mod undefined;
 
@@ -105,6 +107,7 @@ pub use selection::{called_name, forget_inline_copies, imports, is_redirected, s
 pub use startup::{EntryFunction, Step};
 pub use streams::{USE_BUFFERS, expect_open_stream, use_buffers};
 pub use stubs::reading_functions;
+pub use threads::{bypasses_stream_lock, starts_threads};
 pub use undefined::{
     Treatment, describe_undefined_functions, is_linker_symbol, may_name_program, may_write,
 };

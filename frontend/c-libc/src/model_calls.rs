@@ -12,7 +12,7 @@ use crate::locale::changes_locale;
 use crate::members::check_extent;
 use crate::results::unspecified_result;
 use crate::streams::{expect_open_stream, note_stream};
-use crate::{Call, Caller, check_preconditions, names, printing};
+use crate::{Call, Caller, check_preconditions, names, printing, threads};
 
 /// What a program may do anywhere that matters for single calls of the library.
 #[derive(Clone, Copy)]
@@ -61,6 +61,9 @@ pub fn call_model(out: &mut impl Caller, call: &Call<'_>, func: FuncId) -> Val {
     }
     check_preconditions(out, call, &values);
     check_extent(out, call, &values);
+    if let Some(result) = threads::create(out, call, func, &values) {
+        return result;
+    }
     if call.model.is_some() {
         return out.call_function(func, values);
     }

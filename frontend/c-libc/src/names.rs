@@ -170,7 +170,8 @@ pub static NORETURN: Names = LazyLock::new(|| {
 });
 
 /// The spellings of `setjmp`, whose first argument is the buffer.
-pub const SETJMP: [&str; 4] = ["setjmp", "_setjmp", "sigsetjmp", "__sigsetjmp"];
+pub const SETJMP: [&str; 5] =
+    ["setjmp", "_setjmp", "sigsetjmp", "__sigsetjmp", "__sigsetjmp_cancel"];
 
 /// The spellings of `longjmp`.
 pub const LONGJMP: [&str; 4] = ["longjmp", "_longjmp", "siglongjmp", "__longjmp_chk"];

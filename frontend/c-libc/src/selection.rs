@@ -29,6 +29,7 @@ use crate::locale::changes_locale;
 use crate::translations::TRANSLATE;
 use crate::{
     environment, getopt, heap, math, member_in, names, printf, scanf, signals, sscanf, streams,
+    threads,
 };
 use c_syntax::usage::{Usage, usages};
 
@@ -459,12 +460,14 @@ fn helpers_of_entry(name: &str, specifications: &Specifications) -> Vec<&'static
     helpers.collect()
 }
 
-/// A translation unit with the models that the program needs, if any.
+/// A translation unit with the models that the program needs, if any. `has_threads` is the result of
+/// [`starts_threads`](crate::starts_threads).
 pub fn source(
     asts: &[Ast<'_>],
     symbols: &Symbols<'_>,
     model: &SemanticModel<'_>,
     specifications: &Specifications,
+    has_threads: bool,
 ) -> Option<Source> {
     let mut called: BTreeSet<&str> = BTreeSet::new();
     for (file, ast) in asts.iter().enumerate() {
@@ -500,11 +503,18 @@ pub fn source(
         generated.extend(getopt::invariant(asts));
     }
     let specialised = Vec::from_iter(CHUNKS.iter().filter_map(|text| uses.specialise(text)));
+    let mut concurrent: Vec<String> = Vec::new();
     let mut known: BTreeMap<&str, Vec<&str>> = definitions();
     if CALLED_IN_ZLIB.split(' ').any(|name| symbols.defines(name)) {
         ZLIB.split("\n\n").filter_map(defined_name).for_each(|name| _ = known.remove(name));
     }
     known.extend(specialised.iter().filter_map(|text| Some((defined_name(text)?, vec![&**text]))));
+    if has_threads {
+        let specialised = |text| uses.specialise(text).unwrap_or_else(|| text.to_owned());
+        concurrent.extend(threads::models().map(specialised));
+        known.extend(concurrent.iter().filter_map(|it| Some((defined_name(it)?, vec![&**it]))));
+        todo.extend(threads::primitives().map(|name| -> &str { name }));
+    }
     for (name, text) in generated.iter().filter_map(|text| Some((defined_name(text)?, text))) {
         known.insert(name, vec![text]);
         todo.push(name);

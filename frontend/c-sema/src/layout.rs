@@ -409,6 +409,24 @@ pub fn find_member<'r>(
     Some((member.bit + members.map(|outer| outer.bit).sum::<u64>(), member))
 }
 
+/// The bytes of a record that hold the bit-field `name` and the bit-fields next to it. Together they are one
+/// memory location (C17 3.14).
+pub fn adjacent_bit_fields(
+    records: &[Record],
+    index: usize,
+    name: &str,
+) -> Option<std::ops::Range<u64>> {
+    let (bit, member) = find_member(records, index, name)?;
+    let (inner, at) = *member_path(records, index, name)?.first()?;
+    let members = records[inner].members.as_deref()?;
+    let is_field =
+        |member: &&Member| !records[inner].union && member.width.is_some_and(|it| it > 0);
+    let first = members[..at].iter().rev().take_while(is_field).last().unwrap_or(member);
+    let last = members[at..].iter().take_while(is_field).last().unwrap_or(member);
+    let outer = bit - member.bit;
+    Some((outer + first.bit) / 8..(outer + last.bit + u64::from(last.width?)).div_ceil(8))
+}
+
 /// Whether a record is treated as raw bytes because it has overlapping members or bit-fields.
 fn is_blob(record: &Record) -> bool {
     let members = record.members.as_deref().unwrap_or(&[]);

@@ -106,7 +106,7 @@ sem_destroy, sem_post, sem_trywait(semaphore): updates *semaphore; returns -1..0
 sem_wait(semaphore): updates *semaphore; returns -1..0; may block
 sem_timedwait(semaphore, deadline): updates *semaphore; reads *deadline; returns -1..0
 sem_clockwait(semaphore, clock, deadline): updates *semaphore; reads *deadline; returns -1..0
-sem_getvalue(semaphore, value): reads *semaphore; writes *value; returns -1..0
+sem_getvalue(semaphore, value): updates *semaphore; writes *value; returns -1..0
 sem_open(name, flags, ...): reads string name; returns any
 sem_close(semaphore): may write *semaphore; returns -1..0
 sem_unlink(name): reads string name; returns -1..0

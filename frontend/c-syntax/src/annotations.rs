@@ -33,6 +33,8 @@ pub enum Annotation {
     Overloadable,
     /// The storage-class specifier `constexpr`.
     Constexpr,
+    /// The storage-class specifier `_Thread_local`, in any of its spellings.
+    ThreadLocal,
     /// `__attribute__((section("name")))` for any section without a meaning of its own.
     Section,
     /// `#pragma weak name`

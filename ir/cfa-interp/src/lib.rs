@@ -23,6 +23,7 @@
 //! - Validation: `replay`, the `dependence` of a run on unmodelled values, and `object_replay` with
 //!   its `objects`, which check the passes;
 //!   an [`Execution`] of that interpreter checks abstract interpretation, by a `concretisation`.
+//! - [`threads`] runs that interpreter with a stack for each thread, and with `open_inputs`.
 
 mod acceleration;
 mod backoff;
@@ -38,9 +39,11 @@ mod leaks;
 mod memory;
 mod object_replay;
 mod objects;
+mod open_inputs;
 mod playback;
 mod replay;
 mod shadow;
+pub mod threads;
 mod trace;
 mod variables;
 

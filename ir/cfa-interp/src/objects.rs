@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The memory of the object-level IR: separate objects, whose bytes carry provenance.
 
+use std::cell::OnceCell;
 use std::collections::BTreeMap;
+use std::rc::Rc;
 
-use cfa::IntTy;
-use rustc_hash::FxHashMap;
+use cfa::{Fault, IntTy, MARGIN};
+
+use crate::open_inputs::{InputId, Source};
 
 const CHUNK: u64 = 64;
 
@@ -18,6 +21,12 @@ pub(crate) enum Provenance {
     Object(u32),
     /// Whatever is at its address: it is an input, or results from integer arithmetic on a pointer.
     ByAddress,
+    /// It is an [open input](crate::open_inputs), and its number means nothing.
+    Input(InputId),
+    /// It is a byte that is not modelled. It becomes an open input when it is read.
+    Unmodelled,
+    /// It identifies the thread that has its number, and may only be compared with another such value.
+    Thread,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
@@ -33,9 +42,26 @@ impl Value {
         Self { number, ..Self::default() }
     }
 
+    /// The value of a type with some bytes, which are counted from the least significant one.
+    pub(crate) fn of_bytes(ty: IntTy, byte: impl Fn(u32) -> Byte) -> Self {
+        let mut value = Self::default();
+        for index in 0..ty.bits / 8 {
+            let byte = byte(index);
+            value.number |= i128::from(byte.number) << (8 * index);
+            value.padding |= i128::from(byte.padding) << (8 * index);
+            if index == 0 {
+                value.provenance = byte.provenance;
+            } else if byte.provenance != value.provenance {
+                value.provenance = Provenance::ByAddress;
+            }
+        }
+        Self { number: ty.wrap(value.number), padding: ty.wrap(value.padding), ..value }
+    }
+
     /// The byte with an index, counted from the least significant one.
     pub(crate) fn byte(self, index: u32) -> Byte {
         let [number, padding] = [self.number, self.padding].map(|bits| (bits >> (8 * index)) as u8);
+        let number = if let Provenance::Input(_) = self.provenance { index as u8 } else { number };
         Byte { number, padding, provenance: self.provenance }
     }
 }
@@ -46,9 +72,12 @@ pub(crate) enum Kind {
     Stack,
     Heap,
     Stream,
+    /// It comes from the environment or the C library.
+    Supplied,
 }
 
 /// One lifetime of an object.
+#[derive(Clone)]
 pub(crate) struct Object {
     pub(crate) address: u64,
     /// The address under which the counterexample lists its initial contents.
@@ -60,16 +89,33 @@ pub(crate) struct Object {
     /// Its contents, if it is a constant table.
     pub(crate) table: Option<std::sync::Arc<cfa::Table>>,
     /// Whether its unwritten bytes are 0.
-    is_zeroed: bool,
-    chunks: FxHashMap<u64, Box<[Option<Byte>; CHUNK as usize]>>,
+    pub(crate) is_zeroed: bool,
+    /// What they are otherwise, if inputs are open.
+    pub(crate) unwritten: Source,
+    /// Whether only the C library declares it.
+    pub(crate) is_librarys: bool,
+    chunks: BTreeMap<u64, Rc<[Option<Byte>; CHUNK as usize]>>,
+    /// A hash of all this, once it has been computed; `None` if it depends on an open input or on
+    /// whether a local is live.
+    pub(crate) digest: OnceCell<Option<u128>>,
+}
+
+impl Object {
+    /// The bytes that have been written, with their offsets, in ascending order.
+    pub(crate) fn written_bytes(&self) -> impl Iterator<Item = (u64, Byte)> {
+        self.chunks.iter().flat_map(|(&number, chunk)| {
+            (number * CHUNK..).zip(chunk.iter()).filter_map(|(at, byte)| Some((at, (*byte)?)))
+        })
+    }
 }
 
 /// A byte of a [`Value`].
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Byte {
-    number: u8,
+    /// For an open input, the index of the byte in that.
+    pub(crate) number: u8,
     padding: u8,
-    provenance: Provenance,
+    pub(crate) provenance: Provenance,
 }
 
 /// A range within a live object.
@@ -79,10 +125,12 @@ pub(crate) struct Range {
     pub(crate) offset: u64,
 }
 
+/// All objects. A copy shares those that neither changes.
+#[derive(Clone)]
 pub(crate) struct Objects<'c> {
-    pub(crate) all: Vec<Object>,
+    pub(crate) all: Vec<Rc<Object>>,
     /// The latest object at each address.
-    by_address: BTreeMap<u64, usize>,
+    by_address: Rc<BTreeMap<u64, usize>>,
     /// The contents of uninitialised memory.
     initial: &'c BTreeMap<u64, u8>,
     /// The provenance of those, and of all other inputs.
@@ -93,7 +141,7 @@ impl<'c> Objects<'c> {
     pub(crate) fn new(initial: &'c BTreeMap<u64, u8>) -> Self {
         Self {
             all: Vec::new(),
-            by_address: BTreeMap::new(),
+            by_address: Rc::default(),
             initial,
             input_provenance: Provenance::ByAddress,
         }
@@ -101,8 +149,8 @@ impl<'c> Objects<'c> {
 
     /// Starts a lifetime, and returns the index of the object.
     pub(crate) fn create(&mut self, address: u64, size: u64, kind: Kind) -> usize {
-        self.by_address.insert(address, self.all.len());
-        self.all.push(Object {
+        Rc::make_mut(&mut self.by_address).insert(address, self.all.len());
+        self.all.push(Rc::new(Object {
             address,
             listed_at: address,
             size,
@@ -111,14 +159,32 @@ impl<'c> Objects<'c> {
             is_constant: false,
             table: None,
             is_zeroed: false,
-            chunks: FxHashMap::default(),
-        });
+            unwritten: Source::Uninitialised,
+            is_librarys: false,
+            chunks: BTreeMap::new(),
+            digest: OnceCell::new(),
+        }));
         self.all.len() - 1
     }
 
+    /// A copy of an object at another address.
+    pub(crate) fn create_copy(&mut self, original: &Object, address: u64) -> usize {
+        let object = self.create(address, original.size, original.kind);
+        *self.get_mut(object) = Object { address, digest: OnceCell::new(), ..original.clone() };
+        object
+    }
+
+    /// An object that is about to change.
+    pub(crate) fn get_mut(&mut self, object: usize) -> &mut Object {
+        let object = Rc::make_mut(&mut self.all[object]);
+        object.digest.take();
+        object
+    }
+
     pub(crate) fn end_lifetime(&mut self, object: usize) {
-        self.all[object].is_live = false;
-        self.all[object].chunks = FxHashMap::default();
+        let object = self.get_mut(object);
+        object.is_live = false;
+        object.chunks.clear();
     }
 
     /// A pointer to the start of an object.
@@ -131,7 +197,10 @@ impl<'c> Objects<'c> {
     pub(crate) fn locate(&self, pointer: Value) -> Option<(usize, i128)> {
         let offset = |object: usize| pointer.number - i128::from(self.all[object].address);
         let object = match pointer.provenance {
-            Provenance::None => return None,
+            Provenance::None
+            | Provenance::Input(_)
+            | Provenance::Unmodelled
+            | Provenance::Thread => return None,
             Provenance::Object(object) => object as usize,
             Provenance::ByAddress => {
                 let (_, &object) = self.by_address.range(..=pointer.number as u64).next_back()?;
@@ -141,61 +210,71 @@ impl<'c> Objects<'c> {
         Some((object, offset(object)))
     }
 
-    /// The start of `bytes` bytes at a pointer, if they may be accessed.
-    pub(crate) fn range(&self, pointer: Value, bytes: i128, writes: bool) -> Option<Range> {
-        let (index, offset) = self.locate(pointer)?;
+    /// The start of `bytes` bytes at a pointer.
+    ///
+    /// # Errors
+    /// Why they may not be accessed.
+    pub(crate) fn range(&self, pointer: Value, bytes: i128, writes: bool) -> Result<Range, Fault> {
+        let Some((index, offset)) = self.locate(pointer) else {
+            return Err(match pointer.provenance {
+                Provenance::None if pointer.number < MARGIN => Fault::NullDereference,
+                Provenance::None | Provenance::Input(_) => Fault::InvalidPointer,
+                _ => Fault::UnknownPointer,
+            });
+        };
         let object = &self.all[index];
-        let is_valid = object.is_live
-            && !(writes && object.is_constant)
-            && 0 <= offset
-            && offset + bytes <= object.size.into();
-        is_valid.then_some(Range { object: index, offset: offset as u64 })
+        if !object.is_live {
+            let is_local = matches!(object.kind, Kind::Declared | Kind::Stack);
+            Err(if is_local { Fault::UseAfterScope } else { Fault::UseAfterFree })
+        } else if offset < 0 || offset + bytes > object.size.into() {
+            Err(if writes { Fault::OutOfBoundsWrite } else { Fault::OutOfBoundsRead })
+        } else if writes && object.is_constant {
+            Err(Fault::WriteToConstant)
+        } else {
+            Ok(Range { object: index, offset: offset as u64 })
+        }
+    }
+
+    /// A byte that has a value; `None` if it is uninitialised.
+    pub(crate) fn defined(&self, range: Range, index: u64) -> Option<Byte> {
+        let (object, at) = (&self.all[range.object], range.offset + index);
+        if let Some(table) = &object.table {
+            return Some(Byte { number: table.bytes[at as usize], ..Byte::default() });
+        }
+        let written = object.chunks.get(&(at / CHUNK)).and_then(|it| it[(at % CHUNK) as usize]);
+        written.or(object.is_zeroed.then(Byte::default))
     }
 
     pub(crate) fn read(&self, range: Range, index: u64) -> Byte {
-        let (object, at) = (&self.all[range.object], range.offset + index);
-        if let Some(table) = &object.table {
-            return Byte { number: table.bytes[at as usize], ..Byte::default() };
-        }
-        match object.chunks.get(&(at / CHUNK)).and_then(|chunk| chunk[(at % CHUNK) as usize]) {
-            Some(byte) => byte,
-            None if object.is_zeroed => Byte::default(),
-            None => match self.initial.get(&(object.listed_at + at)) {
+        self.defined(range, index).unwrap_or_else(|| {
+            match self.initial.get(&(self.all[range.object].listed_at + range.offset + index)) {
                 Some(&number) => Byte { number, padding: 0, provenance: self.input_provenance },
                 None => Byte::default(),
-            },
-        }
+            }
+        })
     }
 
     pub(crate) fn write(&mut self, range: Range, index: u64, byte: Byte) {
-        let (chunks, at) = (&mut self.all[range.object].chunks, range.offset + index);
-        let chunk = chunks.entry(at / CHUNK).or_insert_with(|| Box::new([None; CHUNK as usize]));
-        chunk[(at % CHUNK) as usize] = Some(byte);
+        let (chunks, at) = (&mut self.get_mut(range.object).chunks, range.offset + index);
+        let chunk = chunks.entry(at / CHUNK).or_insert_with(|| Rc::new([None; CHUNK as usize]));
+        Rc::make_mut(chunk)[(at % CHUNK) as usize] = Some(byte);
     }
 
     /// Makes a whole object uninitialised.
     pub(crate) fn forget(&mut self, object: usize) {
-        self.all[object].chunks.clear();
-        self.all[object].is_zeroed = false;
+        let object = self.get_mut(object);
+        object.chunks.clear();
+        object.is_zeroed = false;
     }
 
     /// Sets a whole object to 0.
     pub(crate) fn clear(&mut self, object: usize) {
-        self.all[object].chunks.clear();
-        self.all[object].is_zeroed = true;
+        self.forget(object);
+        self.get_mut(object).is_zeroed = true;
     }
 
     pub(crate) fn load(&self, range: Range, ty: IntTy) -> Value {
-        let mut value = Value { provenance: self.read(range, 0).provenance, ..Value::default() };
-        for index in 0..ty.bits / 8 {
-            let byte = self.read(range, index.into());
-            value.number |= i128::from(byte.number) << (8 * index);
-            value.padding |= i128::from(byte.padding) << (8 * index);
-            if byte.provenance != value.provenance {
-                value.provenance = Provenance::ByAddress;
-            }
-        }
-        Value { number: ty.wrap(value.number), padding: ty.wrap(value.padding), ..value }
+        Value::of_bytes(ty, |index| self.read(range, index.into()))
     }
 
     pub(crate) fn store(&mut self, range: Range, ty: IntTy, value: Value) {

@@ -54,7 +54,7 @@ pub fn counterexample(
     let mut steps: Vec<Step> = machine.steps().to_vec();
     let Playback { memory, mut inputs, rest: later, .. } = playback;
     if machine.step_count() == steps.len() as u64 {
-        return Ok(Some(Counterexample { steps, inputs, memory, rest: None }));
+        return Ok(Some(Counterexample { steps, inputs, memory, ..Counterexample::default() }));
     }
     let listed = inputs.partition_point(|&(step, _)| step < FIRST_STEPS);
     let left_out = inputs.drain(listed..).map(|(step, value)| (steps[step].edge(), value));
@@ -62,7 +62,7 @@ pub fn counterexample(
     steps.truncate(FIRST_STEPS);
     let rest =
         Rest { target, steps: machine.step_count() - steps.len() as u64, inputs: rest_inputs };
-    Ok(Some(Counterexample { steps, inputs, memory, rest: Some(rest) }))
+    Ok(Some(Counterexample { steps, inputs, memory, rest: Some(rest), interleaving: None }))
 }
 
 struct Playback<'a> {

@@ -25,6 +25,7 @@
 //! | `firmware` | turns reads of device memory into inputs; lets interrupt and signal handlers run |
 //! | `lifetimes` | marks the ends of blocks; allocates escaping locals dynamically |
 //! | `termination` | adds the checks of loops and recursions, and the probes of their ranking functions |
+//! | `threads` | marks atomic sections, and the accesses that may race |
 //! | `copies` | expands copies and fills into loads and stores |
 //! | `byte_order` | reverses the bytes of accesses on a big-endian target, where that can be observed |
 //! | `stubs` | generates the writes of undefined functions. Counterexamples are replayed on the graph at this point |
@@ -62,6 +63,7 @@ mod stubs;
 mod survey;
 mod tail_recursion;
 mod termination;
+mod threads;
 mod undefined_variables;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -90,6 +92,7 @@ pub use long_jumps::{JumpCall, LongJumps};
 pub use lowered::Lowered;
 pub use regions::ArgumentVector;
 pub use stubs::{Stub, StubArgument};
+pub use threads::BitFieldAccess;
 pub use undefined_variables::{UndefinedVariables, write_undefined_variables};
 
 /// What the passes must know about the source of a module.
@@ -117,8 +120,10 @@ pub struct Annotations {
     pub loop_contracts: iteration::LoopContracts,
     /// The failures of assertions that end an execution.
     pub failures: Vec<Failure>,
-    /// The lvalues that have each address: their ends by file and start.
-    pub lvalues: FxHashMap<ExprId, BTreeMap<(u32, u32), u32>>,
+    /// The lvalues.
+    pub lvalues: cfa_shadow::Lvalues,
+    /// The accesses to bit-fields, if the program has threads.
+    pub bit_fields: Vec<BitFieldAccess>,
     /// The library models whose accesses are covered by checks at their calls.
     pub prechecked: FxHashSet<FuncId>,
     /// The loads that a pass has added behind a test of their addresses. They get no checks.
@@ -206,7 +211,9 @@ fn run(
         matches!(edge.op.as_object(), Some(ObjectOp::Query { query: Query::Accessible { .. }, .. }))
     };
     let checks_termination = options.faults.contains(&Fault::NonTermination);
+    let has_threads = module.has_threads();
     let tracks_lifetimes = options.faults.contains(&Fault::UseAfterScope)
+        || has_threads
         || checks_termination
         || module.graph.edges.iter().any(asks_liveness);
     if tracks_lifetimes {
@@ -239,6 +246,10 @@ fn run(
         let images = lifetimes::allocate_dynamically(&mut module, &dynamic);
         stubs::substitute(&mut module, &mut annotations.stubs, &images);
         annotations.substitute(&images);
+    }
+    if has_threads {
+        threads::mark_sections(&mut module, &sites);
+        threads::mark_accesses(&mut module, &annotations);
     }
     let mut flattened = flatten(module, &annotations, sites, options, tracks_lifetimes)?;
     flattened.assumptions.extend(assumptions);
@@ -404,5 +415,8 @@ impl Annotations {
         let locals = std::mem::take(&mut self.scopes.locals).into_iter();
         self.scopes.locals = locals.map(|(at, local)| (images[at.index()], local)).collect();
         self.lvalues = self.lvalues.drain().map(|(at, all)| (images[at.index()], all)).collect();
+        for BitFieldAccess { location, .. } in &mut self.bit_fields {
+            location.address = images[location.address.index()];
+        }
     }
 }

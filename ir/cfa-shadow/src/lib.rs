@@ -29,16 +29,20 @@ use fixedbitset::FixedBitSet;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 pub use self::lifetimes::escaping_objects;
+pub use self::memory::lvalue_span;
 pub use self::scopes::{Local, Scopes};
 use self::shadow::Shadows;
+
+/// The lvalues that have each address: their ends by file and start.
+pub type Lvalues = FxHashMap<ExprId, BTreeMap<(u32, u32), u32>>;
 
 /// What the instrumentation must know about the source of a module.
 #[derive(Clone, Copy)]
 pub struct Annotations<'a> {
     /// The blocks of the locals.
     pub scopes: &'a Scopes,
-    /// The lvalues that have each address: their ends by file and start.
-    pub lvalues: &'a FxHashMap<ExprId, BTreeMap<(u32, u32), u32>>,
+    /// Its lvalues.
+    pub lvalues: &'a Lvalues,
     /// The library models whose accesses are covered by checks at their calls.
     pub prechecked: &'a FxHashSet<FuncId>,
 }

@@ -72,7 +72,8 @@ fn escaping(
         let outlives = |local: &Local| {
             members.ones().filter(|&member| member > Tag::Null as usize).any(|member| {
                 locals.get(&member).is_none_or(|holder| {
-                    ancestors[&local.func].contains(&holder.func)
+                    scopes.has_threads
+                        || ancestors[&local.func].contains(&holder.func)
                         || holder.func == local.func && !local.encloses(Some(holder.declared_at))
                 })
             })
@@ -80,9 +81,13 @@ fn escaping(
         escaping
             .extend(pointer.objects().filter(|object| locals.get(object).is_some_and(outlives)));
     }
-    // Only exit handlers run after the entry function.
-    let is_last =
-        |func| func == module.main && ancestors[&func].is_empty() && !scopes.has_exit_handlers;
+    // Only exit handlers and other threads run after the entry function.
+    let is_last = |func| {
+        func == module.main
+            && ancestors[&func].is_empty()
+            && !scopes.has_exit_handlers
+            && !scopes.has_threads
+    };
     escaping.retain(|object| locals[object].block.is_some() || !is_last(locals[object].func));
     escaping
 }

@@ -5,8 +5,8 @@ use cfa::objects::Check;
 use cfa::{BinOp, CmpOp, ExprId, Fault, ObjectOp, Op, Operands, Span};
 use cfa_analysis::memory::{Pointer, Tag};
 
-use super::Instrumenter;
 use super::shadow::{Field, TAG};
+use super::{Instrumenter, Lvalues};
 
 /// An operation through a pointer.
 struct Access {
@@ -16,6 +16,13 @@ struct Access {
     tag: ExprId,
     base: ExprId,
     operands: Operands,
+}
+
+/// The lvalue that an edge with the span `outer` accesses: the first one in there that has the address.
+pub fn lvalue_span(lvalues: &Lvalues, outer: Span, address: ExprId) -> Span {
+    let within = (outer.file, outer.start)..(outer.file, outer.end);
+    let first = lvalues.get(&address).and_then(|all| all.range(within).next());
+    first.map_or(outer, |(&(file, start), &end)| Span { file, start, end: end.min(outer.end) })
 }
 
 impl Instrumenter<'_> {
@@ -92,15 +99,6 @@ impl Instrumenter<'_> {
         Access { edge, span, pointer: self.pointer(address), tag, base, operands }
     }
 
-    /// The lvalue that an edge accesses: the first one in its span that has the address.
-    fn lvalue_span(&self, at: usize, address: ExprId) -> Span {
-        let outer = self.span(at);
-        let lvalues = self.annotations.lvalues.get(&address);
-        let first = lvalues
-            .and_then(|all| all.range((outer.file, outer.start)..(outer.file, outer.end)).next());
-        first.map_or(outer, |(&(file, start), &end)| Span { file, start, end: end.min(outer.end) })
-    }
-
     /// Whether the pointer has a tag; constantly false if none of its abstract objects has it.
     fn has_tag(&mut self, access: &Access, tag: Tag) -> ExprId {
         if access.pointer.targets.ones().any(|object| self.provenance.objects[object].tag == tag) {
@@ -135,7 +133,8 @@ impl Instrumenter<'_> {
         if !self.has(Fault::OutOfBoundsRead) {
             return;
         }
-        let access = &self.access(at, self.lvalue_span(at, address), address, bytes);
+        let span = lvalue_span(self.annotations.lvalues, self.span(at), address);
+        let access = &self.access(at, span, address, bytes);
         let [null, invalid, unknown, constant] =
             [Tag::Null, Tag::Invalid, Tag::Unknown, Tag::Constant]
                 .map(|tag| self.has_tag(access, tag));

@@ -40,4 +40,6 @@ pub struct Scopes {
     pub returns: FxHashSet<NodeId>,
     /// Whether code may run after `main`.
     pub has_exit_handlers: bool,
+    /// Whether the program starts threads, which may use a local after any function has returned.
+    pub has_threads: bool,
 }

@@ -96,7 +96,11 @@ pub(crate) fn wrappers(
 pub(crate) fn caveats(inputs: &[Input]) -> BTreeSet<String> {
     let caveat = |input: &Input| match input.origin {
         Origin::Library(
-            choice @ (Choice::OutputFailure | Choice::TimeZone | Choice::Implementation),
+            choice @ (Choice::OutputFailure
+            | Choice::TimeZone
+            | Choice::Implementation
+            | Choice::ThreadFailure
+            | Choice::Timeout),
         ) => Some(format!("in the counterexample {}", choice.describe(input.value))),
         _ => None,
     };

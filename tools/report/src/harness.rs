@@ -14,10 +14,11 @@ use cfa::cexpr::literal;
 
 use cfa::{Category, Fault, MAX_ARGC, Program, Property, VarId, floats};
 use cpa_core::Counterexample;
+use cpa_core::interleaving::GATED_FUNCTIONS;
 
 use crate::inputs::{Input, Origin, called, has_body, inputs, nondet_functions, type_name};
 use crate::violation::failed_guard;
-use crate::{environment, fault_injection, sanitizers, stdio_stubs};
+use crate::{baton, environment, fault_injection, sanitizers, stdio_stubs};
 
 /// The exit code of a run that reaches the error.
 pub const REACHED: i32 = 107;
@@ -83,7 +84,12 @@ pub fn harness(
     caveats.extend(fault_injection::caveats(&inputs));
     caveats.extend(crate::external::obstacle(program, counterexample));
     let fault = failed_guard(program, counterexample).map(|guard| guard.fault);
-    let (wrappers, mut wrapped) = fault_injection::wrappers(program, &inputs, fault);
+    let (mut wrappers, mut wrapped) = fault_injection::wrappers(program, &inputs, fault);
+    if let Some(interleaving) = &counterexample.interleaving {
+        wrappers += &baton::wrappers(interleaving);
+        wrapped.extend(GATED_FUNCTIONS);
+        caveats.push("threads are switched only at calls of <pthread.h> and <semaphore.h>".into());
+    }
     wrapped.extend(has_strings.then_some("main"));
     let linker_flag =
         wrapped.iter().fold("-Wl,-z,muldefs".to_owned(), |flag, name| flag + ",--wrap=" + name);
@@ -143,6 +149,7 @@ fn head(
     fault: Option<Fault>,
 ) -> String {
     let expected = match fault {
+        Some(Fault::NonTermination | Fault::Deadlock) => "it does not end".to_owned(),
         Some(fault) => format!("a sanitizer reports the error: {}", fault.description()),
         None => format!("exit code {REACHED} means that the error was reached"),
     };

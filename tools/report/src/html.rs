@@ -19,6 +19,7 @@ use serde_json::{Value, json};
 use crate::checks::CheckResult;
 use crate::graph::{Graph, draw};
 use crate::review::Review;
+use crate::schedule::{self, ScheduledStep};
 use crate::source::SourceMap;
 use crate::summary::Summary;
 use crate::text::Style;
@@ -81,6 +82,9 @@ pub fn report(
     if summary.checks.iter().any(|check| check.doubt().is_some()) {
         section(&mut page, "Open lines", "<div id=\"causes\"></div>");
     }
+    if let Some(violation) = summary.execution().filter(|it| !it.schedule.is_empty()) {
+        section(&mut page, "Schedule", &schedule(&violation.schedule));
+    }
     section(&mut page, "Checks", &checks(summary));
     section(&mut page, "Control flow", &automata(program, summary, &has_time));
     if let Some(graph) = &extras.explored {
@@ -119,6 +123,21 @@ fn list(title: &str, lines: &[String]) -> String {
     }
     let items: String = lines.iter().map(|line| format!("<li>{}</li>", escape(line))).collect();
     format!("<h2>{title}</h2><ul>{items}</ul>")
+}
+
+/// The last steps of an execution with threads, with a column for each thread.
+fn schedule(steps: &[ScheduledStep]) -> String {
+    let steps = &steps[steps.len().saturating_sub(MAX_STEPS)..];
+    let threads = schedule::threads(steps);
+    let titles = threads.iter().map(|&thread| format!("<th>{}</th>", schedule::title(thread)));
+    let mut rows = format!("<tr>{}</tr>", String::from_iter(titles));
+    for step in steps {
+        let text = escape(format!("{}: {}", step.place, step.text));
+        let text = if step.is_cause { format!("<strong>{text}</strong>") } else { text.into() };
+        let before = "<td></td>".repeat(threads.partition_point(|&thread| thread < step.thread));
+        let _ = write!(rows, "<tr>{before}<td>{text}</td></tr>");
+    }
+    format!("<table>{rows}</table>")
 }
 
 /// The counts and diagnostics.

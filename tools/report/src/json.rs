@@ -124,6 +124,8 @@ impl Summary {
             self.invariants.iter().map(|(at, text)| json!({"location": place(at), "value": text}));
         let rankings =
             self.rankings.iter().map(|(at, text)| json!({"location": place(at), "value": text}));
+        let shared_objects = (self.shared_objects.iter())
+            .map(|(name, protections)| json!({"name": name, "protections": protections}));
         let times = (self.times.iter())
             .map(|(name, time)| json!({"name": name, "cpu_seconds": time.as_secs_f64()}));
         let head = json!({
@@ -146,6 +148,7 @@ impl Summary {
             "counterexample": self.violation().map(counterexample),
             "goals": Value::from_iter(self.goals.iter().map(goal)),
             "rankings": Vec::from_iter(rankings),
+            "shared_objects": Vec::from_iter(shared_objects),
             "invariants": Value::from_iter(invariants),
             "statistics": Value::from_iter(statistics),
             "times": Value::from_iter(times),
@@ -245,11 +248,23 @@ fn counterexample(violation: &Violation) -> Value {
         Ok(how) => json!({"confirmed": true, "how": how}),
         Err(why) => json!({"confirmed": false, "why": why}),
     });
-    json!({
+    let schedule = violation.schedule.iter().take(MAX_STEPS).map(|step| {
+        json!({
+            "thread": step.thread.0,
+            "location": place(&step.place),
+            "text": step.text,
+            "is_cause": step.is_cause,
+        })
+    });
+    let mut object = json!({
         "error": violation.steps.last().and_then(|step| step.place.as_ref()).map(place),
         "inputs": violation.inputs,
         "steps": Value::from_iter(steps),
         "number_of_steps": violation.steps.len() as u64 + violation.further,
         "confirmation": confirmation,
-    })
+    });
+    if !violation.schedule.is_empty() {
+        object["schedule"] = Value::from_iter(schedule);
+    }
+    object
 }

@@ -27,6 +27,7 @@
 //! - [`html`], [`graph`]: the interactive report and its graph layout.
 
 pub mod assertion;
+mod baton;
 pub mod change;
 pub mod checks;
 mod constraint;
@@ -53,6 +54,7 @@ mod review;
 pub mod reviewed;
 pub mod sanitizers;
 pub mod sarif;
+pub mod schedule;
 pub mod source;
 mod stdio_stubs;
 pub mod summary;

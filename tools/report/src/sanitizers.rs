@@ -20,6 +20,7 @@ pub fn clang_only(fault: Fault) -> Option<&'static str> {
 pub(crate) fn flags(fault: Fault) -> Vec<&'static str> {
     match clang_only(fault) {
         Some(flag) => vec!["-g", flag],
+        None if fault == Fault::DataRace => vec!["-g", "-fsanitize=thread"],
         None if fault == Fault::UnrelatedPointers => {
             vec!["-g", "-no-pie", "-fsanitize=address,pointer-compare,pointer-subtract"]
         }
@@ -55,7 +56,8 @@ fn phrases(fault: Fault) -> &'static [&'static str] {
         | Fault::OutsideFrame => &[],
         Fault::IncompatibleCall | Fault::IncompatibleObject | Fault::InvalidPrimitive => &[],
         Fault::LossyCast | Fault::FloatOverflow | Fault::NotANumber => &[],
-        Fault::NonTermination | Fault::NoProgress => &[],
+        Fault::NonTermination | Fault::NoProgress | Fault::Deadlock => &[],
+        Fault::DataRace => &["data race", "heap-use-after-free"],
         Fault::UseAfterFree => &["heap-use-after-free", "use-after-poison"],
         Fault::UseAfterScope => &["stack-use-after-"],
         Fault::OutOfBoundsRead | Fault::OutOfBoundsWrite | Fault::OutOfBoundsPointer => &[
@@ -102,6 +104,9 @@ pub fn report(fault: Fault, messages: &str) -> Result<String, Option<String>> {
     let mut reports = messages.lines().filter_map(|line| {
         if let Some((place, text)) = line.split_once(UNDEFINED) {
             return Some((format!("UndefinedBehaviorSanitizer: {text}"), format!(" at {place}")));
+        }
+        if let Some(text) = line.strip_prefix("WARNING: ThreadSanitizer: ") {
+            return Some((format!("ThreadSanitizer: {}", text.split(" (").next()?), String::new()));
         }
         let text = line.strip_prefix("==")?.split_once("==")?.1;
         let text = text.trim_start_matches("ERROR: ").trim_start_matches("WARNING: ");

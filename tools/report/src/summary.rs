@@ -65,6 +65,8 @@ pub struct Summary {
     pub invariants: Vec<(Location, String)>,
     /// Why loops and recursions end, as phrases such as "`i` increases".
     pub rankings: Vec<(Location, String)>,
+    /// The objects that threads share, each with what protects it, as phrases such as "atomic operations".
+    pub shared_objects: Vec<(String, Vec<String>)>,
 }
 
 /// A specification that is guessed from a prototype, for the user to review.

@@ -60,6 +60,7 @@ impl Summary {
             let review = Review::new(&self.checks);
             lines.extend(self.decided(style));
             lines.extend(self.reasons_to_end(style));
+            lines.extend(self.protections(style));
             lines.extend(review.open_lines(style));
             lines.extend(review.losses(style));
             lines.extend(review::drafts(&self.drafts, style));
@@ -114,10 +115,21 @@ impl Summary {
 
     /// The violations, and then the possible ones, those with the fewest needs first.
     pub(crate) fn diagnostics(&self, style: Style) -> Vec<String> {
-        let violated = self.checks.iter().filter(|check| check.violation().is_some());
+        let mut violated =
+            Vec::from_iter(self.checks.iter().filter(|check| check.violation().is_some()));
+        if !style.verbose {
+            // A race or a deadlock violates several checks, and the diagnostic of one shows them all.
+            let mut shown = Vec::new();
+            violated.retain(|check| {
+                let schedule = check.violation().map_or(&[][..], |it| &it.schedule);
+                let is_new = schedule.is_empty() || !shown.contains(&schedule);
+                shown.push(schedule);
+                is_new
+            });
+        }
         let most = if style.lists_open() { usize::MAX } else { MAX_POSSIBLE };
         let possible = self.possible().into_iter().take(most).map(|(check, _)| check);
-        violated.chain(possible).flat_map(|check| check.diagnostic(style)).collect()
+        violated.into_iter().chain(possible).flat_map(|check| check.diagnostic(style)).collect()
     }
 
     /// What was checked, and for which target.
@@ -145,6 +157,22 @@ impl Summary {
             lines.push(format!("... and {more} more (all with --verbose)"));
         }
         lines.extend((!lines.is_empty()).then(String::new));
+        lines
+    }
+
+    /// The table of what protects each shared object.
+    fn protections(&self, style: Style) -> Vec<String> {
+        const HEADING: &str = "Shared object";
+        let shown = self.shared_objects.iter().take(style.limit());
+        let Some(width) = shown.clone().map(|(name, _)| name.len().max(HEADING.len())).max() else {
+            return Vec::new();
+        };
+        let mut lines = vec![format!("{HEADING:width$}  Protected by")];
+        lines.extend(shown.map(|(name, all)| format!("{name:width$}  {}", all.join("; "))));
+        if let more @ 1.. = self.shared_objects.len().saturating_sub(style.limit()) {
+            lines.push(format!("... and {more} more (all with --verbose)"));
+        }
+        lines.push(String::new());
         lines
     }
 
@@ -207,6 +235,11 @@ impl CheckResult {
         };
         lines.extend(tail(title, &needs, style));
         lines.extend(tail("Inputs, in the order of execution:", &violation.inputs, style));
+        if !violation.schedule.is_empty() {
+            lines.push("Schedule:".into());
+            let table = crate::schedule::lines(&violation.schedule, style.verbose);
+            lines.extend(table.iter().map(|row| format!("  {row}")));
+        }
         let mut steps = crate::path::lines(&violation.steps, style.verbose);
         if !style.verbose {
             // One call of the library may enter several models.

@@ -4,6 +4,7 @@
 use cfa::names::Declaration;
 use cfa::{AllocKind, ExprId, Fault, Guard, IntTy, Operands, Program, Span};
 use cfa_interp::{Interpreter, PossibleViolation};
+use cpa_core::interleaving::{Ending, Interleaving};
 use cpa_core::{Check, CheckKind, Counterexample};
 use itertools::Itertools;
 
@@ -11,6 +12,7 @@ use crate::final_state::final_state;
 use crate::needs::{Condition, conditions};
 use crate::objects::{Origin, count, identifier, resolve};
 use crate::path::{PathStep, Tracer};
+use crate::schedule::{self, ScheduledStep};
 use crate::source::{Excerpt, SourceMap, is_word};
 use crate::{assertion, counterexample, external};
 
@@ -33,6 +35,8 @@ pub struct Violation {
     pub needs: Vec<Condition>,
     /// The steps.
     pub steps: Vec<PathStep>,
+    /// What its threads do, if it has several. It then has no other steps than the error.
+    pub schedule: Vec<ScheduledStep>,
     /// The number of steps beyond the recorded prefix.
     pub further: u64,
     /// The result of native execution, if attempted: what was observed, or the reason for failure.
@@ -46,16 +50,25 @@ impl Violation {
         let guard = failed_guard(program, run);
         let mut tracer = Tracer::new(sources, run);
         let steps = tracer.trace(check.span, guard);
-        let is_needed = |guard: &&Guard| run.rest.is_some() || guard.fault.is_leak();
+        let interleaving = run.interleaving.as_deref();
+        let is_needed = |guard: &&Guard| {
+            interleaving.is_none() && (run.rest.is_some() || guard.fault.is_leak())
+        };
         let replayed = guard.filter(is_needed).map(|_| final_state(program, run));
-        let mut explainer = Explainer { program, tracer: &tracer, replayed, related: Vec::new() };
+        let mut explainer =
+            Explainer { program, tracer: &tracer, replayed, given: None, related: Vec::new() };
+        let mut of_threads = None;
+        if let Some(interleaving) = interleaving {
+            explainer.given = Some(operand_values(interleaving, guard));
+            (of_threads, explainer.related) = schedule::explain(interleaving, check.span);
+        }
         let detail = match &check.kind {
             CheckKind::Call(name) if cfa::assertions::AssertionFunction::named(name).is_some() => {
                 Some(assertion::failure(program, check, run.end(program)))
             }
             CheckKind::Call(name) => Some(format!("`{name}` is called")),
             CheckKind::Label(name) => Some(format!("the label `{name}` is reached")),
-            _ => guard.and_then(|guard| explainer.detail(guard)),
+            _ => of_threads.or_else(|| guard.and_then(|guard| explainer.detail(guard))),
         };
         let mut related = explainer.related;
         let callers = tracer.own_callers().filter(|&call| call != check.span && run.rest.is_none());
@@ -74,6 +87,7 @@ impl Violation {
             inputs: counterexample::inputs(sources, run),
             needs: Vec::new(),
             steps,
+            schedule: interleaving.map(|it| schedule::steps(sources, it)).unwrap_or_default(),
             further: run.rest.as_ref().map_or(0, |rest| rest.steps),
             confirmation: None,
         }
@@ -104,16 +118,31 @@ pub(crate) fn failed_guard<'a>(program: &'a Program, run: &Counterexample) -> Op
     program.guards.iter().find(|guard| guard.target == end)
 }
 
+/// The operands of the guard that an execution with threads fails, with their values.
+fn operand_values(interleaving: &Interleaving, guard: Option<&Guard>) -> Vec<(ExprId, i128)> {
+    let (Ending::Failure { operands: values, .. }, Some(&Guard { mut operands, .. })) =
+        (&interleaving.ending, guard)
+    else {
+        return Vec::new();
+    };
+    operands.exprs_mut().into_iter().map(|expr| *expr).zip(values.iter().copied()).collect()
+}
+
 struct Explainer<'a> {
     program: &'a Program,
     tracer: &'a Tracer<'a>,
     /// The result of [`final_state`], if the tracer does not know the operands.
     replayed: Option<Option<Interpreter>>,
+    /// The only values that are known, for an execution with threads.
+    given: Option<Vec<(ExprId, i128)>>,
     related: Vec<(Span, String)>,
 }
 
 impl Explainer<'_> {
     fn value(&self, expr: ExprId) -> Option<i128> {
+        if let Some(given) = &self.given {
+            return given.iter().find(|(own, _)| *own == expr).map(|&(_, value)| value);
+        }
         let Some(replayed) = &self.replayed else { return Some(self.tracer.eval(expr)) };
         let (machine, mut is_known) = (replayed.as_ref()?, true);
         let value = cfa::eval(&self.program.exprs, expr, &mut |var| {
@@ -183,7 +212,10 @@ impl Explainer<'_> {
             }
             (_, Operands::Value(value)) => format!("the operand is {}", self.value(value)?),
             (_, Operands::Cycle(_)) => "its state repeats, so it goes on for ever".into(),
-            (_, Operands::None | Operands::Probe(_)) => return None,
+            (Fault::Deadlock, _) => {
+                "the only thread waits for a lock that nothing will release".into()
+            }
+            (_, Operands::None | Operands::Probe(_) | Operands::Shared(_)) => return None,
         })
     }
 

@@ -200,7 +200,7 @@ impl Fuzzer {
 }
 
 /// The result that the verifier has printed, or the log of its crash.
-fn answer(output: &Output) -> Result<Value, String> {
+pub(crate) fn answer(output: &Output) -> Result<Value, String> {
     let result: Value = serde_json::from_slice(&output.stdout).unwrap_or_default();
     let log = format!("{} {}", result["reason"], String::from_utf8_lossy(&output.stderr));
     let crashed = !crate::system::has_verdict(output.status)

@@ -1,4 +1,6 @@
-// expect: TRUE
+// expect: FALSE
+// output: error[deadlock]
+// no-output: error[assertion]
 // The second call never returns.
 #include <assert.h>
 #include <errno.h>

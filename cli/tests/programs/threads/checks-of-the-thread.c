@@ -1,5 +1,6 @@
-// expect: UNKNOWN
-// output: blocked [out-of-bounds-write] `table[position]`
+// expect: TRUE
+// run: --verbose
+// output: proved [out-of-bounds-write] `table[position]`
 int table[4];
 unsigned position;
 static void *work(void *unused) { table[position] = 1; return 0; }

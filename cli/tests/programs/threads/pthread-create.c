@@ -1,9 +1,9 @@
-// expect: UNKNOWN
+// expect: FALSE
 // run: 
 // run: --undefined-functions skip
-// output: 'pthread_create'
-// output: blocked [out-of-bounds-write] `table[index]`
-// output: blocked [out-of-bounds-read] `table[position]`
+// output: error[out-of-bounds-write]
+// output: error[out-of-bounds-read]
+// output: error[data-race]
 int table[4];
 unsigned position;
 static void set(unsigned index) { table[index] = 1; }

@@ -5,12 +5,13 @@
 
 // Identifies the thread as the owner of a lock. It changes in the child of `fork`.
 int *__thread_number(void) {
-  static int number = 1;
+  static _Thread_local int number = 1;
   return &number;
 }
 
 // No other thread will release the lock.
 void __wait_forever(void) {
+  __deadlock();
   for (;;) continue;
 }
 
@@ -153,7 +154,7 @@ unsigned *__key_count(void) {
 }
 
 void **__key_value(unsigned key) {
-  static void *values[1024];
+  static _Thread_local void *values[1024];
   return &values[key % 1024];
 }
 

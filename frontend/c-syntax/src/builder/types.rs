@@ -125,6 +125,9 @@ impl<'a> Builder<'a, '_> {
                 "storage_class_specifier" if self.name(child).contains("inline") => {
                     own.push((self.range(child).0, Annotation::Inline));
                 }
+                "storage_class_specifier" if self.name(child).to_lowercase().contains("thread") => {
+                    own.push((self.range(child).0, Annotation::ThreadLocal));
+                }
                 _ => {}
             }
         }

@@ -97,10 +97,11 @@ impl Scanner<'_> {
             // Unlike the grammar's, GNU's operator accepts expressions.
             b"__alignof__" | b"__alignof" | b"_Alignof" | b"alignof" | b"_Countof" | b"_Maxof"
             | b"_Minof" => self.overwrite(start, end, b"sizeof"),
-            b"__extension__" | b"__restrict" | b"__restrict__" | b"restrict" | b"_Thread_local" => {
+            b"__extension__" | b"__restrict" | b"__restrict__" | b"restrict" => {
                 self.blank(start, end);
                 return Ok(());
             }
+            b"_Thread_local" => self.overwrite(start, end, b"__thread"),
             // The grammar lacks these keywords. The syntax tree takes their names from the source.
             b"_Complex" | b"__complex__" | b"__complex" => {
                 self.overwrite(start, end, b"restrict");

@@ -44,6 +44,11 @@ impl<'a> Lower<'a> {
             self.unsupported(construct, range);
             return Val::Void;
         }
+        let has_memory =
+            assembly.clobbers_memory || assembly.outputs.iter().any(|it| is_memory(it.0));
+        if !is_barrier && has_memory && self.has_threads() {
+            self.unsupported("inline assembly on memory in a program with threads", range);
+        }
         if !is_barrier {
             self.rely_on(Assumption::Assembly, range);
             let mut exposed = if assembly.clobbers_memory { inputs.clone() } else { Vec::new() };

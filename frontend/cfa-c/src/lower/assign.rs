@@ -118,6 +118,7 @@ impl Lower<'_> {
         if let [Val::Int(addr, _)] = pending {
             target.place = Place::Memory(addr);
         }
+        self.refuse_atomic_aggregate(&target, range);
         let ty = crate::layout::non_atomic(&target.ty, self.records).clone();
         match (&target.place, value) {
             (Place::Unmodelled(why), _) => {
@@ -133,7 +134,7 @@ impl Lower<'_> {
                 Val::Aggregate(place.clone(), ty)
             }
             (_, value) => {
-                let begin = target.is_atomic.then(|| self.node_of_its_own(range));
+                let begin = self.begin_atomic(&target, range);
                 let value = match op {
                     None => value,
                     Some(op) => {
@@ -164,7 +165,7 @@ impl Lower<'_> {
                 }
                 let value = self.convert_implicitly(value, &ty, range);
                 let value = self.write(&target, value, range);
-                self.end_atomic(begin, range);
+                self.end_atomic(&target, begin, range);
                 value
             }
         }
@@ -206,7 +207,7 @@ impl Lower<'_> {
                 }
                 return Val::opaque(ty);
             }
-            let begin = lvalue.is_atomic.then(|| self.node_of_its_own(range));
+            let begin = self.begin_atomic(&lvalue, range);
             let mut old = self.rvalue(lvalue.clone(), range);
             if let (Val::Int(expr, old_ty), Place::Vars(..), true) =
                 (&old, &lvalue.place, used && !prefix)
@@ -217,7 +218,7 @@ impl Lower<'_> {
             let new = self.stepped(op, old.clone(), range);
             let new = self.convert_implicitly(new, &ty, range);
             let new = self.write(&lvalue, new, range);
-            self.end_atomic(begin, range);
+            self.end_atomic(&lvalue, begin, range);
             return if prefix { new } else { old };
         };
         let old = self.read(var, &ty);

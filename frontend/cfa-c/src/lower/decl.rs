@@ -102,6 +102,7 @@ impl<'a> Lower<'a> {
     ) {
         let (name, is_constant) = (declaration.name, declaration.qualification.top().constant);
         let init = if is_extern { None } else { declaration.initialiser };
+        self.note_thread_local(declaration.at, binding);
         if !is_extern {
             self.protect_constant(declaration, binding);
         }

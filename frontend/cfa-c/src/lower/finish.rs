@@ -38,6 +38,7 @@ impl Lower<'_> {
             alignments: self.memory.alignments,
             standard_streams: self.memory.standard_streams,
             stream_allocator: self.memory.stream_allocator,
+            thread_locals: self.memory.thread_locals,
             device_memory: options.firmware.device_memory.clone(),
         };
         cfa_passes::write_undefined_variables(&mut module, &mut annotations);
@@ -63,6 +64,7 @@ impl Lower<'_> {
     fn complete_annotations(&mut self, main: FuncId) -> Annotations {
         let mut all = std::mem::take(&mut self.annotations);
         all.scopes.has_exit_handlers = self.has_exit_handlers();
+        all.scopes.has_threads = self.has_threads();
         all.pointees = self.pointees.take().map(|types| types.pointees).unwrap_or_default().into();
         all.arguments = self.argument_vector(main);
         all.externals_in_memory = self.externals_in_memory;

@@ -11,10 +11,12 @@ use crate::ast::{ExprRef, Item, Range};
 use crate::error::LoadError;
 use crate::types::Type;
 
+use cfa::threads::Primitive;
+
 use super::{Binding, Init, Lower, Rank, Val};
 
 impl Lower<'_> {
-    /// Whether a handler may interrupt the program. Its static variables are then objects, so that
+    /// Whether a handler or a thread may interrupt the program. Its static variables are then objects, so that
     /// each access is a load or a store.
     pub(super) fn is_preemptible(&self) -> bool {
         let is_taken = |item: &Item<'_>| {
@@ -23,6 +25,7 @@ impl Lower<'_> {
         };
         let (own, library) = (&self.asts[..self.library], &self.sources[self.library..]);
         own.iter().any(|ast| !ast.handlers.is_empty())
+            || library.iter().any(|source| source.text.contains(Primitive::ThreadBody.function()))
             || library.iter().any(|source| source.text.contains(DELIVER_SIGNAL))
                 && own.iter().flat_map(|ast| &ast.items).any(is_taken)
     }
@@ -144,8 +147,8 @@ impl Lower<'_> {
             && self.unit().qualification(lvalue).top().volatile
     }
 
-    /// Ends the atomic operation that starts at `begin`, if there is one.
-    pub(super) fn end_atomic(&mut self, begin: Option<NodeId>, range: Range) {
+    /// Ends the operation that starts at `begin` and that no handler interrupts, if there is one.
+    pub(super) fn end_uninterrupted(&mut self, begin: Option<NodeId>, range: Range) {
         if let Some(begin) = begin {
             let end = self.node_of_its_own(range);
             self.annotations.interrupts.atomic.push([begin, end]);

@@ -10,6 +10,7 @@ use crate::types::{FunctionType, Type};
 use c_sema::model::{DeclarationId, TypeSite};
 use cfa::ids::FuncId;
 use cfa::ir::{Body, HavocOrigin, Op, Scope as VarScope, Span};
+use cfa::threads::Primitive;
 use itertools::Itertools;
 
 use super::context::Cx;
@@ -82,6 +83,9 @@ impl<'a> Lower<'a> {
         function.ret = ret;
         if let Some((_, role)) = self.options.stand_ins.iter().find(|(own, _)| **own == *name) {
             function.role = role.clone();
+        }
+        if let Some(primitive) = Primitive::of(&name).filter(|_| self.file >= self.library) {
+            function.role = cfa::FunctionRole::Primitive(primitive);
         }
         function.body = Some(Body { entry, exit });
         function.span = Span {

@@ -137,7 +137,7 @@ impl<'a> Lower<'a> {
         self.inlined.atomic_writes.push(self.graph.edges.len());
         // The operation begins at its call site.
         let begin = self.calls.last().map(|&(_, node, _)| node).filter(|_| self.preemptible);
-        self.end_atomic(begin, call.range);
+        self.end_uninterrupted(begin, call.range);
         Some(value)
     }
 
@@ -292,9 +292,13 @@ impl<'a> Lower<'a> {
 
     /// Ends a call of a function that the program may not define; see [`c_libc::use_buffers`].
     pub(super) fn after_library_call(&mut self, call: &Call<'_, 'a>) {
-        if self.library_function(c_libc::USE_BUFFERS).is_some()
-            && self.symbols.definition(self.file, call.name).is_none()
-        {
+        if self.symbols.definition(self.file, call.name).is_some() {
+            return;
+        }
+        if c_libc::bypasses_stream_lock(call.name) && self.has_threads() {
+            self.unsupported(format!("'{}' in a program with threads", call.name), call.range);
+        }
+        if self.library_function(c_libc::USE_BUFFERS).is_some() {
             let (mut out, description) = self.library_call(call);
             c_libc::use_buffers(&mut out, &description);
         }

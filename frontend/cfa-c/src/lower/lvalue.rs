@@ -22,6 +22,9 @@ use crate::ast::{Expr, ExprRef, Range, Unary};
 use crate::layout::{Leaf, non_atomic};
 use crate::types::{Type, int};
 
+use c_sema::layout::adjacent_bit_fields;
+use cfa::threads::AccessKind;
+
 use super::{Binding, Lower, Val};
 
 const VOLATILE: HavocOrigin = HavocOrigin::External(cfa::firmware::External::Volatile);
@@ -233,7 +236,11 @@ impl<'a> Lower<'a> {
         } else {
             Vec::new()
         };
-        Some(self.part(&record.place, bit, ty, width, known, &gaps))
+        let mut part = self.part(&record.place, bit, ty, width, known, &gaps);
+        if let Some(bits) = &mut part.bits {
+            bits.share_location(self.machine, bit, adjacent_bit_fields(self.records, index, name)?);
+        }
+        Some(part)
     }
 
     /// The subobject at a bit offset. No access to a bit-field touches the bytes in `gaps`.
@@ -286,12 +293,15 @@ impl<'a> Lower<'a> {
 
     /// The value at an lvalue: a scalar is loaded, an array or function becomes its address.
     pub(super) fn rvalue(&mut self, lvalue: Lvalue, range: Range) -> Val {
-        let Lvalue { place, ty, bits, is_input, is_atomic } = lvalue;
+        self.refuse_atomic_aggregate(&lvalue, range);
+        let (Lvalue { place, ty, bits, is_input, .. }, first) =
+            (lvalue.clone(), self.graph.edges.len());
         let storage = ty.storage(self.machine);
         match (&ty, place, storage, bits) {
             (_, Place::Unmodelled(why), ..) => Val::Opaque(ty.decayed(), why),
             (_, place, Some(storage), Some(bits)) => {
                 let mut unit = places::load_unit(&mut self.emitter(range), &place, bits);
+                self.note_bit_field(&lvalue, first, AccessKind::Read);
                 if is_input {
                     unit = self.any_integer(VOLATILE, bits.unit, range);
                 }
@@ -300,9 +310,9 @@ impl<'a> Lower<'a> {
                 self.promoted_field(expr, ty, bits.width, range)
             }
             (_, place, Some(storage), None) => {
-                let begin = is_atomic.then(|| self.node_of_its_own(range));
+                let begin = self.begin_atomic(&lvalue, range);
                 let expr = self.load(&place, storage, ty.format(), range);
-                self.end_atomic(begin, range);
+                self.end_atomic(&lvalue, begin, range);
                 let value =
                     if is_input { self.havoc(VOLATILE, &ty, range) } else { Val::Int(expr, ty) };
                 c_arith::without_padding(&mut self.exprs, value)
@@ -377,6 +387,7 @@ impl<'a> Lower<'a> {
         let field = IntTy { bits: bits.width, ..storage };
         c_arith::check_narrowing(&mut self.emitter(range), value, field);
         let overwritten = self.is_overwritten(value, &lvalue.place);
+        let first = self.graph.edges.len();
         let old = places::load_unit(&mut self.emitter(range), &lvalue.place, bits);
         let new = places::insert_bits(&mut self.exprs, old, value, bits.shift, bits.width);
         let new = self.bounded(new, range);
@@ -388,6 +399,7 @@ impl<'a> Lower<'a> {
         } else {
             (self.exprs.cast(value, bits.unit), 0)
         };
+        self.note_bit_field(lvalue, first, AccessKind::Write);
         let value = places::extract_bits(&mut self.exprs, unit, shift, bits.width, storage);
         self.promoted_field(value, lvalue.ty.clone(), bits.width, range)
     }

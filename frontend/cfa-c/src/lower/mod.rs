@@ -49,6 +49,7 @@ mod special_symbols;
 mod specified;
 mod startup;
 mod stmt;
+mod threads;
 mod undefined;
 mod unsequenced;
 mod unwinding;

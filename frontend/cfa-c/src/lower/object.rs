@@ -50,6 +50,8 @@ pub(super) struct Memory {
     pub(super) alignments: FxHashMap<usize, u64>,
     pub(super) standard_streams: Vec<ObjectId>,
     pub(super) stream_allocator: Option<FuncId>,
+    /// See [`cfa::Module::thread_locals`].
+    pub(super) thread_locals: Vec<cfa::ObjectId>,
     /// Where the objects would end if they were placed densely.
     end: Option<u64>,
     functions: FxHashMap<FuncId, ExprId>,

@@ -386,6 +386,10 @@ impl<'a> Lower<'a> {
             value = Val::Aggregate(copy, ty.clone());
         }
         let value = self.saved_from_cleanups(value, range.unwrap_or_default());
+        // An assignment would take over the last operation, and move it out of the block.
+        if matches!(value, Val::Int(result, _) if self.last_result(result).is_some()) {
+            self.emit(Op::Skip, range.unwrap_or_default());
+        }
         self.leave_block();
         self.cx.alive = alive;
         value

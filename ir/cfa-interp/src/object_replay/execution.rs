@@ -6,11 +6,8 @@ use std::collections::BTreeMap;
 use cfa::builder::Adjacency;
 use cfa::{Derivation, EdgeId, IntTy, NodeId, ObjectId, ObjectOp, Op, VarId};
 
-use super::{Machine, Stop};
+use super::machine::{Machine, Stop};
 use crate::objects::{Provenance, Range, Value};
-
-/// The distance in bytes between objects for which the inputs have no address.
-const GAP: u64 = 64;
 
 /// The inputs of a run of a program. Those that are missing are 0.
 #[derive(Clone, Default, Debug)]
@@ -82,6 +79,7 @@ impl<'p> Execution<'p> {
         let module = &ir.module;
         let mut machine = Machine::new(ir, &module.graph, &inputs.values, &inputs.memory);
         machine.objects.input_provenance = Provenance::None;
+        machine.chooses_addresses = true;
         let declared = (0..module.objects.len()).map(ObjectId::new);
         let creators = declared.map(Creator::Declaration).collect();
         Self { machine, leaving, node: module.start, creators }
@@ -95,8 +93,8 @@ impl<'p> Execution<'p> {
     /// Takes the next edge, or returns from a function.
     pub fn step(&mut self) -> Advance {
         self.machine.steps += 1;
-        let Some(at) = self.machine.next_edge(self.leaving, self.node) else {
-            let call = self.machine.frames.last().map(|frame| frame.call);
+        let Some(at) = self.machine.next_edge(self.leaving, self.node).ok().flatten() else {
+            let call = self.machine.stack.frames.last().and_then(|frame| frame.call);
             let Some((call, next)) = call.zip(self.machine.leave(self.node)) else {
                 return Advance::Ended;
             };
@@ -106,35 +104,23 @@ impl<'p> Execution<'p> {
         let op = &self.machine.module.graph.edges[at].op;
         self.node = match self.execute(at) {
             Ok(next) => next,
-            Err(Stop::Violation) => return Advance::Failed(at),
             Err(Stop::TooLong) => return Advance::Ended,
+            Err(_) => return Advance::Failed(at),
         };
         if matches!(op, Op::Call { .. }) { Advance::Entered } else { Advance::Completed(at) }
     }
 
     fn execute(&mut self, at: usize) -> Result<NodeId, Stop> {
         let machine = &mut self.machine;
-        let (module, edge) = (machine.module, &machine.module.graph.edges[at]);
+        let edge = &machine.module.graph.edges[at];
         let creator = match (&edge.op, edge.op.as_object()) {
             // These stand for other placements than the one of this execution.
             (_, Some(ObjectOp::UnlessSameObject(..))) => return Ok(edge.dst),
             (_, Some(ObjectOp::When(..))) => return Err(Stop::TooLong),
-            (&Op::Alloc { size, .. }, _) => {
-                let size = machine.eval(size)?.number;
-                if machine.inputs.get(&at).is_none_or(|addresses| addresses.is_empty()) {
-                    let address = (machine.aligned_end + GAP).next_multiple_of(GAP);
-                    if i128::from(address) + size > *module.machine.object_range().end() {
-                        return Err(Stop::TooLong);
-                    }
-                    machine.aligned_end = address + size as u64;
-                    machine.inputs.entry(at).or_default().push_back(address.into());
-                    machine.unused += 1;
-                }
-                Some(Creator::Allocation(at))
-            }
+            (Op::Alloc { .. }, _) => Some(Creator::Allocation(at)),
             (_, Some(&ObjectOp::StorageLive(id))) => {
                 // The declaration makes the contents indeterminate, also of a live object.
-                machine.objects.forget(machine.instances[id.index()]);
+                machine.objects.forget(machine.stack.instance(id));
                 Some(Creator::Declaration(id))
             }
             _ => None,
@@ -159,12 +145,12 @@ impl<'p> Execution<'p> {
 
     /// The value of a variable; of a local one in the latest activation of its function.
     pub fn variable(&self, var: VarId) -> Concrete {
-        self.concrete(self.machine.vars[var.index()])
+        self.concrete(self.machine.get(var))
     }
 
     /// The latest instance of a declared object.
     pub fn declared(&self, object: ObjectId) -> Instance {
-        Instance(self.machine.instances[object.index()])
+        Instance(self.machine.stack.instance(object))
     }
 
     /// What has created an object.

@@ -10,11 +10,10 @@ use super::Interrupts;
 use super::contexts::Context;
 use crate::Sites;
 use crate::builder::Builder;
+use crate::threads::COMPETITION_SECTION;
 
 const FLAG: IntTy = IntTy { bits: 8, signed: false };
 
-/// The functions that delimit a critical section in SV-COMP's tasks.
-const COMPETITION_SECTION: [&str; 2] = ["__VERIFIER_atomic_begin", "__VERIFIER_atomic_end"];
 /// The functions that delimit an atomic operation in the library models.
 const LIBRARY_OPERATION: [&str; 2] = ["__begin_atomic", "__end_atomic"];
 /// The functions by which those set and clear the mask of signals.

@@ -1,0 +1,222 @@
+// SPDX-License-Identifier: Apache-2.0
+//! How a module expresses threads.
+//!
+//! The library's models of mutexes, conditions and the like are C code over a few [`Primitive`]
+//! functions. The body of a primitive says what it does as long as there is one thread, so an analysis
+//! that knows nothing of threads is right up to the first [`Construct::Spawn`]. One that does know them
+//! gives a call the meaning that is stated here.
+//!
+//! Each access that another thread may see follows a guard of [`Fault::DataRace`](crate::Fault::DataRace)
+//! whose operand is a [`SharedAccess`]. The condition of that guard is always false: a race is no
+//! property of one thread's state.
+
+use std::collections::BTreeSet;
+
+use crate::{Construct, ExprId, FuncId, FunctionRole, Module, ObjectId, Op, Role, VarId};
+
+/// An operation on threads. Each variant gives the function of `models/threads.c` with its parameters.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Primitive {
+    /// `__thread_next_number()` returns the number that the next new thread gets. The first thread has 1.
+    NextThread,
+    /// `__thread_spawn(..)` starts a thread, which calls [`Self::ThreadBody`] with the same arguments.
+    Spawn,
+    /// `__thread_body(start, c11_start, argument, number)` is all that a new thread does.
+    ThreadBody,
+    /// `__thread_end(result)` ends the calling thread.
+    EndThread,
+    /// `__thread_join(identifier)` waits for the end of a thread, and returns its result.
+    Join,
+    /// `__thread_detach(identifier)` says that no thread will join that one.
+    Detach,
+    /// `__thread_identifier(number)` returns the `pthread_t` of a thread.
+    Identifier,
+    /// `__thread_yield()` lets other threads go first.
+    Yield,
+    /// `__thread_await(word, mask)` waits until `*word & mask` is 0. It is an atomic access to the word.
+    Await,
+    /// `__thread_await_lock(lock, mask)` waits likewise for a lock that other threads may hold.
+    AwaitLock,
+    /// `__thread_lock(lock, is_shared)` notes that the thread has taken a lock. It synchronises with the earlier
+    /// calls of `__thread_unlock`, unless both are shared.
+    Lock,
+    /// `__thread_unlock(lock, is_shared)` notes that the thread gives it back.
+    Unlock,
+    /// `__thread_acquire(object)` synchronises with the earlier calls of `__thread_release` for that address.
+    Acquire,
+    /// `__thread_release(object)` is its counterpart.
+    Release,
+    /// `__thread_sleep(queue, is_timed)` waits for `__thread_wake`. A timed wait may end without that.
+    Sleep,
+    /// `__thread_wake(queue, which)` wakes one sleeping thread, counted from 0, or all if `which` is negative. A
+    /// number that is too great stands for the last one.
+    Wake,
+    /// `__thread_begin_atomic(object, order, failure_order)` starts an indivisible operation, in which the accesses
+    /// to the object are atomic. The second [`MemoryOrder`] applies if it does not write.
+    BeginAtomic,
+    /// `__thread_end_atomic()` ends it.
+    EndAtomic,
+    /// `__thread_fence(order)` is `atomic_thread_fence`.
+    Fence,
+    /// `__thread_begin_section()` starts an atomic section of SV-COMP, in which no other thread runs.
+    BeginSection,
+    /// `__thread_end_section()` ends it.
+    EndSection,
+}
+
+impl Primitive {
+    /// All primitives, with the names of their functions.
+    pub const ALL: [(Self, &str); 21] = [
+        (Self::NextThread, "__thread_next_number"),
+        (Self::Spawn, "__thread_spawn"),
+        (Self::ThreadBody, "__thread_body"),
+        (Self::EndThread, "__thread_end"),
+        (Self::Join, "__thread_join"),
+        (Self::Detach, "__thread_detach"),
+        (Self::Identifier, "__thread_identifier"),
+        (Self::Yield, "__thread_yield"),
+        (Self::Await, "__thread_await"),
+        (Self::AwaitLock, "__thread_await_lock"),
+        (Self::Lock, "__thread_lock"),
+        (Self::Unlock, "__thread_unlock"),
+        (Self::Acquire, "__thread_acquire"),
+        (Self::Release, "__thread_release"),
+        (Self::Sleep, "__thread_sleep"),
+        (Self::Wake, "__thread_wake"),
+        (Self::BeginAtomic, "__thread_begin_atomic"),
+        (Self::EndAtomic, "__thread_end_atomic"),
+        (Self::Fence, "__thread_fence"),
+        (Self::BeginSection, "__thread_begin_section"),
+        (Self::EndSection, "__thread_end_section"),
+    ];
+
+    /// The name of its function.
+    pub fn function(self) -> &'static str {
+        Self::ALL[self as usize].1
+    }
+
+    /// The inverse of [`Self::function`].
+    pub fn of(function: &str) -> Option<Self> {
+        Self::ALL.iter().find(|(_, name)| *name == function).map(|&(primitive, _)| primitive)
+    }
+}
+
+/// A `memory_order` (C17 7.17.3), as the number that gcc and clang give it.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub struct MemoryOrder(pub u8);
+
+impl MemoryOrder {
+    /// `memory_order_relaxed`
+    pub const RELAXED: Self = Self(0);
+    /// `memory_order_acquire`
+    pub const ACQUIRE: Self = Self(2);
+    /// `memory_order_release`
+    pub const RELEASE: Self = Self(3);
+    /// `memory_order_seq_cst`
+    pub const SEQUENTIAL: Self = Self(5);
+
+    /// Whether a load or a fence acquires. Compilers treat `memory_order_consume` so too.
+    pub fn acquires(self) -> bool {
+        self != Self::RELAXED && self != Self::RELEASE
+    }
+
+    /// Whether a store or a fence releases.
+    pub fn releases(self) -> bool {
+        self.0 >= Self::RELEASE.0
+    }
+}
+
+/// What an access does to its bytes.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub enum AccessKind {
+    /// It only reads them.
+    Read,
+    /// It writes them, and may read them.
+    Write,
+    /// It ends the lifetime of their object, and so concerns all of that.
+    Deallocation,
+}
+
+impl AccessKind {
+    /// Whether two accesses to the same byte conflict (C17 5.1.2.4p4).
+    pub fn conflicts_with(self, other: Self) -> bool {
+        self != Self::Read || other != Self::Read
+    }
+}
+
+/// An access that may race with one of another thread.
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+pub struct SharedAccess {
+    /// The first byte.
+    pub address: ExprId,
+    /// The number of bytes.
+    pub bytes: ExprId,
+    /// What it does.
+    pub kind: AccessKind,
+}
+
+/// A join or a detachment that is undefined, as the text of a [`Construct`].
+pub const NOT_JOINABLE: &str =
+    "the identifier of a thread that does not exist, or is joined or detached";
+
+/// Whether POSIX does not require a function to be thread-safe (POSIX.1-2017, section 2.9.1), and glibc
+/// keeps unprotected state for it.
+pub fn is_thread_unsafe(function: &str) -> bool {
+    const NAMES: &str = "asctime ctime drand48 getgrent getgrgid getgrnam gethostbyname getlogin getopt \
+        getopt_long getpwent getpwnam getpwuid gmtime lcong48 localeconv localtime lrand48 mblen mbtowc \
+        mrand48 putenv seed48 setenv setlocale srand48 strtok tmpnam ttyname unsetenv wctomb";
+    NAMES.split_whitespace().any(|name| name == crate::plain_name(function))
+}
+
+impl Module {
+    /// Whether the program may start a thread with the models of the library.
+    pub fn has_threads(&self) -> bool {
+        let is_spawn = |op: &Op| matches!(op, Op::Unsupported { construct: Construct::Spawn });
+        self.function_of(Primitive::Spawn).is_some()
+            && self.graph.edges.iter().any(|edge| is_spawn(&edge.op))
+    }
+
+    /// The primitive that a function is.
+    pub fn primitive(&self, func: FuncId) -> Option<Primitive> {
+        match self.funcs[func.index()].role {
+            FunctionRole::Primitive(primitive) => Some(primitive),
+            _ => None,
+        }
+    }
+
+    /// The function of a primitive, if the program is linked with it.
+    pub fn function_of(&self, primitive: Primitive) -> Option<FuncId> {
+        (0..self.funcs.len()).map(FuncId::new).find(|&func| self.primitive(func) == Some(primitive))
+    }
+
+    /// For each function, whether it is a primitive or a model that calls one. Its accesses to memory are
+    /// the workings of a lock or the like, and are no accesses of the program.
+    pub fn synchronising_functions(&self) -> Vec<bool> {
+        let funcs = (0..self.funcs.len()).map(FuncId::new);
+        let mut found = Vec::from_iter(funcs.map(|func| self.primitive(func).is_some()));
+        for edge in &self.graph.edges {
+            let caller = self.graph.func(edge.src);
+            if let Op::Call { callee, .. } = edge.op
+                && self.primitive(callee).is_some()
+                && self.is_model(caller)
+            {
+                found[caller.index()] = true;
+            }
+        }
+        found
+    }
+
+    /// The objects of which each thread has its own, with `errno` if that is an object.
+    pub fn thread_local_objects(&self) -> BTreeSet<ObjectId> {
+        let errno = self.objects.iter().position(|object| object.role == Role::Errno);
+        self.thread_locals.iter().copied().chain(errno.map(ObjectId::new)).collect()
+    }
+
+    /// Whether each thread has a copy of a global variable: `errno`, and the temporaries
+    /// that pass results and jumps. Other global variables hold state of the library; those of the program
+    /// are objects if it has threads.
+    pub fn is_per_thread(&self, var: VarId) -> bool {
+        let var = &self.vars[var.index()];
+        var.role == Role::Errno || var.temporary && !var.ghost
+    }
+}

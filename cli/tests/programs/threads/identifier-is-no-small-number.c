@@ -1,0 +1,16 @@
+// expect: UNKNOWN
+// run: --timelimit 3s
+// output: 1 open line
+#include <assert.h>
+#include <pthread.h>
+
+static void *work(void *argument) {
+
+  return argument;
+}
+int main(void) {
+  pthread_t id;
+  pthread_create(&id, 0, work, 0);
+  pthread_join(id, 0);
+  assert((unsigned)id == id);
+}

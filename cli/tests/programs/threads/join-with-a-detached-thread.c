@@ -1,0 +1,15 @@
+// expect: UNKNOWN
+// run: --timelimit 5s
+// output: is joined or detached
+#include <pthread.h>
+
+static void *work(void *argument) {
+
+  return argument;
+}
+int main(void) {
+  pthread_t id;
+  pthread_create(&id, 0, work, 0);
+  pthread_detach(id);
+  pthread_join(id, 0);
+}

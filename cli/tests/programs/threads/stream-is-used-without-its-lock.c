@@ -1,0 +1,17 @@
+// expect: UNKNOWN
+// run: --timelimit 5s
+// output: 'putc_unlocked' in a program with threads
+#include <pthread.h>
+#include <stdio.h>
+
+static void *work(void *unused) {
+  putc_unlocked('x', stdout);
+  return 0;
+}
+
+int main(void) {
+  pthread_t id;
+  pthread_create(&id, 0, work, 0);
+  work(0);
+  pthread_join(id, 0);
+}

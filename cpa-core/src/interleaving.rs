@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+//! What the threads of a counterexample do, in the order of its schedule.
+
+use std::fmt;
+
+use cfa::threads::AccessKind;
+use cfa::{FuncId, Span};
+
+/// A thread of one execution. They are counted from 0 in the order of their creation.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub struct ThreadId(pub u32);
+
+impl ThreadId {
+    /// The thread that runs the entry function.
+    pub const MAIN: Self = Self(0);
+
+    /// Its position in a table of all threads.
+    pub fn index(self) -> usize {
+        self.0 as usize
+    }
+}
+
+impl fmt::Display for ThreadId {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if *self == Self::MAIN {
+            f.write_str("the main thread")
+        } else {
+            write!(f, "thread {}", self.0)
+        }
+    }
+}
+
+/// What a thread does in an [`Event`].
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum Action {
+    /// It enters its start function.
+    Starts(FuncId),
+    /// It creates another thread.
+    Creates(ThreadId),
+    /// It performs an operation on a lock, a condition, an atomic object or the like.
+    Synchronises,
+    /// It accesses memory that another thread accesses too.
+    Accesses(AccessKind),
+    /// It waits for ever.
+    IsBlocked,
+    /// It fails a check.
+    Fails,
+}
+
+/// One step of a thread, at the level of the source.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Event {
+    /// The thread.
+    pub thread: ThreadId,
+    /// The operation in the user's code; for one in a library model, the call.
+    pub span: Span,
+    /// What it does there.
+    pub action: Action,
+    /// The calls that have taken the locks which it holds.
+    pub locks: Vec<Span>,
+}
+
+/// Why an [`Interleaving`] violates its check. Events are given by their indices.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum Ending {
+    /// The last event fails it.
+    Failure {
+        /// The values of the [operands](cfa::Operands::exprs_mut) of its guard, if they are known.
+        operands: Vec<i128>,
+        /// The deallocation of the object that it accesses, if there has been one.
+        deallocation: Option<usize>,
+    },
+    /// Nothing orders two conflicting accesses.
+    Race {
+        /// The access of the check.
+        own: usize,
+        /// The other one.
+        other: usize,
+    },
+    /// The threads of the last events, which say [`Action::IsBlocked`], cannot go on.
+    Deadlock,
+}
+
+/// The functions at which a test harness controls the schedule.
+pub const GATED_FUNCTIONS: [&str; 13] = [
+    "pthread_create",
+    "pthread_join",
+    "pthread_mutex_lock",
+    "pthread_mutex_trylock",
+    "pthread_mutex_unlock",
+    "pthread_cond_wait",
+    "pthread_cond_signal",
+    "pthread_cond_broadcast",
+    "pthread_rwlock_rdlock",
+    "pthread_rwlock_wrlock",
+    "pthread_rwlock_unlock",
+    "sem_wait",
+    "sem_post",
+];
+
+/// An execution with threads that violates a check.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Interleaving {
+    /// What its threads do.
+    pub events: Vec<Event>,
+    /// How it ends.
+    pub ending: Ending,
+    /// The thread that passes each *gate*, from the start of the first thread on. A native run can pause a thread
+    /// only there: where it starts, before and after a call of one of the [`GATED_FUNCTIONS`], and in the middle of
+    /// `pthread_cond_wait`.
+    pub turns: Vec<ThreadId>,
+}

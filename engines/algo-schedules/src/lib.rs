@@ -1,0 +1,253 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Explores the schedules and the inputs of a program with threads.
+//!
+//! ```
+//! use algo_schedules::{Explorer, Progress};
+//!
+//! let text = "int pthread_create(unsigned long *, void *, void *(*)(void *), void *);
+//!     int count;
+//!     void *add(void *unused) { count++; return 0; }
+//!     int main(void) { unsigned long id; pthread_create(&id, 0, add, 0); add(0); }";
+//! let property = cfa::Property::of(&[cfa::Category::DataRace]);
+//! let options = cfa::Options { faults: property.faults.clone(), ..Default::default() };
+//! let program = cfa_c::load(&[cfa::Source { name: "a.c".into(), text: text.into() }], &options)?;
+//! let mut explorer = Explorer::new(&program, program.targets(&property), 0);
+//! assert!(matches!(explorer.run(&cpa_core::Cx::unlimited()), Ok(Progress::Violation(_))));
+//! # Ok::<(), cfa_c::LoadError>(())
+//! ```
+//!
+//! Two searches take turns on the executions of [`cfa_interp::threads`]:
+//!
+//! | Module | Search | Good for |
+//! |---|---|---|
+//! | `exhaustive` | depth first, with a table of visited states | proofs of small closed programs; bugs that need one exact schedule |
+//! | `sampling` | single executions under random policies | bugs of large programs, and of those with any number of threads |
+//!
+//! A violation is reported only after a replay with concrete inputs.
+
+mod exhaustive;
+mod sampling;
+
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
+
+use cfa::{NodeId, Program};
+pub use cfa_interp::threads::Obstacle;
+use cfa_interp::threads::{Pause, Question, Runner, World};
+use cpa_core::interleaving::ThreadId;
+use cpa_core::{Counterexample, Cx, Statistics, Stop};
+
+use self::exhaustive::Search;
+use self::sampling::Sampler;
+
+/// The decisions in one turn of the search that is favoured, and in one of the other.
+const LONG_TURN: u64 = 3000;
+const SHORT_TURN: u64 = 1000;
+
+/// Why [`Explorer::run`] has returned.
+#[derive(Debug)]
+pub enum Progress {
+    /// An execution reaches a target, which is no longer looked for.
+    Violation(Counterexample),
+    /// All executions have been explored. The targets that are left are unreachable, except for the
+    /// [doubtful](Explorer::doubt) ones. A violation of one of those may still be found.
+    Exhausted,
+    /// No further violation can be found, although that proves nothing; [`Explorer::gap`] may say why.
+    Finished,
+}
+
+/// Why the exhaustive search does not cover all executions.
+#[derive(Clone, Debug)]
+pub enum Gap {
+    /// An execution has come to something that is not modelled.
+    Obstacle(Obstacle),
+    /// The input that this edge of the module reads has too many values that must be told apart.
+    ManyValues(cfa::EdgeId),
+    /// The program creates too many threads.
+    ManyThreads,
+    /// The objects of an execution are too large.
+    LargeObjects,
+    /// An execution is too long, or there are too many states.
+    ManyStates,
+}
+
+/// What an execution needs in order to go on.
+enum Decision {
+    /// One of these threads, of which there is at least one.
+    Thread(Vec<ThreadId>),
+    Input(Question),
+}
+
+/// What both searches share.
+struct Executor<'p> {
+    program: &'p Program,
+    runner: Runner<'p>,
+    /// The targets that are looked for.
+    open: BTreeSet<NodeId>,
+    /// Those that an execution reaches which does not count as a violation, each with what it depends on.
+    doubtful: BTreeMap<NodeId, Obstacle>,
+    violations: VecDeque<Counterexample>,
+    /// The first obstacle of any execution.
+    obstacle: Option<Obstacle>,
+    /// Whether an execution has been cut off for the sizes of its objects.
+    has_large_objects: bool,
+    /// The most threads that an execution has had.
+    threads: usize,
+    decisions: u64,
+}
+
+impl<'p> Executor<'p> {
+    /// Advances a world, to which `schedule` has led, up to the next decision. `None` if its execution ends.
+    fn next_decision(&mut self, world: &mut World<'p>, schedule: &[ThreadId]) -> Option<Decision> {
+        self.decisions += 1;
+        loop {
+            match self.runner.advance(world) {
+                Pause::Question(question) => return Some(Decision::Input(question)),
+                Pause::Reached(targets) => self.note_reached(world, schedule, targets),
+                Pause::Obstacle(obstacle) => _ = self.obstacle.get_or_insert(obstacle),
+                Pause::Ended => return None,
+                Pause::TooLarge => {
+                    self.has_large_objects = true;
+                    return None;
+                }
+                Pause::Switch => {
+                    self.threads = self.threads.max(world.thread_count());
+                    let blocked = self.runner.deadlock(world);
+                    self.note_reached(world, schedule, blocked);
+                    let enabled = world.enabled();
+                    return (!enabled.is_empty()).then_some(Decision::Thread(enabled));
+                }
+            }
+        }
+    }
+
+    fn note_reached(&mut self, world: &World<'p>, schedule: &[ThreadId], targets: Vec<NodeId>) {
+        for target in targets {
+            if !self.open.contains(&target) {
+                continue;
+            }
+            if let Some(doubt) = self.runner.doubt(world) {
+                self.doubtful.entry(target).or_insert(doubt);
+            } else if let Some(run) = self.runner.replay(world, schedule, target) {
+                self.open.remove(&target);
+                self.violations.push_back(run);
+            } else {
+                let span = self.program.func(self.program.node(target).func).span;
+                let construct = "an execution that its replay does not repeat".into();
+                self.doubtful.entry(target).or_insert(Obstacle { construct, span });
+            }
+        }
+    }
+}
+
+/// A resumable search for executions with threads that reach some targets.
+pub struct Explorer<'p> {
+    executor: Executor<'p>,
+    search: Search<'p>,
+    sampler: Sampler<'p>,
+    /// Whether [`Progress::Exhausted`] has been returned.
+    is_exhausted: bool,
+}
+
+impl<'p> Explorer<'p> {
+    /// An explorer whose random choices follow from `seed`.
+    pub fn new(program: &'p Program, targets: BTreeSet<NodeId>, seed: u64) -> Self {
+        let runner = Runner::new(program, &targets);
+        let search = Search::new(runner.start());
+        let executor = Executor {
+            program,
+            runner,
+            open: targets,
+            doubtful: BTreeMap::new(),
+            violations: VecDeque::new(),
+            obstacle: None,
+            has_large_objects: false,
+            threads: 1,
+            decisions: 0,
+        };
+        Self { executor, search, sampler: Sampler::new(seed), is_exhausted: false }
+    }
+
+    /// Stops looking for a target.
+    pub fn drop_target(&mut self, target: NodeId) {
+        self.executor.open.remove(&target);
+    }
+
+    /// Searches until there is a result. It may be called again after a violation and after an error.
+    ///
+    /// # Errors
+    /// The budget of `cx` is exhausted.
+    pub fn run(&mut self, cx: &Cx) -> Result<Progress, Stop> {
+        loop {
+            if let Some(run) = self.executor.violations.pop_front() {
+                return Ok(Progress::Violation(run));
+            }
+            if self.executor.runner.adopt_switch_points() {
+                self.search = Search::new(self.executor.runner.start());
+                self.sampler.abandon_execution();
+            }
+            let may_prove = self.gap().is_none();
+            if self.search.is_over() && self.search.gap.is_none() {
+                if may_prove && !std::mem::replace(&mut self.is_exhausted, true) {
+                    return Ok(Progress::Exhausted);
+                }
+                let Executor { open, doubtful, .. } = &self.executor;
+                let has_doubts = open.iter().any(|target| doubtful.contains_key(target));
+                if !self.search.has_generalised || may_prove && !has_doubts {
+                    return Ok(Progress::Finished);
+                }
+                self.sampler.run(cx, &mut self.executor, LONG_TURN)?;
+                continue;
+            }
+            let [searching, sampling] =
+                if may_prove { [LONG_TURN, SHORT_TURN] } else { [SHORT_TURN, LONG_TURN] };
+            self.search.run(cx, &mut self.executor, searching)?;
+            if self.executor.violations.is_empty() && !(may_prove && self.search.is_over()) {
+                self.sampler.run(cx, &mut self.executor, sampling)?;
+            }
+        }
+    }
+
+    /// Why the search cannot end in a proof, if that is known.
+    pub fn gap(&self) -> Option<Gap> {
+        let obstacle = self.executor.obstacle.clone().map(Gap::Obstacle);
+        let large = self.executor.has_large_objects.then_some(Gap::LargeObjects);
+        obstacle.or_else(|| self.search.gap.clone()).or(large)
+    }
+
+    /// Whether [`Progress::Exhausted`] says anything about a target. The interpreter does not test all faults.
+    pub fn decides(&self, target: NodeId) -> bool {
+        self.executor.runner.decides(target)
+    }
+
+    /// What the first execution depends on that reaches a target and does not count as a violation.
+    pub fn doubt(&self, target: NodeId) -> Option<&Obstacle> {
+        self.executor.doubtful.get(&target)
+    }
+
+    /// What [`Progress::Exhausted`] assumes about the memory model, as clauses for the user.
+    pub fn assumptions(&self) -> Vec<String> {
+        let runner = &self.executor.runner;
+        let weak = "atomic operations with weaker memory orders behave as in some interleaving";
+        let racing = "accesses that race behave as in some interleaving";
+        let all = [(runner.has_weak_orders(), weak), (runner.has_races(), racing)];
+        all.into_iter().filter(|(applies, _)| *applies).map(|(_, text)| text.into()).collect()
+    }
+
+    /// The locations that any execution has been at.
+    pub fn visited(&self) -> BTreeSet<NodeId> {
+        self.executor.runner.visited()
+    }
+
+    /// Whether any execution has created a thread.
+    pub fn has_seen_threads(&self) -> bool {
+        self.executor.threads > 1
+    }
+
+    /// The statistics of all runs so far.
+    pub fn statistics(&self) -> Statistics {
+        Statistics::default()
+            .with("Number of visited states", self.search.states())
+            .with("Number of sampled executions", self.sampler.executions)
+            .with("Most threads in an execution", self.executor.threads)
+    }
+}

@@ -1,0 +1,216 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The contents of an object, as one thread knows them.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use cfa::IntTy;
+use numeric::Interval;
+
+use crate::locks::Lock;
+use crate::value::{Offsets, ThreadName, Value, Widening};
+
+/// What the bytes of an object are before they are written.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default, Debug)]
+pub(crate) enum Initial {
+    #[default]
+    Zero,
+    /// Any, and no pointers.
+    Uninitialised,
+    /// Any, also pointers.
+    Opaque,
+}
+
+/// What has kept other threads away from a location ever since this one has last read or written it.
+#[derive(Clone, PartialEq, Eq, Default, Debug)]
+pub(crate) struct Quiet {
+    /// The locks that it has held all that time.
+    pub(crate) locks: BTreeSet<Lock>,
+    /// The threads that had ended before.
+    pub(crate) joined: BTreeSet<ThreadName>,
+}
+
+/// The value that a thread has last read from one location, or written to it.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub(crate) struct Cell {
+    pub(crate) width: i128,
+    pub(crate) value: Value,
+    pub(crate) quiet: Quiet,
+}
+
+impl Cell {
+    pub(crate) fn combine(&self, other: &Self, widening: Widening<'_>) -> Self {
+        let quiet = Quiet {
+            locks: &self.quiet.locks & &other.quiet.locks,
+            joined: &self.quiet.joined & &other.quiet.joined,
+        };
+        Self { width: self.width, value: self.value.combine(&other.value, widening), quiet }
+    }
+}
+
+/// Writes that may or may not have taken place, each at one of some offsets.
+#[derive(Clone, PartialEq, Eq, Default, Debug)]
+pub(crate) struct WeakWrites {
+    /// By their width, and the modulus, residue and stride of their offsets.
+    groups: BTreeMap<[i128; 4], (Offsets, Value)>,
+}
+
+impl WeakWrites {
+    pub(crate) fn add(
+        &mut self,
+        offsets: Offsets,
+        width: i128,
+        value: &Value,
+        widening: Widening<'_>,
+    ) {
+        let key = [
+            width,
+            offsets.class.modulus(),
+            offsets.class.residue(),
+            offsets.window.map_or(0, |it| it.stride),
+        ];
+        let group = self.groups.entry(key).or_insert_with(|| (offsets, value.clone()));
+        *group = (group.0.combine(offsets, widening), group.1.combine(value, widening));
+    }
+
+    pub(crate) fn add_all(&mut self, other: &Self, widening: Widening<'_>) {
+        other.iter().for_each(|(offsets, width, value)| self.add(offsets, width, value, widening));
+    }
+
+    pub(crate) fn iter(&self) -> impl Iterator<Item = (Offsets, i128, &Value)> {
+        self.groups.iter().map(|(&[width, ..], (offsets, value))| (*offsets, width, value))
+    }
+}
+
+/// Collects what a load may return.
+pub(crate) struct Reading {
+    offsets: Offsets,
+    ty: IntTy,
+    value: Value,
+    /// Whether it may combine the bytes of several writes.
+    is_mixed: bool,
+}
+
+impl Reading {
+    pub(crate) fn new(offsets: Offsets, ty: IntTy) -> Self {
+        Self { offsets, ty, value: Value::default(), is_mixed: false }
+    }
+
+    pub(crate) fn width(&self) -> i128 {
+        (self.ty.bits / 8).into()
+    }
+
+    /// Adds a value of the same width at the same place.
+    pub(crate) fn add_whole(&mut self, value: &Value) {
+        let numbers = value.numbers.map(|range| range.wrap(self.ty));
+        self.value = self.value.combine(&Value { numbers, ..value.clone() }, Widening::NONE);
+    }
+
+    /// Adds a write, if it may overlap.
+    pub(crate) fn add(&mut self, offsets: Offsets, width: i128, value: &Value) {
+        let Some(distances) = self.offsets.overlap(self.width(), offsets, width) else { return };
+        if width == self.width() && distances == Interval::constant(0) {
+            self.add_whole(value);
+        } else {
+            self.is_mixed = true;
+            self.value = self.value.combine(value, Widening::NONE);
+        }
+    }
+
+    pub(crate) fn add_all(&mut self, writes: &WeakWrites) {
+        writes.iter().for_each(|(offsets, width, value)| self.add(offsets, width, value));
+    }
+
+    pub(crate) fn finish(self) -> Value {
+        if self.is_mixed && !self.value.is_zero() {
+            Value::any(self.ty, self.value.may_be_address())
+        } else {
+            self.value
+        }
+    }
+}
+
+#[derive(Clone, PartialEq, Eq, Default, Debug)]
+pub(crate) struct Block {
+    pub(crate) initial: Initial,
+    pub(crate) weak: WeakWrites,
+    /// Disjoint locations, by their offsets. They take precedence over the above.
+    pub(crate) cells: BTreeMap<i128, Cell>,
+    pub(crate) may_be_dead: bool,
+    /// Whether the thread or its creator has created the object. A state without a block for it then has
+    /// no pointer to it either; otherwise, it has merely not used it.
+    pub(crate) is_own: bool,
+}
+
+impl Block {
+    /// The cell that is exactly one location.
+    pub(crate) fn cell(&self, offsets: Offsets, width: i128) -> Option<&Cell> {
+        self.cells.get(&offsets.range.as_constant()?).filter(|cell| cell.width == width)
+    }
+
+    pub(crate) fn read(&self, reading: &mut Reading) {
+        if let Some(cell) = self.cell(reading.offsets, reading.width()) {
+            return reading.add_whole(&cell.value);
+        }
+        reading.add_whole(&match self.initial {
+            Initial::Zero => Value::constant(0),
+            initial => Value::any(reading.ty, initial == Initial::Opaque),
+        });
+        reading.add_all(&self.weak);
+        for (&offset, cell) in &self.cells {
+            reading.add(Offsets::exactly(offset), cell.width, &cell.value);
+        }
+    }
+
+    /// Turns the cells that a range overlaps into weak writes.
+    fn weaken(&mut self, offsets: Offsets, width: i128) {
+        let overlaps = |offset: &i128, cell: &mut Cell| {
+            offsets.overlap(width, Offsets::exactly(*offset), cell.width).is_some()
+        };
+        for (offset, cell) in self.cells.extract_if(.., overlaps) {
+            self.weak.add(Offsets::exactly(offset), cell.width, &cell.value, Widening::NONE);
+        }
+    }
+
+    /// A strong update.
+    pub(crate) fn set(&mut self, offset: i128, cell: Cell) {
+        if self.cell(Offsets::exactly(offset), cell.width).is_none() {
+            self.weaken(Offsets::exactly(offset), cell.width);
+        }
+        self.cells.insert(offset, cell);
+    }
+
+    /// A weak update.
+    pub(crate) fn add(&mut self, offsets: Offsets, width: i128, value: &Value) {
+        self.weaken(offsets, width);
+        self.weak.add(offsets, width, value, Widening::NONE);
+    }
+
+    /// All the values that it may hold.
+    pub(crate) fn values(&self) -> impl Iterator<Item = &Value> {
+        self.weak.iter().map(|(_, _, value)| value).chain(self.cells.values().map(|it| &it.value))
+    }
+
+    pub(crate) fn combine(&self, other: &Self, widening: Widening<'_>) -> Self {
+        let mut weak = self.weak.clone();
+        weak.add_all(&other.weak, widening);
+        let mut cells = BTreeMap::new();
+        for (block, rest) in [(self, other), (other, self)] {
+            for (&offset, cell) in &block.cells {
+                let offsets = Offsets::exactly(offset);
+                match rest.cell(offsets, cell.width) {
+                    Some(same) => {
+                        _ = cells.entry(offset).or_insert_with(|| cell.combine(same, widening))
+                    }
+                    None => weak.add(offsets, cell.width, &cell.value, widening),
+                }
+            }
+        }
+        Self {
+            initial: self.initial.max(other.initial),
+            weak,
+            cells,
+            may_be_dead: self.may_be_dead || other.may_be_dead,
+            is_own: self.is_own && other.is_own,
+        }
+    }
+}

@@ -1,0 +1,135 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The locks that a thread holds for certain, and how an access is protected by them.
+
+use std::collections::BTreeMap;
+
+use cfa::EdgeId;
+use numeric::Interval;
+
+use crate::value::{Anchor, ObjectName, Value};
+
+/// One lock, as the thread that holds it names it.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub(crate) enum Lock {
+    /// The one at an offset in an object of which there is only one.
+    Fixed(ObjectName, i128),
+    /// The one at a distance in bytes from an anchor.
+    Anchored(Anchor, i128),
+    /// The atomic sections of SV-COMP.
+    Sections,
+}
+
+/// A lock as all threads name it, for the accesses to one object.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+pub(crate) enum Guardian {
+    /// That lock, which is not anchored.
+    Lock(Lock),
+    /// The lock at an offset in the element that is accessed. With a `size` of 0, that is the whole object.
+    InElement { size: i128, offset: i128 },
+}
+
+/// What is known about a lock that is held.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) struct Hold {
+    /// How many times it has been taken.
+    pub(crate) depth: u32,
+    /// Whether it is held for reading.
+    pub(crate) is_shared: bool,
+    /// Whether it keeps other threads out. It may be a thread's own, or be released by one that does not hold it.
+    pub(crate) is_effective: bool,
+    /// Its offsets are `offset` plus a multiple of `stride`.
+    pub(crate) stride: i128,
+    pub(crate) offset: i128,
+    /// The call that has taken it.
+    pub(crate) call: EdgeId,
+}
+
+/// The guardians of an access, each with whether it is shared.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Default, Debug)]
+pub(crate) struct Protection(BTreeMap<Guardian, bool>);
+
+impl Protection {
+    /// A lock that two accesses to the same byte cannot have at the same time.
+    pub(crate) fn in_common(&self, other: &Self) -> Option<Guardian> {
+        let excludes = |(guardian, is_shared): &(&Guardian, &bool)| {
+            other.0.get(guardian).is_some_and(|other| !(**is_shared && *other))
+        };
+        self.0.iter().find(excludes).map(|(&guardian, _)| guardian)
+    }
+
+    /// Whether there is such a lock.
+    pub(crate) fn excludes(&self, other: &Self) -> bool {
+        self.in_common(other).is_some()
+    }
+
+    /// The same by a lock that both name as a [`Guardian::Lock`]. Only those publish writes.
+    pub(crate) fn excludes_by_name(&self, other: &Self) -> bool {
+        let named = self.0.iter().filter(|(guardian, _)| matches!(guardian, Guardian::Lock(_)));
+        Self(named.map(|(&guardian, &is_shared)| (guardian, is_shared)).collect()).excludes(other)
+    }
+}
+
+#[derive(Clone, PartialEq, Eq, Default, Debug)]
+pub(crate) struct Locks {
+    pub(crate) held: BTreeMap<Lock, Hold>,
+    /// Whether the thread may hold others, or these more often.
+    pub(crate) may_hold_more: bool,
+}
+
+impl Locks {
+    /// How those of the locks that are `selected` protect `width` bytes of an `object` at a pointer.
+    pub(crate) fn protection(
+        &self,
+        selected: impl Fn(&Lock) -> bool,
+        (pointer, width): (&Value, i128),
+        object: ObjectName,
+    ) -> Protection {
+        let mut guardians = BTreeMap::new();
+        for (&lock, hold) in
+            self.held.iter().filter(|(lock, hold)| hold.is_effective && selected(lock))
+        {
+            let in_element = Guardian::InElement { size: hold.stride, offset: hold.offset };
+            let is_in_element = match lock {
+                Lock::Anchored(anchor, distance) => {
+                    let found = pointer.anchors.iter().find(|(own, _)| *own == anchor);
+                    found.is_some_and(|&(_, own)| {
+                        let within = own + Interval::constant(hold.offset - distance);
+                        hold.stride == 0 || within.leq(Interval::new(0, hold.stride - width))
+                    })
+                }
+                Lock::Fixed(own, _) => own == object,
+                Lock::Sections => false,
+            };
+            guardians.extend(is_in_element.then_some((in_element, hold.is_shared)));
+            if !matches!(lock, Lock::Anchored(..)) {
+                guardians.insert(Guardian::Lock(lock), hold.is_shared);
+            }
+        }
+        Protection(guardians)
+    }
+
+    /// The call that has taken one of the locks, for a report.
+    pub(crate) fn any_call(&self) -> Option<EdgeId> {
+        self.held.values().next().map(|hold| hold.call)
+    }
+
+    pub(crate) fn may_hold_any(&self) -> bool {
+        self.may_hold_more || !self.held.is_empty()
+    }
+
+    /// Forgets the locks that fail a test.
+    pub(crate) fn retain(&mut self, is_kept: impl Fn(&Lock, &Hold) -> bool) {
+        let count = self.held.len();
+        self.held.retain(|lock, hold| is_kept(lock, hold));
+        self.may_hold_more |= self.held.len() < count;
+    }
+
+    pub(crate) fn join(&self, other: &Self) -> Self {
+        let mut joined = self.clone();
+        joined.retain(|lock, hold| {
+            other.held.get(lock).is_some_and(|same| Hold { call: hold.call, ..*same } == *hold)
+        });
+        joined.may_hold_more |= other.may_hold_more || joined.held.len() < other.held.len();
+        joined
+    }
+}

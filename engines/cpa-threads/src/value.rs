@@ -1,0 +1,281 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Sets of numbers and pointers.
+
+use std::collections::BTreeMap;
+
+use cfa::{ExprId, Exprs, IntTy, ObjectId, VarId};
+use numeric::{Congruence, Interval};
+
+/// The threads that one chain of calls creates.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Debug)]
+pub(crate) struct ThreadName(pub(crate) u32);
+
+impl ThreadName {
+    pub(crate) const MAIN: Self = Self(0);
+}
+
+/// The objects that one declaration or allocation creates in the threads of one name.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub(crate) struct ObjectName(u32);
+
+impl ObjectName {
+    pub(crate) fn new(index: usize) -> Self {
+        Self(index as u32)
+    }
+
+    pub(crate) fn index(self) -> usize {
+        self.0 as usize
+    }
+}
+
+/// Whether an upper bound is a join or a widening, and with which thresholds.
+#[derive(Clone, Copy)]
+pub(crate) struct Widening<'t>(Option<&'t [i128]>);
+
+impl<'t> Widening<'t> {
+    pub(crate) const NONE: Self = Self(None);
+
+    pub(crate) fn to(thresholds: &'t [i128]) -> Self {
+        Self(Some(thresholds))
+    }
+
+    pub(crate) fn apply(self, old: Interval, new: Interval) -> Interval {
+        const ALL_WORDS: Interval = Interval::new(-(1 << 64), 1 << 64);
+        match self.0 {
+            None => old.join(new),
+            Some(thresholds) => old.widen(new, thresholds, ALL_WORDS),
+        }
+    }
+}
+
+/// A non-empty set of offsets in bytes.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) struct Offsets {
+    pub(crate) range: Interval,
+    pub(crate) class: Congruence,
+    /// Where they lie in the elements of an array, if their class does not say: `a[i].b[j]` stays within `b`.
+    pub(crate) window: Option<Window>,
+}
+
+/// The offsets in a range plus any multiple of a positive stride.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) struct Window {
+    pub(crate) stride: i128,
+    range: Interval,
+}
+
+impl Window {
+    /// `None` if that would be all offsets.
+    fn new(stride: i128, range: Interval) -> Option<Self> {
+        let start = Interval::constant(range.low - range.low.checked_rem_euclid(stride)?);
+        (range.high - range.low < stride - 1).then(|| Self { stride, range: range - start })
+    }
+}
+
+impl Offsets {
+    pub(crate) fn exactly(offset: i128) -> Self {
+        Self {
+            range: Interval::constant(offset),
+            class: Congruence::constant(offset),
+            window: None,
+        }
+    }
+
+    /// All offsets in a range.
+    pub(crate) fn within(range: Interval) -> Self {
+        range
+            .as_constant()
+            .map_or(Self { range, class: Congruence::TOP, window: None }, Self::exactly)
+    }
+
+    pub(crate) fn combine(self, other: Self, widening: Widening<'_>) -> Self {
+        let window = self.window.or(other.window).and_then(|Window { stride, .. }| {
+            Window::new(stride, self.in_window(stride)?.join(other.in_window(stride)?))
+        });
+        Self {
+            range: widening.apply(self.range, other.range),
+            class: self.class.join(other.class),
+            window,
+        }
+    }
+
+    /// A range that has them all, up to multiples of a stride.
+    fn in_window(self, stride: i128) -> Option<Interval> {
+        match self.window {
+            Some(window) if window.stride == stride => Some(window.range),
+            _ if self.class.modulus() % stride == 0 => {
+                Some(Interval::constant(self.class.residue().rem_euclid(stride)))
+            }
+            _ => None,
+        }
+    }
+
+    /// The sums of these and some distances.
+    pub(crate) fn moved(self, by: Self) -> Self {
+        let class = self.class + by.class;
+        let stride = self.window.map_or(self.class.modulus(), |window| window.stride);
+        let is_needed = stride > 0 && class.modulus() % stride != 0;
+        let within = is_needed.then(|| self.in_window(stride)).flatten();
+        let window = within.and_then(|within| Window::new(stride, within + by.range));
+        Self { range: self.range + by.range, class, window }
+    }
+
+    /// Those of them that lie in a range.
+    pub(crate) fn meet(self, range: Interval) -> Option<Self> {
+        let Interval { mut low, mut high } = self.range.meet(range).non_empty()?;
+        let (modulus, residue) = (self.class.modulus(), self.class.residue());
+        if modulus > 0 {
+            low += (residue - low).rem_euclid(modulus);
+            high -= (high - residue).rem_euclid(modulus);
+        }
+        let range = Interval::new(low, high).non_empty()?;
+        Some(range.as_constant().map_or(Self { range, ..self }, Self::exactly))
+    }
+
+    /// The distances from `other` to `self` at which accesses of `width` and `other_width` bytes overlap.
+    pub(crate) fn overlap(self, width: i128, other: Self, other_width: i128) -> Option<Interval> {
+        if let Some(Window { stride, .. }) = self.window.or(other.window)
+            && let (Some(own), Some(others)) = (self.in_window(stride), other.in_window(stride))
+        {
+            let multiples =
+                Self { range: Interval::TOP, class: Congruence::new(stride, 0), window: None };
+            multiples.meet(Interval::new(1 - width, other_width - 1) + others - own)?;
+        }
+        let distances = Self {
+            range: self.range - other.range,
+            class: self.class + -other.class,
+            window: None,
+        };
+        Some(distances.meet(Interval::new(1 - width, other_width - 1))?.range)
+    }
+}
+
+/// What the address of an [`Anchor`] starts from.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub(crate) enum Root {
+    Object(ObjectId),
+    Variable(VarId),
+}
+
+/// An address that is named by the current values of variables, such as `p` or `&table[i]`. Two pointers
+/// at known distances from one anchor point into the same element of the same object, whichever that is.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
+pub(crate) struct Anchor {
+    pub(crate) root: Root,
+    /// A subscript, with the size of an element.
+    pub(crate) index: Option<(ExprId, i64)>,
+}
+
+impl Anchor {
+    /// Whether it depends on the value of a variable.
+    pub(crate) fn mentions(&self, exprs: &Exprs, var: VarId) -> bool {
+        self.root == Root::Variable(var)
+            || self.index.is_some_and(|(index, _)| exprs.vars(index).contains(&var))
+    }
+}
+
+#[derive(Clone, PartialEq, Eq, Default, Debug)]
+pub(crate) struct Value {
+    /// The numbers that it may be, which point to nothing.
+    pub(crate) numbers: Option<Interval>,
+    /// The pointers that it may be.
+    pub(crate) targets: BTreeMap<ObjectName, Offsets>,
+    /// Whether those numbers may be pointers after all, to any object.
+    pub(crate) is_opaque: bool,
+    /// The thread that it identifies for certain.
+    pub(crate) thread: Option<ThreadName>,
+    /// Its distances in bytes from some anchors, the oldest first. A value in memory has none.
+    pub(crate) anchors: Vec<(Anchor, Interval)>,
+}
+
+impl Value {
+    pub(crate) fn number(range: Interval) -> Self {
+        Self { numbers: Some(range), ..Self::default() }
+    }
+
+    pub(crate) fn constant(number: i128) -> Self {
+        Self::number(Interval::constant(number))
+    }
+
+    /// Any value of a type.
+    pub(crate) fn any(ty: IntTy, is_opaque: bool) -> Self {
+        Self { is_opaque, ..Self::number(Interval::of_type(ty)) }
+    }
+
+    pub(crate) fn of_truth(truth: Option<bool>) -> Self {
+        truth.map_or(Self::number(Interval::BOOL), |truth| Self::constant(truth.into()))
+    }
+
+    pub(crate) fn pointer(object: ObjectName, offset: i128) -> Self {
+        Self { targets: [(object, Offsets::exactly(offset))].into(), ..Self::default() }
+    }
+
+    pub(crate) fn is_empty(&self) -> bool {
+        self.numbers.is_none() && self.targets.is_empty()
+    }
+
+    /// Whether its bits may be those of a pointer.
+    pub(crate) fn may_be_address(&self) -> bool {
+        self.is_opaque || !self.targets.is_empty()
+    }
+
+    pub(crate) fn is_zero(&self) -> bool {
+        self.truth() == Some(false)
+    }
+
+    /// Its numbers, and those of its addresses.
+    pub(crate) fn range(&self, ty: IntTy) -> Interval {
+        let all = Interval::of_type(ty);
+        let own = self.numbers.filter(|_| self.targets.is_empty());
+        own.and_then(|range| range.meet(all).non_empty()).unwrap_or(all)
+    }
+
+    /// Whether it is non-zero, if that is the same for all its elements.
+    pub(crate) fn truth(&self) -> Option<bool> {
+        match self.numbers.map(Interval::truth) {
+            None => Some(true),
+            Some(truth) => truth.filter(|&truth| truth || self.targets.is_empty()),
+        }
+    }
+
+    /// The one object and offset that it points to, unless it may be anything else.
+    pub(crate) fn only_target(&self) -> Option<(ObjectName, Offsets)> {
+        let (&object, &offsets) = self.targets.first_key_value()?;
+        (self.numbers.is_none() && self.targets.len() == 1).then_some((object, offsets))
+    }
+
+    /// The oldest anchor from which it has a known distance, with that distance.
+    pub(crate) fn exact_anchor(&self) -> Option<(Anchor, i128)> {
+        self.anchors.iter().find_map(|&(anchor, distance)| Some((anchor, distance.as_constant()?)))
+    }
+
+    /// The same value as it is kept in memory.
+    pub(crate) fn without_anchors(&self) -> Self {
+        Self { anchors: Vec::new(), ..self.clone() }
+    }
+
+    pub(crate) fn combine(&self, other: &Self, widening: Widening<'_>) -> Self {
+        if self.is_empty() || other.is_empty() {
+            return if self.is_empty() { other.clone() } else { self.clone() };
+        }
+        let mut targets = self.targets.clone();
+        for (&object, &offsets) in &other.targets {
+            let own = targets.entry(object).or_insert(offsets);
+            *own = own.combine(offsets, widening);
+        }
+        let in_both = |&(anchor, own): &(Anchor, Interval)| {
+            let &(_, distance) = other.anchors.iter().find(|(it, _)| *it == anchor)?;
+            Some((anchor, widening.apply(own, distance)))
+        };
+        Self {
+            numbers: match (self.numbers, other.numbers) {
+                (Some(old), Some(new)) => Some(widening.apply(old, new)),
+                (old, new) => old.or(new),
+            },
+            targets,
+            is_opaque: self.is_opaque || other.is_opaque,
+            thread: self.thread.filter(|_| self.thread == other.thread),
+            anchors: self.anchors.iter().filter_map(in_both).collect(),
+        }
+    }
+}

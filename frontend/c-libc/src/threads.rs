@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The models for a program that starts threads, which are in `models/threads.c`, and the calls that start
+//! one. See [`cfa::threads`] for what they are made of.
+
+use c_expand::{Assumption, Val};
+use c_sema::symbols::Symbols;
+use c_sema::types::Type;
+use c_syntax::ast::Ast;
+use cfa::threads::Primitive;
+use cfa::{Allocation, Choice, Construct, FuncId, MachineModel};
+
+use crate::intrinsics::choose;
+use crate::selection::mentions;
+use crate::{Call, Caller, Usage};
+
+/// The functions that start a thread, each with its result if that fails: `EAGAIN` and `thrd_error`.
+const CREATING: [(&str, i128); 2] = [("pthread_create", 11), ("thrd_create", 2)];
+
+/// The functions by which threads may wait for each other, and whose models do not say so.
+pub(crate) const UNMODELLED_SYNCHRONISATION: &str = "accept accept4 eventfd flock flockfile \
+    ftrylockfile lockf mkfifo mq_open msgget pipe pipe2 pthread_clockjoin_np pthread_cond_clockwait \
+    pthread_kill pthread_mutex_clocklock pthread_rwlock_clockrdlock pthread_rwlock_clockwrlock \
+    pthread_rwlock_timedrdlock pthread_rwlock_timedwrlock pthread_timedjoin_np pthread_tryjoin_np \
+    sem_clockwait sem_open semget sigtimedwait sigwait sigwaitinfo socketpair syscall";
+
+/// Whether a program names a function of glibc that starts a thread.
+pub fn starts_threads(asts: &[Ast<'_>], symbols: &Symbols<'_>, machine: MachineModel) -> bool {
+    let is_used = |name: &str| !symbols.defines(name) && mentions(asts, &[name]);
+    machine.has_glibc() && CREATING.iter().any(|(name, _)| is_used(name))
+}
+
+/// Whether a function uses a stream without its lock, or turns that lock off. The models of streams are
+/// indivisible, so they would hide the races.
+pub fn bypasses_stream_lock(function: &str) -> bool {
+    function.trim_end_matches("_chk").ends_with("_unlocked") || function == "__fsetlocking"
+}
+
+/// The definitions of the models.
+pub(crate) fn models() -> impl Iterator<Item = &'static str> {
+    include_str!("models/threads.c").split("\n\n").map(str::trim)
+}
+
+/// The names of the models that the lowering and the passes call.
+pub(crate) fn primitives() -> impl Iterator<Item = &'static str> {
+    Primitive::ALL.into_iter().map(|(_, name)| name)
+}
+
+/// Calls the model `func` if it starts a thread. That may fail like an allocation, unless the program
+/// does not look at the result.
+pub(crate) fn create(
+    out: &mut impl Caller,
+    call: &Call<'_>,
+    func: FuncId,
+    values: &[Val],
+) -> Option<Val> {
+    let &(_, error) = CREATING.iter().find(|(name, _)| *name == call.name)?;
+    out.refuse(Construct::Spawn);
+    if call.usage == Usage::Discarded || out.options().allocation != Allocation::MayFail {
+        out.rely_on(Assumption::Library("a thread can be created"));
+        return Some(out.call_function(func, values.to_vec()));
+    }
+    let fails = choose(out, Choice::ThreadFailure);
+    let fails = out.condition(fails);
+    let succeeds = out.exprs().not(fails);
+    out.when(succeeds, |out| out.call_function(func, values.to_vec()));
+    let int = out.machine().int();
+    let [error, zero] = [error, 0].map(|result| out.exprs().constant(int, result));
+    Some(Val::Int(out.exprs().ite(fails, error, zero), Type::Int(int)))
+}

@@ -1,0 +1,141 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Parses the translation units of a program and links them, before any type is known.
+//!
+//! ```
+//! let unit = |name: &str, text: &str| cfa::Source { name: name.into(), text: text.into() };
+//! let sources = [
+//!     unit("main.c", "int twice(int); int main(void) { return twice(21); }"),
+//!     unit("twice.c", "int twice(int x) { return 2 * x; }"),
+//! ];
+//! let options = cfa::Options::default();
+//! let trees = c_link::parse(&sources, &options, &[])?;
+//! let linked = c_link::link(&sources, &options, trees, c_link::Kept::Reachable)?;
+//! assert_eq!(linked.asts.len(), 2);
+//! # Ok::<(), c_syntax::error::LoadError>(())
+//! ```
+//!
+//! Between [`parse`] and [`link`], a caller may change the trees, as for stubs and harnesses.
+
+use c_sema::{reachability, symbols};
+use c_syntax::ast;
+use c_syntax::error::LoadError;
+use c_syntax::lazy_parsing::{self, Skipped};
+use cfa::{Options, Source};
+
+/// What is `skipped` of each source, and a guess at the function bodies that neither the entry function
+/// nor one of `roots` reaches. If [`link`] fails without them, they must be parsed after all.
+///
+/// # Errors
+///
+/// A file has 2 GiB or more.
+pub fn with_unused_bodies(
+    sources: &[Source],
+    options: &Options,
+    roots: &[&str],
+    skipped: &[Skipped],
+) -> Result<Vec<Skipped>, LoadError> {
+    check_lengths(sources)?;
+    let mut all: Vec<&str> = c_libc::imports().collect();
+    all.push(&options.entry);
+    all.extend(roots);
+    all.extend(options.firmware.handlers.iter().map(|handler| &*handler.name));
+    let mut skipped = skipped.to_vec();
+    skipped.resize(sources.len(), Skipped::default());
+    lazy_parsing::skip_unused_bodies(sources, &all, options.cores, &mut skipped);
+    Ok(skipped)
+}
+
+fn check_lengths(sources: &[Source]) -> Result<(), LoadError> {
+    let long = sources.iter().find(|source| source.text.len() >= 1 << 31);
+    long.map_or(Ok(()), |source| Err(LoadError::TooLong(source.name.clone())))
+}
+
+/// The syntax trees of the sources, without what is `skipped` of each.
+///
+/// # Errors
+///
+/// A syntax error outside function bodies; [`link`] reports the others.
+pub fn parse<'a>(
+    sources: &'a [Source],
+    options: &'a Options,
+    skipped: &[Skipped],
+) -> Result<Vec<ast::Ast<'a>>, LoadError> {
+    check_lengths(sources)?;
+    let parse_unit = |file: usize| {
+        let source = &sources[file];
+        let mut ast = c_syntax::parse_with_recovery(
+            &source.text,
+            skipped.get(file).cloned().unwrap_or_default(),
+        )
+        .map_err(|error| error.locate(source, options.line_markers))?;
+        ast.check_pragmas = c_syntax::check_pragmas::CheckPragmas::of(&source.text)
+            .map_err(|error| error.locate(source, options.line_markers))?;
+        c_libc::forget_inline_copies(&mut ast, &source.text);
+        ast.handlers.extend(options.firmware.handlers.iter().map(|it| (&*it.name, false)));
+        // Only a program without an operating system has a vector table.
+        if options.machine.has_glibc() && options.firmware.device_memory.is_empty() {
+            ast.in_sections.clear();
+        }
+        Ok(ast)
+    };
+    c_syntax::parallel::map(options.cores, sources.len(), parse_unit).into_iter().collect()
+}
+
+/// The definitions that are linked.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Kept {
+    /// All of them.
+    All,
+    /// Those that the entry function, constructors, destructors and interrupt handlers can reach by
+    /// a call or an address.
+    Reachable,
+}
+
+/// Translation units whose symbols are resolved.
+pub struct Linked<'a> {
+    /// The preprocessed units, in link order.
+    pub sources: &'a [Source],
+    /// The options with which they were read.
+    pub options: &'a Options,
+    /// The tree of each source, without the definitions that are not kept.
+    pub asts: Vec<ast::Ast<'a>>,
+    /// The definition of each symbol.
+    pub symbols: symbols::Symbols<'a>,
+    /// For each source, the bodies of the functions that are not kept.
+    removed: Vec<Vec<ast::Range>>,
+}
+
+/// Resolves the symbols of the trees of the sources.
+///
+/// # Errors
+///
+/// Syntax errors in the bodies that are kept, conflicting symbols, and a missing entry function.
+pub fn link<'a>(
+    sources: &'a [Source],
+    options: &'a Options,
+    mut asts: Vec<ast::Ast<'a>>,
+    kept: Kept,
+) -> Result<Linked<'a>, LoadError> {
+    let symbols = symbols::Symbols::resolve(sources, &asts, options);
+    let removed = match (&symbols, kept) {
+        (Ok(symbols), Kept::Reachable) => {
+            let roots = Vec::from_iter(c_libc::imports());
+            let may_name_program = |name: &str| c_libc::may_name_program(name, options);
+            reachability::prune(&mut asts, symbols, &roots, may_name_program)
+        }
+        _ => vec![Vec::new(); asts.len()],
+    };
+    for (source, ast) in sources.iter().zip(&asts) {
+        if let Some(error) = ast.errors.first() {
+            return Err(error.clone().locate(source, options.line_markers));
+        }
+    }
+    Ok(Linked { sources, options, asts, symbols: symbols?, removed })
+}
+
+impl Linked<'_> {
+    /// The code that is left out.
+    pub fn unreachable_code(&self) -> reachability::UnreachableCode {
+        reachability::UnreachableCode::new(&self.asts, &self.symbols, self.removed.clone())
+    }
+}

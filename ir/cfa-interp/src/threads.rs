@@ -1,0 +1,537 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Executions of a module with threads, under a schedule that the caller chooses.
+//!
+//! A [`Runner`] lets one thread of a [`World`] run until something must be decided:
+//!
+//! ```text
+//! loop {
+//!     match runner.advance(&mut world) {
+//!         Pause::Switch => runner.resume(&mut world, /* one of world.enabled() */),
+//!         Pause::Question(question) => world.answer(question, /* some of its values */),
+//!         ...
+//!     }
+//! }
+//! ```
+//!
+//! Threads are switched at the [primitives](cfa::threads::Primitive), which misses nothing before the first
+//! data race. Races are found with vector clocks (`races`). The accesses that have raced can be
+//! [made](Runner::adopt_switch_points) further *switch points*; once none is left to add, the schedules cover
+//! all sequentially consistent executions (Musuvathi and Qadeer, *Iterative Context Bounding for Systematic
+//! Testing of Multithreaded Programs*, 2007, section 3.1).
+//!
+//! A thread that ends the process, or fails a fatal check, only stops: the others might have run first.
+
+mod fingerprint;
+mod history;
+mod locksets;
+mod primitives;
+mod races;
+mod targets;
+mod world;
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::rc::Rc;
+
+use cfa::builder::Adjacency;
+use cfa::objects::Check;
+use cfa::threads::{AccessKind, SharedAccess};
+use cfa::{
+    AllocKind, Construct, Fault, HavocOrigin, Module, NodeId, ObjectOp, Op, Operands, Program,
+    Scope, Span, VarId,
+};
+use cpa_core::interleaving::{Action, ThreadId};
+use rustc_hash::FxHashSet;
+
+pub use self::fingerprint::Fingerprint;
+use self::locksets::Locksets;
+use self::primitives::FIRST_NUMBER;
+use self::races::{Access, Channel, Site};
+use self::targets::Targets;
+pub use self::world::World;
+use self::world::{Status, Thread};
+use crate::object_replay::machine::{Machine, Stop};
+use crate::objects::{Kind, Object};
+use crate::open_inputs::{OpenInputs, Source};
+pub use crate::open_inputs::{Question, Values};
+
+/// The steps after which a thread that does not synchronise lets the others run.
+const QUANTUM: u32 = 10_000;
+
+/// The contents of uninitialised memory are open inputs, so none are listed.
+static NO_CONTENTS: BTreeMap<u64, u8> = BTreeMap::new();
+
+/// Why [`Runner::advance`] has returned.
+#[derive(Clone, Debug)]
+pub enum Pause {
+    /// Any enabled thread may go on. If there is none, the execution has ended.
+    Switch,
+    /// The values of an input must be narrowed.
+    Question(Question),
+    /// The execution has violated the checks with these targets. It may be advanced further.
+    Reached(Vec<NodeId>),
+    /// The execution has ended within an atomic section.
+    Ended,
+    /// It cannot be followed, since its objects are too large.
+    TooLarge,
+    /// The current thread cannot be followed, and has been stopped. The execution may be advanced further.
+    Obstacle(Obstacle),
+}
+
+/// What an execution with threads cannot pass.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct Obstacle {
+    /// What it is.
+    pub construct: Construct,
+    /// Where it is in the user's code.
+    pub span: Span,
+}
+
+/// Runs the threads of a program.
+pub struct Runner<'p> {
+    program: &'p Program,
+    module: &'p Module,
+    /// It has the objects, the inputs and the stack of a world only while that advances.
+    machine: Machine<'p>,
+    leaving: Adjacency,
+    targets: Targets,
+    /// The live locals of each node.
+    live: Vec<Vec<VarId>>,
+    /// The world at the start of the program.
+    initial: World<'p>,
+    /// The thread-local objects as each thread gets them, once the program has initialised them.
+    thread_locals: Option<Vec<(cfa::ObjectId, Rc<Object>)>>,
+    /// Whether any execution has been at each node.
+    is_visited: Vec<bool>,
+    switch_points: FxHashSet<NodeId>,
+    /// The nodes at which accesses have conflicted, and which are no switch points yet.
+    conflicts: FxHashSet<NodeId>,
+    locksets: Locksets,
+    /// Whether any execution has performed an atomic operation that is not sequentially consistent.
+    has_weak_orders: bool,
+}
+
+impl<'p> Runner<'p> {
+    /// A runner for the module of a program, with no switch points but the primitives. It reports all guards that
+    /// fail, and the other `targets`.
+    pub fn new(program: &'p Program, targets: &BTreeSet<NodeId>) -> Self {
+        let module = &program.derivation.module;
+        let mut machine = Machine::new(&program.derivation, &module.graph, &[], &NO_CONTENTS);
+        machine.chooses_addresses = true;
+        let main = Thread::new(std::mem::take(&mut machine.stack), module.start, None);
+        Self {
+            program,
+            module,
+            initial: World::new(machine.objects.clone(), machine.placed_end, main),
+            machine,
+            leaving: module.graph.leaving(),
+            targets: Targets::new(program, targets),
+            live: cfa::liveness::live_locals(module, cpa_core::domain::operands),
+            thread_locals: None,
+            is_visited: vec![false; module.graph.len()],
+            switch_points: FxHashSet::default(),
+            conflicts: FxHashSet::default(),
+            locksets: Locksets::default(),
+            has_weak_orders: false,
+        }
+    }
+
+    /// The world at the start of the program, in which the first thread is ready to advance.
+    pub fn start(&self) -> World<'p> {
+        self.initial.clone()
+    }
+
+    /// Makes the accesses that have conflicted so far switch points. Returns whether that or anything else
+    /// that the runner has learnt makes earlier worlds, schedules and fingerprints void.
+    pub fn adopt_switch_points(&mut self) -> bool {
+        let known = self.switch_points.len();
+        self.switch_points.extend(self.conflicts.drain());
+        std::mem::take(&mut self.locksets.has_changed) || self.switch_points.len() > known
+    }
+
+    /// Whether any execution has performed an atomic operation that is not sequentially consistent. The
+    /// runner has only those of its behaviours that are interleavings.
+    pub fn has_weak_orders(&self) -> bool {
+        self.has_weak_orders
+    }
+
+    /// Whether any access has raced, whether or not that is checked.
+    pub fn has_races(&self) -> bool {
+        !self.switch_points.is_empty()
+    }
+
+    /// Whether the runner reports each execution that reaches a target.
+    pub fn decides(&self, target: NodeId) -> bool {
+        self.targets.decides(target)
+    }
+
+    /// The locations of the program that any execution has been at. They include the tests of the guards on the
+    /// edges that leave those.
+    pub fn visited(&self) -> BTreeSet<NodeId> {
+        let ir = &*self.program.derivation;
+        let nodes =
+            ir.nodes.iter().zip(&self.is_visited).filter_map(|(node, &it)| node.filter(|_| it));
+        let is_tried = |edge: usize| {
+            self.module.graph.edges.get(edge).is_some_and(|edge| self.is_visited[edge.src.index()])
+        };
+        let guards = ir.guards.iter().filter(|(guard, edge)| {
+            is_tried(*edge)
+                && !self.module.is_model(self.module.func_of(*edge))
+                && guard.node.is_some()
+        });
+        nodes.chain(guards.filter_map(|(guard, _)| guard.node)).collect()
+    }
+
+    /// Runs the current thread of a world.
+    pub fn advance(&mut self, world: &mut World<'p>) -> Pause {
+        let stale = world.ids().filter(|&id| world.may_reuse_identifier(id));
+        self.machine.stale_identifiers = stale.map(|id| FIRST_NUMBER + i128::from(id.0)).collect();
+        self.exchange(world);
+        let pause = loop {
+            if world.thread().status != Status::Running {
+                break Pause::Switch;
+            }
+            if let Some(pause) = self.step(world) {
+                break pause;
+            }
+        };
+        self.exchange(world);
+        pause
+    }
+
+    /// Moves the parts of a world that its current thread changes into the machine, or back.
+    fn exchange(&mut self, world: &mut World<'p>) {
+        let machine = &mut self.machine;
+        std::mem::swap(&mut machine.objects, &mut world.objects);
+        std::mem::swap(machine.open_inputs.get_or_insert_default(), &mut world.inputs);
+        std::mem::swap(&mut machine.placed_end, &mut world.placed_end);
+        std::mem::swap(&mut machine.stack, &mut world.thread_mut().stack);
+        machine.relocates_locals = world.current != ThreadId::MAIN;
+    }
+
+    /// Takes one edge, or returns from a function.
+    fn step(&mut self, world: &mut World<'p>) -> Option<Pause> {
+        let thread = world.thread_mut();
+        let node = thread.node;
+        self.is_visited[node.index()] = true;
+        if !std::mem::replace(&mut thread.has_arrived, true)
+            && let Some((target, span)) = self.targets.at(node)
+        {
+            world.record_failure(span, Vec::new(), None);
+            return Some(Pause::Reached(vec![target]));
+        }
+        let thread = world.thread_mut();
+        let input = self.leaving.of(node.index()).first().map(|&at| at as usize).filter(|&at| {
+            let op = &self.module.graph.edges[at].op;
+            matches!(op, Op::Havoc { origin: HavocOrigin::Nondet { .. }, .. })
+                && !self.module.is_model(self.module.func_of(at))
+        });
+        let is_due = thread.steps >= QUANTUM
+            || input.is_some_and(|at| thread.inputs.contains(&at))
+            || thread.steps > 0 && self.switch_points.contains(&node);
+        if is_due && thread.atomic.is_none() {
+            thread.steps = 0;
+            thread.status = Status::Ready { is_independent: false };
+            return None;
+        }
+        thread.inputs.extend(input);
+        if input.is_some() {
+            world.leave_gate();
+        }
+        self.machine.steps += 1;
+        let (at, result) = match self.machine.next_edge(&self.leaving, node) {
+            Ok(Some(at)) => (Some(at), self.take(world, at)),
+            Ok(None) => {
+                let call = self.machine.stack.frames.last().and_then(|frame| frame.call);
+                let Some(next) = self.machine.leave(node) else { return self.halt(world) };
+                if self.gated_function(world, call).is_some_and(|name| name != "pthread_create") {
+                    world.pass_gate(true);
+                }
+                (None, Ok((next, Vec::new())))
+            }
+            Err(stop) => (self.leaving.of(node.index()).first().map(|&at| at as usize), Err(stop)),
+        };
+        match result {
+            Ok((next, reached)) => {
+                self.note_expired_objects(world, node);
+                world.thread_mut().move_to(next);
+                (!reached.is_empty()).then_some(Pause::Reached(reached))
+            }
+            Err(stop) => self.stop(world, at.expect("a return does not fail"), stop),
+        }
+    }
+
+    /// Executes an edge. Returns the next node, and the targets of the races that it completes.
+    fn take(&mut self, world: &mut World<'p>, at: usize) -> Result<(NodeId, Vec<NodeId>), Stop> {
+        let edge = &self.module.graph.edges[at];
+        if self.thread_locals.is_none() && self.is_entry(edge.src) {
+            self.keep_thread_locals();
+        }
+        if let Some(var) = edge.op.written()
+            && self.module.vars[var.index()].scope == Scope::Global
+            && !self.module.is_per_thread(var)
+            && world.threads.len() > 1
+        {
+            return Err(Stop::Unmodelled("a change of the C library's state while threads run"));
+        }
+        match (&edge.op, edge.op.as_object()) {
+            (Op::Unsupported { construct: Construct::Spawn }, _) => Ok((edge.dst, Vec::new())),
+            // Its size would need each value of `argc`.
+            (Op::Alloc { var, kind: AllocKind::Arguments, .. }, _)
+                if !self.live[edge.dst.index()].contains(var) =>
+            {
+                Ok((edge.dst, Vec::new()))
+            }
+            (&Op::Call { callee, ref args, result }, _)
+                if let Some(primitive) = self.module.primitive(callee) =>
+            {
+                let args = self.machine.arguments(args)?;
+                Ok((edge.dst, self.perform(world, at, primitive, &args, result)?))
+            }
+            (
+                _,
+                Some(&ObjectOp::Check(Check::Guard { operands: Operands::Shared(access), .. })),
+            ) => Ok((edge.dst, self.access(world, at, access)?)),
+            _ => {
+                if let Op::Call { callee, .. } = edge.op
+                    && self.machine.stack.frames.len() == 1
+                    && world.current != ThreadId::MAIN
+                    && !self.module.is_model(callee)
+                {
+                    let span = self.module.funcs[callee.index()].span;
+                    world.record(span, Action::Starts(callee), None);
+                }
+                Ok((self.machine.execute(at)?, Vec::new()))
+            }
+        }
+    }
+
+    fn is_entry(&self, node: NodeId) -> bool {
+        self.module.funcs[self.module.main.index()].body.is_some_and(|body| body.entry == node)
+    }
+
+    fn keep_thread_locals(&mut self) {
+        let all = self.module.thread_local_objects();
+        let initial = |id: cfa::ObjectId| (id, Rc::clone(&self.machine.objects.all[id.index()]));
+        self.thread_locals = Some(all.into_iter().map(initial).collect());
+    }
+
+    /// Stops the current thread at the end of the process.
+    fn halt(&mut self, world: &mut World<'p>) -> Option<Pause> {
+        let thread = world.thread_mut();
+        thread.status = Status::Halted;
+        (thread.sections > 0).then_some(Pause::Ended)
+    }
+
+    /// Deals with an edge that has not been completed.
+    fn stop(&mut self, world: &mut World<'p>, at: usize, stop: Stop) -> Option<Pause> {
+        let edge = &self.module.graph.edges[at];
+        let construct = match (stop, &edge.op) {
+            (Stop::Undecided(question), _) => return Some(Pause::Question(question)),
+            (Stop::Fault(Fault::UnknownPointer), _) => "a pointer whose object is unknown".into(),
+            (Stop::Fault(fault), _) => return self.fail(world, at, fault),
+            (Stop::Undefined, Op::Unsupported { construct }) => construct.clone(),
+            // The checks that would have ended the execution before this are not selected.
+            (Stop::Undefined, _) => "undefined behaviour that is not checked".into(),
+            (Stop::TooLong, _) => return Some(Pause::TooLarge),
+            (Stop::Unmodelled(what), _) => what.into(),
+        };
+        Some(self.obstacle(world, at, construct))
+    }
+
+    fn obstacle(&mut self, world: &mut World<'p>, at: usize, construct: Construct) -> Pause {
+        world.thread_mut().status = Status::Halted;
+        Pause::Obstacle(Obstacle { construct, span: self.span_of(self.site(world, at)) })
+    }
+
+    /// Deals with an edge that has a fault.
+    fn fail(&mut self, world: &mut World<'p>, at: usize, fault: Fault) -> Option<Pause> {
+        let (edge, site) = (&self.module.graph.edges[at], self.site(world, at));
+        let guard = self.targets.guard(self.module, site, fault);
+        let goes_on = match edge.op.as_object() {
+            Some(&ObjectOp::Check(Check::Guard { is_fatal, .. })) => !is_fatal,
+            Some(ObjectOp::Check(Check::InBounds(_) | Check::NoWrap(_))) => {
+                guard.is_none_or(|guard| !guard.is_fatal)
+            }
+            _ => false,
+        };
+        let Some(guard) = guard else {
+            if goes_on {
+                world.thread_mut().move_to(edge.dst);
+                return None;
+            }
+            if self.program.options.faults.contains(&fault) {
+                let what = format!("{} that no check stands for", fault.description());
+                return Some(self.obstacle(world, at, what.into()));
+            }
+            return self.halt(world);
+        };
+        if world.history.is_some() {
+            let (operands, object) = self.explain(&edge.op);
+            world.record_failure(guard.span, operands, object);
+        }
+        if goes_on {
+            world.thread_mut().move_to(edge.dst);
+        } else {
+            self.halt(world);
+        }
+        Some(Pause::Reached(Vec::from_iter(guard.target)))
+    }
+
+    /// The operands of an operation that has failed, and the object that it accesses.
+    fn explain(&mut self, op: &Op) -> (Vec<i128>, Option<usize>) {
+        let machine = &mut self.machine;
+        if let Some(&ObjectOp::Check(Check::Guard { mut operands, .. })) = op.as_object() {
+            let values = operands.exprs_mut().into_iter().map(|id| machine.number(*id).ok());
+            return (values.collect::<Option<_>>().unwrap_or_default(), None);
+        }
+        let object = op.operands().first().and_then(|&pointer| machine.locate(pointer).ok()?);
+        (Vec::new(), object.map(|(object, _)| object))
+    }
+
+    /// The call in the user's code that has led into the current function, if that is a model.
+    fn user_call(&self, world: &World<'p>) -> Option<usize> {
+        let frames = self.machine.stack.frames.iter().rev();
+        let outermost = frames.take_while(|frame| self.module.is_model(frame.func)).last()?;
+        outermost.call.or(world.thread().creation)
+    }
+
+    /// An edge that the current thread is at.
+    fn site(&self, world: &World<'p>, edge: usize) -> Site {
+        Site { edge, call: self.user_call(world) }
+    }
+
+    /// The operation in the user's code.
+    fn span_of(&self, site: Site) -> Span {
+        let edge = &self.module.graph.edges[site.call.unwrap_or(site.edge)];
+        match edge.op.as_object() {
+            Some(&ObjectOp::Check(Check::Guard { span, .. })) => span,
+            _ => edge.span,
+        }
+    }
+
+    /// Notes the access that a guard announces, and returns the targets of the races that it completes.
+    fn access(
+        &mut self,
+        world: &mut World<'p>,
+        at: usize,
+        SharedAccess { address, bytes, kind }: SharedAccess,
+    ) -> Result<Vec<NodeId>, Stop> {
+        if world.threads.len() == 1 && world.thread().atomic.is_none() {
+            return Ok(Vec::new());
+        }
+        let Some((object, offset)) = self.machine.locate(address)? else { return Ok(Vec::new()) };
+        let size = i128::from(self.machine.objects.all[object].size);
+        let bytes = match kind {
+            AccessKind::Deallocation => 0..size.max(1),
+            _ => offset..offset + self.machine.number(bytes)?,
+        };
+        if bytes.is_empty() {
+            return Ok(Vec::new());
+        }
+        let (site, node) = (self.site(world, at), self.module.graph.edges[at].src);
+        let first = (i128::from(self.machine.objects.all[object].address) + offset) as u64;
+        let is_atomic = world.begin_access(first, kind);
+        if !is_atomic {
+            world.record(self.span_of(site), Action::Accesses(kind), Some(object));
+        }
+        let access = Access { bytes, kind, is_atomic, site: Some(site), node: Some(node) };
+        let reached = self.compare(world, object, access);
+        world.end_access(first, kind);
+        Ok(reached)
+    }
+
+    /// The end of a lifetime conflicts with the accesses of other threads, although it is no race.
+    fn note_expired_objects(&mut self, world: &mut World<'p>, node: NodeId) {
+        while let Some(object) = self.machine.expired.pop() {
+            let found = &self.machine.objects.all[object];
+            world.detector.forget_channels(found.address..found.address + found.size);
+            if world.threads.len() > 1 && (found.kind != Kind::Declared || world.thread().is_over())
+            {
+                let (bytes, kind) = (0..found.size.max(1).into(), AccessKind::Deallocation);
+                let access = Access { bytes, kind, is_atomic: false, site: None, node: Some(node) };
+                self.compare(world, object, access);
+            }
+        }
+    }
+
+    /// Compares an access with the earlier ones, and returns the targets of its races.
+    fn compare(&mut self, world: &mut World<'p>, object: usize, access: Access) -> Vec<NodeId> {
+        let (own_event, mut reached) = (world.last_event(), Vec::new());
+        let found = &self.machine.objects.all[object];
+        if !world.is_alone() {
+            let thread = world.thread();
+            let excluding =
+                thread.held.iter().filter(|it| !it.is_shared || access.kind == AccessKind::Read);
+            let sections = (thread.sections > 0).then_some(Channel::Sections);
+            let locks = excluding.map(|it| Channel::Object(it.address)).chain(sections).collect();
+            self.locksets.note(found.address, &access, world.current, locks);
+        }
+        let is_librarys = found.is_librarys || found.kind == Kind::Stream;
+        for (other, event) in world.detector.access(world.current, object, &access, own_event) {
+            // The library has locks for its own state, so its functions stay indivisible.
+            let is_internal =
+                is_librarys && [&access, &other].iter().all(|it| self.is_in_safe_model(it));
+            for side in [&access, &other] {
+                let call = side.site.and_then(|site| site.call).filter(|_| is_internal);
+                let node = call.map(|call| self.module.graph.edges[call].src).or(side.node);
+                let node =
+                    node.filter(|node| !side.is_atomic && !self.switch_points.contains(node));
+                self.conflicts.extend(node);
+            }
+            let is_expiry = |it: &Access| it.site.is_none() && it.kind == AccessKind::Deallocation;
+            if is_internal || is_expiry(&access) || is_expiry(&other) {
+                continue;
+            }
+            for (side, events) in [(&access, [own_event, event]), (&other, [event, own_event])] {
+                let guard =
+                    side.site.and_then(|it| self.targets.guard(self.module, it, Fault::DataRace));
+                if let Some(target) = guard.and_then(|guard| guard.target) {
+                    world.record_race(target, events);
+                    reached.push(target);
+                }
+            }
+        }
+        reached
+    }
+
+    /// Whether an access is one of a function of the library that is thread-safe.
+    fn is_in_safe_model(&self, access: &Access) -> bool {
+        let call = access.site.and_then(|site| site.call);
+        call.is_some_and(|call| match self.module.graph.edges[call].op {
+            Op::Call { callee, .. } => {
+                !cfa::threads::is_thread_unsafe(&self.module.funcs[callee.index()].name)
+            }
+            _ => true,
+        })
+    }
+
+    /// The targets of the operations at which threads of a world wait for ever.
+    pub fn deadlock(&self, world: &mut World<'p>) -> Vec<NodeId> {
+        let mut reached = Vec::new();
+        for (thread, site) in world.deadlocked() {
+            world.record_blocked(thread, self.span_of(site));
+            let guard = self.targets.guard(self.module, site, Fault::Deadlock);
+            reached.extend(guard.and_then(|guard| guard.target));
+        }
+        reached
+    }
+
+    /// What the execution of a world depends on, although no violation may.
+    pub fn doubt(&self, world: &World<'p>) -> Option<Obstacle> {
+        let edge = &self.module.graph.edges[world.inputs.doubt?];
+        let what = match &edge.op {
+            Op::Havoc { origin, .. } if Source::of(origin) == Source::Environment => {
+                "arithmetic on an input that has too many values to try"
+            }
+            Op::Havoc { origin, .. } => origin.unmodelled().unwrap_or("the timing of a handler"),
+            _ => "a value that is read or computed here",
+        };
+        Some(Obstacle { construct: what.into(), span: edge.span })
+    }
+
+    /// A world whose inputs have the values of those of another one, and which records what its threads do.
+    fn start_replay(&self, inputs: &OpenInputs) -> World<'p> {
+        let values = Vec::from_iter(inputs.values().map(|(_, value)| value));
+        World { inputs: OpenInputs::fixed(&values), history: Some(Box::default()), ..self.start() }
+    }
+}

@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The bytes whose accesses have lacked a common lock in some executions.
+//!
+//! This is the lockset algorithm (Savage, Burrows, Nelson, Sobalvarro and Anderson, *Eraser*, 1997), over all
+//! executions so far. The accesses to other bytes cannot race, so states need not be told apart by them, which saves
+//! most states of a program that keeps to its locks. When more bytes are *exposed*, earlier fingerprints are void.
+
+use std::ops::Range;
+
+use cfa::threads::AccessKind;
+use cpa_core::interleaving::ThreadId;
+use indexmap::IndexSet;
+use rustc_hash::{FxBuildHasher, FxHashMap};
+
+use super::races::{Access, Channel};
+
+/// An object with more kinds of accesses is exposed as a whole.
+const MAX_USES: usize = 512;
+
+/// A kind of access to an object.
+#[derive(PartialEq, Eq, Hash)]
+struct Use {
+    bytes: Range<i128>,
+    kind: AccessKind,
+    is_atomic: bool,
+    thread: ThreadId,
+    /// The locks that keep all conflicting accesses out which have them too.
+    locks: Vec<Channel>,
+}
+
+impl Use {
+    fn may_race_with(&self, other: &Self) -> bool {
+        self.thread != other.thread
+            && overlap(&self.bytes, &other.bytes)
+            && self.kind.conflicts_with(other.kind)
+            && !(self.is_atomic && other.is_atomic)
+            && !self.locks.iter().any(|lock| other.locks.contains(lock))
+    }
+}
+
+fn overlap(one: &Range<i128>, other: &Range<i128>) -> bool {
+    one.start < other.end && other.start < one.end
+}
+
+#[derive(Default)]
+struct Uses {
+    all: IndexSet<Use, FxBuildHasher>,
+    exposed: Vec<Range<i128>>,
+}
+
+#[derive(Default)]
+pub(super) struct Locksets {
+    /// By the address of the object. Objects of different executions may share one, which only exposes more.
+    objects: FxHashMap<u64, Uses>,
+    /// Whether a thread has released the lock of another, so that a common lock orders nothing.
+    is_void: bool,
+    /// Whether more has been exposed since this was last cleared.
+    pub(super) has_changed: bool,
+}
+
+impl Locksets {
+    /// Notes an access of a thread to the object at an address, while other threads may run.
+    pub(super) fn note(
+        &mut self,
+        address: u64,
+        access: &Access,
+        thread: ThreadId,
+        locks: Vec<Channel>,
+    ) {
+        let uses = self.objects.entry(address).or_default();
+        let new = Use {
+            bytes: access.bytes.clone(),
+            kind: access.kind,
+            is_atomic: access.is_atomic,
+            thread,
+            locks,
+        };
+        if uses.all.len() > MAX_USES || uses.all.contains(&new) {
+            return;
+        }
+        let racing = uses.all.iter().filter(|other| new.may_race_with(other));
+        let mut exposed = Vec::from_iter(racing.map(|other| {
+            other.bytes.start.max(new.bytes.start)..other.bytes.end.min(new.bytes.end)
+        }));
+        uses.all.insert(new);
+        exposed.extend((uses.all.len() > MAX_USES).then_some(i128::MIN..i128::MAX));
+        for bytes in exposed {
+            if !uses
+                .exposed
+                .iter()
+                .any(|known| known.start <= bytes.start && bytes.end <= known.end)
+            {
+                uses.exposed.push(bytes);
+                self.has_changed = true;
+            }
+        }
+    }
+
+    /// Notes that a thread has released a lock which it does not hold.
+    pub(super) fn distrust_locks(&mut self) {
+        self.has_changed |= !std::mem::replace(&mut self.is_void, true);
+    }
+
+    /// Whether some bytes of the object at an address may have accesses that race.
+    pub(super) fn is_exposed(&self, address: u64, bytes: &Range<i128>) -> bool {
+        let exposed = self.objects.get(&address).map_or(&[][..], |uses| &uses.exposed);
+        self.is_void || exposed.iter().any(|known| overlap(known, bytes))
+    }
+}

@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The targets of the program, by the nodes and edges of its module.
+
+use std::collections::BTreeSet;
+
+use cfa::{Category, Fault, Guard, Module, NodeId, Program, Span};
+use rustc_hash::{FxHashMap, FxHashSet};
+
+use super::races::Site;
+
+/// The guard of a fault at an edge. One in a library model has the span of the user's call as well. A thread
+/// waits in a primitive, and so a deadlock has only that.
+type Key = (Fault, Option<usize>, Option<Span>);
+
+/// What is needed of a [`Guard`].
+#[derive(Clone, Copy)]
+pub(super) struct Found {
+    pub(super) span: Span,
+    pub(super) target: Option<NodeId>,
+    pub(super) is_fatal: bool,
+}
+
+pub(super) struct Targets {
+    guards: FxHashMap<Key, Found>,
+    /// The targets of the guards whose faults no execution shows, and those that only the program has.
+    undecided: FxHashSet<NodeId>,
+    /// The location in the program of each node of the module, with its span, if it is a target that
+    /// belongs to no guard.
+    watched: Vec<Option<(NodeId, Span)>>,
+}
+
+/// Whether the interpreter tests a fault. It has no shadow state, and the state that a loop repeats says
+/// nothing about other threads.
+fn is_tested(fault: Fault) -> bool {
+    !matches!(
+        fault.category(),
+        Category::Leaks | Category::Cleanup | Category::Uninitialized | Category::Termination
+    )
+}
+
+impl Targets {
+    pub(super) fn new(program: &Program, targets: &BTreeSet<NodeId>) -> Self {
+        let ir = &*program.derivation;
+        let (mut guards, mut undecided) = (FxHashMap::default(), FxHashSet::default());
+        for &(Guard { fault, span, target, is_fatal, .. }, edge) in &ir.guards {
+            if edge >= ir.module.graph.edges.len() || !is_tested(fault) {
+                undecided.extend(target);
+                continue;
+            }
+            let call = ir.module.is_model(ir.module.func_of(edge)).then_some(span);
+            let key = (fault, (fault != Fault::Deadlock).then_some(edge), call);
+            // Guards with one key belong to one check, so any target of theirs stands for it.
+            let known = guards.entry(key).or_insert(Found { span, target, is_fatal });
+            known.target = known.target.or(target);
+        }
+        let of_guards = FxHashSet::from_iter(ir.guards.iter().filter_map(|(it, _)| it.target));
+        let calls = FxHashMap::from_iter(program.calls.iter().map(|&(_, node, span)| (node, span)));
+        let watch = |id: NodeId| {
+            let node = program.node(id);
+            let edge = node.leaving.first().or(node.entering.first());
+            let span = calls.get(&id).copied().or(edge.map(|&edge| program.edge(edge).span));
+            (targets.contains(&id) && !of_guards.contains(&id))
+                .then(|| (id, span.unwrap_or_default()))
+        };
+        let watched = Vec::from_iter(ir.nodes.iter().map(|&image| watch(image?)));
+        let images = FxHashSet::from_iter(ir.nodes.iter().flatten());
+        undecided
+            .extend(targets.iter().filter(|it| !of_guards.contains(it) && !images.contains(it)));
+        Self { guards, undecided, watched }
+    }
+
+    pub(super) fn decides(&self, target: NodeId) -> bool {
+        !self.undecided.contains(&target)
+    }
+
+    /// The target that a node is, if it is looked for.
+    pub(super) fn at(&self, node: NodeId) -> Option<(NodeId, Span)> {
+        self.watched[node.index()]
+    }
+
+    /// The guard that reports a fault at a site.
+    pub(super) fn guard(&self, module: &Module, site: Site, fault: Fault) -> Option<Found> {
+        let call = site.call.map(|call| module.graph.edges[call].span);
+        let edge = (fault != Fault::Deadlock).then_some(site.edge);
+        // The interpreter tells these apart by the address, and the guards by the origin of the pointer.
+        let alike = match fault {
+            Fault::NullDereference => Fault::InvalidPointer,
+            Fault::InvalidPointer => Fault::NullDereference,
+            _ => fault,
+        };
+        let find = |fault| self.guards.get(&(fault, edge, call)).copied();
+        [fault, alike].into_iter().filter_map(find).find(|found| found.target.is_some())
+    }
+}

@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: Apache-2.0
+//! Marks the accesses that may race, and the atomic sections of SV-COMP. See [`cfa::threads`].
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+use cfa::objects::Check;
+use cfa::threads::{AccessKind, Primitive, SharedAccess};
+use cfa::{ExprId, Fault, FuncId, IntTy, Module, ObjectOp, Op, Operands, Scope};
+use rustc_hash::{FxHashMap, FxHashSet};
+
+use crate::builder::Builder;
+use crate::{Annotations, Sites};
+
+/// The functions of SV-COMP that begin and end an atomic section.
+pub(crate) const COMPETITION_SECTION: [&str; 2] =
+    ["__VERIFIER_atomic_begin", "__VERIFIER_atomic_end"];
+
+/// By the same convention, the body of a function whose name starts with this is such a section.
+const ATOMIC_FUNCTION: &str = "__VERIFIER_atomic_";
+
+/// One read or write of a bit-field. For races it is an access to all the adjacent bit-fields
+/// (C17 3.14), whichever bytes its loads and stores have.
+#[derive(Clone)]
+pub struct BitFieldAccess {
+    /// The indices of its edges.
+    pub edges: Range<usize>,
+    /// The bytes of those bit-fields.
+    pub location: SharedAccess,
+}
+
+/// Turns the atomic sections of SV-COMP into calls of primitives.
+pub(crate) fn mark_sections(module: &mut Module, sites: &Sites) {
+    let [begin, end] = [Primitive::BeginSection, Primitive::EndSection].map(|primitive| {
+        let callee = module.function_of(primitive).expect("all primitives are linked");
+        Op::Call { callee, args: Vec::new(), result: None }
+    });
+    for at in 0..module.graph.edges.len() {
+        if let Op::Call { callee, .. } = module.graph.edges[at].op
+            && let name = &*module.funcs[callee.index()].name
+            && name.starts_with(ATOMIC_FUNCTION)
+            && !COMPETITION_SECTION.contains(&name)
+        {
+            Builder::before(module, at, |code| code.emit(begin.clone()));
+            Builder::after(module, at, |code| code.emit(end.clone()));
+        }
+    }
+    let mut insertions = BTreeMap::new();
+    for (name, node, _) in &sites.calls {
+        if let Some(at) = COMPETITION_SECTION.iter().position(|own| *own == &**name) {
+            insertions.insert(*node, vec![[&begin, &end][at].clone()]);
+        }
+    }
+    Builder::at_nodes(module, insertions);
+}
+
+/// Puts a guard of [`Fault::DataRace`] before each access that another thread may see. The locals whose
+/// addresses may get to one must be allocated dynamically by now.
+pub(crate) fn mark_accesses(module: &mut Module, annotations: &Annotations) {
+    let startup = FxHashSet::from_iter(module.startup_edges());
+    let is_synchronising = module.synchronising_functions();
+    let mut bit_fields = FxHashMap::default();
+    for BitFieldAccess { edges, location } in &annotations.bit_fields {
+        bit_fields.extend(edges.clone().map(|at| (at, (at == edges.start).then_some(*location))));
+    }
+    let mut flags: FxHashMap<FuncId, _> = FxHashMap::default();
+    for at in module.reachable_edges() {
+        let func = module.func_of(at);
+        if startup.contains(&at)
+            || is_synchronising[func.index()]
+            || annotations.valid_loads.contains(&at)
+        {
+            continue;
+        }
+        let mut accesses = match bit_fields.get(&at) {
+            Some(location) => Vec::from_iter(*location),
+            None => accesses(module, at),
+        };
+        accesses.retain(|access| may_be_shared(module, access.address));
+        if accesses.is_empty() {
+            continue;
+        }
+        // A constant would leave the guard without a target.
+        let var = *flags
+            .entry(func)
+            .or_insert_with(|| module.ghost("races", IntTy::INT, Scope::Local(func)));
+        let (cond, value) = (module.read(var), module.exprs.truth_const(false));
+        let outer = module.graph.edges[at].span;
+        Builder::before(module, at, |code| {
+            code.emit(Op::Assign { var, value });
+            for access in accesses {
+                let span = cfa_shadow::lvalue_span(&annotations.lvalues, outer, access.address);
+                let (fault, operands) = (Fault::DataRace, Operands::Shared(access));
+                code.emit(Check::Guard { fault, span, cond, operands, is_fatal: false }.into());
+            }
+        });
+    }
+}
+
+/// The accesses of an edge. The check of a range that is read stands for the library function that reads it.
+fn accesses(module: &mut Module, at: usize) -> Vec<SharedAccess> {
+    let access = |address, bytes, kind| SharedAccess { address, bytes, kind };
+    let op = module.graph.edges[at].op.clone();
+    match (&op, op.as_object()) {
+        (&Op::Load { var, addr, .. }, _) => {
+            let bytes = module.word((module.vars[var.index()].ty.bits / 8).into());
+            vec![access(addr, bytes, AccessKind::Read)]
+        }
+        (&Op::Store { addr, value, .. }, _) => {
+            let bytes = module.word((module.exprs.ty(value).bits / 8).into());
+            vec![access(addr, bytes, AccessKind::Write)]
+        }
+        (&Op::Free { addr }, _) | (_, Some(&ObjectOp::Close(addr))) => {
+            vec![access(addr, module.word(0), AccessKind::Deallocation)]
+        }
+        (_, Some(&ObjectOp::Copy { to, from, size, .. })) => {
+            vec![access(from, size, AccessKind::Read), access(to, size, AccessKind::Write)]
+        }
+        (_, Some(&ObjectOp::Fill { to, size, .. })) => vec![access(to, size, AccessKind::Write)],
+        (_, Some(&ObjectOp::Check(Check::Access { pointer, bytes, write: false }))) => {
+            vec![access(pointer, bytes, AccessKind::Read)]
+        }
+        // A zeroing belongs to the allocation or declaration of its object.
+        _ => Vec::new(),
+    }
+}
+
+/// Whether an address may be that of an object which one thread writes and another accesses.
+fn may_be_shared(module: &Module, mut address: ExprId) -> bool {
+    use cfa::{ExprKind, PointerExpr};
+    while let ExprKind::Pointer(PointerExpr::Offset { base, .. }) = module.exprs.get(address).kind {
+        address = base;
+    }
+    module.exprs.as_address(address).is_none_or(|(object, _)| {
+        let object = &module.objects[object.index()];
+        object.scope == Scope::Global && !object.constant
+    })
+}

@@ -1,0 +1,179 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The schedule of a counterexample with threads, with a column for each thread.
+//!
+//! ```text
+//! main thread               | thread 1
+//! 12: pthread_create(&id, … |
+//!                           | 4: add() starts
+//!                           | 5: reads count
+//! 5: writes count           |
+//! ```
+
+use cfa::threads::AccessKind;
+use cfa::{Location, Span};
+use cpa_core::interleaving::{Action, Ending, Event, Interleaving, ThreadId};
+use itertools::Itertools;
+
+use crate::source::SourceMap;
+
+/// The most threads that get a column each, and the most rows in a terminal.
+const MAX_COLUMNS: usize = 4;
+const MAX_ROWS: usize = 24;
+/// The characters of all columns together.
+const WIDTH: usize = 108;
+
+/// One step of a thread, prepared for output.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct ScheduledStep {
+    /// The thread.
+    pub thread: ThreadId,
+    /// Where it is.
+    pub place: Location,
+    /// What the thread does there: "writes count".
+    pub text: String,
+    /// Whether the violation consists of it.
+    pub is_cause: bool,
+}
+
+/// The steps of all threads, in the order of the schedule.
+pub(crate) fn steps(sources: &SourceMap<'_>, interleaving: &Interleaving) -> Vec<ScheduledStep> {
+    let last = interleaving.events.len().saturating_sub(1);
+    let step = |(index, event): (usize, &Event)| {
+        let source = sources.excerpt(event.span);
+        let text = match event.action {
+            Action::Starts(func) => format!("{}() starts", sources.program.func(func).name),
+            Action::Creates(thread) => format!("creates {thread}"),
+            Action::Synchronises => source.text(),
+            Action::Accesses(AccessKind::Deallocation) => source.text(),
+            Action::Accesses(kind) => format!("{} {}", verb(kind), source.text()),
+            Action::IsBlocked => format!("waits in {}", source.text()),
+            Action::Fails => format!("fails at {}", source.text()),
+        };
+        let is_cause = match interleaving.ending {
+            Ending::Failure { deallocation, .. } => index == last || deallocation == Some(index),
+            Ending::Race { own, other } => index == own || index == other,
+            Ending::Deadlock => event.action == Action::IsBlocked,
+        };
+        ScheduledStep { thread: event.thread, place: source.location, text, is_cause }
+    };
+    let events = interleaving.events.iter().enumerate();
+    events.filter(|(_, event)| sources.program.is_users(event.span)).map(step).dedup().collect()
+}
+
+fn verb(kind: AccessKind) -> &'static str {
+    match kind {
+        AccessKind::Read => "reads",
+        AccessKind::Write => "writes",
+        AccessKind::Deallocation => "frees",
+    }
+}
+
+/// What goes wrong if that takes several threads, and other places with their roles. `own` is the span of the
+/// check.
+pub(crate) fn explain(
+    interleaving: &Interleaving,
+    own: Span,
+) -> (Option<String>, Vec<(Span, String)>) {
+    let events = &interleaving.events;
+    let mut related = Vec::new();
+    let mut locks = |event: &Event| {
+        let taken = format!("{} takes a lock here", event.thread);
+        related.extend(event.locks.iter().map(|&call| (call, taken.clone())));
+        match event.locks.len() {
+            0 => "no lock".to_owned(),
+            count => crate::objects::count(count as i128, "lock"),
+        }
+    };
+    let mut others = Vec::new();
+    let detail = match interleaving.ending {
+        Ending::Failure { deallocation, .. } => {
+            let freed = deallocation.map(|index| &events[index]);
+            others
+                .extend(freed.map(|event| (event.span, format!("freed here by {}", event.thread))));
+            freed.and(events.last()).map(|event| format!("{} uses it after that", event.thread))
+        }
+        Ending::Race { own, other } => {
+            let [own, other] = [&events[own], &events[other]].map(|event| {
+                let action = match event.action {
+                    Action::Accesses(kind) => verb(kind),
+                    _ => "uses",
+                };
+                (event.span, format!("{} {action} it, holding {}", event.thread, locks(event)))
+            });
+            others.push(other.clone());
+            Some(if own.0 == other.0 { format!("{}, and {}", own.1, other.1) } else { own.1 })
+        }
+        Ending::Deadlock => {
+            let mut detail = None;
+            for event in events.iter().filter(|event| event.action == Action::IsBlocked) {
+                let text = format!("{} waits for ever, holding {}", event.thread, locks(event));
+                if event.span == own && detail.is_none() {
+                    detail = Some(text);
+                } else {
+                    others.push((event.span, text));
+                }
+            }
+            detail
+        }
+    };
+    if matches!(interleaving.ending, Ending::Race { .. }) {
+        others.retain(|(span, _)| *span != own);
+    }
+    (detail, others.into_iter().chain(related).collect())
+}
+
+/// The threads of some steps, in ascending order.
+pub(crate) fn threads(steps: &[ScheduledStep]) -> Vec<ThreadId> {
+    steps.iter().map(|step| step.thread).sorted().dedup().collect()
+}
+
+/// The title of the column of a thread.
+pub(crate) fn title(thread: ThreadId) -> String {
+    thread.to_string().trim_start_matches("the ").to_owned()
+}
+
+/// The steps as a table. Unless `all` is set, a long schedule has only the causes and its last steps.
+pub fn lines(steps: &[ScheduledStep], all: bool) -> Vec<String> {
+    let first = if all { 0 } else { steps.len().saturating_sub(MAX_ROWS) };
+    let earlier = steps[..first].iter().filter(|step| step.is_cause);
+    let shown = Vec::from_iter(earlier.chain(&steps[first..]).cloned());
+    let threads = threads(&shown);
+    let has_files = !shown.iter().map(|step| &step.place.file).all_equal();
+    let text = |step: &ScheduledStep| {
+        let mark = if step.is_cause { "* " } else { "" };
+        let file = if has_files { format!("{}:", step.place.file) } else { String::new() };
+        format!("{mark}{file}{}: {}", step.place.line, step.text)
+    };
+    let mut lines = Vec::from_iter((steps.len() > shown.len()).then(|| {
+        format!("({} earlier steps are left out; --verbose shows them)", steps.len() - shown.len())
+    }));
+    if threads.len() > MAX_COLUMNS {
+        lines.extend(shown.iter().map(|step| format!("{}: {}", title(step.thread), text(step))));
+        return lines;
+    }
+    let width_of = |&thread: &ThreadId| {
+        let own = shown.iter().filter(|step| step.thread == thread).map(text);
+        let widest = own.chain([title(thread)]).map(|text| text.chars().count()).max();
+        widest.unwrap_or(0).min(WIDTH / threads.len())
+    };
+    let widths = Vec::from_iter(threads.iter().map(width_of));
+    let row = |cell: &dyn Fn(ThreadId) -> String| {
+        let mut cells =
+            threads.iter().zip(&widths).map(|(&thread, &width)| fit(&cell(thread), width));
+        cells.join(" | ").trim_end().to_owned()
+    };
+    lines.push(row(&title));
+    for step in &shown {
+        lines.push(row(&|thread| if thread == step.thread { text(step) } else { String::new() }));
+    }
+    lines
+}
+
+/// A text that is padded or cut to a width.
+fn fit(text: &str, width: usize) -> String {
+    if text.chars().count() <= width {
+        format!("{text:width$}")
+    } else {
+        text.chars().take(width - 1).chain(['…']).collect()
+    }
+}

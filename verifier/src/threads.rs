@@ -1,0 +1,433 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The run on a program that starts threads.
+//!
+//! Three analyses take turns on its checks:
+//!
+//! | Analysis | Finds | Proves |
+//! |---|---|---|
+//! | `algo-schedules` | violations with their schedules | all checks, if it can visit all states |
+//! | `cpa-threads` under `algo-absint` | | single checks, for any number of threads |
+//! | the portfolio | violations before the first thread starts | checks that hold whatever threads do, or all if none starts |
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+use std::time::Duration;
+
+use algo_absint::{Analyser, INLINING};
+use algo_schedules::{Explorer, Gap, Obstacle, Progress};
+use cfa::threads::NOT_JOINABLE;
+use cfa::{Construct, Fault, Mark, NodeId, Program};
+use cpa_core::{Assurance, Check, CheckId, CheckKind, Cx, Facts, Outcome, Reason, Stop, Verdict};
+use cpa_threads::{SharedObject, ThreadDomain};
+
+use crate::decisions::{is_bound, limitation_reached, under_assumptions};
+use crate::resources::Meter;
+use crate::run::targets;
+use crate::{Alarm, AlarmCause, Error, SearchReport, StageReport, Until, Verification, Verifier};
+
+/// The names of the first two analyses in reports.
+const SCHEDULES: &str = "schedules";
+const THREAD_MODULAR: &str = "thread-modular";
+
+/// The parts of the remaining time for the turns, in their order. The search of schedules gets the rest.
+const FIRST_SEARCH: f64 = 0.03;
+const MODULAR_PASS: f64 = 0.2;
+const SECOND_SEARCH: f64 = 0.3;
+const PORTFOLIO: f64 = 0.3;
+/// The part for the portfolio if no execution has started a thread by then.
+const PORTFOLIO_WITHOUT_THREADS: f64 = 0.9;
+/// The time of which a turn gets its part, if there is more.
+const MAX_TIME: Duration = Duration::from_secs(600);
+
+/// What all proofs about threads assume.
+const ORDER: &str = "a thread evaluates operands that do not change each other from left to right";
+
+/// What a thread-modular proof assumes about joins.
+const VALID_JOINS: &str = "only threads that exist are joined, and each at most once";
+
+/// The objects that the thread-modular pass has found to be shared, in a run with these facts.
+pub fn shared_objects(facts: &Facts) -> Vec<SharedObject> {
+    facts.results::<Vec<SharedObject>>().last().map(Arc::unwrap_or_clone).unwrap_or_default()
+}
+
+/// Says what holds for the accesses whose protection the thread-modular pass does not know.
+fn complete_protections(objects: &mut [SharedObject], is_race_free: bool) {
+    let rest = if is_race_free {
+        "an order that all schedules keep"
+    } else {
+        "nothing known, for some accesses"
+    };
+    for object in objects.iter_mut().filter(|object| object.has_unprotected_accesses) {
+        object.protections.push(rest.into());
+    }
+}
+
+/// Whether the analyses of threads apply. A contract says nothing about what other threads see meanwhile.
+pub(crate) fn applies(program: &Program) -> bool {
+    program.is_exact
+        && !program.options.has_contracts
+        && program.derivation.module.has_threads()
+        && Mark::IterationStart.sites(program).next().is_none()
+}
+
+fn is_spawn(check: &Check) -> bool {
+    check.kind == CheckKind::Unsupported(Construct::Spawn)
+}
+
+fn is_race(check: &Check) -> bool {
+    check.kind == CheckKind::Fault(Fault::DataRace)
+}
+
+fn part(cx: &Cx, part: f64) -> Cx {
+    cx.share(cx.remaining().unwrap_or(MAX_TIME).min(MAX_TIME).mul_f64(part))
+}
+
+struct ThreadRun<'a> {
+    verifier: &'a Verifier,
+    program: &'a Arc<Program>,
+    checks: &'a [Check],
+    explorer: Explorer<'a>,
+    /// Whether the explorer has nothing left to do.
+    is_explored: bool,
+    /// The outcomes that are final.
+    settled: BTreeMap<CheckId, Outcome>,
+    /// The proofs of checks that no execution gets to. They count once no other check may be the reason.
+    vacuous: BTreeMap<CheckId, Outcome>,
+    alarms: BTreeMap<CheckId, Alarm>,
+    /// What has made the thread-modular pass give up.
+    modular_obstacle: Option<Obstacle>,
+    shared_objects: Vec<SharedObject>,
+    /// The analysis that has found each violation.
+    reached: BTreeMap<CheckId, String>,
+    proved_by: Option<&'static str>,
+    stages: [StageReport; 2],
+}
+
+impl Verifier {
+    /// Decides the checks of a program to which the analyses of threads [apply](applies).
+    pub(crate) fn verify_threads(
+        &self,
+        cx: &Cx,
+        meter: &Arc<Meter>,
+        program: &Arc<Program>,
+        checks: &[Check],
+        known: &Facts,
+    ) -> Result<Verification, Error> {
+        let searched = targets(&Vec::from_iter(checks.iter().filter(|check| !is_spawn(check))));
+        let mut run = ThreadRun {
+            verifier: self,
+            program,
+            checks,
+            explorer: Explorer::new(program, searched, self.config.execution_seed.into()),
+            is_explored: false,
+            settled: BTreeMap::new(),
+            vacuous: BTreeMap::new(),
+            alarms: BTreeMap::new(),
+            modular_obstacle: None,
+            shared_objects: Vec::new(),
+            reached: BTreeMap::new(),
+            proved_by: None,
+            stages: [SCHEDULES, THREAD_MODULAR]
+                .map(|name| StageReport { name: name.into(), ..StageReport::default() }),
+        };
+        run.explore(&part(cx, FIRST_SEARCH));
+        run.interpret(&part(cx, MODULAR_PASS));
+        let has_threads = run.explorer.has_seen_threads();
+        run.explore(&part(cx, if has_threads { SECOND_SEARCH } else { FIRST_SEARCH }));
+
+        let mut sequential = None;
+        if !run.is_finished() {
+            let share =
+                if run.explorer.has_seen_threads() { PORTFOLIO } else { PORTFOLIO_WITHOUT_THREADS };
+            let cx = &part(cx, if run.is_explored { 1.0 } else { share });
+            let open = Vec::from_iter(run.open().cloned());
+            let result = self.verify_sequential(cx, meter, program, &open, known)?;
+            run.adopt(&result);
+            sequential = Some(result);
+        }
+        run.explore(cx);
+        Ok(run.conclude(cx, sequential, known))
+    }
+}
+
+impl<'a> ThreadRun<'a> {
+    fn open(&self) -> impl Iterator<Item = &'a Check> {
+        let is_open = |id| !self.settled.contains_key(id) && !self.vacuous.contains_key(id);
+        self.checks.iter().filter(move |check| is_open(&check.id))
+    }
+
+    fn is_refuted(&self) -> bool {
+        self.verifier.until == Until::FirstViolation && !self.reached.is_empty()
+    }
+
+    /// Without any check, some analysis must still show that no unsupported construct hides one.
+    fn is_finished(&self) -> bool {
+        self.is_refuted() || self.open().next().is_none() && !self.is_empty_and_unproved()
+    }
+
+    fn is_empty_and_unproved(&self) -> bool {
+        self.checks.is_empty() && self.proved_by.is_none()
+    }
+
+    fn settle(&mut self, checks: &[&Check], outcome: &Outcome) {
+        if !checks.is_empty() {
+            self.verifier.observer.decided(checks, outcome);
+        }
+        for check in checks {
+            self.settled.insert(check.id, outcome.clone());
+            check.targets.iter().for_each(|&target| self.explorer.drop_target(target));
+        }
+    }
+
+    /// Records the proofs of an analysis, which may have reached the locations that pass `is_reached`.
+    fn prove(
+        &mut self,
+        stage: &'static str,
+        proved: Vec<&Check>,
+        is_reached: impl Fn(NodeId) -> bool,
+        assumptions: Vec<String>,
+    ) {
+        let assumptions = assumptions.into_iter().chain([ORDER.to_owned()]);
+        let proof = under_assumptions(self.program, Outcome::proof()).assuming(assumptions);
+        let (live, dead): (Vec<&Check>, Vec<&Check>) = proved.into_iter().partition(|check| {
+            check.kind.limitation().is_some() || check.tests.iter().any(|&it| is_reached(it))
+        });
+        self.settle(&live, &proof);
+        self.vacuous.extend(dead.iter().map(|check| (check.id, proof.clone())));
+        self.proved_by = Some(stage);
+    }
+
+    /// Searches schedules until the time is up, or there is no more to find.
+    fn explore(&mut self, cx: &Cx) {
+        let start = cx.elapsed();
+        while !self.is_explored && !self.is_finished() {
+            match self.explorer.run(cx) {
+                Err(_) => break,
+                Ok(Progress::Violation(run)) => self.note_violation(run),
+                Ok(Progress::Finished) => self.is_explored = true,
+                Ok(Progress::Exhausted) => self.prove_by_exhaustion(),
+            }
+        }
+        self.stages[0].cpu_time += cx.elapsed() - start;
+    }
+
+    fn note_violation(&mut self, run: cpa_core::Counterexample) {
+        let target = run.end(self.program);
+        let Some(check) = self.checks.iter().find(|check| check.targets.contains(&target)) else {
+            return;
+        };
+        let outcome = limitation_reached(self.program, check).map_or_else(
+            || Outcome::conclude(Verdict::False(run), Assurance::full(), Vec::new()),
+            Outcome::unknown,
+        );
+        if check.kind.limitation().is_none() {
+            self.reached.insert(check.id, SCHEDULES.into());
+        }
+        self.settle(&[check], &under_assumptions(self.program, outcome));
+    }
+
+    fn prove_by_exhaustion(&mut self) {
+        let holds = |check: &Check| {
+            let explorer = &self.explorer;
+            !self.settled.contains_key(&check.id)
+                && check
+                    .targets
+                    .iter()
+                    .all(|&it| explorer.decides(it) && explorer.doubt(it).is_none())
+        };
+        let is_proved = |check: &Check| self.settled.get(&check.id).is_some_and(is_proof);
+        // A bound ends the executions that exceed it.
+        if self.checks.iter().all(|check| !is_bound(check) || holds(check) || is_proved(check)) {
+            let proved = self.open().filter(|check| is_spawn(check) || holds(check)).collect();
+            let visited = self.explorer.visited();
+            self.prove(
+                SCHEDULES,
+                proved,
+                |node| visited.contains(&node),
+                self.explorer.assumptions(),
+            );
+        }
+    }
+
+    /// Runs the thread-modular pass. If all checks are decided, it still tells what protects the shared objects.
+    fn interpret(&mut self, cx: &Cx) {
+        let has_races = self.checks.iter().any(is_race);
+        if self.is_refuted() || self.is_finished() && !has_races {
+            return;
+        }
+        let (program, start) = (self.program, cx.elapsed());
+        let mut analyser = Analyser::<ThreadDomain>::new(program).expect("it analyses modules");
+        let result = analyser.refine(cx, INLINING);
+        self.stages[1].cpu_time += cx.elapsed() - start;
+        if let Some((construct, span)) = analyser.domain().obstacle().cloned() {
+            self.stages[1]
+                .notes
+                .push(format!("it gives up at {}: {construct}", program.location(span)));
+            self.modular_obstacle = Some(Obstacle { construct, span });
+            return;
+        }
+        let (feasible, alarms) = (analyser.feasible(), analyser.alarms());
+        let is_reached = |node| feasible.reaches(program, node);
+        let may_fail =
+            |check: &Check| !is_spawn(check) && check.targets.iter().copied().any(is_reached);
+        if result.is_err() || self.checks.iter().any(|check| is_bound(check) && may_fail(check)) {
+            return;
+        }
+        if has_races {
+            self.shared_objects = analyser.domain().shared_objects(program);
+        }
+        let has_invalid_join = matches!(
+            self.explorer.gap(),
+            Some(Gap::Obstacle(obstacle)) if obstacle.construct == NOT_JOINABLE.into()
+        );
+        if self.is_finished() || has_invalid_join {
+            return;
+        }
+        let (open, proved): (Vec<_>, Vec<_>) = self.open().partition(|check| may_fail(check));
+        let assumptions = analyser.domain().has_joins().then(|| VALID_JOINS.to_owned());
+        self.prove(THREAD_MODULAR, proved, is_reached, Vec::from_iter(assumptions));
+        for check in open {
+            let alarm = check.targets.iter().find_map(|target| alarms.get(target)).cloned();
+            let alarm = alarm.unwrap_or_else(|| Alarm::new(AlarmCause::Reachable));
+            self.alarms.insert(check.id, alarm);
+        }
+    }
+
+    /// Takes over what the portfolio has decided.
+    fn adopt(&mut self, result: &Verification) {
+        for check in Vec::from_iter(self.open()) {
+            let outcome = &result.checks[&check.id];
+            if !matches!(outcome.verdict(), Verdict::Unknown(_)) {
+                self.settled.insert(check.id, outcome.clone());
+                check.targets.iter().for_each(|&target| self.explorer.drop_target(target));
+            }
+        }
+        self.reached.extend(result.searches.iter().flat_map(|search| search.reached.clone()));
+        self.reached.retain(|id, _| self.settled.get(id).is_some_and(is_violation));
+        if self.checks.is_empty() && is_proof(&result.outcome) {
+            self.proved_by = Some("portfolio");
+        }
+    }
+
+    /// Why a check is open, or the whole program if there is none.
+    fn reason(&self, cx: &Cx, check: Option<&Check>) -> Reason {
+        let place = |span| self.program.location(span).to_string();
+        let targets = check.map_or(&[][..], |check| &check.targets);
+        if self.is_refuted() {
+            return Reason::Skipped;
+        }
+        if let Some(Obstacle { construct, span }) =
+            targets.iter().find_map(|&it| self.explorer.doubt(it))
+        {
+            let text =
+                format!("{}: it depends on what is not modelled ({construct})", place(*span));
+            return Reason::Unconfirmed(text);
+        }
+        if !targets.iter().all(|&target| self.explorer.decides(target)) {
+            let construct = "this kind of check in a program with threads".into();
+            return Reason::Unsupported {
+                construct,
+                place: place(check.expect("it has targets").span),
+            };
+        }
+        let gap = match self.explorer.gap() {
+            Some(Gap::Obstacle(Obstacle { construct, span })) => {
+                return Reason::Unsupported { construct, place: place(span) };
+            }
+            Some(Gap::ManyValues(edge)) => {
+                format!("{} has too many values", describe_input(self.program, edge))
+            }
+            Some(Gap::ManyThreads) => "the program creates too many threads".into(),
+            Some(Gap::LargeObjects) => "the objects of an execution are too large".into(),
+            Some(Gap::ManyStates) => "the program has too many states".into(),
+            None => {
+                match self.checks.iter().find(|check| is_bound(check)).filter(|_| self.is_explored)
+                {
+                    Some(bound) => return Reason::Bounded(place(bound.span)),
+                    None => return Reason::Stopped(cx.check().err().unwrap_or(Stop::Timeout)),
+                }
+            }
+        };
+        let modular = match &self.modular_obstacle {
+            Some(Obstacle { construct, span }) => {
+                format!("gives up at {} ({construct})", place(*span))
+            }
+            None => "does not prove it".into(),
+        };
+        Reason::Imprecise(format!(
+            "not all schedules can be tried, since {gap}; the thread-modular analysis {modular}"
+        ))
+    }
+
+    fn conclude(
+        mut self,
+        cx: &Cx,
+        sequential: Option<Verification>,
+        known: &Facts,
+    ) -> Verification {
+        for check in Vec::from_iter(self.open()) {
+            let outcome = Outcome::unknown(self.reason(cx, Some(check)));
+            self.settle(&[check], &under_assumptions(self.program, outcome));
+        }
+        let may_end_executions = |check: &&Check| {
+            !matches!(check.kind, CheckKind::Fault(fault) if !fault.is_fatal())
+                && self.settled.get(&check.id).is_some_and(|outcome| !is_proof(outcome))
+        };
+        let blocker = self.checks.iter().find(may_end_executions);
+        let blocked =
+            blocker.map(|check| Reason::Blocked(self.program.location(check.span).to_string()));
+        let (mut unreachable, checks) = (BTreeSet::new(), self.checks);
+        for check in checks {
+            if let Some(proof) = self.vacuous.remove(&check.id) {
+                unreachable.extend(blocked.is_none().then_some(check.id));
+                self.settle(&[check], &blocked.clone().map_or(proof, Outcome::unknown));
+            }
+        }
+        let outcome = if self.is_empty_and_unproved() {
+            Outcome::unknown(self.reason(cx, None))
+        } else {
+            Outcome::conjunction(self.settled.values())
+        };
+        self.stages.iter_mut().for_each(|stage| stage.outcome = Some(outcome.clone()));
+        self.stages[0].statistics = self.explorer.statistics();
+        let mut report = SearchReport::new(targets(&Vec::from_iter(checks)), outcome.clone());
+        report.found_by = self.proved_by.filter(|_| is_proof(&outcome)).map(str::to_owned);
+        (report.reached, report.stages) = (self.reached, self.stages.into());
+
+        let mut result =
+            sequential.unwrap_or_else(|| Verification::empty(outcome.clone(), known.clone()));
+        result.unreachable.extend(unreachable);
+        // An alarm of the portfolio holds for any interference, and so says little.
+        result.alarms = self.alarms;
+        result.alarms.retain(|id, _| matches!(self.settled[id].verdict(), Verdict::Unknown(_)));
+        result.infeasible.clear();
+        let mut races = checks.iter().filter(|check| is_race(check));
+        complete_protections(
+            &mut self.shared_objects,
+            races.all(|check| is_proof(&self.settled[&check.id])),
+        );
+        result.facts.publish(Arc::new(self.shared_objects));
+        result.searches.push(report);
+        self.verifier.observer.interpreted(&result.unreachable, &result.alarms);
+        Verification { checks: self.settled, outcome, cpu_time: cx.elapsed(), ..result }
+    }
+}
+
+/// The input that an edge of the module reads, as a noun phrase.
+fn describe_input(program: &Program, edge: cfa::EdgeId) -> String {
+    let module = &program.derivation.module;
+    let func = module.func_of(edge.index());
+    if module.is_model(func) {
+        format!("an input in the model of '{}'", module.funcs[func.index()].name)
+    } else {
+        format!("the input at {}", program.location(module.graph.edges[edge.index()].span))
+    }
+}
+
+fn is_proof(outcome: &Outcome) -> bool {
+    *outcome.verdict() == Verdict::True
+}
+
+fn is_violation(outcome: &Outcome) -> bool {
+    matches!(outcome.verdict(), Verdict::False(_))
+}
