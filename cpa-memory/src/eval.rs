@@ -478,6 +478,7 @@ impl State {
             range.meet(bits.interval(ty)).non_empty().unwrap_or(range),
         );
         self.constraints.assume_bits(&result, bits);
+        let is_distance = a.terms().iter().any(|&(_, coefficient)| coefficient < 0);
         let mut at_most =
             |bound: &Form, slack| self.learn(bound.minus(&result), Interval::at_least(slack));
         match op {
@@ -486,6 +487,10 @@ impl State {
                 at_most(&b, 1);
             }
             BinOp::Div if x.low >= 0 && y.low > 0 && divisor.is_none() => at_most(&a, 0),
+            // A bisection halves a distance. The relation below shows only over the integers that this shrinks it.
+            BinOp::Div | BinOp::Shr if x.low > 0 && divisor == Some(2) && is_distance => {
+                at_most(&a, 1)
+            }
             BinOp::Mul if let Some(dividend) = dividend => at_most(&dividend, 0),
             BinOp::Mul if (x * y).fits(ty) => self.relate_product([&a, &b], &result),
             BinOp::BitAnd if x.as_constant().is_some() || y.as_constant().is_some() => {}
