@@ -15,7 +15,6 @@ use std::time::Duration;
 
 use algo_absint::{Analyser, INLINING};
 use algo_schedules::{Explorer, Gap, Obstacle, Progress};
-use cfa::threads::NOT_JOINABLE;
 use cfa::{Construct, Fault, Mark, NodeId, Program};
 use cpa_core::{Assurance, Check, CheckId, CheckKind, Cx, Facts, Outcome, Reason, Stop, Verdict};
 use cpa_threads::{SharedObject, ThreadDomain};
@@ -41,9 +40,6 @@ const MAX_TIME: Duration = Duration::from_secs(600);
 
 /// What all proofs about threads assume.
 const ORDER: &str = "a thread evaluates operands that do not change each other from left to right";
-
-/// What a thread-modular proof assumes about joins.
-const VALID_JOINS: &str = "only threads that exist are joined, and each at most once";
 
 /// The objects that the thread-modular pass has found to be shared, in a run with these facts.
 pub fn shared_objects(facts: &Facts) -> Vec<SharedObject> {
@@ -276,16 +272,11 @@ impl<'a> ThreadRun<'a> {
         if has_races {
             self.shared_objects = analyser.domain().shared_objects(program);
         }
-        let has_invalid_join = matches!(
-            self.explorer.gap(),
-            Some(Gap::Obstacle(obstacle)) if obstacle.construct == NOT_JOINABLE.into()
-        );
-        if self.is_finished() || has_invalid_join {
+        if self.is_finished() {
             return;
         }
         let (open, proved): (Vec<_>, Vec<_>) = self.open().partition(|check| may_fail(check));
-        let assumptions = analyser.domain().has_joins().then(|| VALID_JOINS.to_owned());
-        self.prove(THREAD_MODULAR, proved, is_reached, Vec::from_iter(assumptions));
+        self.prove(THREAD_MODULAR, proved, is_reached, Vec::new());
         for check in open {
             let alarm = check.targets.iter().find_map(|target| alarms.get(target)).cloned();
             let alarm = alarm.unwrap_or_else(|| Alarm::new(AlarmCause::Reachable));

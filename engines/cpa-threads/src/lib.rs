@@ -29,8 +29,8 @@
 //! Embedded Real-Time Parallel C Programs*, 2012, sections 3 and 4, and holds for weak memory models too.
 //! `SOUNDNESS.md` has the argument.
 //!
-//! The domain gives up on recursion, on threads that create threads, on handlers, on unsupported constructs, and
-//! on accesses through pointers that it has lost.
+//! The domain gives up on recursion, on threads that create threads, on handlers, on unsupported constructs, on
+//! joins that may be invalid, and on accesses through pointers that it has lost.
 //!
 //! | Module | Role |
 //! |---|---|
@@ -96,7 +96,6 @@ pub struct ThreadDomain {
     objects: Vec<(Option<ThreadName>, Creation)>,
     names: FxHashMap<(Option<ThreadName>, Creation), ObjectName>,
     obstacle: Option<(cfa::Construct, Span)>,
-    has_joins: bool,
     /// Those of all pairs of accesses to each object.
     disciplines: FxHashMap<ObjectName, BTreeSet<Discipline>>,
 }
@@ -105,11 +104,6 @@ impl ThreadDomain {
     /// What has made the latest pass give up, and where.
     pub fn obstacle(&self) -> Option<&(cfa::Construct, Span)> {
         self.obstacle.as_ref()
-    }
-
-    /// Whether some thread joins one. The domain cannot tell in general that this is valid, and assumes it.
-    pub fn has_joins(&self) -> bool {
-        self.has_joins
     }
 
     fn name(&mut self, owner: Option<ThreadName>, creation: Creation) -> ObjectName {
@@ -214,7 +208,6 @@ impl Passes for ThreadDomain {
             objects: Vec::new(),
             names: FxHashMap::default(),
             obstacle: None,
-            has_joins: false,
             disciplines: FxHashMap::default(),
         })
     }

@@ -5,7 +5,7 @@
 //! order, and hold none when they join or end (Kroening, Poetzl, Schrammel and Wachter, *Sound Static Deadlock
 //! Analysis for C/Pthreads*, 2016). Anything else sets [`Flag::MayBlock`], which leaves all those checks open.
 
-use cfa::threads::{AccessKind, NOT_JOINABLE, Primitive};
+use cfa::threads::{AccessKind, Primitive};
 use cfa::{EdgeId, ExprId, FuncId, IntTy, Scope};
 use numeric::Interval;
 
@@ -64,24 +64,9 @@ impl Transfer<'_, '_> {
             }
             Primitive::ThreadBody => self.become_new_thread()?,
             Primitive::EndThread => self.end_thread(),
-            Primitive::Join => {
-                let same =
-                    values[0].thread.map_or(Flag::DetachesAny, |it| Flag::Detaches(Some(it)));
-                if self.get(same) || self.get(Flag::Detaches(None)) {
-                    return self.give_up("a join with a thread that may be detached");
-                }
-                if self.state.locks.may_hold_any() || self.state.thread != ThreadName::MAIN {
-                    self.set(Flag::MayBlock);
-                }
-                self.domain.has_joins = true;
-                let thread = values[0].thread.filter(|&it| !self.get(Flag::IsRepeated(it)));
-                if thread.is_some_and(|thread| !self.state.joined.insert(thread)) {
-                    return self.give_up(NOT_JOINABLE);
-                }
-            }
+            Primitive::Join => self.join(&values[0])?,
             Primitive::Detach => {
                 self.set(Flag::Detaches(values[0].thread));
-                self.set(Flag::DetachesAny);
             }
             Primitive::Await => {
                 self.log_access(&values[0], Interval::constant(4), AccessKind::Write, true)?;
@@ -119,6 +104,24 @@ impl Transfer<'_, '_> {
             }
             Primitive::NextThread | Primitive::Yield => {}
         }
+        Some(())
+    }
+
+    /// Any join but the first one of a thread that is not detached is undefined, so the pass gives up unless it is that.
+    fn join(&mut self, identifier: &Value) -> Option<()> {
+        let thread = identifier.thread.filter(|&it| !self.get(Flag::IsRepeated(it)));
+        let is_first = self.state.thread == ThreadName::MAIN
+            && thread.is_some_and(|thread| self.state.maybe_joined.insert(thread));
+        if !is_first {
+            return self.give_up("a join that is not known to be the only one of its thread");
+        }
+        if self.get(Flag::Detaches(thread)) || self.get(Flag::Detaches(None)) {
+            return self.give_up("a join with a thread that may be detached");
+        }
+        if self.state.locks.may_hold_any() {
+            self.set(Flag::MayBlock);
+        }
+        self.state.joined.extend(thread);
         Some(())
     }
 

@@ -36,6 +36,8 @@ pub struct State {
     pub(crate) started: BTreeSet<ThreadName>,
     /// Those that have ended for certain, and that it has joined.
     pub(crate) joined: BTreeSet<ThreadName>,
+    /// Those that it may have joined.
+    pub(crate) maybe_joined: BTreeSet<ThreadName>,
     /// Within a call of the primitive that returns the identifier of a thread, that thread if it is known.
     pub(crate) identified: Option<ThreadName>,
     pub(crate) locks: Locks,
@@ -144,6 +146,7 @@ impl State {
             thread: self.thread,
             started: &self.started | &other.started,
             joined: &self.joined & &other.joined,
+            maybe_joined: &self.maybe_joined | &other.maybe_joined,
             identified: self.identified.filter(|_| self.identified == other.identified),
             locks: self.locks.join(&other.locks),
             atomics: if self.atomics == other.atomics { self.atomics.clone() } else { Vec::new() },

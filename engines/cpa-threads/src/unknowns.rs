@@ -27,8 +27,6 @@ pub(crate) enum Flag {
     IsReleasedByOthers(ObjectName),
     /// It detaches a thread of this name, or one that is not known.
     Detaches(Option<ThreadName>),
-    /// It detaches any thread.
-    DetachesAny,
     /// It waits in a way that is not known to end.
     MayBlock,
 }
