@@ -22,7 +22,7 @@ impl Findings {
             }
         }
         let mut found = BTreeMap::new();
-        for ranking in &ir.rankings {
+        for ranking in &ir.cycles.rankings {
             if !ranking.probes.iter().any(|probe| open.contains(probe)) {
                 found.entry(ranking.cycle).or_insert(ranking);
             }

@@ -18,7 +18,7 @@ use crate::checks::Guard;
 use crate::ids::{EdgeId, ExprId, NodeId, ObjectId};
 use crate::objects::{Module, PointerExpr};
 use crate::program::Program;
-use crate::termination::Ranking;
+use crate::termination::Cycles;
 
 /// The indices of the edges of an operand, and of those of all operands to its left.
 #[derive(Clone, Debug)]
@@ -47,8 +47,8 @@ pub struct Derivation {
     pub guards: Vec<(Guard, usize)>,
     /// The edges of the module that evaluate two operands in an order that C leaves unspecified.
     pub unsequenced: Vec<UnsequencedEdges>,
-    /// The candidates for the ranking functions of its cycles, if termination is checked.
-    pub rankings: Vec<Ranking>,
+    /// Its loops and recursions, if termination is checked.
+    pub cycles: Cycles,
     /// For replay, the index in the module of each edge of the program that reads an input or allocates.
     pub input_edges: FxHashMap<EdgeId, usize>,
     /// The input of the passes, a `cfa_passes::Lowered`, if loop abstraction may run them again.

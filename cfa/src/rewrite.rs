@@ -293,7 +293,7 @@ impl<T: Copy> Rewriter<T> {
             guards,
             // Statuses are reported for the original program.
             unsequenced: Vec::new(),
-            rankings: Vec::new(),
+            cycles: Default::default(),
             input_edges: FxHashMap::default(),
             lowered: None,
         };

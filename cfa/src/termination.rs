@@ -11,6 +11,18 @@ use crate::ids::VarId;
 use crate::ir::Span;
 use crate::program::Program;
 
+/// The unmodelled value that stands for a read of a volatile object, which a loop may be waiting for.
+pub const POLL: &str = "a volatile access";
+
+/// What is known about the cycles of a module before any analysis.
+#[derive(Clone, Default, Debug)]
+pub struct Cycles {
+    /// The candidates for their ranking functions, the simplest first.
+    pub rankings: Vec<Ranking>,
+    /// The loops that end only if their input lets them.
+    pub waiting: Vec<Span>,
+}
+
 /// The number of a loop, a cycle of jumps or a recursive function.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub struct CycleId(pub u32);
@@ -33,7 +45,7 @@ pub enum Quantity {
 }
 
 /// How a quantity changes.
-#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub enum Direction {
     /// It becomes smaller.
     Decreases,

@@ -6,13 +6,16 @@
 //! that knows nothing of threads is right up to the first [`Construct::Spawn`]. One that does know them
 //! gives a call the meaning that is stated here.
 //!
-//! Each access that another thread may see follows a guard of [`Fault::DataRace`](crate::Fault::DataRace)
+//! Each access that another thread may see follows a guard of [`Fault::DataRace`]
 //! whose operand is a [`SharedAccess`]. The condition of that guard is always false: a race is no
 //! property of one thread's state.
 
 use std::collections::BTreeSet;
 
-use crate::{Construct, ExprId, FuncId, FunctionRole, Module, ObjectId, Op, Role, VarId};
+use crate::{
+    Category, Construct, ExprId, Fault, FuncId, FunctionRole, HavocOrigin, Module, ObjectId, Op,
+    Role, Scope, VarId,
+};
 
 /// An operation on threads. Each variant gives the function of `models/threads.c` with its parameters.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -25,9 +28,10 @@ pub enum Primitive {
     ThreadBody,
     /// `__thread_end(result)` ends the calling thread.
     EndThread,
-    /// `__thread_join(identifier)` waits for the end of a thread, and returns its result.
+    /// `__thread_join(identifier)` waits for the end of a thread, and returns its result. It violates a precondition
+    /// if the thread has been joined or detached.
     Join,
-    /// `__thread_detach(identifier)` says that no thread will join that one.
+    /// `__thread_detach(identifier)` says that no thread will join that one. It has the same precondition.
     Detach,
     /// `__thread_identifier(number)` returns the `pthread_t` of a thread.
     Identifier,
@@ -155,9 +159,14 @@ pub struct SharedAccess {
     pub kind: AccessKind,
 }
 
-/// A join or a detachment that is undefined, as the text of a [`Construct`].
-pub const NOT_JOINABLE: &str =
-    "the identifier of a thread that does not exist, or is joined or detached";
+/// Whether the analyses of threads test a fault. They have no shadow state, and the state that a loop repeats says
+/// nothing about other threads.
+pub fn is_checked(fault: Fault) -> bool {
+    !matches!(
+        fault.category(),
+        Category::Leaks | Category::Cleanup | Category::Uninitialized | Category::Termination
+    )
+}
 
 /// Whether POSIX does not require a function to be thread-safe (POSIX.1-2017, section 2.9.1), and glibc
 /// keeps unprotected state for it.
@@ -204,6 +213,35 @@ impl Module {
             }
         }
         found
+    }
+
+    /// The variables of models that point only to objects which the same call has created for the library. The library
+    /// fills those before any thread can get at them, so such an access does not race.
+    pub fn fresh_library_pointers(&self) -> BTreeSet<VarId> {
+        let is_local = |var: &VarId| matches!(self.vars[var.index()].scope, Scope::Local(func) if self.is_model(func));
+        let writers = self
+            .graph
+            .edges
+            .iter()
+            .filter_map(|edge| Some((edge.op.written().filter(is_local)?, &edge.op)));
+        let writers = Vec::from_iter(writers);
+        let mut fresh = BTreeSet::from_iter(writers.iter().map(|&(var, _)| var));
+        self.funcs.iter().flat_map(|func| &func.params).for_each(|param| _ = fresh.remove(param));
+        loop {
+            let keeps = |op: &Op| match *op {
+                Op::Alloc { kind, .. } => kind.is_supplied(),
+                Op::Assign { value, .. } => {
+                    self.exprs.converted_var(value).is_some_and(|it| fresh.contains(&it))
+                }
+                _ => matches!(op, Op::Havoc { origin: HavocOrigin::Uninitialised, .. }),
+            };
+            let lost = writers.iter().filter(|(var, op)| fresh.contains(var) && !keeps(op));
+            let lost = Vec::from_iter(lost.map(|&(var, _)| var));
+            if lost.is_empty() {
+                return fresh;
+            }
+            lost.iter().for_each(|var| _ = fresh.remove(var));
+        }
     }
 
     /// The objects of which each thread has its own, with `errno` if that is an object.

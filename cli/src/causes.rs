@@ -63,9 +63,12 @@ causes! {
         "verify its function alone with --function NAME, or state the precondition that it \
          relies on with cpa_assume (see --print-header).";
     NO_RANKING: "no-ranking", "a loop or recursion is not shown to end",
-        "look for an iteration that makes no progress, or a counter that may wrap around. A loop \
-         that waits for input ends only if that does. With --checks default,termination, a proof \
-         may rely on the other checks.";
+        "look for an iteration that makes no progress, or a counter that may wrap around. With \
+         --checks default,termination, a proof may rely on the other checks. With \
+         --apply-loop-contracts too, a clause __CPROVER_decreases states a ranking function.";
+    WAITS_FOR_INPUT: "waits-for-input", "a loop waits for input, and ends only if that does",
+        "nothing, if the loop is meant to serve its input. Otherwise limit the number of attempts, \
+         or give the function a harness whose input is finite.";
     UNPROTECTED: "unprotected", "two accesses are not shown to have a lock in common",
         "look at what orders the two accesses. If that is neither a lock nor a join, let a harness \
          start few threads on small inputs, so that all schedules can be tried.";
@@ -96,18 +99,21 @@ causes! {
 /// Why a check is open. An obstacle that more time would not remove comes first, then the alarm of
 /// abstract interpretation, and then the reason why the search ended.
 pub(crate) fn cause(
-    kind: &CheckKind,
+    program: &cfa::Program,
+    check: &cpa_core::Check,
     reason: &Reason,
     alarm: Option<AlarmCause>,
 ) -> &'static Cause {
     let alarm = alarm.and_then(of_alarm);
-    match (kind, reason) {
+    let waits = || program.derivation.cycles.waiting.contains(&check.span);
+    match (&check.kind, reason) {
         (_, Reason::Blocked(_)) => &BLOCKED,
         (CheckKind::Unsupported(construct), _) => of_construct(construct),
         (CheckKind::Fault(Fault::UnknownPointer), Reason::Unsupported { .. }) => &UNKNOWN_OBJECT,
         (CheckKind::Fault(Fault::UncheckedCall), _) => &UNSUPPORTED,
         (CheckKind::Fault(Fault::UnwindingBound), _) => &UNWINDING,
         (_, Reason::Bounded(_) | Reason::BoundExceeded(_) | Reason::Skipped) => of_reason(reason),
+        (CheckKind::Fault(Fault::NonTermination), _) if waits() => &WAITS_FOR_INPUT,
         (CheckKind::Fault(Fault::NonTermination), _) if alarm.is_some() => &NO_RANKING,
         (CheckKind::Fault(Fault::DataRace), _) if alarm.is_some() => &UNPROTECTED,
         (CheckKind::Fault(Fault::Deadlock), _) if alarm.is_some() => &MAY_WAIT,

@@ -17,7 +17,7 @@ use cfa::ir::Linkage;
 use cfa::{Architecture, Fault, MachineModel, Program, Property};
 use cpa_core::{Check, CheckKind, Counterexample, Verdict};
 use report::harness::{EXHAUSTED, Harness, LABEL_REACHED, Purpose, REACHED, ZERO_LOCALS};
-use report::sanitizers;
+use report::{baton, sanitizers};
 use verifier::PossibleViolation;
 
 use crate::compiler::{first_error, is_clang, is_installed};
@@ -242,7 +242,11 @@ fn sources(
     harness: &Harness,
     folder: &WorkDir,
 ) -> Result<Vec<PathBuf>, String> {
-    let mut files = vec![folder.file("harness.c", &harness.text)?];
+    // A substitution moves the text that the atomic operations are known by.
+    let gated = counterexample.interleaving.as_deref();
+    let gated = gated.filter(|_| substituted.units.iter().all(|changes| changes.is_empty()));
+    let header = if gated.is_some() { baton::HAS_GATES } else { "" };
+    let mut files = vec![folder.file("harness.c", &format!("{header}{}", harness.text))?];
     let end = counterexample.end(program);
     let at =
         |name: &str| program.labels.iter().any(|(label, node)| &**label == name && *node == end);
@@ -250,10 +254,13 @@ fn sources(
     let printed =
         substituted.print(&program.sources, &program.options).map_err(|error| error.to_string())?;
     for (number, source) in printed.into_iter().enumerate() {
-        let text = match label {
-            Some(label) => with_visible_label(&source.text, label),
-            None => source.text,
-        };
+        let mut text = source.text;
+        if let Some(interleaving) = gated {
+            text = baton::with_gates(&text, number as u32, interleaving);
+        }
+        if let Some(label) = label {
+            text = with_visible_label(&text, label);
+        }
         let mut text =
             format!("#line 1 {:?}\n{}", source.name, text.trim_start_matches('\u{feff}'));
         let entry = program.func(program.main);

@@ -191,15 +191,23 @@ impl Input {
             replaces_all: args.replace_all_calls,
             applies_loops: args.apply_loop_contracts,
             peels_loops: args.peel_first_iteration,
+            requires_termination: property.faults.contains(&Fault::NonTermination),
             substituted: substitutions.changed_names().map(String::from).collect(),
         };
         if property.faults.contains(&Fault::NonTermination) {
             if purpose == Purpose::Rewriting {
                 return Err("loop abstraction does not preserve termination; use cpa-verify".into());
             }
-            if !contracts.is_empty() {
-                return Err("termination cannot be checked with contracts, which hide loops and \
-                            calls; omit them, or give each loop a clause 'decreases'"
+            if contracts.has_functions() {
+                return Err(
+                    "termination cannot be checked with the contracts of functions, which \
+                            hide calls; verify without them"
+                        .into(),
+                );
+            }
+            if !contracts.is_empty() && !property.faults.contains(&Fault::UnreachableReached) {
+                return Err("a proof of termination relies on the clauses of the contracts; add \
+                            their checks with --checks assertions,termination"
                     .into());
             }
         }

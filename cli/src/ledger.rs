@@ -99,13 +99,12 @@ impl Ledger {
 
     /// Records the outcomes of checks. Consecutive checks with equal outcomes share one copy.
     pub(crate) fn record<'a>(&mut self, outcomes: impl Iterator<Item = (CheckId, &'a Outcome)>) {
-        let is_violation = |outcome: &Outcome| matches!(outcome.verdict(), Verdict::False(_));
         for (outcome, checks) in &outcomes.chunk_by(|&(_, outcome)| outcome) {
             let shared = Arc::new(outcome.clone());
             for (id, _) in checks {
                 let old = self.outcomes.insert(id, shared.clone());
-                self.violations += usize::from(is_violation(outcome));
-                self.violations -= usize::from(old.is_some_and(|old| is_violation(&old)));
+                self.violations += usize::from(outcome.is_violation());
+                self.violations -= usize::from(old.is_some_and(|old| old.is_violation()));
             }
         }
     }
@@ -360,7 +359,7 @@ impl Ledger {
             && self.outlook.is_beyond_search
             && alarm.and_then(causes::of_alarm).is_some();
         Doubt {
-            cause: cause(&check.kind, reason, alarm),
+            cause: cause(&self.program, check, reason, alarm),
             reason: if is_alarm_the_reason { ALARM.into() } else { reason.to_string() },
             known,
             origin,

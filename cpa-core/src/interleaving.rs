@@ -105,8 +105,26 @@ pub struct Interleaving {
     pub events: Vec<Event>,
     /// How it ends.
     pub ending: Ending,
-    /// The thread that passes each *gate*, from the start of the first thread on. A native run can pause a thread
-    /// only there: where it starts, before and after a call of one of the [`GATED_FUNCTIONS`], and in the middle of
-    /// `pthread_cond_wait`.
-    pub turns: Vec<ThreadId>,
+    /// Its turns, from the start of the first thread on.
+    pub turns: Vec<Turn>,
+    /// The atomic operations that it performs in the user's code, each once.
+    pub atomics: Vec<Span>,
+}
+
+/// What a thread does from one *gate* to the next. A native run can pause a thread only at a gate: where it starts,
+/// before and after a call of one of the [`GATED_FUNCTIONS`], in the middle of `pthread_cond_wait`, and after an atomic
+/// operation.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct Turn {
+    /// The thread.
+    pub thread: ThreadId,
+    /// Whether its gate is of the last kind, which only a change of the program's text provides.
+    pub follows_atomic: bool,
+}
+
+impl Turn {
+    /// One whose gate is of another kind.
+    pub fn of(thread: ThreadId) -> Self {
+        Self { thread, follows_atomic: false }
+    }
 }

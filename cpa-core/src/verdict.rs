@@ -183,6 +183,14 @@ impl Outcome {
     pub fn verdict(&self) -> &Verdict {
         &self.verdict
     }
+    /// Whether the verdict is TRUE.
+    pub fn is_proof(&self) -> bool {
+        self.verdict == Verdict::True
+    }
+    /// Whether it is FALSE.
+    pub fn is_violation(&self) -> bool {
+        matches!(self.verdict, Verdict::False(_))
+    }
     /// The assurance of the analysis.
     pub fn assurance(&self) -> &Assurance {
         &self.assurance

@@ -13,7 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use algo_absint::{Analyser, INLINING};
+use algo_absint::{Analyser, INLINING, Precision};
 use algo_schedules::{Explorer, Gap, Obstacle, Progress};
 use cfa::{Construct, Fault, Mark, NodeId, Program};
 use cpa_core::{Assurance, Check, CheckId, CheckKind, Cx, Facts, Outcome, Reason, Stop, Verdict};
@@ -30,13 +30,16 @@ const THREAD_MODULAR: &str = "thread-modular";
 
 /// The parts of the remaining time for the turns, in their order. The search of schedules gets the rest.
 const FIRST_SEARCH: f64 = 0.03;
-const MODULAR_PASS: f64 = 0.2;
+const MODULAR_PASSES: f64 = 0.35;
 const SECOND_SEARCH: f64 = 0.3;
 const PORTFOLIO: f64 = 0.3;
 /// The part for the portfolio if no execution has started a thread by then.
 const PORTFOLIO_WITHOUT_THREADS: f64 = 0.9;
 /// The time of which a turn gets its part, if there is more.
 const MAX_TIME: Duration = Duration::from_secs(600);
+
+/// The precision of the last thread-modular pass, which follows short counted loops iteration by iteration.
+const UNROLLING: Precision = Precision { unrolled: 33, unrolling_steps: 20_000, ..INLINING };
 
 /// What all proofs about threads assume.
 const ORDER: &str = "a thread evaluates operands that do not change each other from left to right";
@@ -92,6 +95,8 @@ struct ThreadRun<'a> {
     alarms: BTreeMap<CheckId, Alarm>,
     /// What has made the thread-modular pass give up.
     modular_obstacle: Option<Obstacle>,
+    /// Whether a pass has contradicted an execution, so that no further one runs.
+    distrusts_modular_passes: bool,
     shared_objects: Vec<SharedObject>,
     /// The analysis that has found each violation.
     reached: BTreeMap<CheckId, String>,
@@ -120,6 +125,7 @@ impl Verifier {
             vacuous: BTreeMap::new(),
             alarms: BTreeMap::new(),
             modular_obstacle: None,
+            distrusts_modular_passes: false,
             shared_objects: Vec::new(),
             reached: BTreeMap::new(),
             proved_by: None,
@@ -127,7 +133,7 @@ impl Verifier {
                 .map(|name| StageReport { name: name.into(), ..StageReport::default() }),
         };
         run.explore(&part(cx, FIRST_SEARCH));
-        run.interpret(&part(cx, MODULAR_PASS));
+        run.interpret(&part(cx, MODULAR_PASSES));
         let has_threads = run.explorer.has_seen_threads();
         run.explore(&part(cx, if has_threads { SECOND_SEARCH } else { FIRST_SEARCH }));
 
@@ -231,7 +237,7 @@ impl<'a> ThreadRun<'a> {
                     .iter()
                     .all(|&it| explorer.decides(it) && explorer.doubt(it).is_none())
         };
-        let is_proved = |check: &Check| self.settled.get(&check.id).is_some_and(is_proof);
+        let is_proved = |check: &Check| self.settled.get(&check.id).is_some_and(Outcome::is_proof);
         // A bound ends the executions that exceed it.
         if self.checks.iter().all(|check| !is_bound(check) || holds(check) || is_proved(check)) {
             let proved = self.open().filter(|check| is_spawn(check) || holds(check)).collect();
@@ -245,35 +251,69 @@ impl<'a> ThreadRun<'a> {
         }
     }
 
-    /// Runs the thread-modular pass. If all checks are decided, it still tells what protects the shared objects.
+    /// Runs thread-modular passes while checks are open. If none is, the first still tells what protects the shared objects.
     fn interpret(&mut self, cx: &Cx) {
-        let has_races = self.checks.iter().any(is_race);
-        if self.is_refuted() || self.is_finished() && !has_races {
+        if self.is_refuted() || self.is_finished() && !self.checks.iter().any(is_race) {
             return;
         }
-        let (program, start) = (self.program, cx.elapsed());
-        let mut analyser = Analyser::<ThreadDomain>::new(program).expect("it analyses modules");
-        let result = analyser.refine(cx, INLINING);
+        let start = cx.elapsed();
+        let mut analyser =
+            Analyser::<ThreadDomain>::new(self.program).expect("it analyses modules");
+        let mut is_complete = self.modular_pass(cx, &mut analyser, INLINING);
+        // A spin lock that the second pass finds may guard a latch for the third.
+        for precision in [INLINING, INLINING, UNROLLING] {
+            let is_new = precision.unrolled > 0 || analyser.domain().has_new_guesses();
+            if is_new && !self.is_finished() && !self.distrusts_modular_passes && cx.check().is_ok()
+            {
+                analyser = Analyser::with_domain(self.program, analyser.domain().refined());
+                is_complete |= self.modular_pass(cx, &mut analyser, precision);
+            }
+        }
+        self.modular_obstacle.take_if(|_| is_complete && !self.distrusts_modular_passes);
+        if let Some(Obstacle { construct, span }) = &self.modular_obstacle
+            && (self.distrusts_modular_passes || !self.is_finished())
+        {
+            let note = format!(
+                "the thread-modular analysis gives up at {}: {construct}",
+                self.program.location(*span)
+            );
+            self.stages[1].notes.push(note);
+        }
         self.stages[1].cpu_time += cx.elapsed() - start;
+    }
+
+    /// Runs one of them, and returns whether it has covered all executions.
+    fn modular_pass(
+        &mut self,
+        cx: &Cx,
+        analyser: &mut Analyser<ThreadDomain>,
+        precision: Precision,
+    ) -> bool {
+        let (program, result) = (self.program, analyser.refine(cx, precision));
         if let Some((construct, span)) = analyser.domain().obstacle().cloned() {
-            self.stages[1]
-                .notes
-                .push(format!("it gives up at {}: {construct}", program.location(span)));
             self.modular_obstacle = Some(Obstacle { construct, span });
-            return;
+            return false;
         }
         let (feasible, alarms) = (analyser.feasible(), analyser.alarms());
         let is_reached = |node| feasible.reaches(program, node);
         let may_fail =
             |check: &Check| !is_spawn(check) && check.targets.iter().copied().any(is_reached);
         if result.is_err() || self.checks.iter().any(|check| is_bound(check) && may_fail(check)) {
-            return;
+            return false;
         }
-        if has_races {
+        let is_excluded = |check: &&Check| self.reached.contains_key(&check.id) && !may_fail(check);
+        if let Some(check) = self.checks.iter().find(is_excluded) {
+            let construct =
+                "an internal error: it excludes a violation that has been replayed".into();
+            self.modular_obstacle = Some(Obstacle { construct, span: check.span });
+            self.distrusts_modular_passes = true;
+            return false;
+        }
+        if self.checks.iter().any(is_race) {
             self.shared_objects = analyser.domain().shared_objects(program);
         }
         if self.is_finished() {
-            return;
+            return true;
         }
         let (open, proved): (Vec<_>, Vec<_>) = self.open().partition(|check| may_fail(check));
         self.prove(THREAD_MODULAR, proved, is_reached, Vec::new());
@@ -282,6 +322,7 @@ impl<'a> ThreadRun<'a> {
             let alarm = alarm.unwrap_or_else(|| Alarm::new(AlarmCause::Reachable));
             self.alarms.insert(check.id, alarm);
         }
+        true
     }
 
     /// Takes over what the portfolio has decided.
@@ -294,8 +335,8 @@ impl<'a> ThreadRun<'a> {
             }
         }
         self.reached.extend(result.searches.iter().flat_map(|search| search.reached.clone()));
-        self.reached.retain(|id, _| self.settled.get(id).is_some_and(is_violation));
-        if self.checks.is_empty() && is_proof(&result.outcome) {
+        self.reached.retain(|id, _| self.settled.get(id).is_some_and(Outcome::is_violation));
+        if self.checks.is_empty() && result.outcome.is_proof() {
             self.proved_by = Some("portfolio");
         }
     }
@@ -362,7 +403,7 @@ impl<'a> ThreadRun<'a> {
         }
         let may_end_executions = |check: &&Check| {
             !matches!(check.kind, CheckKind::Fault(fault) if !fault.is_fatal())
-                && self.settled.get(&check.id).is_some_and(|outcome| !is_proof(outcome))
+                && self.settled.get(&check.id).is_some_and(|outcome| !outcome.is_proof())
         };
         let blocker = self.checks.iter().find(may_end_executions);
         let blocked =
@@ -382,7 +423,7 @@ impl<'a> ThreadRun<'a> {
         self.stages.iter_mut().for_each(|stage| stage.outcome = Some(outcome.clone()));
         self.stages[0].statistics = self.explorer.statistics();
         let mut report = SearchReport::new(targets(&Vec::from_iter(checks)), outcome.clone());
-        report.found_by = self.proved_by.filter(|_| is_proof(&outcome)).map(str::to_owned);
+        report.found_by = self.proved_by.filter(|_| outcome.is_proof()).map(str::to_owned);
         (report.reached, report.stages) = (self.reached, self.stages.into());
 
         let mut result =
@@ -395,7 +436,7 @@ impl<'a> ThreadRun<'a> {
         let mut races = checks.iter().filter(|check| is_race(check));
         complete_protections(
             &mut self.shared_objects,
-            races.all(|check| is_proof(&self.settled[&check.id])),
+            races.all(|check| self.settled[&check.id].is_proof()),
         );
         result.facts.publish(Arc::new(self.shared_objects));
         result.searches.push(report);
@@ -413,12 +454,4 @@ fn describe_input(program: &Program, edge: cfa::EdgeId) -> String {
     } else {
         format!("the input at {}", program.location(module.graph.edges[edge.index()].span))
     }
-}
-
-fn is_proof(outcome: &Outcome) -> bool {
-    *outcome.verdict() == Verdict::True
-}
-
-fn is_violation(outcome: &Outcome) -> bool {
-    matches!(outcome.verdict(), Verdict::False(_))
 }

@@ -7,12 +7,16 @@ use cfa::IntTy;
 use numeric::Interval;
 
 use crate::locks::Lock;
+use crate::objects::Renaming;
+use crate::relations::Scalar;
 use crate::value::{Offsets, ThreadName, Value, Widening};
 
 /// What the bytes of an object are before they are written.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Default, Debug)]
 pub(crate) enum Initial {
+    /// None, since they are in another block.
     #[default]
+    Nothing,
     Zero,
     /// Any, and no pointers.
     Uninitialised,
@@ -26,7 +30,9 @@ pub(crate) struct Quiet {
     /// The locks that it has held all that time.
     pub(crate) locks: BTreeSet<Lock>,
     /// The threads that had ended before.
-    pub(crate) joined: BTreeSet<ThreadName>,
+    pub(crate) ended: BTreeSet<ThreadName>,
+    /// The latches that it was after.
+    pub(crate) after: BTreeSet<Scalar>,
 }
 
 /// The value that a thread has last read from one location, or written to it.
@@ -35,15 +41,28 @@ pub(crate) struct Cell {
     pub(crate) width: i128,
     pub(crate) value: Value,
     pub(crate) quiet: Quiet,
+    /// Whether the write of that value happens before.
+    pub(crate) is_acquired: bool,
 }
 
 impl Cell {
+    pub(crate) fn new(width: i128, value: &Value, is_acquired: bool) -> Self {
+        Self { width, value: value.stored(), quiet: Quiet::default(), is_acquired }
+    }
+
     pub(crate) fn combine(&self, other: &Self, widening: Widening<'_>) -> Self {
         let quiet = Quiet {
             locks: &self.quiet.locks & &other.quiet.locks,
-            joined: &self.quiet.joined & &other.quiet.joined,
+            ended: &self.quiet.ended & &other.quiet.ended,
+            after: &self.quiet.after & &other.quiet.after,
         };
-        Self { width: self.width, value: self.value.combine(&other.value, widening), quiet }
+        let is_acquired = self.is_acquired && other.is_acquired;
+        Self {
+            width: self.width,
+            value: self.value.combine(&other.value, widening),
+            quiet,
+            is_acquired,
+        }
     }
 }
 
@@ -69,7 +88,8 @@ impl WeakWrites {
             offsets.window.map_or(0, |it| it.stride),
         ];
         let group = self.groups.entry(key).or_insert_with(|| (offsets, value.clone()));
-        *group = (group.0.combine(offsets, widening), group.1.combine(value, widening));
+        // The offsets come from pointers that are widened themselves.
+        *group = (group.0.combine(offsets, Widening::NONE), group.1.combine(value, widening));
     }
 
     pub(crate) fn add_all(&mut self, other: &Self, widening: Widening<'_>) {
@@ -87,7 +107,7 @@ pub(crate) struct Reading {
     ty: IntTy,
     value: Value,
     /// Whether it may combine the bytes of several writes.
-    is_mixed: bool,
+    pub(crate) is_mixed: bool,
 }
 
 impl Reading {
@@ -105,19 +125,24 @@ impl Reading {
         self.value = self.value.combine(&Value { numbers, ..value.clone() }, Widening::NONE);
     }
 
-    /// Adds a write, if it may overlap.
-    pub(crate) fn add(&mut self, offsets: Offsets, width: i128, value: &Value) {
-        let Some(distances) = self.offsets.overlap(self.width(), offsets, width) else { return };
-        if width == self.width() && distances == Interval::constant(0) {
+    /// Adds a write if it may overlap, and returns whether it may.
+    pub(crate) fn add(&mut self, offsets: Offsets, width: i128, value: &Value) -> bool {
+        let Some(distances) = self.offsets.overlap(self.width(), offsets, width) else {
+            return false;
+        };
+        let is_covered = distances.leq(Interval::new(0, width - self.width()));
+        if is_covered && (width == self.width() || value.is_zero()) {
             self.add_whole(value);
         } else {
             self.is_mixed = true;
             self.value = self.value.combine(value, Widening::NONE);
         }
+        true
     }
 
-    pub(crate) fn add_all(&mut self, writes: &WeakWrites) {
-        writes.iter().for_each(|(offsets, width, value)| self.add(offsets, width, value));
+    /// The same for several writes.
+    pub(crate) fn add_all(&mut self, writes: &WeakWrites) -> bool {
+        writes.iter().filter(|&(offsets, width, value)| self.add(offsets, width, value)).count() > 0
     }
 
     pub(crate) fn finish(self) -> Value {
@@ -136,7 +161,7 @@ pub(crate) struct Block {
     /// Disjoint locations, by their offsets. They take precedence over the above.
     pub(crate) cells: BTreeMap<i128, Cell>,
     pub(crate) may_be_dead: bool,
-    /// Whether the thread or its creator has created the object. A state without a block for it then has
+    /// Whether the block goes back to the creation of the object. A state without a block for it then has
     /// no pointer to it either; otherwise, it has merely not used it.
     pub(crate) is_own: bool,
 }
@@ -147,11 +172,14 @@ impl Block {
         self.cells.get(&offsets.range.as_constant()?).filter(|cell| cell.width == width)
     }
 
-    pub(crate) fn read(&self, reading: &mut Reading) {
+    /// Adds what it may hold at the place of a load. Returns whether that is one of its cells.
+    pub(crate) fn read(&self, reading: &mut Reading) -> bool {
         if let Some(cell) = self.cell(reading.offsets, reading.width()) {
-            return reading.add_whole(&cell.value);
+            reading.add_whole(&cell.value);
+            return true;
         }
         reading.add_whole(&match self.initial {
+            Initial::Nothing => Value::default(),
             Initial::Zero => Value::constant(0),
             initial => Value::any(reading.ty, initial == Initial::Opaque),
         });
@@ -159,6 +187,18 @@ impl Block {
         for (&offset, cell) in &self.cells {
             reading.add(Offsets::exactly(offset), cell.width, &cell.value);
         }
+        false
+    }
+
+    /// Its contents, as another thread gets them.
+    pub(crate) fn without_history(&self) -> Self {
+        let cells = self.cells.iter().map(|(&at, it)| (at, Cell::new(it.width, &it.value, false)));
+        Self { cells: cells.collect(), is_own: false, ..self.clone() }
+    }
+
+    pub(crate) fn rename(&mut self, renaming: &Renaming) {
+        self.weak.groups.values_mut().for_each(|(_, value)| value.rename(renaming));
+        self.cells.values_mut().for_each(|cell| cell.value.rename(renaming));
     }
 
     /// Turns the cells that a range overlaps into weak writes.

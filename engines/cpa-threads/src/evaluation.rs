@@ -1,25 +1,33 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The values of expressions, and what a condition says about its variables.
 
-use cfa::{CmpOp, ExprId, ExprKind, IntTy, PointerExpr, VarId};
+use cfa::{BinOp, CmpOp, ExprId, ExprKind, IntTy, PointerExpr, VarId};
 use numeric::{Congruence, Interval};
 
-use crate::Creation;
+use crate::objects::Creation;
+use crate::relations::{Linear, Meaning, Term};
+use crate::state::Location;
 use crate::transfer::Transfer;
-use crate::value::{Anchor, ObjectName, Offsets, Root, ThreadName, Value, Widening};
+use crate::value::{
+    self, Anchor, ObjectName, Offsets, Root, ThreadName, Value, Widening, spread_of,
+};
 
 impl Transfer<'_, '_> {
-    pub(crate) fn variable(&self, var: VarId) -> Value {
+    pub(crate) fn variable(&mut self, var: VarId) -> Value {
         let ty = self.module.vars[var.index()].ty;
-        let Some(mut value) = self.state.variables.get(&var).cloned() else {
-            return Value::any(ty, true);
-        };
+        let mut value = self.state.variables.entry(var).or_insert(Value::any(ty, true)).clone();
         value.numbers = value.numbers.and_then(|it| it.meet(Interval::of_type(ty)).non_empty());
         if !value.targets.is_empty() {
             let anchor = Anchor { root: Root::Variable(var), index: None };
             value.anchors.push((anchor, Interval::constant(0)));
         }
-        value
+        let (relations, term) = (&mut self.state.relations, Term::Variable(var));
+        if value.targets.is_empty()
+            && relations.value(term).is_none_or(|it| it.meaning == Meaning::Number)
+        {
+            relations.note(term, value.range(ty));
+        }
+        Value { linear: relations.value(term), ..value }
     }
 
     /// The numbers that an expression may be.
@@ -29,29 +37,33 @@ impl Transfer<'_, '_> {
 
     pub(crate) fn eval(&mut self, id: ExprId) -> Value {
         let (exprs, expr) = (&self.module.exprs, self.module.exprs.get(id));
+        if let Some((_, truth)) = self.decided.filter(|&(condition, _)| condition == id) {
+            return Value::of_truth(Some(truth));
+        }
         match expr.kind {
             ExprKind::Const(number) => Value::constant(number),
             ExprKind::Var(var) => self.variable(var),
             ExprKind::Pointer(pointer) => self.eval_pointer(pointer, expr.ty),
             ExprKind::Cast(operand) => {
                 let (value, from) = (self.eval(operand), exprs.ty(operand));
+                let linear = value.as_number().filter(|_| value.range(from).fits(expr.ty));
                 if from.bits == expr.ty.bits {
-                    return Value { numbers: value.numbers.map(|it| it.wrap(expr.ty)), ..value };
+                    let linear = value.linear.filter(|it| it.meaning != Meaning::Number).or(linear);
+                    return Value {
+                        numbers: value.numbers.map(|it| it.wrap(expr.ty)),
+                        linear,
+                        ..value
+                    };
                 }
                 let number = Value::number(value.range(from).wrap(expr.ty));
-                Value { is_opaque: value.may_be_address(), ..number }
+                Value { is_opaque: value.may_be_address(), linear, ..number }
             }
             ExprKind::Unary(op, operand) => {
                 let value = self.eval(operand);
                 let number = Value::number(value.range(expr.ty).unary(op, expr.ty));
                 Value { is_opaque: value.may_be_address(), ..number }
             }
-            ExprKind::Binary(op, left, right) => {
-                let (ty, one, other) = (exprs.ty(left), self.eval(left), self.eval(right));
-                let result = one.range(ty).binary(op, ty, other.range(exprs.ty(right)));
-                let number = Value::number(result.unwrap_or(Interval::of_type(expr.ty)));
-                Value { is_opaque: one.may_be_address() || other.may_be_address(), ..number }
-            }
+            ExprKind::Binary(op, left, right) => self.binary(op, left, right),
             ExprKind::Cmp(op, left, right) => Value::of_truth(self.compare(op, left, right)),
             ExprKind::Not(operand) => Value::of_truth(self.eval(operand).truth().map(|it| !it)),
             ExprKind::And(left, right) | ExprKind::Or(left, right) => {
@@ -72,10 +84,34 @@ impl Transfer<'_, '_> {
         }
     }
 
+    fn binary(&mut self, op: BinOp, left: ExprId, right: ExprId) -> Value {
+        let (ty, one, other) = (self.module.exprs.ty(left), self.eval(left), self.eval(right));
+        let ranges = [one.range(ty), other.range(self.module.exprs.ty(right))];
+        let is_opaque = one.may_be_address() || other.may_be_address();
+        let Ok(mut exact) = ranges[0].binary_unwrapped(op, ty, ranges[1]) else {
+            return Value::any(ty, is_opaque);
+        };
+        if op == BinOp::Sub {
+            exact = exact.meet(self.distance(&one, &other)).non_empty().unwrap_or(exact);
+        }
+        if !exact.fits(ty) {
+            let wrapped = ranges[0].binary(op, ty, ranges[1]).unwrap_or(Interval::of_type(ty));
+            return Value { is_opaque, ..Value::number(wrapped) };
+        }
+        let linear = linear_result(op, [one.as_number(), other.as_number()], ranges);
+        Value { is_opaque, linear, ..Value::number(exact) }
+    }
+
+    /// The values of `one - other`, as far as the relations tell.
+    fn distance(&self, one: &Value, other: &Value) -> Interval {
+        let both = one.as_number().zip(other.as_number());
+        both.map_or(Interval::TOP, |(one, other)| self.state.relations.distance(one, other))
+    }
+
     fn eval_pointer(&mut self, pointer: PointerExpr, ty: IntTy) -> Value {
         match pointer {
             PointerExpr::Address(object, offset) => {
-                let name = self.domain.declared(self.state.thread, object);
+                let name = self.domain.declared(object);
                 let anchor = Anchor { root: Root::Object(object), index: None };
                 let anchors = vec![(anchor, Interval::constant(offset.into()))];
                 Value { anchors, ..Value::pointer(name, offset.into()) }
@@ -90,10 +126,17 @@ impl Transfer<'_, '_> {
     }
 
     fn displaced(&mut self, base: ExprId, index: ExprId, scale: i64, ty: IntTy) -> Value {
-        let signed = IntTy { signed: true, ..self.module.exprs.ty(index) };
-        let (mut value, elements) = (self.eval(base), self.range(index).wrap(signed));
+        let (mut value, subscript, index_type) =
+            (self.eval(base), self.eval(index), self.module.exprs.ty(index));
+        let elements = subscript.range(index_type).wrap(IntTy { signed: true, ..index_type });
         let bytes = elements * Interval::constant(scale.into());
         let class = Offsets::within(elements).class * Congruence::constant(scale.into());
+        let by_index = subscript.as_number().filter(|_| subscript.range(index_type) == elements);
+        let starts = value.targets.values().map(|offsets| offsets.range).reduce(Interval::join);
+        let by_index = by_index.zip(starts).and_then(|(index, starts)| {
+            Some(Linear { meaning: Meaning::Offset, ..index.times(scale.into())?.plus(starts) })
+        });
+        let linear = value.linear_as(Meaning::Offset).map(|base| base.plus(bytes)).or(by_index);
         for offsets in value.targets.values_mut() {
             *offsets = offsets.moved(Offsets { range: bytes, class, window: None });
         }
@@ -102,11 +145,11 @@ impl Transfer<'_, '_> {
             if anchor.index.is_none() && !self.module.exprs.is_constant(index) {
                 subscripted.push((Anchor { index: Some((index, scale)), ..*anchor }, *distance));
             }
-            *distance = *distance + bytes;
+            *distance = value::displaced(*distance, bytes);
         }
         value.anchors.extend(subscripted);
         value.numbers = value.numbers.map(|numbers| (numbers + bytes).wrap(ty));
-        Value { thread: None, ..value }
+        Value { thread: None, linear, ..value }
     }
 
     /// The offsets of two pointers, if they point into the same object for certain.
@@ -131,11 +174,13 @@ impl Transfer<'_, '_> {
         {
             return Some(op == CmpOp::Ne);
         }
-        one.range(ty).compare(op, other.range(ty))
+        let by_ranges = one.range(ty).compare(op, other.range(ty));
+        by_ranges.or_else(|| self.distance(&one, &other).compare(op, Interval::constant(0)))
     }
 
     fn is_function(&self, object: ObjectName) -> bool {
-        matches!(self.domain.objects[object.index()], (None, Creation::Declared(id)) if self.module.objects[id.index()].size == 0)
+        self.domain.is_shared(object)
+            && matches!(self.domain.creation(object), Creation::Declared(id) if self.module.objects[id.index()].size == 0)
     }
 
     /// Keeps the executions in which a variable is a function, or is not. Returns whether the operands of the
@@ -156,33 +201,39 @@ impl Transfer<'_, '_> {
         value.targets.retain(|&object, _| (object == function) == is_equal);
         value.numbers =
             value.numbers.filter(|numbers| !is_equal || *numbers != Interval::constant(0));
-        (!value.is_empty()).then(|| self.refine(*var, value))?;
+        (!value.is_empty()).then(|| self.refine(*var, value))??;
         Some(true)
     }
 
     /// Keeps the executions in which a condition has a truth value; `None` if there is none.
     pub(crate) fn assume(&mut self, cond: ExprId, truth: bool) -> Option<()> {
+        self.constrain(cond, truth)?;
+        self.end_joined_families();
+        self.reduce()
+    }
+
+    fn constrain(&mut self, cond: ExprId, truth: bool) -> Option<()> {
         if self.eval(cond).truth() == Some(!truth) {
             return None;
         }
         match self.module.exprs.get(cond).kind {
-            ExprKind::Not(operand) => self.assume(operand, !truth),
+            ExprKind::Not(operand) => self.constrain(operand, !truth),
             ExprKind::And(left, right) if truth => {
-                self.assume(left, true).and(self.assume(right, true))
+                self.constrain(left, true).and(self.constrain(right, true))
             }
             ExprKind::Or(left, right) if !truth => {
-                self.assume(left, false).and(self.assume(right, false))
+                self.constrain(left, false).and(self.constrain(right, false))
             }
             ExprKind::Cast(operand)
                 if self.module.exprs.ty(operand).bits <= self.module.exprs.ty(cond).bits =>
             {
-                self.assume(operand, truth)
+                self.constrain(operand, truth)
             }
             ExprKind::Cmp(op, left, right) => {
                 let (op, left, right) = op.holding(left, right, truth);
                 for (one, other) in [(left, right), (right, left)] {
                     if matches!(op, CmpOp::Eq | CmpOp::Ne) && self.eval(other).is_zero() {
-                        return self.assume(one, op == CmpOp::Ne);
+                        self.constrain(one, op == CmpOp::Ne)?;
                     }
                 }
                 if matches!(op, CmpOp::Eq | CmpOp::Ne)
@@ -191,10 +242,7 @@ impl Transfer<'_, '_> {
                 {
                     return Some(());
                 }
-                let (one, other) = self.range(left).assume(op, self.range(right))?;
-                self.restrict(left, one);
-                self.restrict(right, other);
-                Some(())
+                self.constrain_numbers(op, left, right)
             }
             ExprKind::Var(var) => {
                 let mut value = self.variable(var);
@@ -203,38 +251,109 @@ impl Transfer<'_, '_> {
                     value.numbers =
                         value.numbers.and_then(|it| Some(it.assume(CmpOp::Ne, zero)?.0));
                 } else {
-                    value = Value::number(zero);
+                    value = Value { linear: value.as_number(), ..Value::number(zero) };
                 }
-                self.refine(var, value);
-                Some(())
+                self.refine(var, value)
             }
             _ => Some(()),
         }
     }
 
-    /// Notes that an expression lies in a range, if it is a number in a variable.
-    fn restrict(&mut self, id: ExprId, range: Interval) {
+    fn constrain_numbers(&mut self, op: CmpOp, left: ExprId, right: ExprId) -> Option<()> {
+        let (ty, values) = (self.module.exprs.ty(left), [self.eval(left), self.eval(right)]);
+        if let Some((one, other)) = values[0].as_number().zip(values[1].as_number()) {
+            let known =
+                if op == CmpOp::Ne { self.distance(&values[0], &values[1]) } else { Interval::TOP };
+            let (distances, _) = known.assume(op, Interval::constant(0))?;
+            self.state.relations.constrain(one, other, distances)?;
+        }
+        let (one, other) = values[0].range(ty).assume(op, values[1].range(ty))?;
+        self.restrict(left, one)?;
+        self.restrict(right, other)
+    }
+
+    /// Notes that an expression lies in a range, if it is a number that depends on one variable.
+    fn restrict(&mut self, id: ExprId, range: Interval) -> Option<()> {
+        let value = self.eval(id);
         match self.module.exprs.get(id).kind {
             ExprKind::Cast(operand) if self.range(operand).fits(self.module.exprs.ty(id)) => {
-                self.restrict(operand, range);
+                self.restrict(operand, range)
             }
-            ExprKind::Var(var) => {
-                let value = self.variable(var);
-                if let Some(numbers) = value.numbers.and_then(|it| it.meet(range).non_empty()) {
-                    self.refine(var, Value { numbers: Some(numbers), ..value });
-                }
-            }
-            _ => {}
+            ExprKind::Var(var) => match value.numbers.and_then(|it| it.meet(range).non_empty()) {
+                Some(numbers) => self.refine(var, Value { numbers: Some(numbers), ..value }),
+                None => Some(()),
+            },
+            _ => value.as_number().map_or(Some(()), |it| self.state.relations.restrict(it, range)),
         }
     }
 
     /// Replaces the value of a variable by a subset, also in the cell that it has been loaded from.
-    fn refine(&mut self, var: VarId, mut value: Value) {
+    fn refine(&mut self, var: VarId, mut value: Value) -> Option<()> {
         value.anchors.retain(|(anchor, _)| anchor.root != Root::Variable(var));
-        let source = self.state.sources.get(&var).copied();
-        if let Some(cell) = source.and_then(|location| self.state.cell_mut(location)) {
-            cell.value = value.without_anchors();
+        if let Some((linear, numbers)) = value.as_number().zip(value.numbers) {
+            self.state.relations.restrict(linear, numbers)?;
         }
-        self.state.variables.insert(var, value);
+        if let Some(&source) = self.state.sources.get(&var) {
+            self.refine_cell(source, value.stored());
+        }
+        self.state.variables.insert(var, Value { linear: None, ..value });
+        Some(())
+    }
+
+    fn refine_cell(&mut self, location: Location, value: Value) {
+        if let Some(cell) = self.state.cell_mut(location) {
+            self.has_new_orders |= cell.value.truth() != value.truth();
+            cell.value = value;
+        }
+    }
+
+    /// Narrows the variables and cells by the relations; `None` if no value is left for one.
+    pub(crate) fn reduce(&mut self) -> Option<()> {
+        for (Linear { meaning, term, .. }, range) in Vec::from_iter(self.state.relations.values()) {
+            match term {
+                Term::Variable(var) => {
+                    if let Some(value) = self.state.variables.get_mut(&var) {
+                        *value = value.within(meaning, range, self.module.vars[var.index()].ty)?;
+                    }
+                }
+                Term::Cell(scalar) => {
+                    let block = self.block(scalar.object);
+                    let Some(cell) = block.cell(Offsets::exactly(scalar.offset), scalar.width())
+                    else {
+                        continue;
+                    };
+                    let value = cell.value.within(meaning, range, scalar.ty)?;
+                    if value != cell.value {
+                        self.refine_cell(Location::Fixed(scalar.object, scalar.offset), value);
+                    }
+                }
+                _ => {}
+            }
+        }
+        Some(())
+    }
+}
+
+/// How the result of an operation that does not wrap around depends on a term, given that and the range of each operand.
+fn linear_result(
+    op: BinOp,
+    [one, other]: [Option<Linear>; 2],
+    ranges: [Interval; 2],
+) -> Option<Linear> {
+    let [left, right] = ranges;
+    let is_left_wider = spread_of(left) >= spread_of(right);
+    match op {
+        BinOp::Add if one.is_some() && (other.is_none() || is_left_wider) => Some(one?.plus(right)),
+        BinOp::Add => Some(other?.plus(left)),
+        BinOp::Sub => Some(one?.plus(-right)),
+        BinOp::Mul if one.is_some() && (other.is_none() || is_left_wider) => {
+            one?.times(right.as_constant()?)
+        }
+        BinOp::Mul => other?.times(left.as_constant()?),
+        BinOp::Shl => one?.times(1 << right.as_constant().filter(|it| (0..32).contains(it))?),
+        BinOp::Rem if left.low >= 0 && right.low > 0 => {
+            Some(other?.plus(Interval::new(-right.high, -1)))
+        }
+        _ => None,
     }
 }

@@ -25,28 +25,42 @@
 //! Each thread is analysed as sequential code, where it is created, from the state of its creator. A state is
 //! that thread's own view of memory. What a thread writes to shared memory extends a flow-insensitive unknown,
 //! which each read of another thread joins to its own view; the iterator repeats the analysis until those are
-//! stable. Locks and joins hide some of the writes. This follows Miné, *Static Analysis of Run-Time Errors in
+//! stable. Locks, joins and flags hide some of the writes. This follows Miné, *Static Analysis of Run-Time Errors in
 //! Embedded Real-Time Parallel C Programs*, 2012, sections 3 and 4, and holds for weak memory models too.
 //! `SOUNDNESS.md` has the argument.
 //!
-//! The domain gives up on recursion, on threads that create threads, on handlers, on unsupported constructs, on
-//! joins that may be invalid, and on accesses through pointers that it has lost.
+//! The domain gives up on recursion, on threads that create threads, on handlers, on unsupported constructs,
+//! and on accesses through pointers that it has lost.
 //!
 //! | Module | Role |
 //! |---|---|
-//! | `value`, `block` | intervals and pointers; the contents of one object |
+//! | `value`, `block`, `relations` | intervals and pointers; the contents of one object; bounds on differences |
 //! | `state`, `locks` | the view of one thread; the locks that it holds, and what they protect |
 //! | `unknowns` | what threads know of each other |
-//! | `evaluation`, `memory`, `transfer` | expressions; accesses with their interference and races; steps |
-//! | `primitives` | threads, locks, and the proof that none waits for ever |
+//! | `transfer`, `cases`, `evaluation` | steps; states that are divided before one; expressions |
+//! | `memory`, `ranges`, `races` | loads and stores with their interference; copies and fills; accesses that conflict |
+//! | `objects` | private and shared objects |
+//! | `primitives`, `families` | threads, locks, and the proof that none waits for ever; joins and slots |
+//! | `hints` | guesses for [a second pass](ThreadDomain::refined), which has the next three |
+//! | `invariants`, `latches`, `spin_locks` | relations under a lock; flags that are set once; locks that the program builds |
 //! | `sharing` | what protects each shared object, for reports |
 
 mod block;
+mod cases;
 mod evaluation;
+mod families;
+mod hints;
+mod invariants;
+mod latches;
 mod locks;
 mod memory;
+mod objects;
 mod primitives;
+mod races;
+mod ranges;
+mod relations;
 mod sharing;
+mod spin_locks;
 mod state;
 mod transfer;
 mod unknowns;
@@ -56,34 +70,31 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use cfa::{
-    AllocKind, Category, Derivation, EdgeId, ExprKind, Fault, FuncId, ObjectId, Program, Scope,
-    Span, Step, VarId,
+    Derivation, EdgeId, ExprKind, Fault, FuncId, ObjectId, Program, Scope, Span, Step, VarId,
 };
 use cfa_analysis::CallGraph;
 use cpa_core::PartitionKey;
 use cpa_core::domain::{Cfg, Domain, Env, Level, Passes, Setting, Simple};
+use numeric::Interval;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use self::block::Block;
+use self::hints::Hints;
+use self::objects::{Creation, Sharing};
+use self::relations::Term;
 use self::sharing::Discipline;
 pub use self::sharing::SharedObject;
 pub use self::state::State;
 use self::transfer::Transfer;
-use self::value::{ObjectName, ThreadName, Widening};
-
-/// What an [`ObjectName`] stands for, within the thread that creates it.
-#[derive(Clone, PartialEq, Eq, Hash, Debug)]
-enum Creation {
-    Declared(ObjectId),
-    /// The allocation on the last of these edges, within the calls on the others.
-    Allocated(Vec<EdgeId>, AllocKind),
-}
+use self::value::{ObjectName, ThreadName, Value, Widening};
 
 /// The domain for the module of one program.
+#[derive(Clone)]
 pub struct ThreadDomain {
     cfg: Cfg,
     ir: Arc<Derivation>,
-    calls: CallGraph,
+    calls: Arc<CallGraph>,
+    checks_races: bool,
     is_synchronising: Vec<bool>,
     startup: FxHashSet<usize>,
     thread_locals: BTreeSet<ObjectId>,
@@ -92,9 +103,12 @@ pub struct ThreadDomain {
     thresholds: Arc<[i128]>,
     /// The threads, by the calls that create them.
     threads: FxHashMap<Vec<EdgeId>, ThreadName>,
-    /// The objects by their names, each with the thread that creates it; none for a static object.
-    objects: Vec<(Option<ThreadName>, Creation)>,
-    names: FxHashMap<(Option<ThreadName>, Creation), ObjectName>,
+    /// The objects by their names.
+    objects: Vec<(Creation, Sharing)>,
+    names: FxHashMap<(Creation, Sharing), ObjectName>,
+    /// What the passes try, and what they guess meanwhile.
+    hints: Hints,
+    guesses: Hints,
     obstacle: Option<(cfa::Construct, Span)>,
     /// Those of all pairs of accesses to each object.
     disciplines: FxHashMap<ObjectName, BTreeSet<Discipline>>,
@@ -106,29 +120,35 @@ impl ThreadDomain {
         self.obstacle.as_ref()
     }
 
-    fn name(&mut self, owner: Option<ThreadName>, creation: Creation) -> ObjectName {
-        *self.names.entry((owner, creation)).or_insert_with_key(|key| {
-            self.objects.push(key.clone());
-            ObjectName::new(self.objects.len() - 1)
-        })
+    /// A domain that tries the invariants of locks, the latches and the spin locks that this one has guessed. It
+    /// needs unknowns of its own.
+    #[must_use]
+    pub fn refined(&self) -> Self {
+        Self { hints: self.guesses.clone(), ..self.clone() }
     }
 
-    /// A declared object as a thread sees it.
-    fn declared(&mut self, thread: ThreadName, object: ObjectId) -> ObjectName {
-        let is_static = self.ir.module.objects[object.index()].scope == Scope::Global
-            && !self.thread_locals.contains(&object);
-        self.name((!is_static).then_some(thread), Creation::Declared(object))
+    /// Whether that would try anything that this one has not.
+    pub fn has_new_guesses(&self) -> bool {
+        self.guesses != self.hints
     }
 }
 
-/// The constants that the module compares with, and their neighbours, in ascending order.
+/// A loop is widened so often to the constants of the program, and then to the limits of types.
+const FINE_WIDENINGS: u32 = 3;
+const LIMITS: [i128; 7] =
+    [i32::MIN as i128, -1, 0, 1, i32::MAX as i128, u32::MAX as i128, i64::MAX as i128];
+
+/// The constants that the user's code compares with and their neighbours, and the [`LIMITS`], in ascending order.
 fn thresholds(module: &cfa::Module) -> Arc<[i128]> {
-    let exprs = &module.exprs;
-    let comparisons = exprs.ids().filter(|&id| matches!(exprs.get(id).kind, ExprKind::Cmp(..)));
+    let (exprs, edges) = (&module.exprs, module.reachable_edges().into_iter());
+    let users = edges.filter(|&at| !module.is_model(module.func_of(at)));
+    let operands = users.flat_map(|at| module.graph.edges[at].op.operands());
+    let all = cfa::reachable(operands, |id| exprs.operands(id)).into_iter();
+    let comparisons = all.filter(|&id| matches!(exprs.get(id).kind, ExprKind::Cmp(..)));
     let constants =
         comparisons.flat_map(|id| exprs.operands(id)).filter_map(|id| exprs.as_const(id));
-    let all = constants.chain([0]).flat_map(|constant| [constant - 1, constant, constant + 1]);
-    BTreeSet::from_iter(all).into_iter().collect()
+    let near = constants.flat_map(|constant| [constant - 1, constant, constant + 1]);
+    BTreeSet::from_iter(near.chain(LIMITS)).into_iter().collect()
 }
 
 impl Domain for ThreadDomain {
@@ -152,45 +172,68 @@ impl Domain for ThreadDomain {
 
     fn post(&mut self, env: &mut Env<'_>, state: State, step: Step, next: &mut Vec<State>) {
         let ir = Arc::clone(&self.ir);
-        let mut transfer =
-            Transfer { domain: self, module: &ir.module, env, edge: step.edge(), state };
-        if transfer.step(step).is_some() {
-            next.push(transfer.state);
+        let mut transfer = Transfer {
+            domain: self,
+            module: &ir.module,
+            env,
+            edge: step.edge(),
+            state,
+            decided: None,
+            atomic: None,
+            has_new_orders: false,
+        };
+        let cases = transfer.cases(step);
+        if cases.is_empty() {
+            return next.extend(transfer.step(step).map(|()| transfer.state));
+        }
+        let whole = std::mem::take(&mut transfer.state);
+        for case in cases {
+            (transfer.state, transfer.decided) = (whole.clone(), None);
+            if transfer.enter_case(case).and_then(|()| transfer.step(step)).is_some() {
+                next.push(std::mem::take(&mut transfer.state));
+            }
         }
     }
 
     fn leq(&mut self, lesser: &State, greater: &State) -> bool {
-        greater.combine(lesser, Widening::NONE) == *greater
+        greater.includes(lesser)
     }
 
     fn join(&mut self, one: State, other: State) -> State {
         one.combine(&other, Widening::NONE)
     }
 
-    fn widen(&mut self, old: State, new: State, _earlier: u32) -> State {
-        old.combine(&new, Widening::to(&self.thresholds))
+    fn widen(&mut self, old: State, new: State, earlier: u32) -> State {
+        let thresholds = if earlier < FINE_WIDENINGS { &*self.thresholds } else { &LIMITS };
+        old.combine(&new, Widening::to(thresholds))
     }
 
     fn key(&self, state: &State, level: Level) -> PartitionKey {
-        let is_result = |var: &VarId| level <= Level::Results && self.cfg.var(*var).temporary;
-        let results = state.variables.iter().filter(|(var, _)| is_result(var));
-        let results = results.filter_map(|(var, value)| Some((var, value.truth()?)));
-        PartitionKey::of((Vec::from_iter(state.locks.held.keys()), Vec::from_iter(results)))
+        let is_told_apart = |&(&var, value): &(&VarId, &Value)| match level {
+            Level::Flags => {
+                value.numbers.is_none_or(|it| it.leq(Interval::BOOL)) || self.cfg.var(var).temporary
+            }
+            Level::Results => self.cfg.var(var).temporary,
+            Level::Modes => false,
+        };
+        let truths = state.variables.iter().filter(is_told_apart);
+        let truths = Vec::from_iter(truths.filter_map(|(var, value)| Some((var, value.truth()?))));
+        let values = state.divided.iter().map(|&var| state.relations.range(Term::Variable(var)));
+        let locks = Vec::from_iter(state.locks.held.keys());
+        PartitionKey::of((locks, &state.running, Vec::from_iter(values), truths))
     }
 
     fn forget_dead(&self, state: &mut State, func: FuncId, live: &[VarId]) {
-        let is_kept = |var: &VarId| {
+        state.retain_variables(|var| {
             self.cfg.var(*var).scope != Scope::Local(func) || live.binary_search(var).is_ok()
-        };
-        state.variables.retain(|var, _| is_kept(var));
-        state.sources.retain(|var, _| is_kept(var));
+        });
     }
 }
 
 impl Simple for ThreadDomain {}
 
 impl Passes for ThreadDomain {
-    fn new(_program: &Arc<Program>, cfg: &Cfg) -> Option<Self> {
+    fn new(program: &Arc<Program>, cfg: &Cfg) -> Option<Self> {
         let Cfg::Module(ir) = cfg else { return None };
         let module = &ir.module;
         let reachable = module.reachable_edges().into_iter();
@@ -198,7 +241,8 @@ impl Passes for ThreadDomain {
         Some(Self {
             cfg: cfg.clone(),
             ir: Arc::clone(ir),
-            calls: CallGraph::from_operations(module.funcs.len(), operations),
+            calls: CallGraph::from_operations(module.funcs.len(), operations).into(),
+            checks_races: program.options.faults.contains(&Fault::DataRace),
             is_synchronising: module.synchronising_functions(),
             startup: module.startup_edges().into_iter().collect(),
             thread_locals: module.thread_local_objects(),
@@ -207,6 +251,8 @@ impl Passes for ThreadDomain {
             threads: FxHashMap::default(),
             objects: Vec::new(),
             names: FxHashMap::default(),
+            hints: Hints::default(),
+            guesses: Hints::default(),
             obstacle: None,
             disciplines: FxHashMap::default(),
         })
@@ -214,6 +260,7 @@ impl Passes for ThreadDomain {
 
     fn begin_pass(&mut self, _setting: Setting) {
         self.obstacle = None;
+        self.disciplines.clear();
     }
 
     fn is_exhausted(&self) -> bool {
@@ -225,9 +272,6 @@ impl Passes for ThreadDomain {
     }
 
     fn decides(&self, fault: Fault) -> bool {
-        !matches!(
-            fault.category(),
-            Category::Leaks | Category::Cleanup | Category::Uninitialized | Category::Termination
-        )
+        cfa::threads::is_checked(fault) && (fault != Fault::DataRace || self.checks_races)
     }
 }

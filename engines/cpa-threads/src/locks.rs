@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use cfa::EdgeId;
 use numeric::Interval;
 
-use crate::value::{Anchor, ObjectName, Value};
+use crate::value::{Anchor, ObjectName, Offsets, Value, Widening};
 
 /// One lock, as the thread that holds it names it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
@@ -15,8 +15,17 @@ pub(crate) enum Lock {
     Fixed(ObjectName, i128),
     /// The one at a distance in bytes from an anchor.
     Anchored(Anchor, i128),
+    /// The word at an offset, which the program itself uses as a lock.
+    Spinning(ObjectName, i128),
     /// The atomic sections of SV-COMP.
     Sections,
+}
+
+impl Lock {
+    /// Whether a thread that waits for it counts for a deadlock. One that spins can always go on.
+    pub(crate) fn blocks(&self) -> bool {
+        !matches!(self, Self::Spinning(..))
+    }
 }
 
 /// A lock as all threads name it, for the accesses to one object.
@@ -29,7 +38,7 @@ pub(crate) enum Guardian {
 }
 
 /// What is known about a lock that is held.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct Hold {
     /// How many times it has been taken.
     pub(crate) depth: u32,
@@ -40,6 +49,8 @@ pub(crate) struct Hold {
     /// Its offsets are `offset` plus a multiple of `stride`.
     pub(crate) stride: i128,
     pub(crate) offset: i128,
+    /// Where it may be.
+    pub(crate) places: BTreeMap<ObjectName, Offsets>,
     /// The call that has taken it.
     pub(crate) call: EdgeId,
 }
@@ -57,6 +68,10 @@ impl Protection {
         self.0.iter().find(excludes).map(|(&guardian, _)| guardian)
     }
 
+    pub(crate) fn has_exclusively(&self, lock: Lock) -> bool {
+        self.0.get(&Guardian::Lock(lock)) == Some(&false)
+    }
+
     /// Whether there is such a lock.
     pub(crate) fn excludes(&self, other: &Self) -> bool {
         self.in_common(other).is_some()
@@ -72,7 +87,7 @@ impl Protection {
 #[derive(Clone, PartialEq, Eq, Default, Debug)]
 pub(crate) struct Locks {
     pub(crate) held: BTreeMap<Lock, Hold>,
-    /// Whether the thread may hold others, or these more often.
+    /// Whether the thread may hold others that block, or these more often.
     pub(crate) may_hold_more: bool,
 }
 
@@ -98,7 +113,7 @@ impl Locks {
                     })
                 }
                 Lock::Fixed(own, _) => own == object,
-                Lock::Sections => false,
+                Lock::Spinning(..) | Lock::Sections => false,
             };
             guardians.extend(is_in_element.then_some((in_element, hold.is_shared)));
             if !matches!(lock, Lock::Anchored(..)) {
@@ -113,23 +128,38 @@ impl Locks {
         self.held.values().next().map(|hold| hold.call)
     }
 
+    /// Those that may block other threads.
+    pub(crate) fn blocking(&self) -> impl Iterator<Item = Lock> {
+        self.held.keys().copied().filter(Lock::blocks)
+    }
+
     pub(crate) fn may_hold_any(&self) -> bool {
-        self.may_hold_more || !self.held.is_empty()
+        self.may_hold_more || self.blocking().next().is_some()
     }
 
     /// Forgets the locks that fail a test.
     pub(crate) fn retain(&mut self, is_kept: impl Fn(&Lock, &Hold) -> bool) {
-        let count = self.held.len();
+        let count = self.blocking().count();
         self.held.retain(|lock, hold| is_kept(lock, hold));
-        self.may_hold_more |= self.held.len() < count;
+        self.may_hold_more |= self.blocking().count() < count;
     }
 
     pub(crate) fn join(&self, other: &Self) -> Self {
         let mut joined = self.clone();
         joined.retain(|lock, hold| {
-            other.held.get(lock).is_some_and(|same| Hold { call: hold.call, ..*same } == *hold)
+            let is_alike = |same: &Hold| {
+                Hold { call: hold.call, places: hold.places.clone(), ..*same } == *hold
+            };
+            other.held.get(lock).is_some_and(is_alike)
         });
-        joined.may_hold_more |= other.may_hold_more || joined.held.len() < other.held.len();
+        for (lock, hold) in &mut joined.held {
+            for (&object, &offsets) in &other.held[lock].places {
+                let own = hold.places.entry(object).or_insert(offsets);
+                *own = own.combine(offsets, Widening::NONE);
+            }
+        }
+        joined.may_hold_more |=
+            other.may_hold_more || joined.blocking().count() < other.blocking().count();
         joined
     }
 }

@@ -1,116 +1,82 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Accesses to memory: their checks, what they see of other threads, and their races.
+//! Accesses to memory: their checks, what they see of other threads, and what those see of them.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use cfa::threads::AccessKind;
 use cfa::{AllocKind, Fault, IntTy};
 use cpa_core::domain::{Cause, Known};
 use numeric::Interval;
 
-use crate::Creation;
-use crate::block::{Block, Cell, Initial, Quiet, Reading, WeakWrites};
+use crate::block::{Cell, Quiet, Reading, WeakWrites};
 use crate::locks::Lock;
-use crate::sharing::Discipline;
+use crate::objects::{Creation, Sharing};
+use crate::relations::{Linear, Meaning, Scalar, Term};
 use crate::state::{Location, Unpublished};
 use crate::transfer::Transfer;
-use crate::unknowns::{
-    Access, AccessLog, Accesses, Allocation, Flag, Interference, Moment, Route, Writes,
-};
+use crate::unknowns::{Flag, Interference, Route, Widened, Write, Writes};
 use crate::value::{ObjectName, Offsets, ThreadName, Value, Widening};
 
+/// With so many terms in the relations, no further cell gets one.
+const MAX_TERMS: usize = 96;
+
+/// What a load may return.
+pub(crate) struct Observation {
+    pub(crate) value: Value,
+    /// Whether another thread may have written there since this one has last used the location.
+    is_disturbed: bool,
+    /// Whether it may combine the bytes of several writes.
+    pub(crate) is_mixed: bool,
+}
+
 impl Transfer<'_, '_> {
-    /// Whether several threads create an object of this name each.
-    pub(crate) fn has_repeated_owner(&mut self, object: ObjectName) -> bool {
-        let owner = self.domain.objects[object.index()].0;
-        owner.is_some_and(|owner| self.get(Flag::IsRepeated(owner)))
-    }
-
-    pub(crate) fn escapes(&mut self, object: ObjectName) -> bool {
-        self.domain.objects[object.index()].0.is_none() || self.get(Flag::Escapes(object))
-    }
-
-    /// Whether a thread may have pointers to several objects of this name.
-    pub(crate) fn is_summary(&mut self, object: ObjectName) -> bool {
-        self.get(Flag::IsSummary(object)) || self.has_repeated_owner(object) && self.escapes(object)
-    }
-
-    /// Notes that other threads may get a value.
-    pub(crate) fn let_escape(&mut self, value: &Value) {
-        value.targets.keys().for_each(|&object| self.set(Flag::Escapes(object)));
-    }
-
-    /// The size of an object in bytes.
-    pub(crate) fn size(&mut self, object: ObjectName) -> Interval {
-        match self.domain.objects[object.index()].1 {
-            Creation::Declared(id) => {
-                Interval::constant(self.module.objects[id.index()].size.into())
-            }
-            Creation::Allocated(..) => {
-                self.get(Allocation(object)).size.unwrap_or(Interval::NATURAL)
-            }
+    /// The writes of all threads to an object.
+    fn writes(&mut self, object: ObjectName) -> Writes {
+        if !self.domain.is_shared(object) {
+            return Writes::default();
         }
+        self.get(Interference(object)).value.unwrap_or_default()
     }
 
-    pub(crate) fn allocation_kind(&self, object: ObjectName) -> Option<AllocKind> {
-        match self.domain.objects[object.index()].1 {
-            Creation::Declared(_) => None,
-            Creation::Allocated(_, kind) => Some(kind),
+    /// Those that may touch so many bytes at a pointer.
+    pub(crate) fn writes_at(&mut self, pointer: &Value, width: i128) -> Vec<Write> {
+        let mut found = Vec::new();
+        for (&object, offsets) in &pointer.targets {
+            let touches = |(at, other_width, _)| offsets.overlap(width, at, other_width).is_some();
+            let all = self.writes(object);
+            found.extend(all.iter().filter(|it| it.1.iter().any(touches)).map(|it| it.0.clone()));
         }
+        found
     }
 
-    /// The thread's own view of an object.
-    pub(crate) fn block(&mut self, object: ObjectName) -> Arc<Block> {
-        if let Some(block) = self.state.memory.get(&object) {
-            return Arc::clone(block);
-        }
-        let initial = match self.domain.objects[object.index()].1 {
-            Creation::Declared(id) if self.module.objects[id.index()].table.is_some() => {
-                Initial::Uninitialised
-            }
-            Creation::Declared(_) => Initial::Opaque,
-            Creation::Allocated(..) => self.get(Allocation(object)).initial,
-        };
-        Arc::new(Block { initial, ..Block::default() })
+    /// The same for a number.
+    pub(crate) fn writes_to(&mut self, scalar: Scalar) -> Vec<Write> {
+        self.writes_at(&Value::pointer(scalar.object, scalar.offset), scalar.width())
     }
 
-    pub(crate) fn block_mut(&mut self, object: ObjectName) -> &mut Block {
-        let block = self.block(object);
-        Arc::make_mut(self.state.memory.entry(object).or_insert(block))
-    }
-
-    /// The writes to an object that the thread may see, each with the thread that makes it.
-    fn visible_writes(&mut self, object: ObjectName) -> Vec<(ThreadName, Route, WeakWrites)> {
-        if !self.escapes(object) {
-            return Vec::new();
-        }
-        let (moment, writes) = (Moment::of(&self.state), self.get(Interference(object)));
-        let is_repeated = self.get(Flag::IsRepeated(moment.thread));
-        let is_visible = |writer: &Moment, route: &Route| match route {
-            Route::Internal => true,
-            _ if writer.thread == moment.thread => is_repeated,
-            _ => moment.may_see(writer),
-        };
-        let visible = writes.all.iter().filter(|((writer, route), _)| is_visible(writer, route));
-        visible.map(|((writer, route), all)| (writer.thread, route.clone(), all.clone())).collect()
-    }
-
-    pub(crate) fn interfere(&mut self, object: ObjectName, route: Route, writes: WeakWrites) {
-        let all = Arc::new([((Moment::of(&self.state), route), writes)].into());
-        let thresholds = Arc::clone(&self.domain.thresholds);
-        self.env.globals.extend(Interference(object), &Writes { all, thresholds });
+    fn interfere(&mut self, object: ObjectName, route: Route, values: WeakWrites) {
+        let is_release = self.atomic.is_some_and(|atomic| atomic.order.releases());
+        let write = Write { moment: self.state.moment(), route, is_release };
+        let writes = Widened::of(Arc::new([(write, values)].into()), self.domain);
+        self.env.globals.extend(Interference(object), &writes);
     }
 
     pub(crate) fn may_be_dead(&mut self, object: ObjectName) -> bool {
+        let writes = self.writes(object);
         self.block(object).may_be_dead
-            || self.visible_writes(object).iter().any(|(_, route, _)| *route == Route::Deallocation)
+            || self.published_block(object).is_some_and(|block| block.may_be_dead)
+            || writes.keys().any(|it| it.route == Route::Deallocation && self.state.may_see(it))
     }
 
     /// Ends the lifetime of an object, or of one of that name.
     pub(crate) fn deallocate(&mut self, object: ObjectName) {
+        if self.domain.sharing(object) == Sharing::Private
+            && !self.state.memory.contains_key(&object)
+        {
+            return;
+        }
         self.block_mut(object).may_be_dead = true;
-        if self.state.is_concurrent() && self.escapes(object) {
+        if self.state.is_concurrent() && self.domain.is_shared(object) {
             self.interfere(object, Route::Deallocation, WeakWrites::default());
         }
     }
@@ -119,20 +85,39 @@ impl Transfer<'_, '_> {
         self.env.alarms.raise(fault, cause, Known::Nothing);
     }
 
-    /// Gives up if a pointer may point to any object.
+    /// Notes the use of a pointer, and gives up if it may point to any object.
     pub(crate) fn require_known(&mut self, pointer: &Value) -> Option<()> {
         if pointer.is_opaque {
-            self.give_up("a pointer whose object is not known")
-        } else {
-            Some(())
+            return self.give_up("a pointer whose object is not known");
         }
+        pointer.targets.keys().try_for_each(|&object| self.use_object(object))
+    }
+
+    /// How many bytes of an object follow those that end so many `bytes` after a pointer.
+    pub(crate) fn room_after(
+        &mut self,
+        pointer: &Value,
+        object: ObjectName,
+        bytes: &Value,
+    ) -> Interval {
+        let (offsets, count) =
+            (pointer.targets[&object].range, bytes.numbers.unwrap_or(Interval::NATURAL));
+        let mut room = self.size(object) - offsets - count;
+        if let Some(size) = self.state.relations.value(Term::Size(object)) {
+            let by_offset = pointer.linear_as(Meaning::Offset).map(|offset| offset.plus(count));
+            for end in by_offset.into_iter().chain(bytes.as_number().map(|it| it.plus(offsets))) {
+                room =
+                    room.meet(self.state.relations.distance(size, end)).non_empty().unwrap_or(room);
+            }
+        }
+        room
     }
 
     /// Checks an access of so many bytes. Returns the pointer of the executions in which it is valid.
     pub(crate) fn checked(
         &mut self,
         pointer: &Value,
-        bytes: Interval,
+        count: &Value,
         writes: bool,
     ) -> Option<Value> {
         self.require_known(pointer)?;
@@ -140,16 +125,17 @@ impl Transfer<'_, '_> {
             self.raise(Fault::NullDereference, Cause::Null);
             self.raise(Fault::InvalidPointer, Cause::Null);
         }
-        let mut valid = Value { anchors: pointer.anchors.clone(), ..Value::default() };
+        let bytes = count.numbers.unwrap_or(Interval::NATURAL);
+        let mut valid = Value { numbers: None, targets: Default::default(), ..pointer.clone() };
         for (&object, &offsets) in &pointer.targets {
             if self.may_be_dead(object) {
-                if self.allocation_kind(object).is_none() {
-                    return self.give_up("a thread-local object or stream that may have ended");
+                if self.domain.allocation_kind(object).is_none() {
+                    return self.give_up("a stream that may have been closed");
                 }
                 self.raise(Fault::UseAfterFree, Cause::Lifetime);
                 self.raise(Fault::UseAfterScope, Cause::Lifetime);
             }
-            let is_constant = match self.domain.objects[object.index()].1 {
+            let is_constant = match *self.domain.creation(object) {
                 Creation::Declared(id) => self.module.objects[id.index()].constant,
                 Creation::Allocated(_, kind) => kind == AllocKind::ReadOnly,
             };
@@ -157,7 +143,7 @@ impl Transfer<'_, '_> {
                 self.raise(Fault::WriteToConstant, Cause::Reachable);
             }
             let size = self.size(object);
-            if !offsets.range.leq(Interval::new(0, size.low - bytes.high)) {
+            if offsets.range.low < 0 || self.room_after(pointer, object, count).low < 0 {
                 let fault = if writes { Fault::OutOfBoundsWrite } else { Fault::OutOfBoundsRead };
                 let known = Known::Access { offset: offsets.range, bytes, size, object: None };
                 self.env.alarms.raise(fault, Cause::Range, known);
@@ -179,14 +165,35 @@ impl Transfer<'_, '_> {
         pointer.exact_anchor().map(|(anchor, distance)| Location::Anchored(anchor, distance))
     }
 
-    /// Whether the current edge belongs to the workings of a lock, and accesses an object that is shared.
-    fn is_internal(&mut self, pointer: &Value) -> bool {
-        self.domain.is_synchronising[self.module.func_of(self.edge.index()).index()]
-            && pointer.targets.keys().any(|&object| self.escapes(object))
+    pub(crate) fn may_be_shared(&self, pointer: &Value) -> bool {
+        pointer.targets.keys().any(|&object| self.domain.is_shared(object))
     }
 
-    /// What a load through a checked pointer may return, and the cell that then has that value.
-    pub(crate) fn read(&mut self, pointer: &Value, ty: IntTy) -> (Value, Option<Location>) {
+    /// Whether the current edge belongs to the workings of a lock or the like.
+    pub(crate) fn is_synchronising(&self) -> bool {
+        self.domain.is_synchronising[self.module.func_of(self.edge.index()).index()]
+    }
+
+    /// Whether it does, and accesses an object that is shared.
+    fn is_internal(&self, pointer: &Value) -> bool {
+        let op = &self.module.graph.edges[self.edge.index()].op;
+        // What a call of a primitive reads is the data of the program.
+        self.is_synchronising()
+            && !matches!(op, cfa::Op::Call { .. })
+            && self.may_be_shared(pointer)
+    }
+
+    /// Adds what an object holds, if no other thread has written to it since its publication.
+    pub(crate) fn add_own_view(&mut self, reading: &mut Reading, object: ObjectName) {
+        if !self.block(object).read(reading)
+            && let Some(published) = self.published_block(object)
+        {
+            published.read(reading);
+        }
+    }
+
+    /// What a load through a checked pointer may return. The state stays as it is.
+    pub(crate) fn observe(&mut self, pointer: &Value, ty: IntTy) -> Observation {
         let (width, location) = (i128::from(ty.bits / 8), self.location(pointer));
         let anchored = match location {
             Some(Location::Anchored(anchor, distance)) => {
@@ -195,45 +202,50 @@ impl Transfer<'_, '_> {
             _ => None,
         };
         let anchored = anchored.map(|(cell, _)| cell.clone()).filter(|cell| cell.width == width);
-        let mut value = Value::default();
+        let mut all = Observation { value: Value::default(), is_disturbed: false, is_mixed: false };
         for (&object, &offsets) in &pointer.targets {
             let (mut reading, block) = (Reading::new(offsets, ty), self.block(object));
             match &anchored {
                 Some(cell) => reading.add_whole(&cell.value),
-                None => block.read(&mut reading),
+                None => self.add_own_view(&mut reading, object),
             }
-            let quiet = anchored.as_ref().or(block.cell(offsets, width)).map(|cell| &cell.quiet);
-            self.add_interference(
-                &mut reading,
-                pointer,
-                object,
-                &quiet.cloned().unwrap_or_default(),
-            );
-            value = value.combine(&reading.finish(), Widening::NONE);
+            let cell = anchored.as_ref().or(block.cell(offsets, width));
+            let quiet = cell.map(|cell| cell.quiet.clone()).unwrap_or_default();
+            all.is_disturbed |= self.add_interference(&mut reading, pointer, object, &quiet);
+            if all.is_disturbed
+                && let Some(Location::Fixed(_, offset)) = location
+                && let Some(value) = self.received(Scalar { object, offset, ty })
+            {
+                reading = Reading::new(offsets, ty);
+                reading.add_whole(&value);
+            }
+            all.is_mixed |= reading.is_mixed;
+            all.value = all.value.combine(&reading.finish(), Widening::NONE);
         }
-        let location = location.filter(|_| !self.is_internal(pointer));
-        if let Some(location) = location {
-            self.set_cell(location, pointer, width, &value);
-        }
-        (value, location)
+        all
     }
 
-    /// Adds the writes of other threads that may have come since the thread has last used a location.
+    /// Adds the writes of other threads that may have come since the thread has last used a location. Returns whether
+    /// there is one.
     fn add_interference(
         &mut self,
         reading: &mut Reading,
         pointer: &Value,
         object: ObjectName,
         quiet: &Quiet,
-    ) {
-        let visible = self.visible_writes(object);
+    ) -> bool {
+        let (writes, moment) = (self.writes(object), self.state.moment());
         let (locks, access) = (&self.state.locks, (pointer, reading.width()));
         let all_along = locks.protection(|lock| quiet.locks.contains(lock), access, object);
         let now = locks.protection(|lock| !matches!(lock, Lock::Anchored(..)), access, object);
-        for (thread, route, writes) in visible {
-            let is_hidden = match &route {
+        let mut is_disturbed = false;
+        for (write, values) in writes.iter().filter(|(write, _)| self.state.may_see(write)) {
+            let is_older = !quiet.after.is_disjoint(&write.moment.before)
+                || quiet.ended.contains(&write.moment.thread)
+                    && !moment.is_parallel_to(&write.moment);
+            let is_hidden = match &write.route {
                 Route::Internal => false,
-                _ if quiet.joined.contains(&thread) => true,
+                _ if is_older => true,
                 Route::Direct(protection) => protection.excludes(&all_along),
                 Route::Unlocked(protection) => {
                     protection.excludes(&all_along) || protection.excludes_by_name(&now)
@@ -246,27 +258,99 @@ impl Transfer<'_, '_> {
                 Route::Deallocation => true,
             };
             if !is_hidden {
-                reading.add_all(&writes);
+                is_disturbed |= reading.add_all(values);
             }
         }
+        is_disturbed
     }
 
     /// Adds all writes of other threads that are no operations of a lock.
     pub(crate) fn add_plain_writes(&mut self, reading: &mut Reading, object: ObjectName) {
-        for (_, route, writes) in self.visible_writes(object) {
-            if route != Route::Internal {
-                reading.add_all(&writes);
+        for (write, values) in self.writes(object).iter() {
+            if write.route != Route::Internal && self.state.may_see(write) {
+                reading.add_all(values);
             }
         }
     }
 
+    /// Whether each write that a load may get its value from happens before it. Otherwise the thread may get to the
+    /// objects that such a write points to before it can see their contents.
+    fn acquire(&mut self, pointer: &Value, width: i128) -> bool {
+        let (moment, mut is_acquired) = (self.state.moment(), true);
+        let acquires =
+            self.atomic.is_some_and(|it| it.order.acquires() && it.failure_order.acquires());
+        for (&object, offsets) in &pointer.targets {
+            let own = self.state.locks.protection(|_| true, (pointer, width), object);
+            for (write, values) in self.writes(object).iter() {
+                let (Route::Direct(protection) | Route::Unlocked(protection)) = &write.route else {
+                    continue;
+                };
+                if !moment.is_parallel_to(&write.moment)
+                    || protection.excludes(&own)
+                    || acquires && write.is_release
+                    || moment.latch_between(&write.moment).is_some()
+                {
+                    continue;
+                }
+                for (_, _, value) in
+                    values.iter().filter(|it| offsets.overlap(width, it.0, it.1).is_some())
+                {
+                    is_acquired = false;
+                    for &target in value.targets.keys() {
+                        let private = self.domain.renamed(target, Sharing::Private);
+                        self.set(Flag::IsTakenWithoutOrder(private));
+                    }
+                }
+            }
+        }
+        is_acquired
+    }
+
+    /// Loads through a checked pointer. Returns the value, and the cell that then has it.
+    pub(crate) fn read(&mut self, pointer: &Value, ty: IntTy) -> (Value, Option<Location>) {
+        let Observation { mut value, is_disturbed, .. } = self.observe(pointer, ty);
+        let width = i128::from(ty.bits / 8);
+        let is_acquired = self.acquire(pointer, width);
+        let location = self.location(pointer).filter(|_| !self.is_internal(pointer));
+        if let Some(location) = location {
+            self.set_cell(location, pointer, Cell::new(width, &value, is_acquired));
+        }
+        if let Some(Location::Fixed(object, offset)) = location {
+            if is_disturbed {
+                self.state.forget_terms(object, Offsets::exactly(offset), width);
+            }
+            let scalar = Scalar { object, offset, ty };
+            if self.state.relations.value(Term::Cell(scalar)).is_none() {
+                self.relate(scalar, &value);
+            }
+            value.linear = self.state.relations.value(Term::Cell(scalar));
+        }
+        if let Some((thread, instance)) = self.recorded_identifier(pointer, width)
+            && self.writes_at(pointer, width).iter().all(|it| it.moment.thread == ThreadName::MAIN)
+        {
+            (value.thread, value.linear) = (Some(thread), Some(instance));
+        }
+        (value, location)
+    }
+
+    /// Gives a cell a term for its new value.
+    fn relate(&mut self, scalar: Scalar, value: &Value) {
+        if self.state.relations.len() < MAX_TERMS
+            && !self.domain.startup.contains(&self.edge.index())
+        {
+            // Only variables hold multiples of a term, so that each number in memory can be in an invariant.
+            let is_multiple = |it: &Linear| it.meaning == Meaning::Number && it.scale != 1;
+            let value =
+                Value { linear: value.linear.filter(|it| !is_multiple(it)), ..value.clone() };
+            self.state.relate(Term::Cell(scalar), &value, scalar.ty);
+        }
+    }
+
     /// Notes the value that the thread has just read or written at a location.
-    fn set_cell(&mut self, location: Location, pointer: &Value, width: i128, value: &Value) {
+    fn set_cell(&mut self, location: Location, pointer: &Value, cell: Cell) {
         let state = &mut self.state;
         state.sources.retain(|_, source| *source != location);
-        let locks = state.locks.held.keys().copied().collect();
-        let quiet = Quiet { locks, joined: state.joined.clone() };
-        let cell = Cell { width, value: value.without_anchors(), quiet };
+        let cell = Cell { quiet: state.quiet(), ..cell };
         match location {
             Location::Fixed(object, offset) => self.block_mut(object).set(offset, cell),
             Location::Anchored(anchor, distance) => {
@@ -276,7 +360,7 @@ impl Transfer<'_, '_> {
         }
     }
 
-    /// Forgets the anchored cells that a write of some bytes may change, and which variables equal any cell.
+    /// Forgets the anchored cells and the terms that a write of some bytes may change, and which variables equal any cell.
     fn invalidate(&mut self, pointer: &Value, bytes: i128) {
         self.state.sources.clear();
         self.state.anchored.retain(|(anchor, distance), (cell, objects)| {
@@ -287,52 +371,61 @@ impl Transfer<'_, '_> {
             pointer.anchors.iter().any(is_apart)
                 || !objects.iter().any(|object| pointer.targets.contains_key(object))
         });
+        for (&object, &offsets) in &pointer.targets {
+            self.state.forget_terms(object, offsets, bytes);
+        }
     }
 
-    /// A store through a checked pointer.
-    pub(crate) fn write(&mut self, pointer: &Value, width: i128, value: &Value) {
-        let (value, location) = (&value.without_anchors(), self.location(pointer));
-        let is_internal = self.is_internal(pointer);
+    /// Stores through a checked pointer. If that may be shared, all that the value points to must be.
+    pub(crate) fn write(&mut self, pointer: &Value, ty: IntTy, value: &Value) -> Option<()> {
+        let (width, is_internal) = (i128::from(ty.bits / 8), self.is_internal(pointer));
+        let (location, stored) = (self.location(pointer), &value.stored());
+        if !is_internal {
+            self.take_spin_lock(pointer, ty, value)?;
+        }
+        self.record_identifier(pointer, width, value);
         self.invalidate(pointer, width);
         for (&object, &offsets) in &pointer.targets {
-            let is_strong = matches!(location, Some(Location::Fixed(..)));
-            let is_shared = self.escapes(object);
-            if !(is_strong || is_internal && is_shared) {
-                self.block_mut(object).add(offsets, width, value);
+            if !self.is_synchronising() {
+                self.overwrite_locks(object, offsets, width);
             }
-            if !is_shared {
+            let is_strong = matches!(location, Some(Location::Fixed(..)));
+            let is_shared = self.domain.is_shared(object);
+            if !(is_strong || is_internal && is_shared) {
+                self.block_mut(object).add(offsets, width, stored);
+            }
+            if !is_shared || !(is_internal || self.state.is_concurrent()) {
                 continue;
             }
-            self.let_escape(value);
             let protection = self.state.locks.protection(|_| true, (pointer, width), object);
             let route = match location {
                 _ if is_internal => Route::Internal,
-                _ if !self.state.is_concurrent() => continue,
                 Some(Location::Fixed(_, offset)) => {
                     self.defer_publication(object, offset, width);
                     Route::Unlocked(protection)
                 }
                 _ => Route::Direct(protection),
             };
-            let mut writes = WeakWrites::default();
-            writes.add(offsets, width, value, Widening::NONE);
-            self.interfere(object, route, writes);
+            let mut values = WeakWrites::default();
+            values.add(offsets, width, stored, Widening::NONE);
+            self.interfere(object, route, values);
         }
         if let Some(location) = location.filter(|_| !is_internal) {
-            self.set_cell(location, pointer, width, value);
+            self.set_cell(location, pointer, Cell::new(width, value, true));
+            if let Location::Fixed(object, offset) = location {
+                self.relate(Scalar { object, offset, ty }, value);
+            }
         }
-    }
-
-    /// Gives each of at most so many bytes at a checked pointer one of some values.
-    pub(crate) fn fill(&mut self, pointer: &Value, bytes: i128, byte: &Value) {
-        let spread = Interval::new(0, bytes.max(1) - 1);
-        let mut all = Value::default();
-        for (&object, offsets) in &pointer.targets {
-            // With two offsets at least, no update is strong.
-            let range = (offsets.range + spread).join(Interval::constant(offsets.range.low + 1));
-            all.targets.insert(object, Offsets::within(range));
+        if self.state.is_concurrent() {
+            for (&object, &offsets) in &pointer.targets {
+                self.write_latches(object, offsets, width, value);
+            }
+            if !is_internal {
+                self.guess_latches(pointer, ty, value);
+            }
         }
-        self.write(&all, 1, byte);
+        self.release_spin_locks(pointer, ty, value);
+        Some(())
     }
 
     fn defer_publication(&mut self, object: ObjectName, offset: i128, width: i128) {
@@ -344,8 +437,8 @@ impl Transfer<'_, '_> {
         }
     }
 
-    /// Before a lock is released, publishes the locations that the thread has written while it held that.
-    pub(crate) fn publish(&mut self, lock: Lock) {
+    /// Lets the next holders of a lock see the current values of what the thread has written under it.
+    pub(crate) fn publish_writes(&mut self, lock: Lock) {
         let mut unpublished = std::mem::take(&mut self.state.unpublished);
         for (&(object, offset, width), entry) in &mut unpublished {
             if !entry.possible.remove(&lock) {
@@ -353,84 +446,18 @@ impl Transfer<'_, '_> {
             }
             entry.certain.remove(&lock);
             let (offsets, pointer) = (Offsets::exactly(offset), Value::pointer(object, offset));
-            let block = self.block(object);
             let mut reading = Reading::new(offsets, IntTy { bits: 8 * width as u32, signed: true });
-            block.read(&mut reading);
-            let mut writes = WeakWrites::default();
-            match block.cell(offsets, width) {
-                Some(cell) => writes.add(offsets, width, &cell.value, Widening::NONE),
-                None => writes.add(offsets, width, &reading.finish(), Widening::NONE),
+            self.add_own_view(&mut reading, object);
+            let mut values = WeakWrites::default();
+            match self.block(object).cell(offsets, width) {
+                Some(cell) => values.add(offsets, width, &cell.value, Widening::NONE),
+                None => values.add(offsets, width, &reading.finish(), Widening::NONE),
             }
             let stays = |lock: &Lock| entry.certain.contains(lock);
             let protection = self.state.locks.protection(stays, (&pointer, width), object);
-            self.interfere(object, Route::Published(lock, protection), writes);
+            self.interfere(object, Route::Published(lock, protection), values);
         }
         unpublished.retain(|_, entry| !entry.possible.is_empty());
         self.state.unpublished = unpublished;
-    }
-
-    /// Logs an access that may race, and raises an alarm if it conflicts with one of another thread.
-    pub(crate) fn log_access(
-        &mut self,
-        pointer: &Value,
-        bytes: Interval,
-        kind: AccessKind,
-        is_atomic: bool,
-    ) -> Option<()> {
-        self.require_known(pointer)?;
-        let moment = Moment::of(&self.state);
-        for (&object, &offsets) in &pointer.targets {
-            if !self.state.is_concurrent() || !self.escapes(object) {
-                continue;
-            }
-            let (offsets, bytes) = match kind {
-                AccessKind::Deallocation => (Offsets::exactly(0), self.size(object)),
-                _ => (offsets, bytes),
-            };
-            let locks = &self.state.locks;
-            let width =
-                if kind == AccessKind::Deallocation { Interval::NATURAL.high } else { bytes.high };
-            let protection = locks.protection(|_| true, (pointer, width), object);
-            let (edge, lock) = (self.users_edge(), locks.any_call());
-            let access = Access { moment: moment.clone(), kind, is_atomic, protection, edge, lock };
-            let entry = Accesses(Arc::new([(access.clone(), (offsets, bytes))].into()));
-            self.env.globals.extend(AccessLog(object), &entry);
-            for (other, &(other_offsets, other_bytes)) in self.get(AccessLog(object)).0.iter() {
-                if offsets.overlap(bytes.high, other_offsets, other_bytes.high).is_none() {
-                    continue;
-                }
-                let Some(discipline) = self.discipline(&access, other) else { continue };
-                if discipline == Discipline::Unknown {
-                    let known = Known::Race { other: other.edge, locks: [lock, other.lock] };
-                    self.env.alarms.raise(Fault::DataRace, Cause::Reachable, known);
-                }
-                if !self.is_internal(pointer) {
-                    self.domain.disciplines.entry(object).or_default().insert(discipline);
-                }
-            }
-        }
-        Some(())
-    }
-
-    /// What keeps two accesses to the same byte from racing; `None` if one thread makes both.
-    fn discipline(&mut self, one: &Access, other: &Access) -> Option<Discipline> {
-        let threads = [one.moment.thread, other.moment.thread];
-        let is_same = threads[0] == threads[1];
-        if is_same && !self.get(Flag::IsRepeated(threads[0])) {
-            return None;
-        }
-        let may_be_parallel = is_same
-            || one.moment.may_be_during(threads[1]) && other.moment.may_be_during(threads[0]);
-        Some(if !one.kind.conflicts_with(other.kind) {
-            Discipline::ReadOnly
-        } else if !may_be_parallel {
-            Discipline::StartOrJoin
-        } else if one.is_atomic && other.is_atomic {
-            Discipline::Atomic
-        } else {
-            one.protection
-                .in_common(&other.protection)
-                .map_or(Discipline::Unknown, Discipline::Lock)
-        })
     }
 }

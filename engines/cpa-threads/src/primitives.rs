@@ -5,19 +5,21 @@
 //! order, and hold none when they join or end (Kroening, Poetzl, Schrammel and Wachter, *Sound Static Deadlock
 //! Analysis for C/Pthreads*, 2016). Anything else sets [`Flag::MayBlock`], which leaves all those checks open.
 
-use cfa::threads::{AccessKind, Primitive};
+use cfa::threads::{AccessKind, MemoryOrder, Primitive};
 use cfa::{EdgeId, ExprId, FuncId, IntTy, Scope};
 use numeric::Interval;
 
 use crate::block::Reading;
-use crate::locks::{Hold, Lock, Locks};
-use crate::state::Location;
+use crate::locks::{Hold, Lock};
+use crate::objects::Sharing;
+use crate::state::{Atomic, Location};
 use crate::transfer::Transfer;
-use crate::unknowns::{Flag, LockOrder, LockPairs};
-use crate::value::{ThreadName, Value};
+use crate::unknowns::{Flag, LockOrder, LockPairs, Route};
+use crate::value::{ObjectName, Offsets, ThreadName, Value};
 
 /// The type of the first word of a lock.
 const WORD: IntTy = IntTy { bits: 32, signed: false };
+const WORD_WIDTH: i128 = 4;
 
 /// The numbers that the models have for the threads other than the first.
 const NUMBERS: Interval = Interval::new(2, i32::MAX as i128);
@@ -29,8 +31,8 @@ impl Transfer<'_, '_> {
         *self.domain.threads.entry(calls.to_vec()).or_insert(next)
     }
 
-    /// What a function returns, if it is a primitive whose body does not say that.
-    pub(crate) fn result_of_primitive(&mut self, callee: FuncId) -> Option<Value> {
+    /// Completes the call of a primitive. Returns its result if its body does not say that.
+    pub(crate) fn leave_primitive(&mut self, callee: FuncId) -> Option<Value> {
         match self.module.primitive(callee)? {
             Primitive::NextThread => Some(Value {
                 thread: Some(self.thread_name(self.env.calls)),
@@ -39,12 +41,26 @@ impl Transfer<'_, '_> {
             Primitive::Identifier => {
                 let ty = self.module.vars[self.module.funcs[callee.index()].ret?.index()].ty;
                 let thread = self.state.identified.take();
-                Some(Value { thread, ..Value::number(Interval::new(1, ty.max())) })
+                let linear =
+                    thread.filter(|&it| it != ThreadName::MAIN).map(|it| self.identifier(it));
+                Some(Value { thread, linear, ..Value::number(Interval::new(1, ty.max())) })
+            }
+            Primitive::Spawn => {
+                let thread = self.thread_name(self.env.calls);
+                self.drop_objects(Sharing::HandedOver);
+                self.count_start(thread);
+                self.has_new_orders = true;
+                None
+            }
+            Primitive::Join | Primitive::Detach => {
+                self.state.may_be_invalid_claim = false;
+                None
             }
             _ => None,
         }
     }
 
+    /// Begins the call of a primitive, whose parameters have their values.
     pub(crate) fn primitive(
         &mut self,
         primitive: Primitive,
@@ -56,20 +72,26 @@ impl Transfer<'_, '_> {
                 return self.give_up("a thread that creates threads");
             }
             Primitive::Spawn => {
-                let thread = self.thread_name(self.env.calls);
-                if !self.state.started.insert(thread) {
-                    self.set(Flag::IsRepeated(thread));
+                if !std::mem::replace(&mut self.state.has_clear_start, true) {
+                    self.require_clear_latches();
                 }
-                values.iter().for_each(|value| self.let_escape(value));
+                if !std::mem::replace(&mut self.state.has_invariants, true) {
+                    self.establish_invariants();
+                }
             }
             Primitive::ThreadBody => self.become_new_thread()?,
             Primitive::EndThread => self.end_thread(),
-            Primitive::Join => self.join(&values[0])?,
-            Primitive::Detach => {
-                self.set(Flag::Detaches(values[0].thread));
+            Primitive::Join | Primitive::Detach => {
+                let is_valid = self.claim(&values[0], primitive == Primitive::Join);
+                self.state.may_be_invalid_claim = !is_valid;
             }
             Primitive::Await => {
-                self.log_access(&values[0], Interval::constant(4), AccessKind::Write, true)?;
+                self.log_access(
+                    &values[0],
+                    Interval::constant(WORD_WIDTH),
+                    AccessKind::Write,
+                    true,
+                )?;
                 if !values[1].is_zero() {
                     self.set(Flag::MayBlock);
                 }
@@ -77,23 +99,44 @@ impl Transfer<'_, '_> {
             Primitive::Sleep => self.set(Flag::MayBlock),
             Primitive::AwaitLock => self.await_lock(&values[0]),
             Primitive::Lock => {
-                self.log_access(&values[0], Interval::constant(4), AccessKind::Write, true)?;
-                self.lock(&values[0], !values[1].is_zero());
+                self.log_access(
+                    &values[0],
+                    Interval::constant(WORD_WIDTH),
+                    AccessKind::Write,
+                    true,
+                )?;
+                self.lock(&values[0], !values[1].is_zero())?;
             }
             Primitive::Unlock => {
-                self.log_access(&values[0], Interval::constant(4), AccessKind::Write, true)?;
+                self.log_access(
+                    &values[0],
+                    Interval::constant(WORD_WIDTH),
+                    AccessKind::Write,
+                    true,
+                )?;
                 let lock = self.name_of_lock(&values[0]);
                 if !lock.is_some_and(|lock| self.release(lock)) {
                     self.release_unknown(&values[0]);
                 }
             }
-            Primitive::BeginSection => self.take(Lock::Sections, [0, 0], false, true),
+            Primitive::BeginSection => self.take(Lock::Sections, self.exclusive_hold())?,
             Primitive::EndSection => {
                 if !self.release(Lock::Sections) {
                     return self.give_up("the end of an atomic section that may not have begun");
                 }
             }
-            Primitive::BeginAtomic => self.state.atomics.push(args[0]),
+            Primitive::BeginAtomic => {
+                let [order, failure_order] = [1, 2].map(|at| {
+                    let number = values[at].numbers.and_then(Interval::as_constant);
+                    number.map_or(MemoryOrder::RELAXED, |number| MemoryOrder(number as u8))
+                });
+                self.state.atomics.push(Atomic {
+                    address: args[0],
+                    order,
+                    failure_order,
+                    has_read: false,
+                });
+            }
             Primitive::EndAtomic => _ = self.state.atomics.pop(),
             // The order that these give is not used.
             Primitive::Acquire | Primitive::Release | Primitive::Wake | Primitive::Fence => {}
@@ -107,43 +150,28 @@ impl Transfer<'_, '_> {
         Some(())
     }
 
-    /// Any join but the first one of a thread that is not detached is undefined, so the pass gives up unless it is that.
-    fn join(&mut self, identifier: &Value) -> Option<()> {
-        let thread = identifier.thread.filter(|&it| !self.get(Flag::IsRepeated(it)));
-        let is_first = self.state.thread == ThreadName::MAIN
-            && thread.is_some_and(|thread| self.state.maybe_joined.insert(thread));
-        if !is_first {
-            return self.give_up("a join that is not known to be the only one of its thread");
-        }
-        if self.get(Flag::Detaches(thread)) || self.get(Flag::Detaches(None)) {
-            return self.give_up("a join with a thread that may be detached");
-        }
-        if self.state.locks.may_hold_any() {
-            self.set(Flag::MayBlock);
-        }
-        self.state.joined.extend(thread);
-        Some(())
-    }
-
-    /// The new thread has the view of its creator, and none of its locks.
+    /// The new thread has its creator's view of the shared objects, and none of its locks.
     fn become_new_thread(&mut self) -> Option<()> {
         let (_, calls) = self.env.calls.split_last()?;
         self.state.thread = self.thread_name(calls);
         for lock in std::mem::take(&mut self.state.locks).held.into_keys() {
             self.state.end_quiet(lock);
         }
+        self.join_family();
         let (module, state) = (self.module, &mut self.state);
-        state.variables.retain(|&var, _| {
-            module.vars[var.index()].scope == Scope::Global && !module.is_per_thread(var)
+        let body = Scope::Local(module.function_of(Primitive::ThreadBody)?);
+        state.retain_variables(|&var| match module.vars[var.index()].scope {
+            Scope::Global => !module.is_per_thread(var),
+            scope => scope == body,
         });
+        state.variables.values_mut().for_each(|value| value.anchors.clear());
         state.sources.clear();
         state.anchored.clear();
         state.unpublished.clear();
         state.stack_objects.clear();
-        for (id, block) in self.domain.initial_thread_locals.clone() {
-            let object = self.domain.declared(self.state.thread, id);
-            self.state.memory.insert(object, block);
-        }
+        state.may_be_detached = false;
+        self.take_over_objects();
+        self.has_new_orders = true;
         Some(())
     }
 
@@ -153,16 +181,10 @@ impl Transfer<'_, '_> {
         }
         // Another thread may release a lock that is left, or enter an atomic section.
         for lock in Vec::from_iter(self.state.locks.held.keys().copied()) {
-            self.publish(lock);
+            self.give_back(lock);
         }
-        let mut ending = Vec::from_iter(self.state.stack_objects.iter().map(|&(_, object)| object));
-        for id in self.domain.thread_locals.clone() {
-            ending.push(self.domain.declared(self.state.thread, id));
-        }
-        for object in ending {
-            if self.escapes(object) {
-                self.deallocate(object);
-            }
+        for (_, object) in self.state.stack_objects.clone() {
+            self.deallocate(object);
         }
     }
 
@@ -173,39 +195,87 @@ impl Transfer<'_, '_> {
         })
     }
 
-    fn lock(&mut self, pointer: &Value, is_shared: bool) {
+    fn lock(&mut self, pointer: &Value, is_shared: bool) -> Option<()> {
         let classes = pointer.targets.values().map(|offsets| offsets.class);
         let (Some(lock), Some(class)) =
             (self.name_of_lock(pointer), classes.reduce(|a, b| a.join(b)))
         else {
             self.state.locks.may_hold_more = true;
-            return;
+            return Some(());
         };
-        let is_effective = pointer
-            .targets
-            .keys()
-            .all(|&object| self.escapes(object) && !self.get(Flag::IsReleasedByOthers(object)));
-        self.take(lock, [class.modulus(), class.residue()], is_shared, is_effective);
+        let is_effective = pointer.targets.keys().all(|&object| self.trusts_locks(object))
+            && !self.may_be_overwritten(pointer);
+        let (stride, offset, places) = (class.modulus(), class.residue(), pointer.targets.clone());
+        self.take(
+            lock,
+            Hold { is_shared, is_effective, stride, offset, places, ..self.exclusive_hold() },
+        )
     }
 
-    fn take(
-        &mut self,
-        lock: Lock,
-        [stride, offset]: [i128; 2],
-        is_shared: bool,
-        is_effective: bool,
-    ) {
-        let hold =
-            Hold { depth: 0, is_shared, is_effective, stride, offset, call: self.users_edge() };
-        self.state.locks.held.entry(lock).or_insert(hold).depth += 1;
+    /// Whether another thread may initialise or overwrite a lock while this one holds it.
+    fn may_be_overwritten(&mut self, pointer: &Value) -> bool {
+        let moment = self.state.moment();
+        self.writes_at(pointer, WORD_WIDTH).iter().any(|write| {
+            write.route != Route::Internal
+                && (write.moment.thread != ThreadName::MAIN || moment.is_parallel_to(&write.moment))
+        })
+    }
+
+    /// The locks in an object protect nothing if a store may overwrite one that the thread itself holds.
+    pub(crate) fn overwrite_locks(&mut self, object: ObjectName, offsets: Offsets, width: i128) {
+        let is_hit = |hold: &Hold| {
+            hold.places
+                .get(&object)
+                .is_some_and(|&word| offsets.overlap(width, word, WORD_WIDTH).is_some())
+        };
+        if self.state.locks.held.values().any(is_hit) {
+            self.distrust_locks(object);
+        }
+    }
+
+    /// Notes that the locks in an object protect nothing, under whichever name.
+    fn distrust_locks(&mut self, object: ObjectName) {
+        let private = self.domain.renamed(object, Sharing::Private);
+        self.set(Flag::IsReleasedByOthers(private));
+    }
+
+    /// Whether the locks in an object keep other threads out.
+    pub(crate) fn trusts_locks(&mut self, object: ObjectName) -> bool {
+        let private = self.domain.renamed(object, Sharing::Private);
+        self.domain.is_shared(object) && !self.get(Flag::IsReleasedByOthers(private))
+    }
+
+    /// How the current call is about to hold a lock that is no object of the library.
+    pub(crate) fn exclusive_hold(&self) -> Hold {
+        let (call, places) = (self.users_edge(), Default::default());
+        Hold { depth: 0, is_shared: false, is_effective: true, stride: 0, offset: 0, places, call }
+    }
+
+    pub(crate) fn take(&mut self, lock: Lock, hold: Hold) -> Option<()> {
+        let hold = self.state.locks.held.entry(lock).or_insert(hold);
+        hold.depth += 1;
+        self.has_new_orders = true;
+        if hold.depth == 1 && hold.is_effective && self.state.has_invariants {
+            self.assume_invariant(lock)?;
+        }
+        Some(())
+    }
+
+    /// Tells the next holders of a lock what the thread leaves behind.
+    fn give_back(&mut self, lock: Lock) {
+        self.publish_writes(lock);
+        if !self.state.moment().is_alone() {
+            self.extend_invariant(lock);
+        }
     }
 
     /// Releases a lock once. Returns whether the thread is known to hold it.
-    fn release(&mut self, lock: Lock) -> bool {
+    pub(crate) fn release(&mut self, lock: Lock) -> bool {
         let Some(hold) = self.state.locks.held.get_mut(&lock) else { return false };
         hold.depth -= 1;
         if hold.depth == 0 {
-            self.publish(lock);
+            self.give_back(lock);
+            self.has_new_orders = true;
             self.state.locks.held.remove(&lock);
             self.state.end_quiet(lock);
         }
@@ -215,14 +285,14 @@ impl Transfer<'_, '_> {
     /// The thread releases a lock that any thread may hold, so those in its objects protect nothing.
     fn release_unknown(&mut self, pointer: &Value) {
         self.set(Flag::MayBlock);
-        pointer.targets.keys().for_each(|&object| self.set(Flag::IsReleasedByOthers(object)));
+        pointer.targets.keys().for_each(|&object| self.distrust_locks(object));
     }
 
     fn await_lock(&mut self, pointer: &Value) {
         // Apart from its own operations, nothing may make it look taken.
         let starts_free = pointer.targets.iter().all(|(&object, &offsets)| {
             let mut reading = Reading::new(offsets, WORD);
-            self.block(object).read(&mut reading);
+            self.add_own_view(&mut reading, object);
             self.add_plain_writes(&mut reading, object);
             reading.finish().is_zero()
         });
@@ -234,16 +304,17 @@ impl Transfer<'_, '_> {
     /// Adds the locks that the thread holds while it waits for one to the order of locks. Returns whether that
     /// has no cycle through this one.
     fn is_in_order(&mut self, pointer: &Value) -> bool {
-        let Locks { held, may_hold_more } = self.state.locks.clone();
+        let locks = &self.state.locks;
+        let (held, may_hold_more) = (Vec::from_iter(locks.blocking()), locks.may_hold_more);
         if held.is_empty() || may_hold_more {
             return !may_hold_more;
         }
         let is_fixed = |lock: &Lock| matches!(lock, Lock::Fixed(..));
         let Some(wanted) = self.name_of_lock(pointer).filter(is_fixed) else { return false };
-        let pairs = LockPairs(held.keys().map(|&lock| (lock, wanted)).collect());
+        let pairs = LockPairs(held.iter().map(|&lock| (lock, wanted)).collect());
         self.env.globals.extend(LockOrder, &pairs);
         let order = self.get(LockOrder).0;
         let later = |lock| order.iter().filter(move |pair| pair.0 == lock).map(|pair| pair.1);
-        held.keys().all(is_fixed) && !cfa::reachable(later(wanted), later).contains(&wanted)
+        held.iter().all(is_fixed) && !cfa::reachable(later(wanted), later).contains(&wanted)
     }
 }

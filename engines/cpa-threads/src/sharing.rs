@@ -5,15 +5,19 @@ use std::collections::BTreeSet;
 
 use cfa::{AllocKind, Program};
 
+use crate::ThreadDomain;
 use crate::locks::{Guardian, Lock};
+use crate::objects::Creation;
+use crate::relations::Scalar;
 use crate::value::ObjectName;
-use crate::{Creation, ThreadDomain};
 
 /// Why two accesses of different threads to the same byte do not race.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Discipline {
     Lock(Guardian),
     Atomic,
+    Latch(Scalar),
+    Slots,
     StartOrJoin,
     ReadOnly,
     /// The domain knows of no reason.
@@ -44,7 +48,7 @@ impl ThreadDomain {
             let protections = shown.filter_map(|&it| self.describe_discipline(program, object, it));
             all.insert(SharedObject {
                 name,
-                protections: protections.collect(),
+                protections: BTreeSet::from_iter(protections).into_iter().collect(),
                 has_unprotected_accesses: disciplines.contains(&Discipline::Unknown),
             });
         }
@@ -54,7 +58,7 @@ impl ThreadDomain {
     /// `None` for the state of the library.
     fn describe(&self, program: &Program, object: ObjectName) -> Option<String> {
         let module = &self.ir.module;
-        match &self.objects[object.index()].1 {
+        match self.creation(object) {
             Creation::Declared(id) => {
                 let object = &module.objects[id.index()];
                 object.visible.map(|_| format!("`{}`", object.name))
@@ -88,6 +92,9 @@ impl ThreadDomain {
             Discipline::Lock(Guardian::Lock(Lock::Fixed(object, offset))) => {
                 format!("the lock at byte {offset} of {}", name(object))
             }
+            Discipline::Lock(Guardian::Lock(Lock::Spinning(object, _))) => {
+                format!("a spin lock in {}", name(object))
+            }
             Discipline::Lock(Guardian::Lock(Lock::Sections)) => "atomic sections".into(),
             Discipline::Lock(Guardian::InElement { size: 0, offset }) => {
                 format!("the lock at its byte {offset}")
@@ -99,6 +106,10 @@ impl ThreadDomain {
                 unreachable!("an anchored lock guards as one in an element")
             }
             Discipline::Atomic => "atomic operations".into(),
+            Discipline::Latch(latch) => {
+                format!("a flag in {} that is set once", name(latch.object))
+            }
+            Discipline::Slots => "an element for each thread".into(),
             Discipline::StartOrJoin => "the start or join of a thread".into(),
             Discipline::ReadOnly => "being only read".into(),
         })

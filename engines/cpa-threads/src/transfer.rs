@@ -4,6 +4,7 @@
 use std::sync::Arc;
 
 use cfa::objects::{Check, Query};
+use cfa::threads::Primitive;
 use cfa::{
     AllocKind, Construct, EdgeId, ExprId, Fault, Filling, FuncId, FunctionRole, HavocOrigin, IntTy,
     MARGIN, Module, ObjectOp, Op, Operands, Scope, Step, VarId,
@@ -11,13 +12,21 @@ use cfa::{
 use cpa_core::domain::{Cause, Env, Unknown};
 use numeric::Interval;
 
-use crate::block::{Block, Initial};
-use crate::state::State;
-use crate::unknowns::{Allocated, Allocation, Flag};
-use crate::value::{ObjectName, Offsets, ThreadName, Value, Widening};
-use crate::{Creation, ThreadDomain};
+use crate::ThreadDomain;
+use crate::block::Initial;
+use crate::objects::Creation;
+use crate::ranges::BYTE;
+use crate::relations::Scalar;
+use crate::state::{Atomic, Location, State};
+use crate::unknowns::Flag;
+use crate::value::{ObjectName, Value, Widening};
 
-const BYTE: IntTy = IntTy { bits: 8, signed: false };
+/// The position of a thread's argument among those of [`Primitive::Spawn`].
+const THREAD_ARGUMENT: usize = 2;
+
+fn width_of(ty: IntTy) -> Value {
+    Value::constant((ty.bits / 8).into())
+}
 
 pub(crate) struct Transfer<'t, 'e> {
     pub(crate) domain: &'t mut ThreadDomain,
@@ -25,6 +34,12 @@ pub(crate) struct Transfer<'t, 'e> {
     pub(crate) env: &'t mut Env<'e>,
     pub(crate) edge: EdgeId,
     pub(crate) state: State,
+    /// A condition whose truth value is that of the current case.
+    pub(crate) decided: Option<(ExprId, bool)>,
+    /// The atomic operation that the current load or store belongs to.
+    pub(crate) atomic: Option<Atomic>,
+    /// Whether the thread may have come to be before or after other latches in this step.
+    pub(crate) has_new_orders: bool,
 }
 
 impl Transfer<'_, '_> {
@@ -53,32 +68,37 @@ impl Transfer<'_, '_> {
     }
 
     pub(crate) fn assign(&mut self, var: VarId, value: Value) -> Option<()> {
-        let is_global = self.module.vars[var.index()].scope == Scope::Global;
-        if is_global && !self.module.is_per_thread(var) && self.state.is_concurrent() {
+        let data = &self.module.vars[var.index()];
+        let is_shared = data.scope == Scope::Global && !self.module.is_per_thread(var);
+        if is_shared && self.state.is_concurrent() {
             return self.give_up("a change of the C library's state while threads run");
         }
-        self.state.assign(&self.module.exprs, var, value);
-        Some(())
+        let published = Vec::from_iter(value.targets.keys().copied().filter(|_| is_shared));
+        self.state.assign(&self.module.exprs, (var, data.ty), value);
+        self.publish_objects(published)
     }
 
     pub(crate) fn step(&mut self, step: Step) -> Option<()> {
         let module = self.module;
         match (step, &module.graph.edges[self.edge.index()].op) {
-            (Step::Enter(_), &Op::Call { callee, ref args, .. }) => self.enter(callee, args),
-            (Step::Leave(_), &Op::Call { callee, result, .. }) => self.leave(callee, result),
+            (Step::Enter(_), &Op::Call { callee, ref args, .. }) => self.enter(callee, args)?,
+            (Step::Leave(_), &Op::Call { callee, result, .. }) => self.leave(callee, result)?,
             (_, op) => {
                 self.perform(op)?;
                 if self.domain.startup.contains(&self.edge.index()) {
                     self.keep_thread_locals();
                 }
-                Some(())
             }
         }
+        if self.has_new_orders {
+            self.review_latches();
+        }
+        Some(())
     }
 
     fn keep_thread_locals(&mut self) {
         for id in self.domain.thread_locals.clone() {
-            let object = self.domain.declared(ThreadName::MAIN, id);
+            let object = self.domain.declared(id);
             if let Some(block) = self.state.memory.get(&object) {
                 self.domain.initial_thread_locals.insert(id, Arc::clone(block));
             }
@@ -93,6 +113,10 @@ impl Transfer<'_, '_> {
         if function.role == FunctionRole::Dispatcher {
             return self.give_up("a handler in a program with threads");
         }
+        let primitive = self.module.primitive(callee);
+        if primitive == Some(Primitive::Spawn) {
+            self.hand_over(args[THREAD_ARGUMENT])?;
+        }
         let mut values = Vec::from_iter(args.iter().map(|&arg| self.eval(arg)));
         // An earlier call may have left anchors that the parameters are about to change.
         let exprs = &self.module.exprs;
@@ -101,28 +125,65 @@ impl Transfer<'_, '_> {
                 .anchors
                 .retain(|(it, _)| !function.params.iter().any(|&var| it.mentions(exprs, var)));
         }
-        if let Some(primitive) = self.module.primitive(callee) {
-            self.primitive(primitive, args, &values)?;
+        for (&param, value) in function.params.iter().zip(&values) {
+            self.assign(param, value.clone())?;
         }
-        function.params.iter().zip(values).try_for_each(|(&param, value)| self.assign(param, value))
+        primitive.map_or(Some(()), |primitive| self.primitive(primitive, args, &values))
     }
 
     fn leave(&mut self, callee: FuncId, result: Option<VarId>) -> Option<()> {
         let returned = self.module.funcs[callee.index()].ret.map(|ret| self.variable(ret));
-        let returned = self.result_of_primitive(callee).or(returned);
-        let is_callees = |var: &VarId| self.module.vars[var.index()].scope == Scope::Local(callee);
-        self.state.variables.retain(|var, _| !is_callees(var));
-        self.state.sources.retain(|var, _| !is_callees(var));
+        let returned = self.leave_primitive(callee).or(returned);
+        if let Some((var, value)) = result.zip(returned) {
+            self.assign(var, value)?;
+        }
+        let vars = &self.module.vars;
+        self.state.retain_variables(|var| vars[var.index()].scope != Scope::Local(callee));
         let ending = self.state.stack_objects.extract_if(.., |(func, _)| *func == callee);
         for (_, object) in Vec::from_iter(ending) {
             self.deallocate(object);
         }
-        result.zip(returned).map_or(Some(()), |(var, value)| self.assign(var, value))
+        Some(())
+    }
+
+    fn load(&mut self, var: VarId, addr: ExprId) -> Option<()> {
+        let (ty, pointer) = (self.module.vars[var.index()].ty, self.eval(addr));
+        let pointer = self.checked(&pointer, &width_of(ty), false)?;
+        if let Some(atomic) = self.state.atomics.iter_mut().rfind(|it| it.address == addr) {
+            atomic.has_read = true;
+            self.atomic = Some(*atomic);
+        }
+        let (value, source) = self.read(&pointer, ty);
+        if let Some(Location::Fixed(object, offset)) = source.filter(|_| value.targets.is_empty()) {
+            self.guess_guarded(Scalar { object, offset, ty });
+        }
+        // The assignment forgets the source again if that is named by the variable.
+        self.assign(var, value)?;
+        if let Some(source) = source.filter(|&it| self.state.cell_mut(it).is_some()) {
+            self.state.sources.insert(var, source);
+        }
+        Some(())
+    }
+
+    fn store(&mut self, addr: ExprId, value: ExprId) -> Option<()> {
+        let pointer = self.eval(addr);
+        if self.may_be_shared(&pointer) {
+            let targets = self.eval(value).targets;
+            self.publish_objects(targets.into_keys())?;
+        }
+        let (ty, pointer) = (self.module.exprs.ty(value), self.eval(addr));
+        let (pointer, value) = (self.checked(&pointer, &width_of(ty), true)?, self.eval(value));
+        self.atomic = self.atomic_at(addr);
+        self.write(&pointer, ty, &value)
+    }
+
+    /// The atomic operation that an access belongs to.
+    pub(crate) fn atomic_at(&self, address: ExprId) -> Option<Atomic> {
+        self.state.atomics.iter().copied().rfind(|atomic| atomic.address == address)
     }
 
     fn perform(&mut self, op: &Op) -> Option<()> {
         let module = self.module;
-        let width = |ty: IntTy| Interval::constant((ty.bits / 8).into());
         match *op {
             Op::Skip | Op::Call { .. } | Op::Unsupported { construct: Construct::Spawn } => {}
             Op::Unsupported { ref construct } => return self.give_up(construct.clone()),
@@ -135,22 +196,9 @@ impl Transfer<'_, '_> {
                 let is_opaque = *origin != HavocOrigin::Uninitialised;
                 self.assign(var, Value::any(module.vars[var.index()].ty, is_opaque))?;
             }
-            Op::Load { var, addr, .. } => {
-                let (ty, pointer) = (module.vars[var.index()].ty, self.eval(addr));
-                let pointer = self.checked(&pointer, width(ty), false)?;
-                let (value, source) = self.read(&pointer, ty);
-                // The assignment forgets the source again if that is named by the variable.
-                self.assign(var, value)?;
-                if let Some(source) = source.filter(|&it| self.state.cell_mut(it).is_some()) {
-                    self.state.sources.insert(var, source);
-                }
-            }
-            Op::Store { addr, value, .. } => {
-                let (bytes, pointer) = (width(module.exprs.ty(value)), self.eval(addr));
-                let (pointer, value) = (self.checked(&pointer, bytes, true)?, self.eval(value));
-                self.write(&pointer, bytes.low, &value);
-            }
-            Op::Zero { addr, size, .. } => self.overwrite(addr, size, &Value::constant(0))?,
+            Op::Load { var, addr, .. } => self.load(var, addr)?,
+            Op::Store { addr, value, .. } => self.store(addr, value)?,
+            Op::Zero { addr, size, .. } => self.fill(addr, size, &Value::constant(0))?,
             Op::Alloc { var, size, kind, .. } => self.allocate(var, size, kind)?,
             Op::Free { addr } => {
                 let pointer = self.eval(addr);
@@ -162,85 +210,16 @@ impl Transfer<'_, '_> {
         Some(())
     }
 
-    fn allocate(&mut self, var: VarId, size: ExprId, kind: AllocKind) -> Option<()> {
-        let calls = [self.env.calls, &[self.edge]].concat();
-        let object = self.domain.name(Some(self.state.thread), Creation::Allocated(calls, kind));
-        let is_supplied = kind.is_supplied() || kind == AllocKind::Arguments;
-        let initial = if is_supplied { Initial::Opaque } else { Initial::Uninitialised };
-        let allocated = Allocated { size: Some(self.range(size)), initial };
-        self.env.globals.extend(Allocation(object), &allocated);
-        self.assign(var, Value::constant(0))?;
-        if self.state.memory.contains_key(&object)
-            && (self.escapes(object) || self.state.points_to(object))
-        {
-            self.set(Flag::IsSummary(object));
-        } else {
-            self.state
-                .memory
-                .insert(object, Block { initial, is_own: true, ..Block::default() }.into());
-            self.forget_cells_of(object);
-        }
-        if matches!(kind, AllocKind::Stack | AllocKind::VariableLength) {
-            self.state.stack_objects.insert((self.module.func_of(self.edge.index()), object));
-        }
-        self.assign(var, Value::pointer(object, 0))
-    }
-
-    fn forget_cells_of(&mut self, object: ObjectName) {
-        self.state.sources.clear();
-        self.state.anchored.retain(|_, (_, objects)| !objects.contains(&object));
-    }
-
-    /// Gives each byte of a range one of some values.
-    fn overwrite(&mut self, to: ExprId, size: ExprId, byte: &Value) -> Option<()> {
-        let (pointer, bytes) = (self.eval(to), self.range(size));
-        if bytes.high == 0 {
-            return Some(());
-        }
-        let Some(pointer) = self.checked(&pointer, bytes, true) else {
-            return (bytes.low == 0).then_some(());
-        };
-        self.fill(&pointer, bytes.high, byte);
-        if let Some((object, offsets)) = pointer.only_target()
-            && byte.is_zero()
-            && offsets.range.high == 0
-            && bytes.low >= self.size(object).high
-            && !self.is_summary(object)
-            && (self.block(object).is_own || self.domain.startup.contains(&self.edge.index()))
-        {
-            let block = self.block_mut(object);
-            *block =
-                Block { may_be_dead: block.may_be_dead, is_own: block.is_own, ..Block::default() };
-        }
-        Some(())
-    }
-
-    /// The values of the bytes that a copy reads.
-    fn copied_byte(&mut self, from: ExprId, size: ExprId) -> Option<Value> {
-        let (pointer, bytes) = (self.eval(from), self.range(size));
-        self.require_known(&pointer)?;
-        let mut all = Value::default();
-        for (&object, offsets) in &pointer.targets {
-            let range = offsets.range + Interval::new(0, bytes.high.max(2) - 1);
-            all.targets.insert(object, Offsets::within(range));
-        }
-        let byte = self.read(&all, BYTE).0;
-        Some(Value::any(BYTE, byte.may_be_address()))
-    }
-
     fn object_operation(&mut self, op: &ObjectOp) -> Option<()> {
         match *op {
             ObjectOp::Check(check) => self.check(check)?,
-            ObjectOp::Copy { to, from, size, .. } => {
-                let byte = self.copied_byte(from, size)?;
-                self.overwrite(to, size, &byte)?;
-            }
+            ObjectOp::Copy { to, from, size, .. } => self.copy(to, from, size)?,
             ObjectOp::Fill { to, ref value, size } => {
                 let byte = match *value {
-                    Filling::Byte(byte) => self.eval(byte),
+                    Filling::Byte(byte) => self.eval(byte).stored(),
                     Filling::Unmodelled { has_pointers, .. } => Value::any(BYTE, has_pointers),
                 };
-                self.overwrite(to, size, &byte)?;
+                self.fill(to, size, &byte)?;
             }
             ObjectOp::Query { var, query, .. } => {
                 let answer = match query {
@@ -253,11 +232,8 @@ impl Transfer<'_, '_> {
             }
             // The address of such a local does not outlive it, so no pointer to an earlier instance is left.
             ObjectOp::StorageLive(id) => {
-                let object = self.domain.declared(self.state.thread, id);
-                let block =
-                    Block { initial: Initial::Uninitialised, is_own: true, ..Block::default() };
-                self.state.memory.insert(object, block.into());
-                self.forget_cells_of(object);
+                let object = self.domain.declared(id);
+                self.create(object, Initial::Uninitialised);
             }
             ObjectOp::StorageDead(pointer) | ObjectOp::Close(pointer) => {
                 let pointer = self.eval(pointer);
@@ -287,14 +263,14 @@ impl Transfer<'_, '_> {
         self.require_known(pointer)?;
         let mut is_valid = pointer.numbers.is_none_or(|numbers| numbers == Interval::constant(0));
         for (&object, offsets) in &pointer.targets {
-            let is_stream = match &self.domain.objects[object.index()].1 {
+            let is_stream = match self.domain.creation(object) {
                 Creation::Allocated(calls, _) => {
                     calls.last().map(|it| self.module.func_of(it.index()))
                         == self.module.stream_allocator
                 }
                 Creation::Declared(_) => false,
             };
-            is_valid &= self.allocation_kind(object) == Some(AllocKind::Heap)
+            is_valid &= self.domain.allocation_kind(object) == Some(AllocKind::Heap)
                 && !is_stream
                 && offsets.range == Interval::constant(0);
             if self.may_be_dead(object) {
@@ -312,21 +288,32 @@ impl Transfer<'_, '_> {
         let pointer = self.eval(pointer);
         let mut targets = pointer.targets.iter();
         pointer.numbers.is_none_or(|numbers| numbers == Interval::constant(0))
-            && targets
-                .all(|(&it, at)| at.range.leq(Interval::new(-margin, self.size(it).low + margin)))
+            && targets.all(|(&object, offsets)| {
+                let room = self.room_after(&pointer, object, &Value::constant(0));
+                offsets.range.low >= -margin && room.low >= -margin
+            })
     }
 
     fn check(&mut self, check: Check) -> Option<()> {
         let (holds, fault) = match check {
             Check::Guard { operands: Operands::Shared(access), .. } => {
                 let (pointer, bytes) = (self.eval(access.address), self.range(access.bytes));
-                let is_atomic = self.state.atomics.contains(&access.address);
+                let is_atomic = self.atomic_at(access.address).is_some();
                 return self.log_access(&pointer, bytes, access.kind, is_atomic);
             }
             // The body of a primitive gets here whenever another thread holds the lock.
             Check::Guard { fault: Fault::Deadlock, .. } => {
                 if self.get(Flag::MayBlock) {
                     self.raise(Fault::Deadlock, Cause::Reachable);
+                }
+                return None;
+            }
+            // Likewise whenever a thread is joined or detached.
+            Check::Guard { fault: Fault::Precondition, .. }
+                if self.module.primitive(self.module.func_of(self.edge.index())).is_some() =>
+            {
+                if self.state.may_be_invalid_claim {
+                    self.raise(Fault::Precondition, Cause::Reachable);
                 }
                 return None;
             }
@@ -337,8 +324,8 @@ impl Transfer<'_, '_> {
                 return if is_fatal { self.assume(cond, false) } else { Some(()) };
             }
             Check::Access { pointer, bytes, write } => {
-                let (pointer, bytes) = (self.eval(pointer), self.range(bytes));
-                self.checked(&pointer, bytes, write);
+                let (pointer, bytes) = (self.eval(pointer), self.count(bytes));
+                self.checked(&pointer, &bytes, write);
                 return Some(());
             }
             Check::Freeable(pointer) => {
@@ -353,8 +340,8 @@ impl Transfer<'_, '_> {
             Check::Stream(pointer) => {
                 let pointer = self.eval(pointer);
                 let is_standard = |&object: &ObjectName| {
-                    matches!(self.domain.objects[object.index()].1,
-                        Creation::Declared(id) if self.module.standard_streams.contains(&id))
+                    matches!(self.domain.creation(object),
+                        Creation::Declared(id) if self.module.standard_streams.contains(id))
                 };
                 (!pointer.is_opaque && pointer.targets.keys().all(is_standard), Fault::Precondition)
             }

@@ -9,24 +9,32 @@ use cfa::threads::AccessKind;
 use cpa_core::domain::{Lattice, Unknown};
 use numeric::Interval;
 
-use crate::block::{Initial, WeakWrites};
+use crate::ThreadDomain;
+use crate::block::{Block, WeakWrites};
+use crate::families::{Claim, Slot};
 use crate::locks::{Lock, Protection};
-use crate::state::State;
-use crate::value::{ObjectName, Offsets, ThreadName, Widening};
+use crate::relations::{Relations, Scalar};
+use crate::value::{ObjectName, Offsets, ThreadName, Value, Widening};
 
 /// Something that some execution may do.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub(crate) enum Flag {
     /// It creates several threads of this name.
     IsRepeated(ThreadName),
-    /// One thread creates several objects of this name.
+    /// One thread has several objects of this name.
     IsSummary(ObjectName),
-    /// It lets another thread than its creator have a pointer to this object.
-    Escapes(ObjectName),
-    /// It releases a lock in this object that it does not hold.
+    /// A thread uses this private object after it has passed it to a new thread.
+    IsKept(ObjectName),
+    /// A thread reads a pointer to this private object, and its publication does not happen before that.
+    IsTakenWithoutOrder(ObjectName),
+    /// It does not use this number as a latch.
+    IsNoLatch(Scalar),
+    /// It does not use this number as a spin lock.
+    IsNoSpinLock(Scalar),
+    /// It releases a lock that it does not hold, or overwrites one that it holds, in an object of this private name.
     IsReleasedByOthers(ObjectName),
-    /// It detaches a thread of this name, or one that is not known.
-    Detaches(Option<ThreadName>),
+    /// It joins or detaches a thread of this name, or one that is not known.
+    IsClaimed(Option<ThreadName>, Claim),
     /// It waits in a way that is not known to end.
     MayBlock,
 }
@@ -35,67 +43,144 @@ impl Unknown for Flag {
     type Value = bool;
 }
 
-/// What an allocated object starts as.
+/// The sizes of a private object that is allocated.
 #[derive(PartialEq, Eq, Hash)]
 pub(crate) struct Allocation(pub(crate) ObjectName);
 
-#[derive(Clone, Copy, PartialEq, Default)]
-pub(crate) struct Allocated {
-    /// Its size in bytes; none if it is never allocated.
-    pub(crate) size: Option<Interval>,
-    pub(crate) initial: Initial,
+impl Unknown for Allocation {
+    type Value = Widened<Interval>;
 }
 
-impl Allocated {
+/// What has upper bounds.
+pub(crate) trait Combinable: Clone + PartialEq + Send + Sync + 'static {
+    /// An upper bound, which is `self` if that is one.
+    fn combined(&self, other: &Self, widening: Widening<'_>) -> Self;
+}
+
+/// The value of an unknown that is widened to the thresholds of the module.
+#[derive(Clone)]
+pub(crate) struct Widened<T> {
+    /// `None` until it is extended.
+    pub(crate) value: Option<T>,
+    thresholds: Arc<[i128]>,
+}
+
+impl<T: Combinable> Widened<T> {
+    pub(crate) fn of(value: T, domain: &ThreadDomain) -> Self {
+        Self { value: Some(value), thresholds: Arc::clone(&domain.thresholds) }
+    }
+
     fn combine(&self, other: &Self, widening: Widening<'_>) -> Self {
-        let sizes = self.size.into_iter().chain(other.size);
-        let size = sizes.reduce(|old, new| widening.apply(old, new));
-        Self { size, initial: self.initial.max(other.initial) }
+        let value = match (&self.value, &other.value) {
+            (Some(old), Some(new)) => Some(old.combined(new, widening)),
+            (old, new) => old.as_ref().or(new.as_ref()).cloned(),
+        };
+        Self { value, thresholds: Arc::clone(&other.thresholds) }
     }
 }
 
-impl Lattice for Allocated {
+impl<T> Default for Widened<T> {
+    fn default() -> Self {
+        Self { value: None, thresholds: Arc::default() }
+    }
+}
+
+impl<T: PartialEq> PartialEq for Widened<T> {
+    fn eq(&self, other: &Self) -> bool {
+        self.value == other.value
+    }
+}
+
+impl<T: Combinable> Lattice for Widened<T> {
     fn join(&self, other: &Self) -> Self {
         self.combine(other, Widening::NONE)
     }
 
     fn widen(&self, other: &Self) -> Self {
-        self.combine(other, Widening::to(&[0, 1]))
+        self.combine(other, Widening::to(&other.thresholds))
     }
 }
 
-impl Unknown for Allocation {
-    type Value = Allocated;
+impl Combinable for Interval {
+    fn combined(&self, other: &Self, widening: Widening<'_>) -> Self {
+        widening.apply(*self, *other)
+    }
 }
 
-/// When a thread does something, relative to the starts and ends of the others.
+/// The contents of the objects of a shared name when they get it.
+#[derive(PartialEq, Eq, Hash)]
+pub(crate) struct Publication(pub(crate) ObjectName);
+
+impl Unknown for Publication {
+    type Value = Widened<Arc<Block>>;
+}
+
+impl Combinable for Arc<Block> {
+    fn combined(&self, other: &Self, widening: Widening<'_>) -> Self {
+        self.combine(other, widening).into()
+    }
+}
+
+/// The relations that hold whenever a lock is free.
+#[derive(PartialEq, Eq, Hash)]
+pub(crate) struct LockInvariant(pub(crate) Lock);
+
+impl Unknown for LockInvariant {
+    type Value = Widened<Relations>;
+}
+
+impl Combinable for Relations {
+    fn combined(&self, other: &Self, widening: Widening<'_>) -> Self {
+        if self.includes(other) { self.clone() } else { self.combine(other, widening) }
+    }
+}
+
+/// The values of some numbers whenever a latch is set. Their types are signed.
+#[derive(PartialEq, Eq, Hash)]
+pub(crate) struct Message(pub(crate) Scalar);
+
+impl Unknown for Message {
+    type Value = Widened<BTreeMap<Scalar, Value>>;
+}
+
+impl Combinable for BTreeMap<Scalar, Value> {
+    fn combined(&self, other: &Self, widening: Widening<'_>) -> Self {
+        let both = |(&scalar, own): (&Scalar, &Value)| {
+            Some((scalar, own.combine(other.get(&scalar)?, widening)))
+        };
+        self.iter().filter_map(both).collect()
+    }
+}
+
+/// When a thread does something, relative to the others.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) struct Moment {
     pub(crate) thread: ThreadName,
-    started: BTreeSet<ThreadName>,
-    joined: BTreeSet<ThreadName>,
+    /// For the first thread, those that may run now. For any other, those that may have run at its creation.
+    pub(crate) running: BTreeSet<ThreadName>,
+    /// The latches that it is before and after.
+    pub(crate) before: BTreeSet<Scalar>,
+    pub(crate) after: BTreeSet<Scalar>,
 }
 
 impl Moment {
-    pub(crate) fn of(state: &State) -> Self {
-        let is_main = state.thread == ThreadName::MAIN;
-        let started = if is_main { state.started.clone() } else { BTreeSet::new() };
-        Self { thread: state.thread, started, joined: state.joined.clone() }
+    /// Whether no other thread runs.
+    pub(crate) fn is_alone(&self) -> bool {
+        self.thread == ThreadName::MAIN && self.running.is_empty()
     }
 
-    /// Whether it may come after the start of another thread.
-    fn may_follow_start_of(&self, other: ThreadName) -> bool {
-        self.thread != ThreadName::MAIN || self.started.contains(&other)
+    /// Whether they may be in two threads that no creation or join orders.
+    pub(crate) fn is_parallel_to(&self, other: &Self) -> bool {
+        self.running.contains(&other.thread) || other.running.contains(&self.thread)
     }
 
-    /// Whether it may come while another thread runs.
-    pub(crate) fn may_be_during(&self, other: ThreadName) -> bool {
-        self.may_follow_start_of(other) && !self.joined.contains(&other)
-    }
-
-    /// Whether a read at this moment may see a write of another thread, which its own view lacks.
-    pub(crate) fn may_see(&self, write: &Self) -> bool {
-        self.may_follow_start_of(write.thread) && write.may_be_during(self.thread)
+    /// A latch that one of them is before, and the other after.
+    pub(crate) fn latch_between(&self, other: &Self) -> Option<Scalar> {
+        self.before
+            .intersection(&other.after)
+            .chain(self.after.intersection(&other.before))
+            .next()
+            .copied()
     }
 }
 
@@ -114,45 +199,37 @@ pub(crate) enum Route {
     Deallocation,
 }
 
+/// A write, apart from its offsets and values.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
+pub(crate) struct Write {
+    pub(crate) moment: Moment,
+    pub(crate) route: Route,
+    /// Whether it is an atomic operation that releases.
+    pub(crate) is_release: bool,
+}
+
 /// The writes of all threads to an object.
 #[derive(PartialEq, Eq, Hash)]
 pub(crate) struct Interference(pub(crate) ObjectName);
 
-#[derive(Clone, Default)]
-pub(crate) struct Writes {
-    pub(crate) all: Arc<BTreeMap<(Moment, Route), WeakWrites>>,
-    /// Those of the module, for the widening.
-    pub(crate) thresholds: Arc<[i128]>,
-}
-
-impl PartialEq for Writes {
-    fn eq(&self, other: &Self) -> bool {
-        self.all == other.all
-    }
-}
-
-impl Writes {
-    fn combine(&self, other: &Self, widening: Widening<'_>) -> Self {
-        let mut all = BTreeMap::clone(&self.all);
-        for (key, writes) in other.all.iter() {
-            all.entry(key.clone()).or_default().add_all(writes, widening);
-        }
-        Self { all: all.into(), thresholds: Arc::clone(&other.thresholds) }
-    }
-}
-
-impl Lattice for Writes {
-    fn join(&self, other: &Self) -> Self {
-        self.combine(other, Widening::NONE)
-    }
-
-    fn widen(&self, other: &Self) -> Self {
-        self.combine(other, Widening::to(&other.thresholds))
-    }
-}
+pub(crate) type Writes = Arc<BTreeMap<Write, WeakWrites>>;
 
 impl Unknown for Interference {
-    type Value = Writes;
+    type Value = Widened<Writes>;
+}
+
+impl Combinable for Writes {
+    fn combined(&self, other: &Self, widening: Widening<'_>) -> Self {
+        let mut all = Arc::clone(self);
+        for (write, values) in other.iter() {
+            let mut own = self.get(write).cloned().unwrap_or_default();
+            own.add_all(values, widening);
+            if self.get(write) != Some(&own) {
+                Arc::make_mut(&mut all).insert(write.clone(), own);
+            }
+        }
+        all
+    }
 }
 
 /// An access that may race, apart from its offsets.
@@ -162,6 +239,7 @@ pub(crate) struct Access {
     pub(crate) kind: AccessKind,
     pub(crate) is_atomic: bool,
     pub(crate) protection: Protection,
+    pub(crate) slots: Vec<Slot>,
     /// Its edge, or the user's call that leads there.
     pub(crate) edge: EdgeId,
     /// The call that has taken one of its locks.
@@ -176,21 +254,20 @@ pub(crate) struct AccessLog(pub(crate) ObjectName);
 #[derive(Clone, PartialEq, Default)]
 pub(crate) struct Accesses(pub(crate) Arc<BTreeMap<Access, (Offsets, Interval)>>);
 
-impl Accesses {
-    fn combine(&self, other: &Self, widening: Widening<'_>) -> Self {
-        let mut all = BTreeMap::clone(&self.0);
-        for (access, &(offsets, bytes)) in other.0.iter() {
-            let own = all.entry(access.clone()).or_insert((offsets, bytes));
-            *own = (own.0.combine(offsets, widening), widening.apply(own.1, bytes));
-        }
-        Self(all.into())
-    }
-}
-
 /// The offsets come from values that are widened, and no state depends on them, so they need no widening.
 impl Lattice for Accesses {
     fn join(&self, other: &Self) -> Self {
-        self.combine(other, Widening::NONE)
+        let mut all = Arc::clone(&self.0);
+        for (access, &(offsets, bytes)) in other.0.iter() {
+            let old = self.0.get(access).copied();
+            let new = old.map_or((offsets, bytes), |old| {
+                (old.0.combine(offsets, Widening::NONE), old.1.join(bytes))
+            });
+            if old != Some(new) {
+                Arc::make_mut(&mut all).insert(access.clone(), new);
+            }
+        }
+        Self(all)
     }
 }
 

@@ -6,6 +6,9 @@ use std::collections::BTreeMap;
 use cfa::{ExprId, Exprs, IntTy, ObjectId, VarId};
 use numeric::{Congruence, Interval};
 
+use crate::objects::Renaming;
+use crate::relations::{Linear, Meaning};
+
 /// The threads that one chain of calls creates.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Default, Debug)]
 pub(crate) struct ThreadName(pub(crate) u32);
@@ -14,7 +17,7 @@ impl ThreadName {
     pub(crate) const MAIN: Self = Self(0);
 }
 
-/// The objects that one declaration or allocation creates in the threads of one name.
+/// The objects that one declaration or allocation creates, while they are private or once they are shared.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub(crate) struct ObjectName(u32);
 
@@ -28,6 +31,14 @@ impl ObjectName {
     }
 }
 
+/// The numbers of all types, and all offsets.
+const ALL_WORDS: Interval = Interval::new(-(1 << 64), 1 << 64);
+
+/// The sums of some offsets and distances. All are possible if one may wrap around, so a widening stabilises.
+pub(crate) fn displaced(offsets: Interval, distances: Interval) -> Interval {
+    Some(offsets + distances).filter(|sums| sums.leq(ALL_WORDS)).unwrap_or(ALL_WORDS)
+}
+
 /// Whether an upper bound is a join or a widening, and with which thresholds.
 #[derive(Clone, Copy)]
 pub(crate) struct Widening<'t>(Option<&'t [i128]>);
@@ -39,13 +50,31 @@ impl<'t> Widening<'t> {
         Self(Some(thresholds))
     }
 
+    pub(crate) fn is_widening(self) -> bool {
+        self.0.is_some()
+    }
+
+    /// For numbers that fit into a word.
     pub(crate) fn apply(self, old: Interval, new: Interval) -> Interval {
-        const ALL_WORDS: Interval = Interval::new(-(1 << 64), 1 << 64);
+        self.within(ALL_WORDS, old, new)
+    }
+
+    /// For any numbers.
+    pub(crate) fn unbounded(self, old: Interval, new: Interval) -> Interval {
+        self.within(Interval::TOP, old, new)
+    }
+
+    fn within(self, limits: Interval, old: Interval, new: Interval) -> Interval {
         match self.0 {
             None => old.join(new),
-            Some(thresholds) => old.widen(new, thresholds, ALL_WORDS),
+            Some(thresholds) => old.widen(new, thresholds, limits),
         }
     }
+}
+
+/// The greatest distance between two numbers of a range.
+pub(crate) fn spread_of(range: Interval) -> i128 {
+    range.high.saturating_sub(range.low)
 }
 
 /// A non-empty set of offsets in bytes.
@@ -67,8 +96,11 @@ pub(crate) struct Window {
 impl Window {
     /// `None` if that would be all offsets.
     fn new(stride: i128, range: Interval) -> Option<Self> {
+        if spread_of(range) >= stride - 1 {
+            return None;
+        }
         let start = Interval::constant(range.low - range.low.checked_rem_euclid(stride)?);
-        (range.high - range.low < stride - 1).then(|| Self { stride, range: range - start })
+        Some(Self { stride, range: range - start })
     }
 }
 
@@ -89,14 +121,18 @@ impl Offsets {
     }
 
     pub(crate) fn combine(self, other: Self, widening: Widening<'_>) -> Self {
-        let window = self.window.or(other.window).and_then(|Window { stride, .. }| {
+        let (class, stride) = (self.class.join(other.class), self.stride_with(other));
+        let window = stride.filter(|stride| class.modulus() % stride != 0).and_then(|stride| {
             Window::new(stride, self.in_window(stride)?.join(other.in_window(stride)?))
         });
-        Self {
-            range: widening.apply(self.range, other.range),
-            class: self.class.join(other.class),
-            window,
-        }
+        Self { range: widening.apply(self.range, other.range), class, window }
+    }
+
+    /// The size of the elements that either of two sets of offsets seems to run through.
+    fn stride_with(self, other: Self) -> Option<i128> {
+        let modulus = self.class.modulus().max(other.class.modulus());
+        let stride = self.window.or(other.window).map_or(modulus, |window| window.stride);
+        (stride > 0).then_some(stride)
     }
 
     /// A range that has them all, up to multiples of a stride.
@@ -106,7 +142,7 @@ impl Offsets {
             _ if self.class.modulus() % stride == 0 => {
                 Some(Interval::constant(self.class.residue().rem_euclid(stride)))
             }
-            _ => None,
+            _ => Window::new(stride, self.range).map(|window| window.range),
         }
     }
 
@@ -117,7 +153,7 @@ impl Offsets {
         let is_needed = stride > 0 && class.modulus() % stride != 0;
         let within = is_needed.then(|| self.in_window(stride)).flatten();
         let window = within.and_then(|within| Window::new(stride, within + by.range));
-        Self { range: self.range + by.range, class, window }
+        Self { range: displaced(self.range, by.range), class, window }
     }
 
     /// Those of them that lie in a range.
@@ -134,7 +170,7 @@ impl Offsets {
 
     /// The distances from `other` to `self` at which accesses of `width` and `other_width` bytes overlap.
     pub(crate) fn overlap(self, width: i128, other: Self, other_width: i128) -> Option<Interval> {
-        if let Some(Window { stride, .. }) = self.window.or(other.window)
+        if let Some(stride) = self.stride_with(other)
             && let (Some(own), Some(others)) = (self.in_window(stride), other.in_window(stride))
         {
             let multiples =
@@ -186,6 +222,8 @@ pub(crate) struct Value {
     pub(crate) thread: Option<ThreadName>,
     /// Its distances in bytes from some anchors, the oldest first. A value in memory has none.
     pub(crate) anchors: Vec<(Anchor, Interval)>,
+    /// How it depends on a term of the relations. A value in a state has that in the relations instead.
+    pub(crate) linear: Option<Linear>,
 }
 
 impl Value {
@@ -250,8 +288,52 @@ impl Value {
     }
 
     /// The same value as it is kept in memory.
-    pub(crate) fn without_anchors(&self) -> Self {
-        Self { anchors: Vec::new(), ..self.clone() }
+    pub(crate) fn stored(&self) -> Self {
+        Self { anchors: Vec::new(), linear: None, ..self.clone() }
+    }
+
+    pub(crate) fn linear_as(&self, meaning: Meaning) -> Option<Linear> {
+        self.linear.filter(|linear| linear.meaning == meaning)
+    }
+
+    pub(crate) fn as_number(&self) -> Option<Linear> {
+        self.linear_as(Meaning::Number).filter(|_| self.targets.is_empty())
+    }
+
+    /// A checked pointer plus some bytes.
+    pub(crate) fn moved(&self, bytes: i128) -> Self {
+        let (mut moved, distance) = (self.clone(), Interval::constant(bytes));
+        moved.targets.values_mut().for_each(|it| *it = it.moved(Offsets::exactly(bytes)));
+        moved.anchors.iter_mut().for_each(|(_, it)| *it = *it + distance);
+        Self { linear: self.linear_as(Meaning::Offset).map(|it| it.plus(distance)), ..moved }
+    }
+
+    /// Those of its elements whose numbers or offsets lie in a range; `None` if there is none.
+    pub(crate) fn within(&self, meaning: Meaning, range: Interval, ty: IntTy) -> Option<Self> {
+        let mut value = self.clone();
+        match (meaning, self.numbers) {
+            (Meaning::Number, Some(numbers))
+                if self.targets.is_empty() && !numbers.wrap(ty).leq(range) =>
+            {
+                value.numbers = numbers.wrap(ty).meet(range).non_empty();
+            }
+            (Meaning::Offset, _) => {
+                let inside =
+                    self.targets.iter().filter_map(|(&it, at)| Some((it, at.meet(range)?)));
+                value.targets = inside.collect();
+            }
+            _ => {}
+        }
+        (!value.is_empty()).then_some(value)
+    }
+
+    pub(crate) fn rename(&mut self, renaming: &Renaming) {
+        for (old, &new) in renaming {
+            if let Some(offsets) = self.targets.remove(old) {
+                let own = self.targets.entry(new).or_insert(offsets);
+                *own = own.combine(offsets, Widening::NONE);
+            }
+        }
     }
 
     pub(crate) fn combine(&self, other: &Self, widening: Widening<'_>) -> Self {
@@ -276,6 +358,7 @@ impl Value {
             is_opaque: self.is_opaque || other.is_opaque,
             thread: self.thread.filter(|_| self.thread == other.thread),
             anchors: self.anchors.iter().filter_map(in_both).collect(),
+            linear: self.linear.filter(|_| self.linear == other.linear),
         }
     }
 }

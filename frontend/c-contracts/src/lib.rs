@@ -94,6 +94,8 @@ pub struct Selection {
     pub applies_loops: bool,
     /// Whether the first iteration of such a loop runs from the real state, as in CBMC.
     pub peels_loops: bool,
+    /// Whether such a loop must end, so that its contract needs a clause `decreases`.
+    pub requires_termination: bool,
     /// The plain or mangled names of the functions that later changes remove or replace.
     pub substituted: Vec<String>,
 }
@@ -104,7 +106,8 @@ impl Selection {
         !self.has_functions() && !self.applies_loops
     }
 
-    fn has_functions(&self) -> bool {
+    /// Whether the contract of any function is used.
+    pub fn has_functions(&self) -> bool {
         !self.enforced.is_empty() || !self.replaced.is_empty() || self.replaces_all
     }
 
@@ -171,7 +174,7 @@ impl Selection {
             for (unit, changes) in units.iter().zip(&mut *changes) {
                 // The numbers 0 and 1 are those of function contracts.
                 for (number, found) in (2..).zip(loops::find(unit)) {
-                    let carrier = loops::carrier(units, unit, &found, number, self.peels_loops);
+                    let carrier = loops::carrier(units, unit, &found, number, self);
                     changes.loops.push((found.stmt, carrier.map_err(|error| unit.locate(error))?));
                     options.has_frames = true;
                     options.has_inferred_frames |= !found.has(ClauseKind::Assigns);

@@ -9,6 +9,7 @@ use c_syntax::error::ParseError;
 use cfa::assertions::Claim;
 use itertools::Itertools;
 
+use crate::Selection;
 use crate::clauses;
 use crate::code::marker;
 use crate::conditions::{Conditions, Mode};
@@ -64,7 +65,7 @@ pub(crate) fn carrier<'a>(
     unit: &Unit<'a>,
     found: &Loop<'a>,
     number: usize,
-    is_peeled: bool,
+    selection: &Selection,
 ) -> Result<String, ParseError> {
     let (model, first) = (unit.model, found.clauses[0].range);
     let is_type = |id| model.declaration(id).kind == DeclarationKind::Typedef;
@@ -77,7 +78,7 @@ pub(crate) fn carrier<'a>(
             locals += &format!("int {name}; ");
         }
     }
-    let (marker, code) = (marker(first), code(units, unit, found, number, is_peeled)?);
+    let (marker, code) = (marker(first), code(units, unit, found, number, selection)?);
     Ok(format!(
         "{marker}static void __cpa_clauses{number}(void) {{ {locals}{{ {code} __cpa_loop_end(); }} }}"
     ))
@@ -131,7 +132,7 @@ fn code<'a>(
     unit: &Unit<'a>,
     found: &Loop<'a>,
     number: usize,
-    is_peeled: bool,
+    selection: &Selection,
 ) -> Result<String, ParseError> {
     let targets = frames::targets(unit, found.clauses)?;
     let is_inferred = !found.has(ClauseKind::Assigns);
@@ -141,7 +142,11 @@ fn code<'a>(
         [Mode::Assert(Claim::InvariantBase), Mode::Assume, Mode::Assert(Claim::InvariantStep)];
     let [base, assumed, step] = modes
         .map(|mode| conditions.statements(clauses::of(found.clauses, ClauseKind::Invariant), mode));
-    let variant = Variant::new(unit, found.clauses, number);
+    let mut variant = Variant::new(unit, found.clauses, number);
+    if selection.requires_termination && !found.has(ClauseKind::Decreases) {
+        let what = "the termination of a loop whose contract has no clause 'decreases'";
+        variant.check = format!("{}__cpa_unsupported(\"{what}\");", marker(found.clauses[0].range));
+    }
     let refusal = obstacle(unit, found).map(|what| format!("__cpa_unsupported(\"{what}\");"));
     let is_entered = pure_condition(unit, found.stmt)
         .map_or("1".into(), |at| marker(unit.ast.expr_range(at)) + &unit.quote(at));
@@ -155,7 +160,7 @@ fn code<'a>(
         variant.declarations,
         frame.evaluate(),
         format!("{marker}__cpa_loop_entry({});", u8::from(is_inferred)),
-        if is_peeled { "__cpa_loop_peel();".into() } else { String::new() },
+        if selection.peels_loops { "__cpa_loop_peel();".into() } else { String::new() },
         frame.loop_targets(),
         format!("if ({is_entered}) {{ {base} {marker}__cpa_loop_havoc(); __cpa_havoc_implicit();"),
         format!("{assumed} {} }}", variant.saves),

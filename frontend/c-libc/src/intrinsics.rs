@@ -24,7 +24,7 @@
 //! | `__is_writable(start, size)` | whether a range lies within a live, writable object |
 //! | `__overwrite(start, size, "what")` | checks a range, and gives it unmodelled contents |
 //! | `__touch(buffer, size)` | nothing; a test harness contains the model, and reads the buffer so that a sanitizer checks it |
-//! | `__deadlock()` | a check that fails wherever it is reached |
+//! | `__deadlock()`, `__invalid_argument()` | a check that fails wherever it is reached |
 //! | `__unsupported("what")` | an unsupported edge |
 //! | `__interfering("what")` | the same for a construct that may also change memory at any later time |
 
@@ -63,6 +63,7 @@ pub fn intrinsic(out: &mut impl Caller, call: &Call<'_>) -> Option<Val> {
     match call.name {
         "__touch" => {}
         "__deadlock" => fail(out, Fault::Deadlock),
+        "__invalid_argument" => fail(out, Fault::Precondition),
         "__clobber_errno" => clobber_errno(out),
         "__set_errno" => {
             let values = out.values(&[]);

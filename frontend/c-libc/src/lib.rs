@@ -96,6 +96,7 @@ pub use heap::allocation;
 pub use intrinsics::intrinsic;
 pub use links::Links;
 pub use macros::{character_table, errno_escapes, is_errno};
+pub use math::needs_prototype;
 pub use math::{infinity, quiet_nan};
 pub use members::member_in;
 pub use model_calls::{ProgramFacts, call_model};
@@ -107,7 +108,7 @@ pub use selection::{called_name, forget_inline_copies, imports, is_redirected, s
 pub use startup::{EntryFunction, Step};
 pub use streams::{USE_BUFFERS, expect_open_stream, use_buffers};
 pub use stubs::reading_functions;
-pub use threads::{bypasses_stream_lock, starts_threads};
+pub use threads::{hides_races, starts_threads};
 pub use undefined::{
     Treatment, describe_undefined_functions, is_linker_symbol, may_name_program, may_write,
 };

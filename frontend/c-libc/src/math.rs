@@ -90,6 +90,12 @@ pub(crate) fn functions() -> impl Iterator<Item = String> {
         .chain(PREDICATES.map(|(name, _)| name.to_owned()))
 }
 
+/// Whether a function of `<math.h>` returns another type than `int`. Compilers know its prototype even if the
+/// program does not declare it.
+pub fn needs_prototype(name: &str) -> bool {
+    !PREDICATES.iter().any(|(own, _)| *own == name) && functions().any(|own| own == name)
+}
+
 /// Looks up the model of a bodyless function by name and arity.
 fn known(name: &str, args: usize, machine: MachineModel) -> Option<Math> {
     let plain = name.strip_prefix("__builtin_").or_else(|| name.strip_prefix("__")).unwrap_or(name);

@@ -29,10 +29,14 @@ pub fn starts_threads(asts: &[Ast<'_>], symbols: &Symbols<'_>, machine: MachineM
     machine.has_glibc() && CREATING.iter().any(|(name, _)| is_used(name))
 }
 
-/// Whether a function uses a stream without its lock, or turns that lock off. The models of streams are
-/// indivisible, so they would hide the races.
-pub fn bypasses_stream_lock(function: &str) -> bool {
-    function.trim_end_matches("_chk").ends_with("_unlocked") || function == "__fsetlocking"
+/// Whether the model of a call would hide its races. The models of streams are indivisible, also where a function
+/// does without their locks; `signgam` exists only if the program names it, and the environment only if it is read.
+pub fn hides_races(function: &str, usage: Usage) -> bool {
+    let stem = function.trim_end_matches(['f', 'l']);
+    function.trim_end_matches("_chk").ends_with("_unlocked")
+        || function == "__fsetlocking"
+        || matches!(stem, "gamma" | "lgamma")
+        || function == "getenv" && usage == Usage::Discarded
 }
 
 /// The definitions of the models.

@@ -174,8 +174,8 @@ struct Flattened {
     one_order: Option<Span>,
     /// The operands that are not analysed in both orders.
     unsequenced: Vec<cfa::UnsequencedEdges>,
-    /// See [`cfa::Derivation::rankings`].
-    rankings: Vec<cfa::termination::Ranking>,
+    /// See [`cfa::Derivation::cycles`].
+    cycles: cfa::termination::Cycles,
     /// Further assumptions.
     assumptions: Vec<String>,
 }
@@ -235,10 +235,9 @@ fn run(
         lifetimes::mark_ends(&mut module, &annotations.scopes, landings);
         dynamic.extend(lifetimes::escaping_objects(&module, &annotations, options)?);
     }
-    let mut rankings = Vec::new();
+    let mut cycles = Default::default();
     if checks_termination {
-        rankings = termination::instrument(&mut module, &mut annotations, options);
-        assumptions.push(termination::ASSUMPTION.into());
+        cycles = termination::instrument(&mut module, &mut annotations, options, &mut assumptions);
     }
     if !dynamic.is_empty() {
         dynamic.sort();
@@ -250,10 +249,12 @@ fn run(
     if has_threads {
         threads::mark_sections(&mut module, &sites);
         threads::mark_accesses(&mut module, &annotations);
+        let has_pointers = annotations.stubs.iter().any(|stub| !stub.arguments.is_empty());
+        assumptions.extend(has_pointers.then(|| threads::STUBS.into()));
     }
     let mut flattened = flatten(module, &annotations, sites, options, tracks_lifetimes)?;
     flattened.assumptions.extend(assumptions);
-    Ok(Flattened { rankings, ..flattened })
+    Ok(Flattened { cycles, ..flattened })
 }
 
 /// The passes that use the points-to analysis.
@@ -374,7 +375,7 @@ fn flatten(
         placement: partition.placement.assumptions,
         one_order: assumed.one_order,
         unsequenced: assumed.unsequenced,
-        rankings: Vec::new(),
+        cycles: Default::default(),
         assumptions: instrumentation.assumptions,
     })
 }

@@ -96,7 +96,7 @@ impl Lowered {
             nodes: finished.map[..flat.uninstrumented.graph.len()].to_vec(),
             guards: guards.collect(),
             unsequenced: flat.unsequenced,
-            rankings: flat.rankings,
+            cycles: flat.cycles,
             input_edges: input_edges(&flat.uninstrumented, &finished),
             module: flat.uninstrumented,
             replay_graph: flat.replay_graph,

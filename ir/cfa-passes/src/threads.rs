@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Marks the accesses that may race, and the atomic sections of SV-COMP. See [`cfa::threads`].
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
 use cfa::objects::Check;
 use cfa::threads::{AccessKind, Primitive, SharedAccess};
-use cfa::{ExprId, Fault, FuncId, IntTy, Module, ObjectOp, Op, Operands, Scope};
+use cfa::{ExprId, Fault, FuncId, IntTy, Module, ObjectOp, Op, Operands, Scope, VarId};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use crate::builder::Builder;
@@ -18,6 +18,10 @@ pub(crate) const COMPETITION_SECTION: [&str; 2] =
 
 /// By the same convention, the body of a function whose name starts with this is such a section.
 const ATOMIC_FUNCTION: &str = "__VERIFIER_atomic_";
+
+/// What is assumed about the stubs, whose accesses are not marked.
+pub(crate) const STUBS: &str =
+    "code without a body makes no access that races, and does not synchronise threads";
 
 /// One read or write of a bit-field. For races it is an access to all the adjacent bit-fields
 /// (C17 3.14), whichever bytes its loads and stores have.
@@ -58,7 +62,8 @@ pub(crate) fn mark_sections(module: &mut Module, sites: &Sites) {
 /// addresses may get to one must be allocated dynamically by now.
 pub(crate) fn mark_accesses(module: &mut Module, annotations: &Annotations) {
     let startup = FxHashSet::from_iter(module.startup_edges());
-    let is_synchronising = module.synchronising_functions();
+    let (is_synchronising, fresh) =
+        (module.synchronising_functions(), module.fresh_library_pointers());
     let mut bit_fields = FxHashMap::default();
     for BitFieldAccess { edges, location } in &annotations.bit_fields {
         bit_fields.extend(edges.clone().map(|at| (at, (at == edges.start).then_some(*location))));
@@ -76,7 +81,7 @@ pub(crate) fn mark_accesses(module: &mut Module, annotations: &Annotations) {
             Some(location) => Vec::from_iter(*location),
             None => accesses(module, at),
         };
-        accesses.retain(|access| may_be_shared(module, access.address));
+        accesses.retain(|access| may_be_shared(module, &fresh, access.address));
         if accesses.is_empty() {
             continue;
         }
@@ -126,13 +131,15 @@ fn accesses(module: &mut Module, at: usize) -> Vec<SharedAccess> {
 }
 
 /// Whether an address may be that of an object which one thread writes and another accesses.
-fn may_be_shared(module: &Module, mut address: ExprId) -> bool {
+fn may_be_shared(module: &Module, fresh: &BTreeSet<VarId>, mut address: ExprId) -> bool {
     use cfa::{ExprKind, PointerExpr};
     while let ExprKind::Pointer(PointerExpr::Offset { base, .. }) = module.exprs.get(address).kind {
         address = base;
     }
-    module.exprs.as_address(address).is_none_or(|(object, _)| {
-        let object = &module.objects[object.index()];
-        object.scope == Scope::Global && !object.constant
-    })
+    let is_fresh = module.exprs.converted_var(address).is_some_and(|var| fresh.contains(&var));
+    !is_fresh
+        && module.exprs.as_address(address).is_none_or(|(object, _)| {
+            let object = &module.objects[object.index()];
+            object.scope == Scope::Global && !object.constant
+        })
 }

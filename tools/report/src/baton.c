@@ -1,9 +1,14 @@
 /* SPDX-License-Identifier: Apache-2.0 */
 /* Forces the schedule of the counterexample. One thread at a time holds a baton, and passes it on at a gate:
-   at its start, and before and after the calls below. The baton orders nothing for ThreadSanitizer. After the
+   at its start, before and after the calls below, and after the atomic operations that --confirm marks.
+   The baton orders nothing for ThreadSanitizer. After the
    last turn all threads run freely. */
 int usleep(unsigned);
-static const int __cpa_turns[] = {TURNS};
+#ifdef __CPA_GATES_AT_ATOMICS
+static const int __cpa_turns[] = {ALL_TURNS};
+#else
+static const int __cpa_turns[] = {TURNS_AT_CALLS};
+#endif
 enum { __CPA_TURNS = sizeof __cpa_turns / sizeof __cpa_turns[0] };
 static int __cpa_turn, __cpa_threads = 1;
 static __thread int __cpa_thread, __cpa_own_turn;
@@ -28,6 +33,8 @@ static void __cpa_gate(void) {
     usleep(100);
   }
 }
+
+void __cpa_after_atomic(int *guard) { __cpa_gate(); }
 
 static int __cpa_has_turns_left(void) {
   for (int turn = __cpa_own_turn + 1; turn < __CPA_TURNS; turn++)

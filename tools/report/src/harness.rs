@@ -88,7 +88,7 @@ pub fn harness(
     if let Some(interleaving) = &counterexample.interleaving {
         wrappers += &baton::wrappers(interleaving);
         wrapped.extend(GATED_FUNCTIONS);
-        caveats.push("threads are switched only at calls of <pthread.h> and <semaphore.h>".into());
+        caveats.push("threads are switched only at calls of <pthread.h> and <semaphore.h>, and with --confirm at atomic operations".into());
     }
     wrapped.extend(has_strings.then_some("main"));
     let linker_flag =

@@ -27,7 +27,7 @@
 //! - [`html`], [`graph`]: the interactive report and its graph layout.
 
 pub mod assertion;
-mod baton;
+pub mod baton;
 pub mod change;
 pub mod checks;
 mod constraint;

@@ -34,6 +34,12 @@ pub struct Style {
     pub colour: bool,
 }
 
+/// The line that ends a list of so many entries, if not all of them are shown.
+fn omitted(entries: usize, style: Style) -> Option<String> {
+    let more = entries.saturating_sub(style.limit());
+    (more > 0).then(|| format!("... and {more} more (all with --verbose)"))
+}
+
 impl Style {
     fn limit(self) -> usize {
         if self.verbose { usize::MAX } else { MAX_LINES }
@@ -153,9 +159,7 @@ impl Summary {
     fn reasons_to_end(&self, style: Style) -> Vec<String> {
         let shown = self.rankings.iter().take(style.limit());
         let mut lines = Vec::from_iter(shown.map(|(at, why)| format!("{at}: ends, as {why}")));
-        if let more @ 1.. = self.rankings.len() - lines.len() {
-            lines.push(format!("... and {more} more (all with --verbose)"));
-        }
+        lines.extend(omitted(self.rankings.len(), style));
         lines.extend((!lines.is_empty()).then(String::new));
         lines
     }
@@ -169,9 +173,7 @@ impl Summary {
         };
         let mut lines = vec![format!("{HEADING:width$}  Protected by")];
         lines.extend(shown.map(|(name, all)| format!("{name:width$}  {}", all.join("; "))));
-        if let more @ 1.. = self.shared_objects.len().saturating_sub(style.limit()) {
-            lines.push(format!("... and {more} more (all with --verbose)"));
-        }
+        lines.extend(omitted(self.shared_objects.len(), style));
         lines.push(String::new());
         lines
     }

@@ -23,8 +23,10 @@ struct State {
 /// The variable that a statement accesses, and whether it writes that.
 fn access(statement: &Statement) -> Option<(usize, bool)> {
     match *statement {
-        Statement::Load(variable) => Some((variable, false)),
-        Statement::Store(variable, _) | Statement::Set(variable, _) => Some((variable, true)),
+        Statement::Load(variable) | Statement::AssertAtMost(variable) => Some((variable, false)),
+        Statement::Store(variable, _) | Statement::Copy(variable) | Statement::Set(variable, _) => {
+            Some((variable, true))
+        }
         _ => None,
     }
 }
@@ -52,14 +54,21 @@ impl State {
                 state.variables[variable] = (register + constant) % 4
             }
             Statement::Set(variable, constant) => state.variables[variable] = constant,
+            Statement::Copy(variable) => state.variables[variable] = register,
             Statement::LoadFlag => register = self.flag,
             Statement::SetFlag(constant) => state.flag = constant,
             Statement::Lock(lock) => state.is_locked[lock] = true,
             Statement::Unlock(lock) => state.is_locked[lock] = false,
             Statement::If(constant, length) if register != constant => index += length,
             Statement::Assert(constant) if register == constant => return None,
+            Statement::AssertAtMost(variable) if register > self.variables[variable] => {
+                return None;
+            }
             Statement::Create(other) => state.threads[other] = Some((0, 0)),
-            Statement::If(..) | Statement::Assert(_) | Statement::Join(_) => {}
+            Statement::If(..)
+            | Statement::Assert(_)
+            | Statement::AssertAtMost(_)
+            | Statement::Join(_) => {}
         }
         state.threads[thread] = Some((index + 1, register));
         Some(state)

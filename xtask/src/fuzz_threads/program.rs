@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-//! Random programs with two kinds of threads, three variables and two mutexes.
+//! Random programs with two kinds of threads, three variables and two locks.
 
 use std::fmt::Write;
 
@@ -16,6 +16,8 @@ pub(super) enum Statement {
     Load(usize),
     /// `variable = (r + constant) % 4;`
     Store(usize, u8),
+    /// `variable = r;`
+    Copy(usize),
     /// `variable = constant;`
     Set(usize, u8),
     /// `r = flag;`, which is atomic.
@@ -28,6 +30,8 @@ pub(super) enum Statement {
     If(u8, usize),
     /// `assert(r != constant);`
     Assert(u8),
+    /// `assert(r <= variable);`
+    AssertAtMost(usize),
     /// The first thread starts or joins the one with this index.
     Create(usize),
     Join(usize),
@@ -48,12 +52,18 @@ pub(super) struct Program {
     layout: Layout,
     /// Whether `main` computes with an input, so that no search can be exhaustive.
     has_input: bool,
+    /// Whether the locks are built from atomic exchanges.
+    spins: bool,
 }
 
 struct Generator {
     random: Pcg64Mcg,
     /// The probability that an access ignores the mutex of its variable.
     sloppiness: f64,
+    /// The probability that locks are taken in the wrong order.
+    disorder: f64,
+    /// The probability that the body of a thread is an idiom.
+    idiomatic: f64,
 }
 
 impl Generator {
@@ -65,8 +75,9 @@ impl Generator {
             let lock = variable % LOCKS;
             let may_access = held.contains(&lock) || self.random.random_bool(self.sloppiness);
             let may_lock = !held.contains(&lock)
-                && (held.iter().all(|&other| other < lock) || self.random.random_bool(0.3));
-            match self.random.random_range(0..10) {
+                && (held.iter().all(|&other| other < lock)
+                    || self.random.random_bool(self.disorder));
+            match self.random.random_range(0..12) {
                 0 => block.push(Statement::Assert(constant.max(1))),
                 1 if depth < 2 => {
                     let body = self.block(held, depth + 1);
@@ -80,6 +91,8 @@ impl Generator {
                     block.extend([Statement::Load(variable), Statement::Store(variable, 1)])
                 }
                 8 | 9 if may_access => block.push(Statement::Set(variable, constant)),
+                10 if may_access => block.push(Statement::Copy(variable)),
+                11 if may_access => block.push(Statement::AssertAtMost(variable)),
                 _ if may_lock && depth < 3 => {
                     block.push(Statement::Lock(lock));
                     block.extend(self.block(&[held, &[lock]].concat(), depth + 1));
@@ -91,8 +104,35 @@ impl Generator {
         block
     }
 
-    /// A block, and often a test of a variable under its mutex.
+    /// A way to share a variable without its lock, or to relate two. Other statements may spoil it.
+    fn idiom(&mut self) -> Vec<Statement> {
+        use Statement::{
+            Assert, AssertAtMost, Copy, If, Load, LoadFlag, Lock, Set, SetFlag, Store, Unlock,
+        };
+        let constant = self.random.random_range(0..4);
+        match self.random.random_range(0..5) {
+            0 => vec![Set(1, 2), SetFlag(1)],
+            1 => vec![LoadFlag, If(1, 2), Load(1), Assert(constant)],
+            2 => vec![
+                Lock(0),
+                Load(0),
+                If(0, 2),
+                Set(1, 2),
+                Set(0, 1),
+                Unlock(0),
+                Load(1),
+                Assert(constant),
+            ],
+            3 => vec![Lock(0), Load(2), Store(2, 1), Load(2), Copy(0), Unlock(0)],
+            _ => vec![Lock(0), Load(0), AssertAtMost(2), Unlock(0)],
+        }
+    }
+
+    /// An idiom, or else a block and often a test of a variable under its mutex.
     fn body(&mut self) -> Vec<Statement> {
+        if self.random.random_bool(self.idiomatic) {
+            return self.idiom();
+        }
         let (mut body, variable) = (self.block(&[], 0), self.random.random_range(0..VARIABLES));
         if self.random.random_bool(0.5) {
             let (lock, assertion) =
@@ -115,7 +155,11 @@ impl Program {
             [Layout::Globals, Layout::HeapStructure, Layout::Element][random.random_range(0..3)];
         let (has_input, sloppiness) =
             (random.random_bool(0.6), [0.0, 0.0, 0.1][random.random_range(0..3)]);
-        let mut generator = Generator { random, sloppiness };
+        let (spins, idiomatic) =
+            (random.random_bool(0.25), [0.0, 0.5, 0.9][random.random_range(0..3)]);
+        // A thread that spins for ever is in no deadlock.
+        let disorder = if spins { 0.0 } else { 0.3 };
+        let mut generator = Generator { random, sloppiness, disorder, idiomatic };
         let mut main = vec![Statement::Create(1), Statement::Create(2)];
         main.extend(generator.body());
         main.push(Statement::Join(1));
@@ -126,13 +170,15 @@ impl Program {
         let second = if is_twin { first.clone() } else { generator.body() };
         generator.sloppiness = 0.5;
         main.extend(generator.body());
-        Self { threads: vec![main, first, second], layout, has_input }
+        Self { threads: vec![main, first, second], layout, has_input, spins }
     }
 
     /// The program in C. Each statement is on a line that ends with its thread and its index.
     pub(super) fn text(&self) -> String {
         let (declaration, set_up, prefix) = match self.layout {
-            Layout::Globals => ("static pthread_mutex_t m0, m1; static int v0, v1, v2;", "", ""),
+            Layout::Globals => {
+                ("static pthread_mutex_t m0, m1; static int w0, w1, v0, v1, v2;", "", "")
+            }
             Layout::HeapStructure => ("", "if (!(s = calloc(1, sizeof *s))) return 0;", "s->"),
             Layout::Element => {
                 ("static struct state all[4];", "s = &all[nondet_unsigned() % 4];", "s->")
@@ -141,7 +187,7 @@ impl Program {
         let mut text = format!(
             "#include <assert.h>\n#include <pthread.h>\n#include <stdlib.h>\n\
              unsigned nondet_unsigned(void);\n\
-             struct state {{ pthread_mutex_t m0, m1; int v0, v1, v2; }};\n\
+             struct state {{ pthread_mutex_t m0, m1; int w0, w1, v0, v1, v2; }};\n\
              static _Atomic int flag;\n{declaration}\n"
         );
         for thread in (0..self.threads.len()).rev() {
@@ -162,7 +208,8 @@ impl Program {
             text += "  int r = 0;\n";
             let mut ends = Vec::new();
             for (index, statement) in self.threads[thread].iter().enumerate() {
-                let _ = writeln!(text, "  {} // {thread} {index}", statement.text(prefix));
+                let _ =
+                    writeln!(text, "  {} // {thread} {index}", statement.text(prefix, self.spins));
                 if let Statement::If(_, length) = statement {
                     ends.push(index + length);
                 }
@@ -175,19 +222,27 @@ impl Program {
 }
 
 impl Statement {
-    fn text(&self, prefix: &str) -> String {
+    fn text(&self, prefix: &str, spins: bool) -> String {
         match self {
             Self::Load(variable) => format!("r = {prefix}v{variable};"),
             Self::Store(variable, constant) => {
                 format!("{prefix}v{variable} = (r + {constant}) % 4;")
             }
+            Self::Copy(variable) => format!("{prefix}v{variable} = r;"),
             Self::Set(variable, constant) => format!("{prefix}v{variable} = {constant};"),
             Self::LoadFlag => "r = flag;".into(),
             Self::SetFlag(constant) => format!("flag = {constant};"),
+            Self::Lock(lock) if spins => {
+                format!("while (__atomic_exchange_n(&{prefix}w{lock}, 1, __ATOMIC_ACQUIRE)) {{}}")
+            }
+            Self::Unlock(lock) if spins => {
+                format!("__atomic_store_n(&{prefix}w{lock}, 0, __ATOMIC_RELEASE);")
+            }
             Self::Lock(lock) => format!("pthread_mutex_lock(&{prefix}m{lock});"),
             Self::Unlock(lock) => format!("pthread_mutex_unlock(&{prefix}m{lock});"),
             Self::If(constant, _) => format!("if (r == {constant}) {{"),
             Self::Assert(constant) => format!("assert(r != {constant});"),
+            Self::AssertAtMost(variable) => format!("assert(r <= {prefix}v{variable});"),
             Self::Create(thread) => format!("pthread_create(&t{thread}, 0, thread{thread}, s);"),
             Self::Join(thread) => format!("pthread_join(t{thread}, 0);"),
         }

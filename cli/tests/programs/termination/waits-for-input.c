@@ -1,6 +1,6 @@
 // expect: UNKNOWN
 // run: --checks termination --timelimit 3s
-// output: a loop or recursion is not shown to end
+// output: a loop waits for input
 // no-output: ends, as
 int __VERIFIER_nondet_int(void);
 int main(void) {

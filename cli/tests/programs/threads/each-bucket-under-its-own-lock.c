@@ -22,5 +22,6 @@ int main(void) {
         if (pthread_mutex_init(&buckets[i].lock, 0)) exit(1);
     for (int i = 0; i < 3; i++)
         if (pthread_create(&ids[i], 0, client, 0)) exit(1);
+    for (int i = 0; i < 3; i++) pthread_join(ids[i], 0);
     return 0;
 }

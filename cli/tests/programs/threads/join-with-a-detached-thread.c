@@ -1,6 +1,6 @@
-// expect: UNKNOWN
+// expect: FALSE
 // run: --timelimit 5s
-// output: is joined or detached
+// output: error[precondition]
 #include <pthread.h>
 
 static void *work(void *argument) {

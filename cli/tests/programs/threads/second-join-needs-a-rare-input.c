@@ -1,6 +1,6 @@
 // expect: UNKNOWN
 // run: --timelimit 2s
-// output: a join that is not known to be the only one of its thread
+// output: unknown [precondition] `pthread_join
 // The search does not get so far, so that a wrong proof would show. The second join of a thread is undefined.
 #include <pthread.h>
 

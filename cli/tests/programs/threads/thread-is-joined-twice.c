@@ -1,6 +1,6 @@
 // expect: UNKNOWN
 // run: --timelimit 5s
-// output: is joined or detached
+// output: the identifier of a thread that has ended
 #include <pthread.h>
 
 static void *work(void *unused) { return 0; }

@@ -19,6 +19,13 @@ void __wait_forever(void) {
 // adaptive (3). Other values stand for a destroyed mutex, or for attributes without a model.
 int *__mutex_type(int *mutex) { return mutex + (sizeof(void *) == 8 ? 4 : 3); }
 
+int pthread_cond_init(int *condition, const void *attributes) {
+  *condition = 0;
+  return 0;
+}
+
+int pthread_cond_destroy(int *condition) { return pthread_cond_init(condition, 0); }
+
 int pthread_mutexattr_init(int *attributes) {
   *attributes = 0;
   return 0;
@@ -172,6 +179,7 @@ _Bool *__key_is_deleted(unsigned key) {
 unsigned __reuse_key(void) {
   unsigned key = 0;
   while (key < *__key_count() && !*__key_is_deleted(key)) key++;
+  IF_USED(pthread_create thrd_create) if (key < *__key_count()) __unsupported("a key that is used again in a program with threads");
   *__key_is_deleted(key) = 0;
   return key;
 }
@@ -180,7 +188,7 @@ int pthread_key_create(unsigned *key, void (*destructor)(void *)) {
   unsigned next = *__key_count();
   IF_USED(pthread_key_delete tss_delete) next = __reuse_key();
   if (next >= 1024) return 11;
-  IF_USED(pthread_exit thrd_exit) *__key_destructor(next) = destructor;
+  IF_USED(pthread_exit thrd_exit pthread_create thrd_create) *__key_destructor(next) = destructor;
   if (next == *__key_count()) *__key_count() = next + 1;
   *key = next;
   return 0;
@@ -190,7 +198,7 @@ int pthread_key_delete(unsigned key) {
   if (key >= *__key_count() || *__key_is_deleted(key)) return __unspecified("result of 'pthread_key_delete' for a key that the program has not created");
   *__key_is_deleted(key) = 1;
   *__key_value(key) = 0;
-  IF_USED(pthread_exit thrd_exit) *__key_destructor(key) = 0;
+  IF_USED(pthread_exit thrd_exit pthread_create thrd_create) *__key_destructor(key) = 0;
   return 0;
 }
 

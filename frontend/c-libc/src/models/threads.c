@@ -25,11 +25,14 @@ void __thread_end(void *result) {
   for (;;) continue;
 }
 
-void __thread_detach(unsigned long identifier) { return; }
+void __thread_detach(unsigned long identifier) {
+  if (__unmodelled_bool()) __invalid_argument();
+}
 
 unsigned long __thread_identifier(unsigned long number) { return __unmodelled_ulong(); }
 
 void *__thread_join(unsigned long identifier) {
+  if (__unmodelled_bool()) __invalid_argument();
   if (__unmodelled_bool()) __wait_forever();
   return *__thread_results();
 }
@@ -297,13 +300,6 @@ int pthread_once(int *state, void (*function)(void)) {
   *state = 1;
   return 0;
 }
-
-int pthread_cond_init(int *condition, const void *attributes) {
-  *condition = 0;
-  return 0;
-}
-
-int pthread_cond_destroy(int *condition) { return pthread_cond_init(condition, 0); }
 
 // Lets other threads go first, which must not end the life of an object that is about to be used.
 void __begin_use(const void *object) {

@@ -295,7 +295,16 @@ impl<'a> Lower<'a> {
         if self.symbols.definition(self.file, call.name).is_some() {
             return;
         }
-        if c_libc::bypasses_stream_lock(call.name) && self.has_threads() {
+        if call.func.is_none()
+            && call.usage != c_libc::Usage::Discarded
+            && c_libc::needs_prototype(call.name)
+        {
+            self.unsupported(
+                format!("'{}' without its declaration in <math.h>", call.name),
+                call.range,
+            );
+        }
+        if c_libc::hides_races(call.name, call.usage) && self.has_threads() {
             self.unsupported(format!("'{}' in a program with threads", call.name), call.range);
         }
         if self.library_function(c_libc::USE_BUFFERS).is_some() {

@@ -62,7 +62,7 @@ impl<'a> Lower<'a> {
             self.rely_on(assumption, self.expr_range(at));
             // A loop that polls the object waits for a change, so it is not reported as a hang.
             if self.checks.has(cfa::Fault::NonTermination) {
-                let origin = cfa::HavocOrigin::Unmodelled { what: "a volatile access".into() };
+                let origin = cfa::HavocOrigin::Unmodelled { what: cfa::termination::POLL.into() };
                 self.any_integer(origin, cfa::IntTy::INT, self.expr_range(at));
             }
         }

@@ -169,7 +169,9 @@ impl Machine<'_> {
         if is_exact {
             Ok(())
         } else if operands.iter().any(is_stale) {
-            Err(Stop::Unmodelled(cfa::threads::NOT_JOINABLE))
+            Err(Stop::Unmodelled(
+                "the identifier of a thread that has ended, which a new one may have",
+            ))
         } else {
             Err(Stop::Unmodelled("the value of the identifier of a thread"))
         }

@@ -6,7 +6,9 @@ use std::sync::Arc;
 
 use cfa::threads::AccessKind;
 use cfa::{EdgeId, NodeId, Op, Span};
-use cpa_core::interleaving::{Action, Ending, Event, GATED_FUNCTIONS, Interleaving, ThreadId};
+use cpa_core::interleaving::{
+    Action, Ending, Event, GATED_FUNCTIONS, Interleaving, ThreadId, Turn,
+};
 use cpa_core::{Counterexample, Rest};
 use rustc_hash::{FxHashMap, FxHashSet};
 
@@ -22,9 +24,11 @@ pub(super) struct History {
     /// The latest race of the guard with each target.
     races: BTreeMap<NodeId, Ending>,
     /// See [`Interleaving::turns`].
-    turns: Vec<ThreadId>,
-    /// The threads that are at a gate, which they pass when they next do something that others may notice.
-    at_gate: FxHashSet<ThreadId>,
+    turns: Vec<Turn>,
+    /// See [`Interleaving::atomics`].
+    atomics: Vec<Span>,
+    /// The next turns of the threads that are at a gate. Each starts when its thread does something that others may notice.
+    at_gate: FxHashMap<ThreadId, Turn>,
 }
 
 impl World<'_> {
@@ -40,10 +44,8 @@ impl World<'_> {
 
     /// Notes that the current thread has passed the gate that it is at, if any.
     pub(super) fn leave_gate(&mut self) {
-        if let Some(history) = &mut self.history
-            && history.at_gate.remove(&self.current)
-        {
-            history.turns.push(self.current);
+        if let Some(history) = &mut self.history {
+            history.turns.extend(history.at_gate.remove(&self.current));
         }
     }
 
@@ -51,14 +53,31 @@ impl World<'_> {
     pub(super) fn pass_gate(&mut self, is_followed: bool) {
         self.leave_gate();
         if let Some(history) = &mut self.history {
-            history.turns.push(self.current);
-            history.at_gate.extend(is_followed.then_some(self.current));
+            history.turns.push(Turn::of(self.current));
+        }
+        if is_followed {
+            self.add_gate(self.current);
         }
     }
 
-    /// Notes that a new thread is at its first gate.
+    /// Notes that a thread has come to a gate.
     pub(super) fn add_gate(&mut self, thread: ThreadId) {
-        self.history.iter_mut().for_each(|history| _ = history.at_gate.insert(thread));
+        self.history
+            .iter_mut()
+            .for_each(|history| _ = history.at_gate.insert(thread, Turn::of(thread)));
+    }
+
+    /// Notes that the current thread has come to the gate after an atomic operation.
+    pub(super) fn add_atomic_gate(&mut self, operation: Span) {
+        self.leave_gate();
+        if let Some(history) = &mut self.history {
+            history
+                .at_gate
+                .insert(self.current, Turn { thread: self.current, follows_atomic: true });
+            if !history.atomics.contains(&operation) {
+                history.atomics.push(operation);
+            }
+        }
     }
 
     /// Adds an event of the current thread, in a replay.
@@ -98,7 +117,7 @@ impl World<'_> {
     pub(super) fn record_blocked(&mut self, thread: ThreadId, span: Span) {
         self.record_of(thread, span, Action::IsBlocked, None);
         if let Some(history) = &mut self.history {
-            history.turns.extend(history.at_gate.take(&thread));
+            history.turns.extend(history.at_gate.remove(&thread));
             history.failure = Some(Ending::Deadlock);
         }
     }
@@ -126,8 +145,8 @@ impl History {
                 events.push(event);
             }
         }
-        let turns = [ThreadId::MAIN].into_iter().chain(self.turns).collect();
-        Some(Interleaving { events, ending, turns })
+        let turns = [Turn::of(ThreadId::MAIN)].into_iter().chain(self.turns).collect();
+        Some(Interleaving { events, ending, turns, atomics: self.atomics })
     }
 }
 

@@ -3,8 +3,8 @@
 
 use std::rc::Rc;
 
-use cfa::threads::{AccessKind, MemoryOrder, NOT_JOINABLE, Primitive};
-use cfa::{CmpOp, NodeId, Role, VarId};
+use cfa::threads::{AccessKind, MemoryOrder, Primitive};
+use cfa::{CmpOp, Fault, NodeId, Role, VarId};
 use cpa_core::interleaving::{Action, ThreadId};
 
 use super::races::{Access, Channel};
@@ -118,6 +118,12 @@ impl<'p> Runner<'p> {
                 if primitive == Primitive::Unlock {
                     if !world.unlock(address, is_shared) {
                         self.locksets.distrust_locks();
+                    } else if let Ok(range) = self.machine.objects.range(args[0], 4, false)
+                        && self.machine.load(at, range, WORD)? == Value::number(0)
+                    {
+                        return Err(Stop::Unmodelled(
+                            "a lock that has been overwritten while it was held",
+                        ));
                     }
                     if self.gated_function(world, site.call) == Some("pthread_cond_wait") {
                         world.pass_gate(false);
@@ -147,6 +153,9 @@ impl<'p> Runner<'p> {
                 let atomic = &mut world.thread_mut().atomic;
                 *atomic =
                     atomic.and_then(|it| Some(Atomic { nested: it.nested.checked_sub(1)?, ..it }));
+                if site.call.is_none() {
+                    world.add_atomic_gate(span);
+                }
             }
             Primitive::Fence => world.detector.fence(id, order(0)?),
             Primitive::BeginSection if world.thread().sections == 0 => {
@@ -235,10 +244,11 @@ impl<'p> Runner<'p> {
 fn joinable_thread(world: &World<'_>, identifier: Value) -> Result<ThreadId, Stop> {
     let id = ThreadId((identifier.number - FIRST_NUMBER) as u32);
     let claim = world.threads.get(id.index()).map(|thread| thread.claim);
-    if identifier.provenance != Provenance::Thread || claim != Some(Claim::Joinable) {
-        return Err(Stop::Unmodelled(NOT_JOINABLE));
+    match claim.filter(|_| identifier.provenance == Provenance::Thread) {
+        Some(Claim::Joinable) => Ok(id),
+        Some(_) => Err(Stop::Fault(Fault::Precondition)),
+        None => Err(Stop::Unmodelled("the identifier of a thread that has not been created")),
     }
-    Ok(id)
 }
 
 impl World<'_> {

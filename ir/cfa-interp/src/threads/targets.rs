@@ -3,13 +3,13 @@
 
 use std::collections::BTreeSet;
 
-use cfa::{Category, Fault, Guard, Module, NodeId, Program, Span};
+use cfa::{Fault, Guard, Module, NodeId, Op, Program, Span};
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use super::races::Site;
 
-/// The guard of a fault at an edge. One in a library model has the span of the user's call as well. A thread
-/// waits in a primitive, and so a deadlock has only that.
+/// The guard of a fault at an edge. One in a library model has the span of the user's call as well. The body
+/// of a primitive is not executed, so a deadlock or an invalid join has only that.
 type Key = (Fault, Option<usize>, Option<Span>);
 
 /// What is needed of a [`Guard`].
@@ -29,26 +29,20 @@ pub(super) struct Targets {
     watched: Vec<Option<(NodeId, Span)>>,
 }
 
-/// Whether the interpreter tests a fault. It has no shadow state, and the state that a loop repeats says
-/// nothing about other threads.
-fn is_tested(fault: Fault) -> bool {
-    !matches!(
-        fault.category(),
-        Category::Leaks | Category::Cleanup | Category::Uninitialized | Category::Termination
-    )
-}
-
 impl Targets {
     pub(super) fn new(program: &Program, targets: &BTreeSet<NodeId>) -> Self {
         let ir = &*program.derivation;
         let (mut guards, mut undecided) = (FxHashMap::default(), FxHashSet::default());
         for &(Guard { fault, span, target, is_fatal, .. }, edge) in &ir.guards {
-            if edge >= ir.module.graph.edges.len() || !is_tested(fault) {
+            if edge >= ir.module.graph.edges.len() || !cfa::threads::is_checked(fault) {
                 undecided.extend(target);
                 continue;
             }
             let call = ir.module.is_model(ir.module.func_of(edge)).then_some(span);
-            let key = (fault, (fault != Fault::Deadlock).then_some(edge), call);
+            let is_primitives = fault == Fault::Deadlock
+                || fault == Fault::Precondition
+                    && ir.module.primitive(ir.module.func_of(edge)).is_some();
+            let key = (fault, (!is_primitives).then_some(edge), call);
             // Guards with one key belong to one check, so any target of theirs stands for it.
             let known = guards.entry(key).or_insert(Found { span, target, is_fatal });
             known.target = known.target.or(target);
@@ -81,7 +75,9 @@ impl Targets {
     /// The guard that reports a fault at a site.
     pub(super) fn guard(&self, module: &Module, site: Site, fault: Fault) -> Option<Found> {
         let call = site.call.map(|call| module.graph.edges[call].span);
-        let edge = (fault != Fault::Deadlock).then_some(site.edge);
+        let is_primitives = matches!(module.graph.edges[site.edge].op,
+            Op::Call { callee, .. } if module.primitive(callee).is_some());
+        let edge = (!is_primitives).then_some(site.edge);
         // The interpreter tells these apart by the address, and the guards by the origin of the pointer.
         let alike = match fault {
             Fault::NullDereference => Fault::InvalidPointer,

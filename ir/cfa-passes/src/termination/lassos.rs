@@ -34,9 +34,10 @@ impl State {
         let functions = overview.calls.reachable(callees_of(module, &cycle.edges));
         let in_callees = functions.iter().flat_map(|func| &overview.edges[func.index()]);
         let edges = Vec::from_iter(cycle.edges.iter().chain(in_callees).copied());
-        let relevant = relevant_variables(module, &edges);
+        let flows = Flows::new(module, &edges);
+        let relevant = flows.sources(flows.used.clone());
         let is_global = |var: &VarId| module.vars[var.index()].scope == Scope::Global;
-        let written = |at: &usize| written_by(&module.graph.edges[*at].op);
+        let written = |at: &usize| module.graph.edges[*at].op.written();
         let mut variables = match cycle.shape {
             Shape::Loop { .. } => {
                 let own = cycle.edges.iter().filter_map(written).filter(|var| !is_global(var));
@@ -52,17 +53,8 @@ impl State {
     }
 }
 
-/// The variable that an operation may write.
-fn written_by(op: &Op) -> Option<VarId> {
-    match op.as_object() {
-        Some(ObjectOp::When(_, inner) | ObjectOp::UnlessSameObject(_, inner)) => written_by(inner),
-        Some(&ObjectOp::Query { var, .. }) => Some(var),
-        _ => op.written(),
-    }
-}
-
 /// The variables that an operation reads.
-fn read_by(module: &Module, op: &Op) -> Vec<VarId> {
+pub(super) fn read_by(module: &Module, op: &Op) -> Vec<VarId> {
     let mut vars = Vec::from_iter(op.operands().into_iter().flat_map(|it| module.exprs.vars(it)));
     if let Some(ObjectOp::When(_, inner) | ObjectOp::UnlessSameObject(_, inner)) = op.as_object() {
         vars.extend(read_by(module, inner));
@@ -70,27 +62,41 @@ fn read_by(module: &Module, op: &Op) -> Vec<VarId> {
     vars
 }
 
-/// The variables whose values may flow into a branch, a check or an access on some edges.
-fn relevant_variables(module: &Module, edges: &[usize]) -> FxHashSet<VarId> {
-    let (mut used, mut sources) = (Vec::new(), FxHashMap::<VarId, Vec<VarId>>::default());
-    for &at in edges {
-        match &module.graph.edges[at].op {
-            &Op::Assign { var, value } => {
-                sources.entry(var).or_default().extend(module.exprs.vars(value));
-            }
-            Op::Call { callee, args, result } => {
-                let callee = &module.funcs[callee.index()];
-                for (&param, &arg) in callee.params.iter().zip(args) {
-                    sources.entry(param).or_default().extend(module.exprs.vars(arg));
+/// How values flow between variables on some edges.
+pub(super) struct Flows {
+    /// For each variable, those that it is computed from.
+    operands: FxHashMap<VarId, Vec<VarId>>,
+    /// The variables of their branches, checks and accesses.
+    used: Vec<VarId>,
+}
+
+impl Flows {
+    pub(super) fn new(module: &Module, edges: &[usize]) -> Self {
+        let (mut used, mut operands) = (Vec::new(), FxHashMap::<VarId, Vec<VarId>>::default());
+        for &at in edges {
+            match &module.graph.edges[at].op {
+                &Op::Assign { var, value } => {
+                    operands.entry(var).or_default().extend(module.exprs.vars(value));
                 }
-                if let Some(result) = *result {
-                    sources.entry(result).or_default().extend(callee.ret);
+                Op::Call { callee, args, result } => {
+                    let callee = &module.funcs[callee.index()];
+                    for (&param, &arg) in callee.params.iter().zip(args) {
+                        operands.entry(param).or_default().extend(module.exprs.vars(arg));
+                    }
+                    if let Some(result) = *result {
+                        operands.entry(result).or_default().extend(callee.ret);
+                    }
                 }
+                op => used.extend(read_by(module, op)),
             }
-            op => used.extend(read_by(module, op)),
         }
+        Self { operands, used }
     }
-    cfa::reachable(used, |var| sources.get(&var).into_iter().flatten().copied())
+
+    /// Some variables, and those whose values may flow into them.
+    pub(super) fn sources(&self, vars: Vec<VarId>) -> FxHashSet<VarId> {
+        cfa::reachable(vars, |var| self.operands.get(&var).into_iter().flatten().copied())
+    }
 }
 
 /// Those of some variables that an iteration of a loop may read before it writes them.

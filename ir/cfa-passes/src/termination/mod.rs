@@ -8,26 +8,35 @@
 //! ```
 //!
 //! The guard of the check fails if the state repeats (`lassos`), or after 2^63 iterations. So any engine may refute
-//! or prove it. Abstract interpretation proves it by the probes of a ranking function instead (`rankings`).
+//! or prove it. Abstract interpretation proves it by the probes of a ranking function instead (`rankings`, `mutual`).
+//! A loop that merely counts needs no probe ([`cfa_counters`]).
 
 mod cycles;
 mod lassos;
+mod mutual;
 mod rankings;
+mod waits;
 
-use cfa::termination::{CycleId, Ranking};
-use cfa::{ExprId, Exprs, FuncId, FunctionRole, Module, Op, Options, Scope, VarId};
+use std::collections::BTreeMap;
+
+use cfa::termination::{CycleId, Cycles, Direction, POLL, Ranking};
+use cfa::{ExprId, Exprs, FuncId, FunctionRole, Module, ObjectOp, Op, Options, Scope, VarId};
 use cfa_analysis::CallGraph;
+use cfa_counters::{Loop, Place};
+use itertools::Itertools;
 use rustc_hash::{FxHashMap, FxHashSet};
 
 use self::cycles::{Cycle, Shape};
 use self::lassos::{Counters, Lasso, State};
+use self::mutual::{Group, Member};
 use self::rankings::{Candidate, Probes};
 use crate::Annotations;
 use crate::builder::Builder;
 
 /// What is assumed about the code whose cycles get no check.
-pub(crate) const ASSUMPTION: &str =
-    "the functions of the C library return, and so do those without a body";
+const RETURNS: &str = "the functions of the C library return, and so do those without a body";
+/// What is assumed about a loop that moves a pointer.
+const ACCESSES: &str = "no loop goes on for ever with a pointer that has left its object";
 
 /// The values of the parameters in the next iteration of a recursion. There are none for a loop.
 type Arguments = FxHashMap<VarId, ExprId>;
@@ -40,6 +49,8 @@ struct Overview {
     is_pointer: Vec<bool>,
     /// The functions that stand for code without a body.
     stubs: FxHashSet<FuncId>,
+    /// Whether a thread or foreign code may change memory at any time.
+    has_interference: bool,
 }
 
 impl Overview {
@@ -52,7 +63,9 @@ impl Overview {
         }
         let operations =
             reachable.iter().map(|&at| (module.func_of(at), &module.graph.edges[at].op));
+        let interferes = |&at: &usize| matches!(&module.graph.edges[at].op, Op::Unsupported { construct } if construct.may_interfere());
         Self {
+            has_interference: module.has_threads() || reachable.iter().any(interferes),
             edges,
             calls: CallGraph::from_operations(module.funcs.len(), operations),
             is_pointer: module.pointer_variables(),
@@ -65,6 +78,44 @@ impl Overview {
         !module.is_model(func)
             && module.funcs[func.index()].role != FunctionRole::Dispatcher
             && !self.stubs.contains(&func)
+    }
+
+    /// Whether a call of a function changes neither memory nor a global variable of the program, and polls nothing.
+    fn is_harmless(&self, module: &Module, func: FuncId) -> bool {
+        let is_harmless = |&at: &usize| match &module.graph.edges[at].op {
+            Op::Store { .. } | Op::Zero { .. } | Op::Unsupported { .. } => false,
+            Op::Havoc { origin, .. } if origin.unmodelled() == Some(POLL) => false,
+            Op::Object(op) => matches!(**op, ObjectOp::Check(_)),
+            op => op.written().is_none_or(|var| module.vars[var.index()].scope != Scope::Global),
+        };
+        // A stub has no edges yet.
+        let called = self.calls.reachable([func]);
+        called
+            .iter()
+            .all(|it| !self.stubs.contains(it) && self.edges[it.index()].iter().all(is_harmless))
+    }
+
+    /// The first candidate with which a loop counts, and its direction.
+    fn counter<'c>(
+        &self,
+        module: &Module,
+        cycle: &Cycle,
+        candidates: &'c [Candidate],
+    ) -> Option<(&'c Candidate, Direction)> {
+        let harmless =
+            callees_of(module, &cycle.edges).unique().filter(|&it| self.is_harmless(module, it));
+        let harmless = FxHashSet::from_iter(harmless);
+        let is_harmless = &|func| harmless.contains(&func);
+        let own = Loop { module, head: cycle.head, edges: &cycle.edges, is_harmless };
+        candidates.iter().find_map(|candidate| {
+            let counter = candidate.counter()?;
+            let is_local = matches!(counter.place, Place::Variable(var) if module.vars[var.index()].scope != Scope::Global);
+            // Device memory may fill the address space.
+            let applies = matches!(cycle.shape, Shape::Loop { .. })
+                && (is_local || !self.has_interference)
+                && (!counter.is_pointer || module.device_memory.is_empty());
+            Some((candidate, applies.then(|| own.direction(counter))??))
+        })
     }
 
     /// Whether the user's code may keep a loop of the library going, as an exit handler does that registers
@@ -115,41 +166,68 @@ fn arguments_of(module: &Module, call: usize) -> Arguments {
     module.funcs[callee.index()].params.iter().copied().zip(args.iter().copied()).collect()
 }
 
-/// Adds the guards and probes of all cycles. Returns the candidates for their ranking functions, the
-/// simplest first.
+/// Adds the guards and probes of all cycles, and what their proofs assume.
 pub(crate) fn instrument(
     module: &mut Module,
     annotations: &mut Annotations,
     options: &Options,
-) -> Vec<Ranking> {
+    assumptions: &mut Vec<String>,
+) -> Cycles {
     let overview = Overview::new(module, annotations);
     let cycles = cycles::find(module, &overview);
+    let waiting = cycles.iter().filter(|cycle| waits::waits_for_input(module, &overview, cycle));
+    let waiting = waiting.map(|cycle| cycle.span).collect();
     let states = Vec::from_iter(cycles.iter().map(|cycle| State::of(module, &overview, cycle)));
-    let mut candidates = Vec::new();
-    for (cycle, state) in cycles.iter().zip(&states) {
-        candidates.push(Candidate::all(module, annotations, &overview, cycle, state));
+    let component = |module: &Module, cycle: &Cycle| {
+        let is_mutual = matches!(cycle.shape, Shape::Recursion { is_direct: false, .. });
+        is_mutual.then(|| overview.calls.component(module.graph.func(cycle.head)))
+    };
+    let (mut probes, mut members) = (Vec::new(), BTreeMap::<_, Vec<_>>::new());
+    let (mut rankings, mut probe_count, mut moves_pointer) = (Vec::new(), 0, false);
+    for ((id, cycle), state) in (0..).map(CycleId).zip(&cycles).zip(&states) {
+        let mut candidates = Candidate::all(module, annotations, &overview, cycle, state);
+        if let Some(component) = component(module, cycle) {
+            let candidates = std::mem::take(&mut candidates);
+            members.entry(component).or_default().push(Member { id, cycle, candidates });
+        }
+        if let Some((candidate, direction)) = overview.counter(module, cycle, &candidates) {
+            moves_pointer |= candidate.counter().is_some_and(|counter| counter.is_pointer);
+            let components = vec![(candidate.quantity, direction)];
+            rankings.push(Ranking { cycle: id, components, probes: Vec::new() });
+            candidates.clear();
+        }
+        let own = Probes::new(module, cycle, candidates, &mut probe_count);
+        rankings.extend(own.rankings(id));
+        probes.push(own);
     }
+    let as_group =
+        |(at, members): (_, Vec<_>)| (at, Group::new(module, &members, &mut probe_count));
+    let groups = BTreeMap::from_iter(members.into_iter().map(as_group));
+    rankings.extend(groups.values().flat_map(Group::rankings));
     let counters = Counters::add(module, &overview, &cycles, options);
-    let (first_generated, mut rankings) = (module.graph.edges.len(), Vec::new());
-    let mut probe_count = 0;
-    for (at, (cycle, candidates)) in cycles.iter().zip(candidates).enumerate() {
-        let id = CycleId(at as u32);
-        let lasso = Lasso::new(module, &overview, cycle, id, &states[at], &counters);
-        let probes = Probes::new(module, cycle, candidates, &mut probe_count);
-        rankings.extend(probes.rankings(id));
-        emit(module, cycle, &lasso, &probes);
+    let first_generated = module.graph.edges.len();
+    for (at, cycle) in cycles.iter().enumerate() {
+        let lasso =
+            Lasso::new(module, &overview, cycle, CycleId(at as u32), &states[at], &counters);
+        let group = component(module, cycle).map(|component| &groups[&component]);
+        emit(module, cycle, &lasso, &probes[at], group);
     }
     let is_load = |at: &usize| matches!(module.graph.edges[*at].op, Op::Load { .. });
     annotations.valid_loads.extend((first_generated..module.graph.edges.len()).filter(is_load));
-    rankings
+    assumptions.push(RETURNS.into());
+    if moves_pointer && !options.faults.contains(&cfa::Fault::OutOfBoundsRead) {
+        assumptions.push(ACCESSES.into());
+    }
+    Cycles { rankings, waiting }
 }
 
-/// Inserts the code for one cycle.
-fn emit(module: &mut Module, cycle: &Cycle, lasso: &Lasso, probes: &Probes) {
-    let leaving = module.graph.leaving();
+/// Inserts the code for one cycle. A mutual recursion has the probes of its group.
+fn emit(module: &mut Module, cycle: &Cycle, lasso: &Lasso, probes: &Probes, group: Option<&Group>) {
+    let (leaving, func) = (module.graph.leaving(), module.graph.func(cycle.head));
     Builder::at_node(module, cycle.head, leaving.of(cycle.head.index()), cycle.span, |code| {
         lasso.save(code);
         probes.remember(code);
+        group.inspect(|group| group.remember(code, func));
     });
     match &cycle.shape {
         Shape::Loop { entries, back_edges, last_steps } => {
@@ -168,10 +246,16 @@ fn emit(module: &mut Module, cycle: &Cycle, lasso: &Lasso, probes: &Probes) {
         }
         Shape::Recursion { calls, is_direct } => {
             for &at in calls {
-                let arguments = is_direct.then(|| arguments_of(module, at));
+                let Op::Call { callee, .. } = module.graph.edges[at].op else {
+                    unreachable!("code before an edge leaves its operation in place");
+                };
+                let arguments = arguments_of(module, at);
                 Builder::before(module, at, |code| {
-                    arguments.iter().for_each(|arguments| probes.test(code, arguments));
-                    lasso.check_call(code, arguments.as_ref());
+                    match group {
+                        Some(group) => group.test(code, (func, callee), &arguments),
+                        None => probes.test(code, &arguments),
+                    }
+                    lasso.check_call(code, is_direct.then_some(&arguments));
                 });
                 Builder::after(module, at, |code| lasso.return_from_call(code));
             }

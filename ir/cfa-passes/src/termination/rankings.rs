@@ -6,13 +6,14 @@
 use cfa::objects::{Check, Query};
 use cfa::termination::{CycleId, Direction, ProbeId, Quantity, Ranking};
 use cfa::{
-    BinOp, CmpOp, ExprId, ExprKind, Fault, IntTy, Module, Op, Operands, RegionId, Scope, Span,
-    VarId,
+    BinOp, CmpOp, ExprId, ExprKind, Exprs, Fault, IntTy, Module, Op, Operands, RegionId, Scope,
+    Span, VarId,
 };
+use cfa_counters::{Counter, Place};
 use itertools::{Itertools, iproduct};
 use rustc_hash::FxHashSet;
 
-use super::cycles::{Cycle, Shape};
+use super::cycles::Cycle;
 use super::lassos::State;
 use super::{Arguments, Overview, arguments_of, substituted};
 use crate::Annotations;
@@ -26,29 +27,22 @@ const MAX_DIFFERENCES: usize = 2;
 const MAX_PAIRED: usize = 3;
 /// The most nested calls in which a store is looked for.
 const MAX_CALL_DEPTH: u32 = 3;
-const DIRECTIONS: [Direction; 2] = [Direction::Increases, Direction::Decreases];
-
-/// A scalar that is read from the state.
-#[derive(Clone, Copy, PartialEq)]
-struct Scalar {
-    source: Source,
-    ty: IntTy,
-    is_pointer: bool,
-}
-
-#[derive(Clone, Copy, PartialEq)]
-enum Source {
-    Variable(VarId),
-    /// What lies at this address, or 0 if that cannot be read.
-    Memory(ExprId),
-}
+pub(super) const DIRECTIONS: [Direction; 2] = [Direction::Increases, Direction::Decreases];
 
 /// A quantity, and how it is computed.
+#[derive(Clone)]
 pub(super) struct Candidate {
-    quantity: Quantity,
-    first: Scalar,
+    pub(super) quantity: Quantity,
+    first: Counter,
     /// What is added or subtracted.
-    second: Option<(BinOp, Scalar)>,
+    second: Option<(BinOp, Counter)>,
+}
+
+/// Two candidates are the same if they have the same value, whichever text they are shown by.
+impl PartialEq for Candidate {
+    fn eq(&self, other: &Self) -> bool {
+        (self.first, self.second) == (other.first, other.second)
+    }
 }
 
 impl Candidate {
@@ -60,9 +54,6 @@ impl Candidate {
         cycle: &Cycle,
         State(state): &State,
     ) -> Vec<Self> {
-        if matches!(cycle.shape, Shape::Recursion { is_direct: false, .. }) {
-            return Vec::new();
-        }
         let cells = cells(module, annotations, overview, &cycle.edges, MAX_CALL_DEPTH);
         let conditions = cycle.edges.iter().filter_map(|&at| match module.graph.edges[at].op {
             Op::Assume { cond, .. } => Some(cond),
@@ -76,8 +67,8 @@ impl Candidate {
         let tested = conditions.iter().flat_map(|&cond| module.exprs.vars(cond));
         let variables = tested.chain(state.iter().copied()).filter(is_named).unique();
         let variables = Vec::from_iter(variables.take(MAX_VARIABLES));
-        let scalar = |var: VarId| Scalar {
-            source: Source::Variable(var),
+        let scalar = |var: VarId| Counter {
+            place: Place::Variable(var),
             ty: module.vars[var.index()].ty,
             is_pointer: overview.is_pointer[var.index()],
         };
@@ -107,8 +98,44 @@ impl Candidate {
         all
     }
 
+    /// What it reads, unless it is a sum or a difference.
+    pub(super) fn counter(&self) -> Option<Counter> {
+        self.second.is_none().then_some(self.first)
+    }
+
+    /// What a single scalar becomes in the callee of the call on an edge.
+    pub(super) fn passed_by(&self, module: &mut Module, call: usize) -> Option<Self> {
+        let arguments = arguments_of(module, call).into_iter().sorted();
+        let parameter = |module: &Module, var: VarId| {
+            if module.vars[var.index()].scope == Scope::Global {
+                return Some(var);
+            }
+            let has_type =
+                |param: VarId| module.vars[param.index()].ty == module.vars[var.index()].ty;
+            let mut passed =
+                arguments.clone().filter(|&(_, it)| module.exprs.vars(it).contains(&var));
+            passed.find(|&(param, _)| has_type(param)).map(|(param, _)| param)
+        };
+        let (quantity, place) = match (self.first.place, self.second) {
+            (_, Some(_)) => return None,
+            (Place::Variable(var), None) => {
+                let param = parameter(module, var)?;
+                (Quantity::Variable(param), Place::Variable(param))
+            }
+            (Place::Memory(addr), None) => {
+                let mut renamed = Arguments::default();
+                for var in module.exprs.vars(addr) {
+                    let param = parameter(module, var)?;
+                    renamed.insert(var, module.read(param));
+                }
+                (self.quantity, Place::Memory(substituted(&mut module.exprs, addr, &renamed)))
+            }
+        };
+        Some(Self { quantity, first: Counter { place, ..self.first }, second: None })
+    }
+
     /// The type of its values. That of two narrow operands holds all their sums.
-    fn ty(&self) -> IntTy {
+    pub(super) fn ty(&self) -> IntTy {
         match self.second {
             None => self.first.ty,
             Some((_, second)) if self.first.ty.bits.max(second.ty.bits) < 64 => {
@@ -121,41 +148,40 @@ impl Candidate {
     }
 
     /// Emits the code that computes it for the next iteration.
-    fn value(&self, code: &mut Builder<'_>, arguments: &Arguments) -> ExprId {
-        let first = self.first.value(code, arguments);
+    pub(super) fn value(&self, code: &mut Builder<'_>, arguments: &Arguments) -> ExprId {
+        let first = value_of(self.first, code, arguments);
         let Some((op, second)) = self.second else { return first };
-        let (second, exprs) = (second.value(code, arguments), &mut code.module.exprs);
+        let (second, exprs) = (value_of(second, code, arguments), &mut code.module.exprs);
         let [first, second] = [first, second].map(|it| exprs.cast(it, self.ty()));
         exprs.binary(op, first, second)
     }
 }
 
-impl Scalar {
-    fn value(self, code: &mut Builder<'_>, arguments: &Arguments) -> ExprId {
-        let value = match self.source {
-            Source::Variable(var) => {
-                let value = code.module.read(var);
-                substituted(&mut code.module.exprs, value, arguments)
-            }
-            Source::Memory(addr) => {
-                let addr = substituted(&mut code.module.exprs, addr, arguments);
-                let (var, value) =
-                    (code.temporary(self.ty), code.module.exprs.constant(self.ty, 0));
-                code.module.vars[var.index()].ghost = true;
-                code.emit(Op::Assign { var, value });
-                let bytes = code.module.word((self.ty.bits / 8).into());
-                let is_valid = code.query(Query::Accessible { bytes, write: false }, addr);
-                let load = Op::Load { var, addr, region: RegionId::SHARED };
-                code.when(is_valid, |code| code.emit(load));
-                code.module.read(var)
-            }
-        };
-        if !self.is_pointer {
-            return value;
+/// Emits the code that reads a counter for the next iteration. One in memory is 0 if it cannot be read.
+fn value_of(counter: Counter, code: &mut Builder<'_>, arguments: &Arguments) -> ExprId {
+    let value = match counter.place {
+        Place::Variable(var) => {
+            let value = code.module.read(var);
+            substituted(&mut code.module.exprs, value, arguments)
         }
-        let offset = code.query(Query::Offset, value);
-        code.module.exprs.cast(offset, self.ty)
+        Place::Memory(addr) => {
+            let addr = substituted(&mut code.module.exprs, addr, arguments);
+            let (var, value) =
+                (code.temporary(counter.ty), code.module.exprs.constant(counter.ty, 0));
+            code.module.vars[var.index()].ghost = true;
+            code.emit(Op::Assign { var, value });
+            let bytes = code.module.word((counter.ty.bits / 8).into());
+            let is_valid = code.query(Query::Accessible { bytes, write: false }, addr);
+            let load = Op::Load { var, addr, region: RegionId::SHARED };
+            code.when(is_valid, |code| code.emit(load));
+            code.module.read(var)
+        }
+    };
+    if !counter.is_pointer {
+        return value;
     }
+    let offset = code.query(Query::Offset, value);
+    code.module.exprs.cast(offset, counter.ty)
 }
 
 /// The scalars in memory that some edges or their callees both read and write, at addresses that those edges
@@ -166,7 +192,7 @@ fn cells(
     overview: &Overview,
     edges: &[usize],
     depth: u32,
-) -> Vec<(Scalar, Span)> {
+) -> Vec<(Counter, Span)> {
     let (mut stored, mut loads, mut written) =
         (FxHashSet::default(), Vec::new(), FxHashSet::default());
     let mut in_callees = Vec::new();
@@ -187,14 +213,14 @@ fn cells(
         let data = &module.vars[var.index()];
         if data.float.is_none() {
             let is_pointer = overview.is_pointer[var.index()];
-            let cell = Scalar { source: Source::Memory(addr), ty: data.ty, is_pointer };
+            let cell = Counter { place: Place::Memory(addr), ty: data.ty, is_pointer };
             found.push((cell, lvalue(annotations, addr, span)));
         }
     }
     for (callee, call) in in_callees.into_iter().unique_by(|&(callee, _)| callee) {
         let (own, arguments) = (&overview.edges[callee.index()], arguments_of(module, call));
         for (cell, span) in cells(module, annotations, overview, own, depth - 1) {
-            let Source::Memory(addr) = cell.source else { continue };
+            let Place::Memory(addr) = cell.place else { continue };
             let is_passed = |var: &VarId| {
                 arguments.contains_key(var) || module.vars[var.index()].scope == Scope::Global
             };
@@ -204,14 +230,14 @@ fn cells(
             if module.exprs.vars(addr).iter().all(is_passed)
                 && !module.exprs.as_address(addr).is_some_and(is_local)
             {
-                let source = Source::Memory(substituted(&mut module.exprs, addr, &arguments));
-                found.push((Scalar { source, ..cell }, span));
+                let place = Place::Memory(substituted(&mut module.exprs, addr, &arguments));
+                found.push((Counter { place, ..cell }, span));
             }
         }
     }
     let mut sources = FxHashSet::default();
     found.retain(|(cell, _)| {
-        let Source::Memory(addr) = cell.source else { return false };
+        let Place::Memory(addr) = cell.place else { return false };
         !module.exprs.vars(addr).iter().any(|var| written.contains(var)) && sources.insert(addr)
     });
     found
@@ -223,6 +249,35 @@ fn lvalue(annotations: &Annotations, addr: ExprId, operation: Span) -> Span {
     let known = annotations.lvalues.get(&addr);
     let first = known.and_then(|all| all.range((file, start)..(file, end.max(start))).next());
     first.map_or(operation, |(&(_, start), &end)| Span { file, start, end })
+}
+
+/// Whether a quantity must change, or may also stay the same.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Progress {
+    Strict,
+    Weak,
+}
+
+impl Progress {
+    /// The condition that the step from an old value to a new one is no such progress.
+    pub(super) fn fails(
+        self,
+        exprs: &mut Exprs,
+        direction: Direction,
+        [old, new]: [ExprId; 2],
+    ) -> ExprId {
+        let op = if self == Self::Strict { CmpOp::Le } else { CmpOp::Lt };
+        match direction {
+            Direction::Increases => exprs.cmp(op, new, old),
+            Direction::Decreases => exprs.cmp(op, old, new),
+        }
+    }
+}
+
+/// Emits a probe that fails under a condition.
+pub(super) fn emit_probe(code: &mut Builder<'_>, probe: ProbeId, cond: ExprId, span: Span) {
+    let (fault, operands) = (Fault::NoProgress, Operands::Probe(probe));
+    code.emit(Check::Guard { fault, span, cond, operands, is_fatal: false }.into());
 }
 
 /// What a probe requires of an iteration. The numbers are those of candidates.
@@ -326,29 +381,20 @@ impl Probes {
         for &(ref candidate, var) in &self.candidates {
             values.push([code.module.read(var), candidate.value(code, arguments)]);
         }
-        let ascending = |at: usize, direction| match (values[at], direction) {
-            ([old, new], Direction::Increases) => [old, new],
-            ([old, new], Direction::Decreases) => [new, old],
-        };
         for &claim in &self.claims {
             let exprs = &mut code.module.exprs;
-            let mut descends = |op, at, direction| {
-                let [lesser, greater] = ascending(at, direction);
-                exprs.cmp(op, greater, lesser)
-            };
-            let cond = match claim {
-                Claim::Strict(at, direction) => descends(CmpOp::Le, at, direction),
-                Claim::Weak(at, direction) => descends(CmpOp::Lt, at, direction),
+            let fails = match claim {
+                Claim::Strict(at, direction) => {
+                    Progress::Strict.fails(exprs, direction, values[at])
+                }
+                Claim::Weak(at, direction) => Progress::Weak.fails(exprs, direction, values[at]),
                 Claim::Otherwise(first, second, direction) => {
-                    let stays = descends(CmpOp::Eq, first, direction);
-                    let fails = descends(CmpOp::Le, second, direction);
+                    let stays = exprs.cmp(CmpOp::Eq, values[first][0], values[first][1]);
+                    let fails = Progress::Strict.fails(exprs, direction, values[second]);
                     exprs.and(stays, fails)
                 }
             };
-            let (fault, operands) = (Fault::NoProgress, Operands::Probe(self.probe(claim)));
-            code.emit(
-                Check::Guard { fault, span: self.span, cond, operands, is_fatal: false }.into(),
-            );
+            emit_probe(code, self.probe(claim), fails, self.span);
         }
     }
 }

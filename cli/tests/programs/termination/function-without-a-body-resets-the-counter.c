@@ -1,0 +1,9 @@
+// expect: UNKNOWN
+// run: --checks termination --verbose --timelimit 1s
+// output: Verification result: UNKNOWN
+// no-output: ends, as
+void update(int *);
+
+int main(void) {
+  for (int i = 0; i < 10; i++) update(&i);
+}

@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+//! The steps before which a state is divided, since the domain cannot say "if ... then ..." within one.
+
+use cfa::{CmpOp, ExprId, ExprKind, Op, Step, VarId};
+use numeric::Interval;
+
+use crate::relations::{Linear, Meaning, Term};
+use crate::transfer::Transfer;
+use crate::value::spread_of;
+
+/// A variable that selects a latch is followed through at most so many values.
+const MAX_VALUES: i128 = 32;
+
+/// Some of the executions of a state.
+#[derive(Clone, Copy)]
+pub(crate) enum Case {
+    /// Those in which a condition that the step assigns or passes has a truth value.
+    Condition(ExprId, bool),
+    /// Those in which the word of a spin lock lies in a range.
+    Word(Term, Interval),
+    /// Those in which a term of a variable has a value. They stay apart as long as the variable lives.
+    Value(VarId, i128),
+}
+
+impl Transfer<'_, '_> {
+    /// Cases that cover the state, or none if it is not divided.
+    pub(crate) fn cases(&mut self, step: Step) -> Vec<Case> {
+        let module = self.module;
+        let cases = match (step, &module.graph.edges[self.edge.index()].op) {
+            (Step::Enter(_), Op::Call { args, .. }) => {
+                args.iter().find_map(|&argument| self.cases_of_condition(argument))
+            }
+            (_, &Op::Assign { value, .. }) => self.cases_of_condition(value),
+            (_, &Op::Load { var, addr, .. }) => self.cases_of_latch(var, addr),
+            (_, &Op::Store { addr, value, .. }) => self.cases_of_spin_lock(addr, value),
+            _ => None,
+        };
+        cases.unwrap_or_default()
+    }
+
+    fn cases_of_condition(&mut self, id: ExprId) -> Option<Vec<Case>> {
+        match self.module.exprs.get(id).kind {
+            ExprKind::Cast(operand) => self.cases_of_condition(operand),
+            ExprKind::Cmp(..) | ExprKind::Not(_) | ExprKind::And(..) | ExprKind::Or(..)
+                if self.eval(id).truth().is_none() =>
+            {
+                Some(vec![Case::Condition(id, false), Case::Condition(id, true)])
+            }
+            _ => None,
+        }
+    }
+
+    fn cases_of_latch(&mut self, var: VarId, addr: ExprId) -> Option<Vec<Case>> {
+        if self.domain.hints.latches().is_empty() {
+            return None;
+        }
+        let pointer = self.eval(addr);
+        let term @ Term::Variable(index) = pointer.linear_as(Meaning::Offset)?.term else {
+            return None;
+        };
+        let range = self.state.relations.range(term);
+        let is_worth_it = spread_of(range) < MAX_VALUES
+            && self.selects_latch(&pointer, self.module.vars[var.index()].ty);
+        is_worth_it.then(|| (range.low..=range.high).map(|it| Case::Value(index, it)).collect())
+    }
+
+    fn cases_of_spin_lock(&mut self, addr: ExprId, value: ExprId) -> Option<Vec<Case>> {
+        if self.domain.hints.spin_locks().is_empty() {
+            return None;
+        }
+        let (pointer, ty) = (self.eval(addr), self.module.exprs.ty(value));
+        let value = self.eval(value);
+        self.atomic = self.atomic_at(addr);
+        let term = Term::Cell(self.contested_word(&pointer, ty, &value)?);
+        let (free, is_number) =
+            (Interval::constant(0), self.state.relations.value(term)? == Linear::of(term));
+        let (taken, _) = self.state.relations.range(term).assume(CmpOp::Ne, free)?;
+        is_number.then(|| vec![Case::Word(term, free), Case::Word(term, taken)])
+    }
+
+    /// Keeps the executions of a case; `None` if there is none.
+    pub(crate) fn enter_case(&mut self, case: Case) -> Option<()> {
+        let (term, range) = match case {
+            Case::Condition(condition, truth) => {
+                self.assume(condition, truth)?;
+                self.decided = Some((condition, truth));
+                return Some(());
+            }
+            Case::Word(term, range) => (term, range),
+            Case::Value(var, value) => {
+                self.state.divided.insert(var);
+                (Term::Variable(var), Interval::constant(value))
+            }
+        };
+        self.state.relations.restrict(Linear::of(term), range)?;
+        self.reduce()
+    }
+}

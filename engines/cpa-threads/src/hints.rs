@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+//! What one pass guesses about the synchronisation of a program, for the next one to try. That tests each guess,
+//! so a wrong one only costs time.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use crate::locks::Lock;
+use crate::relations::Scalar;
+use crate::value::ObjectName;
+
+/// The most numbers in the invariant of one lock, and the most latches and spin locks.
+const MAX_RELATED: usize = 12;
+const MAX_LATCHES: usize = 64;
+const MAX_SPIN_LOCKS: usize = 8;
+
+#[derive(Clone, PartialEq, Eq, Default)]
+pub(crate) struct Hints {
+    /// The numbers that are read under each lock.
+    pub(crate) guarded: BTreeMap<Lock, BTreeSet<Scalar>>,
+    /// The objects that could not be handed over. To try that again would spoil the invariants.
+    pub(crate) kept: BTreeSet<ObjectName>,
+    /// The numbers that are set under a lock, or by a release.
+    latches: BTreeSet<Scalar>,
+    /// Those that are tested and set in one step.
+    taken: BTreeSet<Scalar>,
+    /// Those that are cleared by a release.
+    released: BTreeSet<Scalar>,
+}
+
+fn add_if_room(scalars: &mut BTreeSet<Scalar>, scalar: Scalar, room: usize) {
+    if scalars.len() < room {
+        scalars.insert(scalar);
+    }
+}
+
+impl Hints {
+    pub(crate) fn note_guarded(&mut self, lock: Lock, scalar: Scalar) {
+        add_if_room(self.guarded.entry(lock).or_default(), scalar, MAX_RELATED);
+    }
+
+    pub(crate) fn note_set(&mut self, scalar: Scalar) {
+        add_if_room(&mut self.latches, scalar, MAX_LATCHES);
+    }
+
+    pub(crate) fn note_taken(&mut self, scalar: Scalar) {
+        self.taken.insert(scalar);
+    }
+
+    pub(crate) fn note_released(&mut self, scalar: Scalar) {
+        self.released.insert(scalar);
+    }
+
+    pub(crate) fn latches(&self) -> Vec<Scalar> {
+        self.latches.iter().copied().collect()
+    }
+
+    pub(crate) fn spin_locks(&self) -> Vec<Scalar> {
+        self.taken.intersection(&self.released).take(MAX_SPIN_LOCKS).copied().collect()
+    }
+}
