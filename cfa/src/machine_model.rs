@@ -108,6 +108,8 @@ pub struct MachineModel {
     pub bit_fields: BitFields,
     /// Whether a bit-field is unsigned unless it is declared `signed`.
     pub unsigned_bit_fields: bool,
+    /// Whether a floating constant without a suffix is a `float`, as with `-fsingle-precision-constant`.
+    pub has_single_constants: bool,
     /// The packing of structures.
     pub packing: Packing,
     /// Whether `FLT_EVAL_METHOD` is not 0, so that intermediate results have more precision.
@@ -150,6 +152,7 @@ impl MachineModel {
         short_enums: false,
         bit_fields: BitFields::SystemV,
         unsigned_bit_fields: false,
+        has_single_constants: false,
         packing: Packing::Natural,
         excess_precision: false,
         fuses: false,
@@ -306,6 +309,7 @@ impl MachineModel {
             (self.wchar.bits != self.int_bits, format!("{}-bit wchar_t", self.wchar.bits)),
             (self.short_enums, "short enumerations".into()),
             (self.unsigned_bit_fields, "unsigned bit-fields".into()),
+            (self.has_single_constants, "single-precision constants".into()),
             (self.packing != Packing::Natural, packing),
             (self.excess_precision, "excess precision".into()),
             (self.processor() == "i386" && !self.excess_precision, "SSE arithmetic".into()),

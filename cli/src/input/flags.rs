@@ -83,7 +83,7 @@ const PREDEFINING: &str = "-pthread -nostdinc -undef -trigraphs -fpic -fPIC -fpi
 /// Options that select the target and its ABI. The probe measures what they do.
 const MEASURED: &str = "-m* --target=* -fsigned-char -funsigned-char -fsigned-bitfields \
     -funsigned-bitfields -fshort-enums -fshort-wchar -fpack-struct* -fzero-init-padding-bits=* \
-    --specs=* -specs=* -fcommon";
+    --specs=* -specs=* -fcommon -fsingle-precision-constant";
 /// Options among the other patterns that change the meaning of a program in a way that is not modelled.
 const REFUSED: &str = "-Ofast -mdaz-ftz -mpc32 -mpc64 -mrecip* -mlow-precision-* -mllvm -mfp16-format=* \
     -fmerge-all-constants";

@@ -56,7 +56,8 @@ const BARE_ALIGNED: &str = "__alignof__(struct { char a; } __attribute__((aligne
 /// The other expressions.
 const UNSIGNED_FIELD: &str =
     "(__typeof__(((struct { int a : 8 * sizeof(int); } *)0)->a + 0))-1 > 0";
-const PROPERTIES: [&str; 17] = [
+const SINGLE_CONSTANT: &str = "__builtin_types_compatible_p(__typeof__(0.5), float)";
+const PROPERTIES: [&str; 18] = [
     "sizeof(int)",
     "sizeof(long)",
     "sizeof(void *)",
@@ -74,6 +75,7 @@ const PROPERTIES: [&str; 17] = [
     "__FLT_EVAL_METHOD__ != 0 && __FLT_EVAL_METHOD__ != 16",
     STANDARD,
     UNSIGNED_FIELD,
+    SINGLE_CONSTANT,
 ];
 /// It is small enough for the size of an array on every target.
 const STANDARD: &str = "STANDARD % 10000 + STANDARD / 200000 * 10000";
@@ -227,6 +229,7 @@ impl Answers {
                 _ => BitFields::SystemV,
             },
             unsigned_bit_fields: self.holds(UNSIGNED_FIELD),
+            has_single_constants: self.holds(SINGLE_CONSTANT),
             packing: self.packing(),
             excess_precision: self.holds("__FLT_EVAL_METHOD__ != 0 && __FLT_EVAL_METHOD__ != 16"),
             has_low_ports: architecture == Architecture::Avr && !self.holds("__AVR_SFR_OFFSET__"),

@@ -18,6 +18,7 @@
 
 mod assumptions;
 pub mod copies;
+pub mod instructions;
 mod interrupt_masks;
 pub mod places;
 mod sites;

@@ -4,6 +4,7 @@
 use c_syntax::ast::Assembly;
 use cfa::{Architecture, Construct};
 
+use crate::instructions;
 use crate::interrupt_masks::{self, MaskAccess};
 
 /// Instructions that only wait or order memory accesses.
@@ -110,6 +111,11 @@ impl<'t> Template<'t> {
     /// Whether all its results come from the environment.
     pub fn reads_inputs(&self) -> bool {
         self.0.iter().all(|words| INPUTS.contains(&words[0]))
+    }
+
+    /// Whether it stores to the address in a register.
+    pub fn stores(&self, architecture: Architecture) -> bool {
+        self.0.iter().any(|words| instructions::is_store(words[0], architecture))
     }
 
     /// Whether it ends the process at once.

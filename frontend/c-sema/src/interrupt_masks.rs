@@ -97,6 +97,13 @@ pub(crate) fn accesses<'t>(
             input.and_then(|at| constants[at]).ok_or(words[0])?;
             *port = "0x3f";
         }
+        // So may the number of a register of RISC-V.
+        if architecture == Architecture::RiscV && lower[0].starts_with("csr") && lower.len() > 2 {
+            let at = if lower[0] == "csrr" || lower.len() > 3 { 2 } else { 1 };
+            if let Some(number) = index(lower[at], outputs, inputs).and_then(|it| constants[it]) {
+                lower[at] = if number == 0x300 { "mstatus" } else { "other" };
+            }
+        }
         let instructions = decode(architecture, &lower).ok_or(words[0])?;
         let is_result = |word: &&str| {
             index(word, 0, outputs).is_some_and(|it| found.contains(&MaskAccess::Read(it)))

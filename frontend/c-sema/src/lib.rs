@@ -34,7 +34,7 @@
 //! | [`parts`] | the scalar parts of an object, as C lvalues |
 //! | [`pointees`] | what a function without a body can reach from an argument |
 //! | [`quantifiers`] | the bounds of CBMC's quantifiers |
-//! | [`assembly`] | what the template of inline assembly may do |
+//! | [`assembly`], [`instructions`] | what the template of inline assembly may do; the instructions whose meaning is known |
 //! | [`literals`] | values and types of constants |
 //! | [`symbols`], [`extents`] | linkage and ELF symbol resolution; the storage of external objects |
 //! | [`undeclared`] | whether an identifier without a binding is an error |
@@ -54,6 +54,7 @@ mod enumerations;
 pub mod expressions;
 pub mod extents;
 pub mod initialisers;
+pub mod instructions;
 pub mod interrupt_masks;
 pub mod layout;
 pub mod literals;

@@ -99,6 +99,7 @@ fn float(text: &str, machine: MachineModel) -> Option<Number> {
     }
     let ty = match &text[body.len()..] {
         "f" => Type::of_format(FloatTy::F32, machine),
+        "" if machine.has_single_constants => Type::of_format(FloatTy::F32, machine),
         "" => Type::double(machine),
         "l" => Type::long_double(machine),
         _ => return None,

@@ -37,6 +37,7 @@ pub mod contracts;
 pub mod edit;
 mod embed;
 pub mod error;
+mod file_scope_assembly;
 mod grammar;
 pub mod lazy_parsing;
 mod literal_lists;

@@ -8,6 +8,7 @@
 use rustc_hash::FxHashMap;
 
 use crate::error::ParseError;
+use crate::file_scope_assembly;
 use crate::grammar::Grammar;
 use crate::parse::NESTING_LIMIT;
 use crate::text::{Edits, Text, identifier_at};
@@ -365,14 +366,18 @@ impl<'s, 't> Checker<'_, 's, 't> {
                     "sizeof_expression" => self.fragments,
                     _ => false,
                 });
-                if node
-                    .first_named_child()
-                    .is_some_and(|child| child.kind() == "gnu_asm_expression")
-                {
+                let assembly =
+                    node.first_named_child().filter(|it| it.kind() == "gnu_asm_expression");
+                if let Some(assembly) = assembly {
+                    let text =
+                        &self.source[self.start(assembly) as usize..self.end(assembly) as usize];
+                    if file_scope_assembly::is_only_data(text) {
+                        return Ok(());
+                    }
                     return self.reject(
                         node,
                         "assembly at file scope".into(),
-                        "it is not supported; exclude it with #if",
+                        "it may only put numbers into a section; exclude it with #if",
                     );
                 }
                 if !ignorable {

@@ -79,7 +79,7 @@ double __decimal(int64_t digits, int32_t exponent, _Bool is_single) {
   if (steps & 2) power *= 1e2;
   if (steps & 4) power *= 1e4;
   if (steps & 8) power *= 1e8;
-  if (steps & 16) power *= 1e16;
+  if (steps & 16) power *= 10000000000000000ll; // With some options, 1e16 is a `float`.
   if (is_single) return exponent < 0 ? (float)digits / (float)power : (float)digits * (float)power;
   return exponent < 0 ? digits / power : digits * power;
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //! Inline assembly, over-approximated by what its constraints and clobbers allow.
 
+use c_expand::instructions;
 use c_sema::assembly::{Template, is_memory, jump_to_labels, without_comments};
 use cfa::{HavocOrigin, Roots, UndefinedFunctions};
 
@@ -25,6 +26,9 @@ impl<'a> Lower<'a> {
             self.cur = self.fresh();
             return Val::Void;
         }
+        if self.known_instruction(&code, assembly, &outputs, &inputs, range).is_some() {
+            return Val::Void;
+        }
         let mut statuses = Vec::new();
         if self.preemptible {
             let constants = Vec::from_iter(inputs.iter().map(|input| match *input {
@@ -46,6 +50,9 @@ impl<'a> Lower<'a> {
         }
         let has_memory =
             assembly.clobbers_memory || assembly.outputs.iter().any(|it| is_memory(it.0));
+        if !has_memory && template.stores(architecture) {
+            self.unsupported("inline assembly that stores without a \"memory\" clobber", range);
+        }
         if !is_barrier && has_memory && self.has_threads() {
             self.unsupported("inline assembly on memory in a program with threads", range);
         }
@@ -102,6 +109,29 @@ impl<'a> Lower<'a> {
             self.write(output, value, range);
         }
         Val::Void
+    }
+
+    /// Lowers a template that is one instruction of the table, on registers; `None`, and no code, for any other.
+    fn known_instruction(
+        &mut self,
+        code: &str,
+        assembly: &Assembly<'a>,
+        outputs: &[Lvalue],
+        inputs: &[Val],
+        range: Range,
+    ) -> Option<()> {
+        let instruction = c_sema::instructions::decode(code, self.machine.architecture)?;
+        let mut operands = assembly.outputs.iter().chain(&assembly.inputs);
+        let types = Vec::from_iter(outputs.iter().map(|output| output.ty.clone()));
+        (operands.all(|it| matches!(it.0.trim_start_matches(['=', '&']), "r" | "l"))
+            && !assembly.has_labels
+            && instructions::is_expandable(instruction, &types, inputs, self.machine.size_type()))
+        .then_some(())?;
+        if let Some(result) = instructions::expand(&mut self.emitter(range), instruction, inputs) {
+            let result = self.convert_int(result, &types[0], range);
+            self.write(&outputs[0], result, range);
+        }
+        Some(())
     }
 
     /// Evaluates the outputs and inputs. An input in memory stands for its address.
