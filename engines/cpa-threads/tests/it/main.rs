@@ -29,7 +29,7 @@ const DECLARATIONS: &str = "
 fn open_checks(text: &str) -> Vec<String> {
     let faults = Property::of(&Category::DEFAULT).faults;
     let options = Options { faults, allocation: cfa::Allocation::MayFail, ..Options::default() };
-    let source = Source { name: "a.c".into(), text: (DECLARATIONS.to_owned() + text).into() };
+    let source = Source { name: "a.c".into(), text: DECLARATIONS.to_owned() + text };
     let program = cfa_c::load(&[source], &options).unwrap().into();
     let mut first = Analyser::<ThreadDomain>::new(&program).unwrap();
     _ = first.refine(&Cx::unlimited(), INLINING);
