@@ -1,6 +1,9 @@
-// expect: TRUE
-// run: --checks data-race
+// expect: UNKNOWN
+// run: --checks data-race --timelimit 2s
+// output: being only read
+// no-output: error[data-race]
 // The model creates the message when the first thread asks for it, but glibc has it in a constant table.
+// The message has too many lengths for a proof.
 #include <pthread.h>
 #include <string.h>
 

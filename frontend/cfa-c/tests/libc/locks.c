@@ -26,6 +26,10 @@ static void use(pthread_mutex_t *mutex, _Bool can_relock) {
 static void cases(void) {
   CASE EACH(type, mutexes) use(&mutexes[type], type == 1 || type == 2);
   CASE SEE(pthread_mutex_init, mutexes + 1, NULL), use(mutexes + 1, 0);
+  CASE {
+    pthread_cond_t condition;
+    SEE(pthread_cond_init, &condition, NULL), SEE(pthread_cond_destroy, &condition);
+  }
   CASE for (int type = -1; type < 5; type++) {
     SEE(pthread_mutexattr_init, &attributes), SEE(pthread_mutexattr_settype, &attributes, type);
     SEE(pthread_mutex_init, mutexes, &attributes), SEE(pthread_mutexattr_destroy, &attributes), use(mutexes, type == 1 || type == 2);
