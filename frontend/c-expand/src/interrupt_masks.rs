@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //! The effect of inline assembly on the variable that stands for the processor's interrupt mask.
 
-use c_sema::interrupt_masks::{MaskAccess, MaskBit, Source, Update};
+use c_sema::interrupt_masks::{MaskAccess, MaskBit, PriorityAccess, Source, Update};
 use c_sema::types::Type;
 use cfa::firmware::External;
-use cfa::{BinOp, ExprId, HavocOrigin, IntTy, Op, VarId};
+use cfa::{BinOp, CmpOp, ExprId, HavocOrigin, IntTy, Op, VarId};
 
 use crate::{Emitter, Val};
 
@@ -43,6 +43,44 @@ pub fn access_mask(
                     Update::Clear => exprs.ite(is_one, clear, current),
                 };
                 out.emit(Op::Assign { var: mask, value });
+            }
+        }
+    }
+    outputs
+}
+
+/// The same for the variable that stands for BASEPRI. That only keeps counterexamples from running a handler which may
+/// be masked, so for a proof each read may return any value.
+pub fn access_priority(
+    out: &mut impl Emitter,
+    priority: VarId,
+    accesses: &[PriorityAccess],
+    inputs: &[Val],
+) -> Vec<(usize, Val)> {
+    let (word, mut outputs) = (out.machine().size_type(), Vec::new());
+    for access in accesses {
+        match *access {
+            PriorityAccess::Read(output) => {
+                let var = out.temporary(&Type::Int(word));
+                out.emit(Op::Havoc { var, origin: HavocOrigin::External(External::Device) });
+                let exprs = out.exprs();
+                let (input, known) = (exprs.var(var, word), exprs.var(priority, MASK_TYPE));
+                let known = exprs.cast(known, word);
+                let differs = exprs.cmp(CmpOp::Ne, input, known);
+                let origin = HavocOrigin::Unmodelled { what: "the value of BASEPRI".into() };
+                outputs.push((
+                    output,
+                    Val::Int(out.havoc_if(differs, input, origin), Type::Int(word)),
+                ));
+            }
+            PriorityAccess::Write(input) => {
+                let value = match input.map(|index| &inputs[index]) {
+                    Some(value @ Val::Int(_, Type::Int(_))) => {
+                        out.scalar(value.clone(), &Type::Int(MASK_TYPE))
+                    }
+                    _ => out.exprs().constant(MASK_TYPE, MASK_TYPE.max()),
+                };
+                out.emit(Op::Assign { var: priority, value });
             }
         }
     }

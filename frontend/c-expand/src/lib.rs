@@ -37,7 +37,7 @@ use cfa::{
 use rustc_hash::FxHashMap;
 
 pub use assumptions::{Assumption, Assumptions};
-pub use interrupt_masks::{MASK_TYPE, access_mask};
+pub use interrupt_masks::{MASK_TYPE, access_mask, access_priority};
 pub use sites::{Header, Sites};
 pub use unsequenced::{Code, InlinedEffects};
 pub use value::{Place, Slot, Val};

@@ -5,7 +5,7 @@ use c_syntax::ast::Assembly;
 use cfa::{Architecture, Construct};
 
 use crate::instructions;
-use crate::interrupt_masks::{self, MaskAccess};
+use crate::interrupt_masks::{self, MaskAccess, PriorityAccess};
 
 /// Instructions that only wait or order memory accesses.
 const BARRIERS: [&str; 6] = ["nop", "rep", "pause", "mfence", "lfence", "sfence"];
@@ -103,7 +103,12 @@ impl<'t> Template<'t> {
         interrupt_masks::accesses(&self.0, architecture, outputs, inputs)
     }
 
-    /// Whether it only accesses that mask, waits, or orders memory accesses.
+    /// Its accesses to BASEPRI, given the numbers of its outputs and inputs.
+    pub fn priority_accesses(&self, outputs: usize, inputs: usize) -> Vec<PriorityAccess> {
+        interrupt_masks::priority_accesses(&self.0, outputs, inputs)
+    }
+
+    /// Whether it only accesses the interrupt mask, waits, or orders memory accesses.
     pub fn only_masks(&self, architecture: Architecture) -> bool {
         self.0.iter().all(|words| interrupt_masks::only_masks(architecture, words))
     }

@@ -54,6 +54,42 @@ pub enum MaskAccess {
     Write(Update, Source),
 }
 
+/// An access to BASEPRI, by which a Cortex-M masks the handlers of some priorities.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum PriorityAccess {
+    /// It is read into the output of the statement with this index.
+    Read(usize),
+    /// It gets the input with this index, or else a value that is not known.
+    Write(Option<usize>),
+}
+
+/// Those of the `statements` of a template with so many outputs and inputs.
+pub(crate) fn priority_accesses(
+    statements: &[Vec<&str>],
+    outputs: usize,
+    inputs: usize,
+) -> Vec<PriorityAccess> {
+    let access = |words: &Vec<&str>| {
+        let line = words.join(" ").to_ascii_lowercase();
+        match Vec::from_iter(line.split(' '))[..] {
+            ["mrs", to, "basepri" | "basepri_max"] => {
+                index(to, 0, outputs).map(PriorityAccess::Read)
+            }
+            ["msr", "basepri", from] => Some(PriorityAccess::Write(index(from, outputs, inputs))),
+            ["msr", "basepri" | "basepri_max", ..] => Some(PriorityAccess::Write(None)),
+            _ => None,
+        }
+    };
+    statements.iter().filter_map(access).collect()
+}
+
+/// The index of `%1` or `%z1` among `count` operands from `first` on; `%[name]` is the only one.
+fn index(word: &str, first: usize, count: usize) -> Option<usize> {
+    let digits = word.strip_prefix('%')?.trim_start_matches(char::is_alphabetic);
+    let number = if digits.is_empty() && count == 1 { first } else { digits.parse().ok()? };
+    number.checked_sub(first).filter(|&index| index < count)
+}
+
 /// An access whose operand is still a word of the template.
 enum Instruction<'t> {
     Read(&'t str),
@@ -74,12 +110,6 @@ pub(crate) fn accesses<'t>(
     constants: &[Option<i128>],
 ) -> Result<Vec<MaskAccess>, &'t str> {
     let inputs = constants.len();
-    // The index of `%1` or `%z1` among `count` operands from `first` on; `%[name]` is the only one.
-    let index = |word: &str, first: usize, count: usize| {
-        let digits = word.strip_prefix('%')?.trim_start_matches(char::is_alphabetic);
-        let number = if digits.is_empty() && count == 1 { first } else { digits.parse().ok()? };
-        number.checked_sub(first).filter(|&index| index < count)
-    };
     let mut found = Vec::new();
     // The registers in which the status is saved, each with the number of accesses before that.
     let mut saved: Vec<(String, usize)> = Vec::new();

@@ -37,6 +37,8 @@ impl<'a> Lower<'a> {
             }));
             let accesses = template.mask_accesses(architecture, outputs.len(), &constants);
             statuses = self.access_mask(accesses, &inputs, range);
+            let accesses = template.priority_accesses(outputs.len(), inputs.len());
+            statuses.extend(self.access_priority(&accesses, &inputs, range));
         }
         let may_call = self.options.undefined_functions == UndefinedFunctions::Competition;
         let is_symbol = |word: &str| {

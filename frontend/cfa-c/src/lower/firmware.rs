@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //! What the lowering records about interrupt and signal handlers; a pass lets them run.
 
+use c_expand::MASK_TYPE;
 use c_libc::names::DELIVER_SIGNAL;
-use c_sema::interrupt_masks::MaskAccess;
+use c_sema::interrupt_masks::{MaskAccess, PriorityAccess};
 use c_sema::preanalysis::{accesses_hardware, names_in_sections};
 use cfa::firmware::Handler;
 use cfa::{Architecture, Construct, FuncId, NodeId, Op, Scope};
@@ -133,11 +134,26 @@ impl Lower<'_> {
             return Vec::new();
         }
         let known = self.annotations.interrupts.mask;
-        let mask =
-            known.unwrap_or_else(|| self.ghost("(masked)", c_expand::MASK_TYPE, Scope::Global));
+        let mask = known.unwrap_or_else(|| self.ghost("(masked)", MASK_TYPE, Scope::Global));
         self.vars[mask.index()].role = cfa::Role::InterruptMask;
         self.annotations.interrupts.mask = Some(mask);
         c_expand::access_mask(&mut self.emitter(range), mask, &accesses, inputs)
+    }
+
+    /// The same for BASEPRI.
+    pub(super) fn access_priority(
+        &mut self,
+        accesses: &[PriorityAccess],
+        inputs: &[Val],
+        range: Range,
+    ) -> Vec<(usize, Val)> {
+        if accesses.is_empty() {
+            return Vec::new();
+        }
+        let known = self.annotations.interrupts.base_priority;
+        let var = known.unwrap_or_else(|| self.ghost("(BASEPRI)", MASK_TYPE, Scope::Global));
+        self.annotations.interrupts.base_priority = Some(var);
+        c_expand::access_priority(&mut self.emitter(range), var, accesses, inputs)
     }
 
     /// Whether an lvalue is volatile and its reads are inputs.

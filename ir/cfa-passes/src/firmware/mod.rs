@@ -52,6 +52,8 @@ pub struct Interrupts {
     pub signals: Option<FuncId>,
     /// The ghost variable for the processor's interrupt mask, if inline assembly accesses it.
     pub mask: Option<VarId>,
+    /// The same for BASEPRI.
+    pub base_priority: Option<VarId>,
     /// The first and last nodes of the atomic operations.
     pub atomic: Vec<[NodeId; 2]>,
 }
@@ -102,6 +104,7 @@ pub(crate) fn add_handlers<'j>(
             callbacks::keep_after(module, at, handler);
         }
     }
+    unmodelled::follow_base_priority(module, &annotations.interrupts);
     let Interrupts { handlers, signals, .. } = &annotations.interrupts;
     if handlers.is_empty() && signals.is_none() {
         return None;

@@ -5,9 +5,10 @@
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
+use cfa::firmware::Handler;
 use cfa::{
     Architecture, Construct, Edge, ExprId, FuncId, HavocOrigin, IntTy, Module, NodeId, Op, Role,
-    Scope, Span,
+    Scope, Span, VarId,
 };
 use cfa_analysis::CallGraph;
 use itertools::Itertools;
@@ -192,16 +193,31 @@ pub(super) fn wait_for_systick(module: &mut Module, interrupts: &Interrupts) {
     for at in stores {
         Builder::before(module, at, |code| code.emit(on.clone()));
     }
+    doubt_runs(module, &handlers, var, "whether a handler runs before SysTick is started");
+}
+
+/// The priorities of the hardware are not known, so BASEPRI may mask any handler but an NMI. Rejects the
+/// counterexamples in which one runs while that is set.
+pub(super) fn follow_base_priority(module: &mut Module, interrupts: &Interrupts) {
+    let Some(var) = interrupts.base_priority else { return };
+    let value = module.exprs.constant(module.vars[var.index()].ty, 0);
+    Builder::at_startup(module, vec![Op::Assign { var, value }]);
+    let mut handlers = interrupts.handlers.clone();
+    handlers.retain(|(_, handler)| !handler.is_unmaskable);
+    doubt_runs(module, &handlers, var, "whether BASEPRI masks a handler");
+}
+
+/// Lets it depend on an unmodelled value whether some handlers run while a variable is not 0.
+fn doubt_runs(module: &mut Module, handlers: &[(FuncId, Handler)], var: VarId, what: &str) {
     let leaving = module.graph.leaving();
     for (func, _) in handlers {
         let cfa::Function { body: Some(body), span, .. } = module.funcs[func.index()] else {
             continue;
         };
         Builder::at_node(module, body.entry, leaving.of(body.entry.index()), span, |code| {
-            let is_off = code.module.read(var);
-            code.when(is_off, |code| {
-                let what = "whether a handler runs before SysTick is started".into();
-                let runs = code.havoc(HavocOrigin::Unmodelled { what }, IntTy::INT);
+            let is_doubtful = code.module.read(var);
+            code.when(is_doubtful, |code| {
+                let runs = code.havoc(HavocOrigin::Unmodelled { what: what.into() }, IntTy::INT);
                 let stop = code.fresh();
                 code.branch(runs, stop);
             });
