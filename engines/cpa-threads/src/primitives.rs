@@ -60,6 +60,11 @@ impl Transfer<'_, '_> {
         }
     }
 
+    /// Logs an atomic write of the word that holds the state of a lock or a condition.
+    fn log_update_of_word(&mut self, pointer: &Value) -> Option<()> {
+        self.log_access(pointer, Interval::constant(WORD_WIDTH), AccessKind::Write, true)
+    }
+
     /// Begins the call of a primitive, whose parameters have their values.
     pub(crate) fn primitive(
         &mut self,
@@ -86,12 +91,7 @@ impl Transfer<'_, '_> {
                 self.state.may_be_invalid_claim = !is_valid;
             }
             Primitive::Await => {
-                self.log_access(
-                    &values[0],
-                    Interval::constant(WORD_WIDTH),
-                    AccessKind::Write,
-                    true,
-                )?;
+                self.log_update_of_word(&values[0])?;
                 if !values[1].is_zero() {
                     self.set(Flag::MayBlock);
                 }
@@ -99,21 +99,11 @@ impl Transfer<'_, '_> {
             Primitive::Sleep => self.set(Flag::MayBlock),
             Primitive::AwaitLock => self.await_lock(&values[0]),
             Primitive::Lock => {
-                self.log_access(
-                    &values[0],
-                    Interval::constant(WORD_WIDTH),
-                    AccessKind::Write,
-                    true,
-                )?;
+                self.log_update_of_word(&values[0])?;
                 self.lock(&values[0], !values[1].is_zero())?;
             }
             Primitive::Unlock => {
-                self.log_access(
-                    &values[0],
-                    Interval::constant(WORD_WIDTH),
-                    AccessKind::Write,
-                    true,
-                )?;
+                self.log_update_of_word(&values[0])?;
                 let lock = self.name_of_lock(&values[0]);
                 if !lock.is_some_and(|lock| self.release(lock)) {
                     self.release_unknown(&values[0]);

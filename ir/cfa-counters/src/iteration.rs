@@ -51,9 +51,13 @@ fn unconverted(exprs: &Exprs, id: ExprId) -> ExprId {
 
 /// The values of an operand, as a signed number, by its type alone.
 fn signed_range(exprs: &Exprs, id: ExprId) -> Interval {
+    range_of(exprs, id).wrap(IntTy { signed: true, ..exprs.ty(id) })
+}
+
+/// The value of a constant, or else all values that an expression has before its conversions.
+fn range_of(exprs: &Exprs, id: ExprId) -> Interval {
     let any = || Interval::of_type(exprs.ty(unconverted(exprs, id)));
-    let range = exprs.as_const(id).map_or_else(any, Interval::constant);
-    range.wrap(IntTy { signed: true, ..exprs.ty(id) })
+    exprs.as_const(id).map_or_else(any, Interval::constant)
 }
 
 /// The pointer that an address is computed from, and its distances from that in bytes.
@@ -162,10 +166,7 @@ impl Iteration {
 
     fn compare(&mut self, cycle: &Loop<'_>, counter: Counter, op: CmpOp, operands: [ExprId; 2]) {
         let exprs = &cycle.module.exprs;
-        let ranges = operands.map(|id| {
-            let any = || Interval::of_type(exprs.ty(unconverted(exprs, id)));
-            exprs.as_const(id).map_or_else(any, Interval::constant)
-        });
+        let ranges = operands.map(|id| range_of(exprs, id));
         let Some(narrowed) = ranges[0].assume(op, ranges[1]).map(<[Interval; 2]>::from) else {
             return;
         };
