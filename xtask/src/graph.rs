@@ -21,7 +21,11 @@ const ALLOWED: &[(&str, &[&str])] = &[
     ("cfa-shadow", &["cfa", "cfa-analysis"]),
     ("cfa-orders", &["cfa", "cfa-analysis"]),
     ("cfa-counters", &["numeric", "cfa"]),
-    ("cfa-passes", &["cfa", "cfa-analysis", "cfa-counters", "cfa-orders", "cfa-shadow"]),
+    ("cfa-devices", &["cfa", "cfa-analysis"]),
+    (
+        "cfa-passes",
+        &["cfa", "cfa-analysis", "cfa-counters", "cfa-devices", "cfa-orders", "cfa-shadow"],
+    ),
     ("cpa-core", &["numeric", "cfa", "cfa-analysis"]),
     ("c-syntax", &["cfa"]),
     ("c-sema", &["cfa", "c-syntax"]),

@@ -8,11 +8,11 @@
 use cfa::firmware::External;
 use cfa::objects::{Check, Query};
 use cfa::{
-    BinOp, CmpOp, ExprId, ExprKind, Fault, HavocOrigin, MARGIN, Module, ObjectId, ObjectOp, Op,
-    Operands, Options, PointerExpr, VarId,
+    BinOp, CmpOp, ExprId, ExprKind, Fault, HavocOrigin, MARGIN, Module, ObjectOp, Op, Operands,
+    Options, PointerExpr, VarId,
 };
-use cfa_analysis::memory::{Carrier, Tainted, taint};
-
+use cfa_analysis::memory::{Carrier, Tainted};
+use cfa_devices::{addresses, holders_of_addresses, numbers, register_stores};
 use rustc_hash::FxHashSet;
 
 use super::masks::{OnWrite, RegisterBit};
@@ -20,6 +20,9 @@ use super::unmodelled;
 use crate::builder::Builder;
 use crate::survey::Survey;
 use crate::{Annotations, NeedsExternalsInMemory};
+
+/// The registers of a Cortex-M itself. Most of their bits keep what is written to them.
+const SYSTEM_CONTROL_SPACE: std::ops::RangeInclusive<i128> = 0xe000_e000..=0xe000_efff;
 
 /// What an access to a device does besides reading an input or dropping a value.
 struct Registers<'b> {
@@ -30,6 +33,8 @@ struct Registers<'b> {
     has_equal_priorities: bool,
     /// Whether no interrupt handler is known.
     lacks_handlers: bool,
+    /// The addresses of the processor's own registers that the program writes.
+    configured: FxHashSet<i128>,
 }
 
 pub(super) fn redirect(
@@ -45,8 +50,10 @@ pub(super) fn redirect(
         pointer.is_some_and(|pointer| numbers.contains(&Carrier::Expr(pointer)))
     };
     let is_checked = options.faults.contains(&Fault::InvalidPointer);
+    let written = register_stores(module).into_iter().map(|store| store.address);
     let registers = Registers {
         bits,
+        configured: written.filter(|address| SYSTEM_CONTROL_SPACE.contains(address)).collect(),
         addresses: addresses(&survey.module, &holders_of_addresses(module)),
         has_equal_priorities: unmodelled::has_equal_priorities(module, &annotations.interrupts),
         lacks_handlers: annotations.interrupts.handlers.is_empty(),
@@ -63,74 +70,6 @@ fn pointer_of(op: &Op) -> Option<ExprId> {
         (&Op::Load { addr: pointer, .. } | &Op::Store { addr: pointer, .. }, _)
         | (_, Some(&ObjectOp::Check(Check::Access { pointer, .. }))) => Some(pointer),
         _ => None,
-    }
-}
-
-/// What may hold a numeric address: whatever an input, or a constant that is large or in device
-/// memory, flows into other than as an index or a condition.
-fn numbers(module: &Module) -> Tainted {
-    let (exprs, edges) = (&module.exprs, module.reachable_edges());
-    let word = module.machine.size_type();
-    let is_address = |&id: &ExprId| {
-        exprs.as_const(id).is_some_and(|value| {
-            let value = word.wrap(value);
-            module.is_device_memory(value, value) || value >= MARGIN
-        })
-    };
-    let inputs = edges.iter().filter_map(|&at| match module.graph.edges[at].op {
-        Op::Havoc { var, ref origin }
-            if !matches!(origin, HavocOrigin::Uninitialised | HavocOrigin::Padding) =>
-        {
-            Some(var)
-        }
-        _ => None,
-    });
-    let seeds = exprs.ids().filter(is_address).map(Carrier::Expr).chain(inputs.map(Carrier::Var));
-    taint(module, &edges, seeds.collect(), |id, operand| carries_address(exprs, id, operand))
-}
-
-/// The declared objects into which something other than a number is stored. A survey would not show
-/// the stores that the program never reads.
-fn holders_of_addresses(module: &Module) -> FxHashSet<ObjectId> {
-    let mut found = FxHashSet::default();
-    for edge in &module.graph.edges {
-        if let Op::Store { addr, value, .. } = edge.op
-            && module.exprs.as_const(value).is_none()
-        {
-            found.extend(module.exprs.as_address(addr).map(|(object, _)| object));
-        }
-    }
-    found
-}
-
-/// What may hold the address of an object through which a device can affect the program: one that is
-/// writable, a function, or a constant that holds an address, such as a descriptor.
-fn addresses(module: &Module, holders: &FxHashSet<ObjectId>) -> Tainted {
-    let (exprs, edges) = (&module.exprs, module.reachable_edges());
-    let has_effect = |&id: &ExprId| {
-        exprs.as_address(id).is_some_and(|(id, _)| {
-            let object = &module.objects[id.index()];
-            !object.constant || object.size == 0 || holders.contains(&id)
-        })
-    };
-    let mut seeds = Vec::from_iter(exprs.ids().filter(has_effect).map(Carrier::Expr));
-    for &at in &edges {
-        if let Op::Alloc { var, .. } = module.graph.edges[at].op {
-            seeds.push(Carrier::Var(var));
-        }
-    }
-    taint(module, &edges, seeds, |id, operand| match exprs.get(id).kind {
-        ExprKind::Pointer(PointerExpr::Distance(..)) => false,
-        _ => carries_address(exprs, id, operand),
-    })
-}
-
-/// Whether an expression may be an address if its operand is one, and no index or condition.
-fn carries_address(exprs: &cfa::Exprs, id: ExprId, operand: ExprId) -> bool {
-    match exprs.get(id).kind {
-        ExprKind::Pointer(PointerExpr::Offset { base, .. }) => operand == base,
-        ExprKind::Ite(_, yes, no) => operand == yes || operand == no,
-        _ => !exprs.is_truth(id),
     }
 }
 
@@ -223,6 +162,11 @@ fn access_device(code: &mut Builder<'_>, op: &Op, registers: &Registers<'_>) {
             let origin = HavocOrigin::External(External::Device);
             let bits = Vec::from_iter(bits.iter().filter(|bit| may_cover(code, addr, ty, bit)));
             if bits.is_empty() {
+                let address = code.module.exprs.as_const(addr);
+                if address.is_some_and(|address| registers.configured.contains(&address)) {
+                    let what = "a register of the processor that the program writes".into();
+                    return code.emit(Op::Havoc { var, origin: HavocOrigin::Unmodelled { what } });
+                }
                 return code.emit(Op::Havoc { var, origin });
             }
             // The address may depend on the variable that is loaded.

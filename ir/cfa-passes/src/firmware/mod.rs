@@ -132,7 +132,13 @@ pub(crate) fn add_handlers<'j>(
         refuse(module, "handlers whose local objects exceed the address space", place);
         return None;
     }
+    if let Some(func) = unmodelled::partial_mask(module, &annotations.interrupts, &options.firmware)
+    {
+        let cfa::Function { name, span, .. } = module.funcs[func.index()].clone();
+        refuse(module, &format!("'{name}', which may mask only some of the handlers"), span);
+    }
     unmodelled::wait_for_systick(module, &annotations.interrupts);
+    unmodelled::follow_enable_bits(module, &annotations.interrupts);
     let masks = Masks::new(
         module,
         &annotations.interrupts,

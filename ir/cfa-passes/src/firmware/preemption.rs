@@ -236,6 +236,13 @@ fn split(module: &mut Module, at: usize, dispatcher: Dispatcher) {
     };
     let width = atomic_bits(module);
     if ty.bits <= width {
+        // For these processors, a compiler may divide a misaligned access.
+        let may_be_divided =
+            matches!(module.machine.architecture, Architecture::Arm | Architecture::RiscV);
+        if may_be_divided && known_offset(module, addr) % i128::from(ty.bits.div_ceil(8)) != 0 {
+            let what = "a misaligned access that a handler may interrupt";
+            Builder::before(module, at, |code| super::unmodelled::refuse(code, what));
+        }
         return;
     }
     Builder::before(module, at, |code| {
@@ -270,6 +277,18 @@ fn split(module: &mut Module, at: usize, dispatcher: Dispatcher) {
         code.flow_to(dst);
         code.current = atomic;
     });
+}
+
+/// The sum of the constant parts of an address, in bytes.
+fn known_offset(module: &Module, address: ExprId) -> i128 {
+    let constant = |id| module.exprs.as_const(id).unwrap_or(0);
+    match module.exprs.get(address).kind {
+        cfa::ExprKind::Pointer(cfa::PointerExpr::Offset { base, index, scale }) => {
+            known_offset(module, base) + constant(index) * i128::from(scale)
+        }
+        cfa::ExprKind::Pointer(cfa::PointerExpr::Address(_, offset)) => offset.into(),
+        _ => constant(address),
+    }
 }
 
 /// The masks of the words of a type in the order of their accesses, which begins at either end.

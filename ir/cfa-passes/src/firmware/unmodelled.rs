@@ -5,12 +5,13 @@
 use std::collections::BTreeSet;
 use std::ops::RangeInclusive;
 
-use cfa::firmware::Handler;
+use cfa::firmware::{Firmware, Handler};
 use cfa::{
     Architecture, Construct, Edge, ExprId, FuncId, HavocOrigin, IntTy, Module, NodeId, Op, Role,
     Scope, Span, VarId,
 };
 use cfa_analysis::CallGraph;
+use cfa_devices::register_stores;
 use itertools::Itertools;
 
 use super::{Interrupts, contexts, devices};
@@ -117,6 +118,30 @@ fn acts(module: &Module, sites: &Sites, func: FuncId) -> bool {
         || sites.calls.iter().any(|&(_, node, _)| is_own(node))
 }
 
+/// A function that an option says masks all of several handlers, and that writes BASEPRI or a device.
+pub(super) fn partial_mask(
+    module: &Module,
+    interrupts: &Interrupts,
+    firmware: &Firmware,
+) -> Option<FuncId> {
+    if interrupts.handlers.len() < 2 {
+        return None;
+    }
+    let graph = contexts::call_graph(module);
+    let is_selective = |edge: &&Edge| match edge.op {
+        Op::Store { addr, .. } => module.exprs.as_const(addr).is_some(),
+        _ => edge.op.written().is_some_and(|var| Some(var) == interrupts.base_priority),
+    };
+    let edges = module.graph.edges.iter().filter(is_selective);
+    let writers = BTreeSet::from_iter(edges.map(|edge| module.graph.func(edge.src)));
+    let pairs = firmware.critical_sections.iter().chain(&firmware.mask_functions);
+    let names = Vec::from_iter(pairs.map(|pair| &*pair.mask));
+    graph.reachable([module.main]).into_iter().find(|&func| {
+        names.contains(&&*module.funcs[func.index()].name)
+            && !graph.reachable([func]).is_disjoint(&writers)
+    })
+}
+
 /// Whether two maskable handlers of a Cortex-M are taken not to interrupt each other.
 pub(super) fn has_equal_priorities(module: &Module, interrupts: &Interrupts) -> bool {
     let handlers = interrupts.handlers.iter().map(|(_, handler)| handler);
@@ -177,10 +202,8 @@ pub(super) fn wait_for_systick(module: &mut Module, interrupts: &Interrupts) {
     if module.machine.architecture != Architecture::Arm {
         return;
     }
-    let mut stores = module.reachable_edges();
-    stores.retain(|&at| {
-        matches!(module.graph.edges[at].op, Op::Store { addr, .. } if module.exprs.as_const(addr) == Some(SYST_CSR))
-    });
+    let mut stores = register_stores(module);
+    stores.retain(|store| store.address == SYST_CSR);
     let mut handlers = interrupts.handlers.clone();
     handlers.retain(|(_, handler)| handler.irq.is_none() && !handler.is_unmaskable);
     if stores.is_empty() || handlers.is_empty() {
@@ -190,10 +213,36 @@ pub(super) fn wait_for_systick(module: &mut Module, interrupts: &Interrupts) {
     let [off, on] =
         [1, 0].map(|value| Op::Assign { var, value: module.exprs.constant(IntTy::INT, value) });
     Builder::at_startup(module, vec![off]);
-    for at in stores {
-        Builder::before(module, at, |code| code.emit(on.clone()));
+    for store in stores {
+        Builder::before(module, store.edge, |code| code.emit(on.clone()));
     }
     doubt_runs(module, &handlers, var, "whether a handler runs before SysTick is started");
+}
+
+/// On AVR, any bit of a register may be the one that enables a handler. Rejects the counterexamples in
+/// which one runs while the last store to some register has cleared bits.
+pub(super) fn follow_enable_bits(module: &mut Module, interrupts: &Interrupts) {
+    if module.machine.architecture != Architecture::Avr {
+        return;
+    }
+    let stores = register_stores(module);
+    let clearing = stores.iter().filter(|store| store.clears_bits);
+    for address in clearing.map(|store| store.address).unique() {
+        let var =
+            module.ghost(&format!("(bits cleared at {address:#x})"), IntTy::INT, Scope::Global);
+        let value = module.exprs.constant(IntTy::INT, 0);
+        Builder::at_startup(module, vec![Op::Assign { var, value }]);
+        for store in stores.iter().filter(|store| store.address == address) {
+            let value = module.exprs.constant(IntTy::INT, store.clears_bits.into());
+            Builder::before(module, store.edge, |code| code.emit(Op::Assign { var, value }));
+        }
+        doubt_runs(
+            module,
+            &interrupts.handlers,
+            var,
+            "whether a bit of a device disables a handler",
+        );
+    }
 }
 
 /// The priorities of the hardware are not known, so BASEPRI may mask any handler but an NMI. Rejects the

@@ -1,0 +1,10 @@
+// expect: UNKNOWN
+// run: --target arm-none-eabi --interrupt tick --timelimit 2s
+// output: a misaligned access that a handler may interrupt
+void reach_error(void);
+volatile struct __attribute__((packed)) { char kind; short position; } report;
+void tick(void) {
+  short position = report.position;
+  if (position != 0 && position != 0x101) reach_error();
+}
+int main(void) { report.position = 0x101; }

@@ -1,0 +1,9 @@
+// expect: UNKNOWN
+// run: --target arm-none-eabi --device-memory 0xe000e000+0x1000 --timelimit 2s
+// output: a register of the processor that the program writes
+void reach_error(void);
+#define RELOAD (*(volatile unsigned *)0xe000e014)
+int main(void) {
+  RELOAD = 7999;
+  if (RELOAD != 7999) reach_error();
+}
